@@ -40,6 +40,7 @@ compat: setup ## Is all there that was released: commands, routes, APIs, setting
 .PHONY: compat-roll
 compat-roll: setup ## Processes of the released commit become today's one by one, while clients write; then count
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts
+	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --released
 
 .PHONY: demo
 demo: setup ## The main job on real data: three brokers, a killed leader, nothing lost (INPUT=file for your own)
@@ -49,9 +50,17 @@ demo: setup ## The main job on real data: three brokers, a killed leader, nothin
 e2e: setup ## Kill, freeze and restart real processes while clients write; then count what is there
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/e2e/failover.ts
 
+.PHONY: histories
+histories: setup ## Transactions while processes are killed and paused; looks for anomalies (MINUTES=10; needs Go)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/histories/main.ts $(MINUTES)
+
 .PHONY: e2e-kubernetes
 e2e-kubernetes: setup ## On a real Kubernetes of three nodes: install, kill, lose, roll, scale (S="2 6": only these)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/e2e/kubernetes/main.ts $(S)
+
+.PHONY: scale
+scale: setup ## The operator and a real API server with 100 played brokers and 100,000 partitions (ARGS=--help)
+	@$(NODE) test/scale/main.ts $(ARGS)
 
 .PHONY: kube-up
 kube-up: setup ## A real Kubernetes of three nodes on this machine (root, Debian): eval "$$(make -s kube-up)"
@@ -65,13 +74,18 @@ kube-down: setup ## Take that Kubernetes away, and all that a killed run of it l
 sim: setup ## Simulate SEEDS seeds from SEED on
 	@$(NODE) test/simulation/main.ts --seed $(SEED) --seeds $(SEEDS)
 
+.PHONY: sim-store
+sim-store: setup ## Simulate controllers that share MetadataShards: SEEDS seeds from SEED on (ARGS=--released: old ones too)
+	@$(NODE) test/simulation/store/main.ts --seed $(SEED) --seeds $(SEEDS) $(ARGS)
+
 .PHONY: sim-smoke
 sim-smoke: setup ## Simulate twenty seeds
 	@$(NODE) test/simulation/main.ts --seed 1 --seeds 20
 
 .PHONY: sim-ci
-sim-ci: setup ## Simulate what CI simulates: 2,000 seeds, and enough must have happened in them
-	@$(NODE) test/simulation/ci.ts
+sim-ci: setup ## Simulate 2,000 seeds (ARGS=400, as in CI: so many), and enough must have happened in them
+	@$(NODE) test/simulation/store/main.ts --seeds 50 --quiet
+	@$(NODE) test/simulation/ci.ts $(ARGS)
 
 .PHONY: sim-plants
 sim-plants: setup ## Show that the simulation can fail: every planted bug must break an invariant
@@ -93,17 +107,22 @@ protocol: setup ## Compare our declarations of the protocol with Kafka's own, fi
 bench: setup ## Tidemark against Apache Kafka, one table; writes docs/benchmarks.md (ARGS=--quick while developing)
 	@$(NODE) bench/main.ts $(ARGS)
 
+.PHONY: bench-against
+bench-against: setup ## What produce costs here and at the commit BASE, in 20 alternating pairs (PAIRS=n); six minutes
+	@$(NODE) test/compat/produce-cost.ts "$(BASE)" $(PAIRS)
+
 .PHONY: conformance
-conformance: setup ## Clients of others, feature by feature; writes docs/compatibility.md (ARGS="--clients kafkajs" to choose)
+conformance: setup ## Clients of others, feature by feature; writes docs/compatibility.md (ARGS=--secure: they log in over TLS)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts $(ARGS)
 
 .PHONY: conformance-ci
 conformance-ci: setup ## The part of conformance that CI runs: two minutes, every cell of it must work
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts --ci
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts --ci --secure
 
 .PHONY: conformance-security
 conformance-security: setup ## Logins and rights of three users, answer by answer beside a real Kafka (needs Java and Maven)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/security/main.ts
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/security/main.ts $(ARGS)
 
 .PHONY: dump-check
 dump-check: setup ## Apache Kafka's DumpLogSegments over files that our brokers wrote (needs Java and Maven)

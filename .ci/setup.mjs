@@ -48,7 +48,7 @@ function install() {
 function compile() {
   const node = path.join(root, "node_modules", "node", "bin", "node");
   const env = { ...process.env, NODE_COMPILE_CACHE: path.join(root, "node_modules", ".cache", "tidemark") };
-  const local = JSON.stringify(path.join(root, "cli", "local", "local-cluster.ts"));
+  const local = JSON.stringify(path.join(root, "cli", "up", "local-cluster.ts"));
   // Each ends at once, for want of arguments, with everything compiled that it imports.
   const programs = [
     [path.join(root, "broker", "main.ts")],

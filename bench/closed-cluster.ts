@@ -4,16 +4,53 @@ import path from "node:path";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import { Connection } from "./connection.ts";
 import { root } from "./jars.ts";
+import { createTopic, produce, recordBatch } from "./requests.ts";
 import { ScramUser } from "./scram-login.ts";
 import { end, start, until } from "./system.ts";
 
-const FOLDER = path.join(root, ".cache", "bench", "closed");
+let clusters = 0;
 
-/** One broker of Tidemark on which clients log in, with or without TLS. */
-export interface ClosedCluster {
-  readonly pid: number;
+/** What another thread needs to log in. */
+export interface Entry {
+  readonly at: { readonly host: string; readonly port: number };
+  /** The authority's certificate; null without TLS. */
+  readonly ca: string | null;
+  readonly password: string;
+}
+
+interface Door {
   readonly admin: ScramUser;
   connect(): Connection;
+}
+
+export function doorOf({ at, ca, password }: Entry): Door {
+  // Made once: a client does not read its certificates again for each connection. Java clients agree by X25519.
+  const tls = ca === null ? null : { ...at, secureContext: createSecureContext({ ca, ecdhCurve: "X25519:P-256" }) };
+  const connect = (): Connection => new Connection(at, tls === null ? undefined : () => connectTls(tls));
+  return { admin: new ScramUser("admin", password), connect };
+}
+
+/** On a connection of its own, as clients come back after an outage. */
+export async function logInOnce({ admin, connect }: Door): Promise<void> {
+  const connection = connect();
+  await admin.logIn(connection).finally(() => connection.close());
+}
+
+/** A connection of the administrator, who has made `topic` with one partition and written to it. */
+export async function connectionWithTopic({ admin, connect }: Door, topic: string): Promise<Connection> {
+  const connection = connect();
+  await admin.logIn(connection);
+  await createTopic(connection, { name: topic, partitions: 1, replicas: 1 });
+  const batch = recordBatch({ count: 1, valueBytes: 1, timestampMs: Date.now() });
+  return until("a leader", { limitMs: 30_000 }, async () =>
+    (await produce(connection, { topic, partition: 0, batch })) === 0 ? connection : undefined,
+  );
+}
+
+/** One broker of Tidemark on which clients log in, with or without TLS. */
+export interface ClosedCluster extends Door {
+  readonly pid: number;
+  readonly entry: Entry;
   /** Makes a user who may write to a topic. */
   writerOf(topic: string): ScramUser;
 }
@@ -28,16 +65,17 @@ export async function withClosedCluster<T>(
   { hasTls }: { hasTls: boolean },
   use: (cluster: ClosedCluster) => Promise<T>,
 ): Promise<T> {
-  rmSync(FOLDER, { recursive: true, force: true });
-  mkdirSync(FOLDER, { recursive: true });
-  const [data, file] = [path.join(FOLDER, "data"), path.join(FOLDER, "cluster.yaml")];
+  const folder = path.join(root, ".cache", "bench", `closed-${++clusters}`);
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+  const [data, file] = [path.join(folder, "data"), path.join(folder, "cluster.yaml")];
   const listener = { port: 9092, authentication: {}, ...(hasTls ? { tls: {} } : {}) };
   const spec = { replicas: 1, listeners: [listener], authorization: {} };
   const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "closed" }, spec };
   writeFileSync(file, JSON.stringify(cluster));
   const command = path.join(root, "node_modules", ".bin", "tidemark");
   const flags = ["up", "--data", data, "--port", "0", "--file", file];
-  const supervisor = start(command, flags, { folder: FOLDER, logFile: path.join(FOLDER, "log") });
+  const supervisor = start(command, flags, { folder, logFile: path.join(folder, "log") });
   const read = (name: string): string => readFileSync(path.join(data, name), "utf8");
   const processes: number[] = [];
   const tidemark = (...args: string[]): string =>
@@ -53,19 +91,16 @@ export async function withClosedCluster<T>(
       const { controller, brokers } = JSON.parse(read("cluster.json")) as ClusterFile;
       const [host = "", port = ""] = brokers[0]?.kafka.split(":") ?? [];
       const at = { host, port: Number(port) };
-      // Made once: a client does not read its certificates again for each connection.
-      const tls = hasTls ? { ...at, secureContext: createSecureContext({ ca: read("tls/ca.crt") }) } : null;
-      const admin = new ScramUser("admin", read("admin-password").trim());
-      const connect = (): Connection => new Connection(at, tls === null ? undefined : () => connectTls(tls));
-      const connection = connect();
-      await admin.logIn(connection).finally(() => connection.close());
+      const entry = { at, ca: hasTls ? read("tls/ca.crt") : null, password: read("admin-password").trim() };
+      const door = doorOf(entry);
+      await logInOnce(door);
       processes.push(controller.pid, brokers[0]?.pid ?? 0);
-      return { pid: brokers[0]?.pid ?? 0, admin, connect, writerOf };
+      return { pid: brokers[0]?.pid ?? 0, ...door, entry, writerOf };
     });
     return await use(running);
   } finally {
     await end([supervisor], 20_000);
     await end(processes, 0);
-    rmSync(FOLDER, { recursive: true, force: true });
+    rmSync(folder, { recursive: true, force: true });
   }
 }

@@ -4,6 +4,7 @@ import { correlationIdOf, SIZE_BYTES } from "../broker/wire/frame.ts";
 import { Writer } from "../broker/wire/writer.ts";
 
 const CORRELATION_BYTES = 4;
+const NO_TAGS = 0;
 const ANSWER_BYTES_MAX = 128 * 1024 * 1024;
 
 interface Waiting {
@@ -31,9 +32,10 @@ export class Connection {
     this.socket.on("close", () => this.end());
   }
 
-  /** Sends a body with a header of a version before tagged fields came; answers the body that comes back. */
-  request(apiKey: number, version: number, body: Buffer): Promise<Uint8Array> {
-    if (!this.isOpen) return Promise.reject(new Error("the connection has ended"));
+  /** Sends a body; answers the one that comes back. `hasTags`: the headers of this version have tagged fields. */
+  async request(asked: { apiKey: number; version: number; hasTags: boolean; body: Buffer }): Promise<Uint8Array> {
+    const { apiKey, version, hasTags, body } = asked;
+    if (!this.isOpen) throw new Error("the connection has ended");
     const correlation = ++this.correlation;
     const header = new Writer();
     header.int32(0);
@@ -41,11 +43,14 @@ export class Connection {
     header.int16(version);
     header.int32(correlation);
     header.nullableString("bench");
+    if (hasTags) header.int8(NO_TAGS);
     header.patchInt32(0, header.sizeBytes - SIZE_BYTES + body.length);
-    return new Promise((resolve, reject) => {
-      this.waiting.set(correlation, { resolve, reject });
-      this.socket.write(Buffer.concat([...header.chunks(), body]));
-    });
+    const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
+    this.waiting.set(correlation, { resolve, reject });
+    this.socket.write(Buffer.concat([...header.chunks(), body]));
+    const answer = await promise;
+    // Neither system puts tagged fields into the header of an answer: their number, zero, is all there is.
+    return hasTags ? answer.subarray(1) : answer;
   }
 
   get inFlight(): number {

@@ -3,6 +3,7 @@ import path from "node:path";
 import type { Context } from "./figures/context.ts";
 import { describeMachine } from "./machine.ts";
 import type { Held } from "./memory.ts";
+import { plotsOf } from "./plots.ts";
 import { type Row, tableOf } from "./report.ts";
 
 const KAFKA_VERSION = /<kafka\.version>([^<]+)</.exec(
@@ -15,12 +16,35 @@ const paragraph = (...lines: string[]): string => lines.join(" ");
 /** How each figure is measured, as far as no number of the run is in it. */
 const notes: readonly string[] = [
   paragraph(
-    "- Over many partitions: one topic and one producer, which fills a batch for each partition by turns, so that",
-    "batches are smaller the more partitions there are; one run each, on brokers that are warm.",
+    "- Over many partitions: one topic and one producer, which fills a batch for each partition by turns; one run",
+    "each, on brokers that are warm. Every partition has got a record before, so that the making of its files is",
+    "left out.",
+  ),
+  paragraph(
+    "- Many partitions: one broker alone, with topics of 100 partitions and a record of an idempotent producer in",
+    "each. Tidemark runs as the bundle that npm and the image have, and its controller is left out; Kafka's is in",
+    "its broker. Memory, open files and idle time are taken two minutes after the last record. A start lasts from",
+    "the end of the old process until every partition tells its end offset, with the files in the page cache. Every",
+    "partition gets a record before the stop and before the kill. The fetch is of a session with all partitions,",
+    "one of which has a record to return.",
+    "Each kind of request warms up for only 2 s, which leaves Kafka's JVM cold: look at growth, not at ratios.",
+  ),
+  paragraph(
+    "- Many connections: the same lone broker. Each connection has made one request. Busy ones produce 2,000",
+    "records of 100 B a second together, each in a request of its own. Where a process may not open 50,000 files,",
+    "that row is scaled up from as many connections as it may have, and says so.",
+  ),
+  paragraph(
+    "- `tidemark produce`: the packaged command reads a million lines of 100 B from a file, and its start counts.",
+    "The topic holds as many records more afterwards.",
   ),
   paragraph(
     "- A record at a time: 1 KB with acks=all to the leader of one partition, each sent when the one before is",
     "acknowledged, by a client in Node that adds nothing of its own.",
+  ),
+  paragraph(
+    "- One and two brokers: each leads a partition without followers, and has up to 1,000 requests of one connection",
+    "waiting. The client shares their cores. What counts is how the log ends grow.",
   ),
   paragraph(
     "- Over TLS: clients and brokers speak TLS 1.3 with P-256 certificates. Tidemark is started as",
@@ -39,6 +63,14 @@ const notes: readonly string[] = [
     "- Time without a leader: the longest pause between two acknowledgements of one partition, seen by a probe",
     "that sends one record every 10 ms to each of six partitions and asks every 20 ms who leads, so that no",
     "client's back-off is measured.",
+  ),
+  paragraph(
+    "- Control plane: `make scale` ([testing](testing.md#a-hundred-brokers)). A real API server, whose etcd does not",
+    "sync, and two operators; one program plays the brokers over TLS, and parses each change once for all of them.",
+    "Topics have ten partitions. Bytes are those of all versions of MetadataShards that a watch shows, for an ISR",
+    "change the mean of 100 or more. In a restart a broker hands over, stops, returns, joins its ISRs 25 partitions at",
+    "a time, and gets its leaderships back. The operator is killed together with a broker; the first election is",
+    "over when all other brokers have registered with the standby and know the new leaders.",
   ),
   paragraph(
     "- End to end at a steady 2,000 records/s: one JVM produces 1 KB records over six partitions and reads them;",
@@ -62,6 +94,22 @@ const notes: readonly string[] = [
     "is stored in the end is what was committed last.",
   ),
   paragraph(
+    "- One joins: Java consumers with `group.protocol=consumer` in one JVM, with heartbeats every 5 s as by default.",
+    "Each partition gets one record a second. A wait lasts from the call that produces a record until the poll that",
+    "returns it. A run is one join, until every partition is read again; the first is left out. No record was skipped.",
+  ),
+  paragraph(
+    "- Share group: its members are in one JVM, and read and accept what a producer sends at a steady rate. All that",
+    "the brokers use meanwhile counts. That at least nine tenths of what is appended is read is checked against the",
+    "log ends.",
+  ),
+  paragraph(
+    "- Transactions: ten producers in one JVM, each with a transactional id of its own and the client's own settings,",
+    "write to six partitions; the topic holds at least as many records afterwards as were committed. A commit: one",
+    "record in one partition, from the EndTxn request until its answer, and until the answer to a fetch that waits",
+    "for it with `isolation.level=read_committed`, by a client in Node that adds nothing of its own.",
+  ),
+  paragraph(
     "- Over HTTP: eight connections post to one of three brokers, which sends the records on to their leaders; as",
     "many records are in the topic afterwards as were acknowledged. Readers of events: 100 records of 100 B a",
     "second, ten at a time; the greatest memory of their broker meanwhile, less what it was before; every reader",
@@ -69,9 +117,13 @@ const notes: readonly string[] = [
   ),
   paragraph(
     "- Logins: one broker with `authentication: {}`; 32 at a time, each on a new connection that is closed behind it,",
-    "by a client that keeps what it has worked out of the password. A TLS handshake takes the client longer than the",
-    "broker, so there the broker's processor time counts. That of produce requests of one record is taken with one",
-    "ACL, and with 10,000 more, half of which concern the user.",
+    "by a client that keeps what it has worked out of the password; TLS agrees on keys by X25519. The producer",
+    "beside them sends a batch every 5 ms, its time counted from when it was due. The client that logs in shares the",
+    "machine's cores with both.",
+  ),
+  paragraph(
+    "- ACLs: two such brokers, one with a single ACL and one with 10,000 more, half of which concern the user; 20",
+    "alternating pairs of a second each, with requests of one record.",
   ),
   paragraph(
     "- Compaction: a million records of 1 KB with 50,000 keys on one replica, in segments of 64 MiB, compacted",
@@ -105,12 +157,13 @@ export function documentOf({ extent, client }: Context, { command, rows, held, m
     "",
     tableOf(rows),
     "",
+    ...plotsOf(rows).flatMap(({ file, title }) => [`## ${title}`, `![${title}, beside Apache Kafka](${file})`, ""]),
     "## How it is measured",
     paragraph(
       "- Figures are medians (least … greatest); min.insync.replicas is 2. Load, latency, tail and commits:",
       `${extent.runs} runs of ${extent.windowMs / 1000} s for each system, by turns,`,
       `on brokers warmed until two successive runs of ${extent.warmUpWindowMs / 1000} s`,
-      `differed by less than 10 % (at most ${extent.warmUpRunsMax} runs); the first`,
+      `differed by less than 10 % (at most ${extent.warmUpRunsMax} of them); the first`,
       `${extent.clientWarmUpMs / 1000} s of a client are left out.`,
     ),
     paragraph(

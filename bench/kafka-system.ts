@@ -5,7 +5,16 @@ import type { Access } from "./access.ts";
 import { javaArguments, run } from "./jars.ts";
 import { type KafkaTls, kafkaTls, propertiesOf } from "./kafka-tls.ts";
 import { nowMs } from "./machine.ts";
-import { end, type Running, type RunningBroker, start, type StartOptions, type System, untilUsable } from "./system.ts";
+import {
+  brokerCountOf,
+  end,
+  type Running,
+  type RunningBroker,
+  start,
+  type StartOptions,
+  type System,
+  untilUsable,
+} from "./system.ts";
 
 interface Node {
   readonly id: number;
@@ -31,11 +40,11 @@ function settingsOf(
     "inter.broker.listener.name": protocol,
     "listener.security.protocol.map": `CONTROLLER:${protocol},${protocol}:${protocol}`,
     "log.dirs": path.join(folder, "data"),
-    "default.replication.factor": 3,
-    "min.insync.replicas": 2,
-    "offsets.topic.replication.factor": 3,
-    "transaction.state.log.replication.factor": 3,
-    "transaction.state.log.min.isr": 2,
+    "default.replication.factor": nodes.length,
+    "min.insync.replicas": Math.min(2, nodes.length),
+    "offsets.topic.replication.factor": nodes.length,
+    "transaction.state.log.replication.factor": nodes.length,
+    "transaction.state.log.min.isr": Math.min(2, nodes.length),
     ...tls?.settings,
     ...config,
   };
@@ -59,6 +68,11 @@ const brokerArguments = (jars: string): string[] => [
   "-XX:+ExplicitGCInvokesConcurrent",
 ];
 
+function startNode(jars: string, home: string): number {
+  const args = [...brokerArguments(jars), "kafka.Kafka", path.join(home, "server.properties")];
+  return start("java", args, { folder: home, logFile: path.join(home, "log") });
+}
+
 async function activeController(
   jars: string,
   brokers: readonly RunningBroker[],
@@ -76,15 +90,16 @@ async function activeController(
   return broker.pid;
 }
 
-/** Apache Kafka in KRaft mode: three nodes, each broker and controller, with its own defaults. */
+/** Apache Kafka in KRaft mode: each node is broker and controller, with its own defaults. */
 export const kafkaSystem = (jars: string): System => ({
   name: "Apache Kafka",
-  async start(folder, { config, hasTls } = {}): Promise<Running> {
+  async start(folder, startOptions = {}): Promise<Running> {
+    const { config, hasTls } = startOptions;
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
     const tls = hasTls === true ? kafkaTls(folder) : undefined;
     const ports = await freePorts("127.0.0.1", 6);
-    const nodes = [1, 2, 3].map((id) => ({
+    const nodes = [1, 2, 3].slice(0, brokerCountOf(startOptions)).map((id) => ({
       id,
       clientPort: ports[id - 1] as number,
       controllerPort: ports[id + 2] as number,
@@ -97,14 +112,12 @@ export const kafkaSystem = (jars: string): System => ({
     }
     const startAtMs = nowMs();
     const brokers = nodes.map((node) => {
-      const home = path.join(folder, `${node.id}`);
-      const args = [...brokerArguments(jars), "kafka.Kafka", path.join(home, "server.properties")];
-      const pid = start("java", args, { folder: home, logFile: path.join(home, "log") });
+      const pid = startNode(jars, path.join(folder, `${node.id}`));
       return { id: node.id, host: "127.0.0.1", port: node.clientPort, pid, access: tls?.access };
     });
     const pids = brokers.map((broker) => broker.pid);
     try {
-      await untilUsable(brokers[0] as RunningBroker, pids);
+      await untilUsable(brokers[0] as RunningBroker, pids, nodes.length);
     } catch (error) {
       await end(pids, 0);
       throw new Error(`Kafka did not start: ${readFileSync(path.join(folder, "1", "log"), "utf8")}`, { cause: error });
@@ -114,6 +127,7 @@ export const kafkaSystem = (jars: string): System => ({
       pids,
       startMs: nowMs() - startAtMs,
       controllerPid: () => activeController(jars, brokers, tls?.access),
+      revive: async () => (pids[0] = startNode(jars, path.join(folder, "1"))),
       stop: async (options = {}) => {
         await end(pids, 10_000);
         if (options.keepsData !== true) rmSync(folder, { recursive: true, force: true });

@@ -12,6 +12,8 @@ export interface Load {
   readonly batchBytes: number;
   readonly lingerMs: number;
   readonly producers: number;
+  /** Left out: none. */
+  readonly compression?: "lz4";
 }
 
 /** When a load is measured. */
@@ -64,6 +66,7 @@ function performanceArguments(jars: string, running: Running, load: Load): strin
     "reporting-interval": 1000,
   });
   const properties = ["acks=all", `linger.ms=${load.lingerMs}`, `batch.size=${load.batchBytes}`];
+  if (load.compression !== undefined) properties.push(`compression.type=${load.compression}`);
   // Ten full queues of one-record batches would keep the client's garbage collector busy instead of the brokers.
   if (load.producers > 1) properties.push("buffer.memory=1048576");
   const access = running.brokers[0]?.access;

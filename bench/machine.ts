@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
 
 /** Ticks of utime and stime in /proc: USER_HZ, 100 on every Linux that Node runs on. */
@@ -31,6 +31,9 @@ export function residentBytes(pid: number): number {
   if (match === null) throw new Error(`process ${pid} has no resident memory: it has ended`);
   return Number(match[1]) * 1024;
 }
+
+/** Files and sockets that a process has open. */
+export const openFilesOf = (pid: number): number => readdirSync(`/proc/${pid}/fd`).length;
 
 export const describeMachine = (): string =>
   `${cpus().length} × ${cpus()[0]?.model ?? "unknown processor"}, ` +

@@ -9,6 +9,7 @@ import { kafkaJars, root } from "./jars.ts";
 import { kafkaSystem } from "./kafka-system.ts";
 import { describeMachine, nowMs } from "./machine.ts";
 import { holdMemory } from "./memory.ts";
+import { plotsOf } from "./plots.ts";
 import { tableOf } from "./report.ts";
 import { killStartedAtExit } from "./system.ts";
 import { tidemarkSystem } from "./tidemark-system.ts";
@@ -17,15 +18,18 @@ const help = `Usage: node bench/main.ts [--quick] [--figures LIST] [--system NAM
   --quick          two short runs: shows that everything works, not what is true
   --runs N         measured runs of each figure (default: 5)
   --seconds N      length of a measured run of load or latency (default: 60)
-  --warm-ups N     most runs of 60 s before them, until two successive ones differ by less than 10 % (default: 6)
+  --warm-ups N     most runs before them, until two successive ones differ by less than 10 % (default: 6)
+  --warm-up-seconds N   length of such a run (default: 60)
   --figures LIST   of these (default: all):
                    ${figureNames.join(",")}
   --system NAME    tidemark or kafka alone
-  --out FILE       where to write the table (default: docs/benchmarks.md, only for a whole bench that is not quick)`;
+  --out FILE       where to write the table, with its plots beside it
+                   (default: docs/benchmarks.md, only for a whole bench that is not quick)`;
 
 const full: Extent = {
   runs: 5,
   windowMs: 60_000,
+  coldWindowMs: 60_000,
   warmUpWindowMs: 60_000,
   clientWarmUpMs: 10_000,
   warmUpRunsMax: 6,
@@ -34,23 +38,28 @@ const full: Extent = {
 const quick: Extent = {
   runs: 2,
   windowMs: 10_000,
+  coldWindowMs: 20_000,
   warmUpWindowMs: 20_000,
   clientWarmUpMs: 5000,
   warmUpRunsMax: 1,
   backlogRecords: 300_000,
 };
 
+type Asked = { quick: boolean } & Partial<Record<"runs" | "seconds" | "warm-ups" | "warm-up-seconds", string>>;
+
 /** What is asked for on the command line, over what is usual; undefined when a number is none. */
-function extentOf(asked: { quick: boolean; runs?: string; seconds?: string; "warm-ups"?: string }): Extent | undefined {
+function extentOf(asked: Asked): Extent | undefined {
   const usual = asked.quick ? quick : full;
+  const windowMs = Number(asked.seconds ?? usual.windowMs / 1000) * 1000;
   const extent = {
     ...usual,
     runs: Number(asked.runs ?? usual.runs),
-    windowMs: Number(asked.seconds ?? usual.windowMs / 1000) * 1000,
+    windowMs,
+    clientWarmUpMs: Math.min(usual.clientWarmUpMs, windowMs),
+    warmUpWindowMs: Number(asked["warm-up-seconds"] ?? usual.warmUpWindowMs / 1000) * 1000,
     warmUpRunsMax: Number(asked["warm-ups"] ?? usual.warmUpRunsMax),
   };
-  const isSound = [extent.runs, extent.windowMs, extent.warmUpRunsMax].every((n) => Number.isInteger(n) && n >= 1);
-  return isSound ? extent : undefined;
+  return Object.values(extent).every((n) => Number.isInteger(n) && n >= 1) ? extent : undefined;
 }
 
 /** This run as `make` takes it. */
@@ -66,6 +75,7 @@ async function main(): Promise<number> {
       runs: { type: "string" },
       seconds: { type: "string" },
       "warm-ups": { type: "string" },
+      "warm-up-seconds": { type: "string" },
       figures: { type: "string", default: figureNames.join(",") },
       system: { type: "string" },
       out: { type: "string" },
@@ -91,16 +101,18 @@ async function main(): Promise<number> {
   const startMs = nowMs();
   const held = await holdMemory(path.join(root, ".cache", "bench"));
   say(held.says);
-  const rows = await allFigures(context, wanted).finally(held.release);
+  const { rows, failed } = await allFigures(context, wanted).finally(held.release);
   console.log(`\n${tableOf(rows)}\n`);
   const isWhole = !values.quick && wanted.size === figureNames.length && context.systems.length === 2;
   const out = values.out ?? (isWhole ? path.join(root, "docs", "benchmarks.md") : undefined);
   if (out !== undefined) {
     const minutes = Math.round((nowMs() - startMs) / 60_000);
     writeFileSync(out, documentOf(context, { command: typed(), rows, held, minutes }));
+    for (const { file, svg } of plotsOf(rows)) writeFileSync(path.join(path.dirname(out), file), svg);
     say(`written: ${out}`);
   }
-  return 0;
+  if (failed.length > 0) console.error(`bench: without ${failed.join(", ")}`);
+  return failed.length === 0 ? 0 : 1;
 }
 
 killStartedAtExit();

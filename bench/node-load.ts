@@ -1,7 +1,8 @@
+import { writeBatchHeader } from "../broker/wire/record-batch.ts";
 import type { Latencies, Load, SteadyLoad, Window, WindowTimes } from "./load.ts";
 import { cpuSeconds, nowMs, residentBytes, sleep } from "./machine.ts";
 import { percentile } from "./statistics.ts";
-import type { Running } from "./system.ts";
+import { produceSurely, type Running } from "./system.ts";
 import { openConnection, type Place } from "./access.ts";
 import type { Connection } from "./connection.ts";
 import { fetchRecords, metadata, nextOffset, produce, recordBatch } from "./requests.ts";
@@ -34,15 +35,36 @@ const closeAll = (lanes: readonly Lane[]): void => {
   for (const lane of lanes) lane.connection.close();
 };
 
+/** Makes a batch the next one of an idempotent producer. Sending copies it, so one batch serves all. */
+function stamp(
+  batch: Buffer,
+  { count, ...producer }: { count: number; producerId: number; baseSequence: number },
+): void {
+  const sentMs = Date.now();
+  const records = { recordsCount: count, lastOffsetDelta: count - 1, baseTimestamp: sentMs, maxTimestamp: sentMs };
+  writeBatchHeader(batch, { ...records, ...producer, producerEpoch: 0, attributes: 0 });
+}
+
 /** Sends batches as fast as five in flight for each lane allow; see measureLoad, which does it with Kafka's program. */
-export async function nodeLoad(running: Running, load: Load, times: WindowTimes): Promise<Window> {
+export async function nodeLoad(
+  running: Running,
+  load: Load & { readonly isIdempotent?: boolean },
+  times: WindowTimes,
+): Promise<Window> {
   const count = Math.max(1, Math.floor(load.batchBytes / (load.recordBytes + recordOverheadBytes)));
   const batch = recordBatch({ count, valueBytes: load.recordBytes, timestampMs: Date.now() });
   const lanes = await openLanes(running, load.topic, load.producers);
+  const sequences = lanes.map(() => 0);
+  if (load.isIdempotent === true) {
+    // A batch that a new leader refuses would leave a gap in the sequence.
+    for (const { connection, partition } of lanes) await produceSurely(connection, { ...load, partition, batch });
+  }
   let records = 0;
   let isStopped = false;
-  const send = async (lane: Lane): Promise<void> => {
+  const send = async (lane: Lane, producerId: number): Promise<void> => {
     while (!isStopped) {
+      if (load.isIdempotent === true)
+        stamp(batch, { count, producerId, baseSequence: count * sequences[producerId]!++ });
       const code = await produce(lane.connection, { topic: load.topic, partition: lane.partition, batch });
       if (code === 0) records += count;
       else if (passingCodes.has(code)) await sleep(20);
@@ -50,7 +72,7 @@ export async function nodeLoad(running: Running, load: Load, times: WindowTimes)
     }
   };
   let failure: unknown;
-  const senders = lanes.flatMap((lane) => Array.from({ length: 5 }, () => send(lane)));
+  const senders = lanes.flatMap((lane, at) => Array.from({ length: 5 }, () => send(lane, at)));
   const ended = Promise.all(senders).catch((error: unknown) => {
     failure = error;
   });

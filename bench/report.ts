@@ -6,8 +6,12 @@ export const groups = [
   "Consume",
   "Latency",
   "Failover",
+  "Control plane",
   "Groups",
+  "Transactions",
   "Memory and start",
+  "Many partitions",
+  "Many connections",
   "HTTP",
   "Logins",
   "Compaction",
@@ -24,9 +28,20 @@ export interface Row {
   readonly target?: number;
   /** A limit on Tidemark's own figure, where the aim is not a ratio. */
   readonly limit?: number;
+  readonly point?: Point;
 }
 
-const digits = (value: number): string =>
+/** Where a row stands in a plot. */
+export interface Point {
+  readonly over: "partitions" | "connections";
+  /** Title of its panel. */
+  readonly panel: string;
+  readonly count: number;
+  /** The table leaves the row out. */
+  readonly isOnlyPlotted: boolean;
+}
+
+export const digits = (value: number): string =>
   value >= 100 ? Math.round(value).toLocaleString("en-US") : value.toPrecision(value < 1 ? 2 : 3);
 
 function cell(summary: Summary | undefined, unit: string): string {
@@ -72,7 +87,7 @@ function lineOf(row: Row): string {
 export function tableOf(rows: readonly Row[]): string {
   const head = "| figure | Tidemark | Apache Kafka | ratio | aim | reached |\n|---|---|---|---|---|---|";
   const lines = groups.flatMap((group) => {
-    const members = rows.filter((row) => row.group === group);
+    const members = rows.filter((row) => row.group === group && row.point?.isOnlyPlotted !== true);
     return members.length === 0 ? [] : [`| **${group}** | | | | | |`, ...members.map(lineOf)];
   });
   return [head, ...lines].join("\n");

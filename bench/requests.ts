@@ -104,7 +104,7 @@ export async function produce(
 /** One partition, at most `maxBytes` (at least one batch). */
 export async function fetchRecords(
   connection: Connection,
-  from: { topic: string; partition: number; offset: number; maxBytes: number },
+  from: { topic: string; partition: number; offset: number; maxBytes: number; isCommittedOnly?: boolean },
 ): Promise<{ errorCode: number; highWatermark: number; records: Uint8Array }> {
   const { topic, maxBytes } = from;
   const partition = {
@@ -116,6 +116,7 @@ export async function fetchRecords(
     maxWaitMs: FETCH_WAIT_MS,
     minBytes: 1,
     maxBytes,
+    isolationLevel: from.isCommittedOnly === true ? 1 : 0,
     topics: [{ topic, partitions: [partition] }],
     forgottenTopicsData: [],
   });

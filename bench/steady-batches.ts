@@ -42,9 +42,9 @@ export class SteadyProducer {
   private isOver = false;
   private readonly sent: Sent[] = [];
 
-  constructor(load: SteadyBatches) {
+  constructor(load: SteadyBatches, connection = new Connection(load.leader)) {
     this.load = load;
-    this.connection = new Connection(load.leader);
+    this.connection = connection;
     this.ended = this.run();
   }
 

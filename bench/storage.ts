@@ -37,9 +37,11 @@ async function openLog(folder: string, shared: SharedStorage): Promise<Partition
     isCleanStart: false,
     shared,
   });
-  log.onFailure = (error) => {
-    throw error;
-  };
+  log.listen({
+    onLogFailure: (error) => {
+      throw error;
+    },
+  });
   return log;
 }
 

@@ -10,6 +10,8 @@ export interface RunningBroker extends Broker {
   readonly pid: number;
   /** Where it serves the HTTP API; undefined unless it was started with that. */
   readonly httpUrl?: string | undefined;
+  /** Where Prometheus scrapes it; undefined for Kafka, which needs an exporter. */
+  readonly metricsUrl?: string;
   /** Undefined unless it was started with TLS. */
   readonly access?: Access | undefined;
 }
@@ -24,9 +26,13 @@ export interface StartOptions {
   readonly servesHttp?: boolean;
   /** Clients and processes speak TLS. */
   readonly hasTls?: boolean;
+  /** One broker in the place of three, for what a single process costs. Tidemark then runs as it is packaged. */
+  readonly isAlone?: boolean;
 }
 
-/** A cluster of three brokers that runs on this machine. */
+export const brokerCountOf = ({ isAlone }: StartOptions): number => (isAlone === true ? 1 : 3);
+
+/** A cluster that runs on this machine. */
 export interface Running {
   readonly brokers: readonly RunningBroker[];
   /** The processes whose processor time counts as the brokers': Tidemark's controller too, as Kafka's is inside. */
@@ -35,6 +41,8 @@ export interface Running {
   controllerPid(): Promise<number>;
   /** From the first process to the first record acknowledged with acks=all by a topic on all three, milliseconds. */
   readonly startMs: number;
+  /** Starts the first broker again, whose process has ended. Resolves to the new pid, at the latest when it serves. */
+  revive?(): Promise<number>;
   /** Ends every process, cleanly where it can, and removes the data unless `keepsData`. */
   stop(options?: { keepsData?: boolean }): Promise<void>;
 }
@@ -44,6 +52,9 @@ export interface System {
   /** Starts three brokers in `folder`, from nothing unless it `keepsData` of an earlier start. */
   start(folder: string, options?: StartOptions): Promise<Running>;
 }
+
+/** Other programs may have most of the machine meanwhile. */
+const START_MS_MAX = 300_000;
 
 const started = new Set<number>();
 
@@ -158,18 +169,18 @@ export async function withConnection<T>(address: Place, use: (connection: Connec
 }
 
 /**
- * Waits until three brokers are known and a topic on all of them takes a record with acks=all. Addresses are asked
+ * Waits until `count` brokers are known and a topic on all of them takes a record with acks=all. Addresses are asked
  * for anew each time: after a restart the first answer may still have those of the brokers' earlier lives.
  */
-export async function untilUsable(address: Place, pids: readonly number[]): Promise<void> {
-  await until("three brokers", { limitMs: 60_000, pids }, () =>
+export async function untilUsable(address: Place, pids: readonly number[], count = 3): Promise<void> {
+  await until("all brokers", { limitMs: START_MS_MAX, pids }, () =>
     withConnection(address, async (connection) =>
-      (await metadata(connection, null)).brokers.length === 3 ? true : undefined,
+      (await metadata(connection, null)).brokers.length === count ? true : undefined,
     ),
   );
-  await makeTopic(address, { name: "usable", partitions: 1 });
+  await makeTopic(address, { name: "usable", partitions: 1, replicas: count });
   const batch = recordBatch({ count: 1, valueBytes: 10, timestampMs: Date.now() });
-  await until("a record acknowledged", { limitMs: 60_000, pids }, () =>
+  await until("a record acknowledged", { limitMs: START_MS_MAX, pids }, () =>
     withConnection(address, async (connection) => {
       const { brokers, partitions } = await metadata(connection, "usable");
       const broker = brokers.find(({ id }) => id === partitions[0]?.leader);
@@ -183,16 +194,16 @@ export async function untilUsable(address: Place, pids: readonly number[]): Prom
 }
 
 /**
- * Makes a topic of min.insync.replicas 2 on three replicas, or of one partition on brokers that are named, and waits
+ * Makes a topic on so many replicas (three unless said), or of one partition on brokers that are named, and waits
  * until every partition has a leader and all its replicas.
  */
 export async function makeTopic(
   address: Place,
-  topic: { name: string; partitions: number; replicas?: readonly number[]; config?: Record<string, string> },
+  topic: { name: string; partitions: number; replicas?: number | readonly number[]; config?: Record<string, string> },
 ): Promise<void> {
   const { replicas = 3 } = topic;
   const count = typeof replicas === "number" ? replicas : replicas.length;
-  const config = { "min.insync.replicas": "2", ...topic.config };
+  const config = { "min.insync.replicas": `${Math.min(2, count)}`, ...topic.config };
   await until(`topic ${topic.name}`, { limitMs: 120_000 }, () =>
     withConnection(address, async (connection) => {
       const code = await createTopic(connection, { ...topic, replicas, config });

@@ -1,11 +1,9 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { createInterface } from "node:readline";
 import { javaArguments } from "./jars.ts";
 import { bootstrapOf, flagsOf, javaSource } from "./load.ts";
 import { recordsIn } from "./log-ends.ts";
 import { cpuSeconds, idleSeconds, nowMs, sleep } from "./machine.ts";
-import { endsWithBench, type Running, until } from "./system.ts";
+import { type Running, until } from "./system.ts";
+import { Talker } from "./talker.ts";
 
 /** A steady produce and who reads it as it comes. */
 export interface TailLoad {
@@ -34,64 +32,12 @@ const LEAST_PART = 0.9;
 
 let runs = 0;
 
-/** A program that prints lines while it runs, the last of which is kept. */
-class Talker {
-  private readonly name: string;
-  private readonly child: ChildProcess;
-  private errors = "";
-  private isEnding = false;
-  private failure: Error | undefined;
-  last = "";
-  lines = 0;
-
-  constructor(name: string, args: readonly string[]) {
-    this.name = name;
-    this.child = spawn("java", args, { stdio: ["pipe", "pipe", "pipe"] });
-    endsWithBench(this.child);
-    const { stdout, stderr } = this.child;
-    if (stdout !== null) {
-      createInterface({ input: stdout }).on("line", (line) => {
-        this.last = line;
-        this.lines++;
-      });
-    }
-    stderr?.on("data", (chunk: Buffer) => {
-      this.errors = (this.errors + chunk.toString()).slice(-2000);
-    });
-    this.child.on("error", (error) => {
-      this.failure = error;
-    });
-    this.child.on("close", () => {
-      if (!this.isEnding) this.failure ??= new Error(`${this.name} ended early: ${this.errors}`);
-    });
-  }
-
-  /** The next line that it prints. @throws Error when it has ended, or says nothing for a minute */
-  next(): Promise<string> {
-    const before = this.lines;
-    return until(`a line of ${this.name}`, { limitMs: 60_000 }, async () => {
-      this.check();
-      return this.lines > before ? this.last : undefined;
-    });
-  }
-
-  /** @throws Error when it has ended */
-  check(): void {
-    if (this.failure !== undefined) throw this.failure;
-  }
-
-  /** Tells it to end by itself, or kills it; answers when it has ended. */
-  async end(how: "asked" | "killed"): Promise<void> {
-    if (this.isEnding || this.failure !== undefined) return;
-    this.isEnding = true;
-    const closed = once(this.child, "close");
-    if (how === "asked") this.child.stdin?.end("\n");
-    else this.child.kill("SIGKILL");
-    await closed;
-  }
-}
-
-function producer(jars: string, running: Running, load: TailLoad): Talker {
+/** ProducerPerformance at a steady rate, until it is killed. */
+export function steadyProducer(
+  jars: string,
+  running: Running,
+  load: { topic: string; recordBytes: number; rate: number },
+): Talker {
   const flags = flagsOf({
     topic: load.topic,
     "bootstrap-server": bootstrapOf(running),
@@ -133,7 +79,7 @@ async function coresDuring(running: Running, windowMs: number): Promise<number> 
  * middle and the mean of the others is what consuming takes.
  */
 export async function measureTail(jars: string, running: Running, load: TailLoad): Promise<TailWindow> {
-  const produces = producer(jars, running, load);
+  const produces = steadyProducer(jars, running, load);
   let reads: Talker | undefined;
   try {
     await produces.next();

@@ -3,8 +3,10 @@ import path from "node:path";
 import type { Access } from "./access.ts";
 import { root } from "./jars.ts";
 import { nowMs } from "./machine.ts";
+import { packagedCommand } from "./packaged.ts";
 import { ScramUser } from "./scram-login.ts";
 import {
+  brokerCountOf,
   end,
   isAlive,
   type Running,
@@ -24,6 +26,7 @@ interface ClusterFile {
     readonly id: number;
     readonly pid: number;
     readonly kafka: string;
+    readonly http: string;
     readonly api?: string;
   }[];
 }
@@ -44,35 +47,47 @@ function accessTo(data: string): Access {
 function brokersOf(cluster: ClusterFile, access: Access | undefined): RunningBroker[] {
   return cluster.brokers.map((broker) => {
     const [host, port] = broker.kafka.split(":");
-    return { id: broker.id, pid: broker.pid, host: host as string, port: Number(port), httpUrl: broker.api, access };
+    return {
+      id: broker.id,
+      pid: broker.pid,
+      host: host as string,
+      port: Number(port),
+      httpUrl: broker.api,
+      metricsUrl: `${broker.http}/metrics`,
+      access,
+    };
   });
 }
 
 /** What `up` is told: nothing but places, unless there is more to say. A Cluster's file carries the configuration. */
-function flagsFor(folder: string, { restartsBrokers, servesHttp, hasTls, config }: StartOptions): string[] {
-  const flags = ["up", "--data", path.join(folder, "data"), "--port", "0", "--brokers", "3"];
+function flagsFor(folder: string, options: StartOptions): string[] {
+  const { restartsBrokers, servesHttp, hasTls, config } = options;
+  const replicas = brokerCountOf(options);
+  const flags = ["up", "--data", path.join(folder, "data"), "--port", "0", "--brokers", `${replicas}`];
   if (restartsBrokers === false) flags.push("--no-restart");
   if (servesHttp === true) flags.push("--http-port", "0");
   if (hasTls === true) flags.push("--secure");
   if (config === undefined) return flags;
   const file = path.join(folder, "cluster.yaml");
-  const spec = { replicas: 3, config };
+  const spec = { replicas, config };
   const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "bench" }, spec };
   // JSON is YAML.
   writeFileSync(file, JSON.stringify(cluster));
   return [...flags, "--file", file];
 }
 
-/** Tidemark as a user starts it: the command, three brokers, its own defaults. */
-export const tidemarkSystem: System = {
+/** The Tidemark of a checkout as a user starts it: the command, with its own defaults. */
+export const tidemarkOf = (checkout: string): System => ({
   name: "Tidemark",
   async start(folder, startOptions = {}): Promise<Running> {
     if (startOptions.keepsData !== true) rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
     const data = path.join(folder, "data");
     const logFile = path.join(folder, "log");
-    const command = path.join(root, "node_modules", ".bin", "tidemark");
-    const flags = flagsFor(folder, startOptions);
+    const count = brokerCountOf(startOptions);
+    const packaged = startOptions.isAlone === true ? [await packagedCommand()] : [];
+    const command = packaged.length > 0 ? process.execPath : path.join(checkout, "cli", "tidemark");
+    const flags = [...packaged, ...flagsFor(folder, startOptions)];
     const startAtMs = nowMs();
     const supervisor = start(command, flags, { folder, logFile });
     let cluster: ClusterFile;
@@ -81,10 +96,10 @@ export const tidemarkSystem: System = {
       cluster = await until("cluster.json", { limitMs: 60_000, pids: [supervisor] }, async () => {
         const found = readCluster(data);
         // The file of an earlier start names processes that have ended.
-        return found?.brokers.length === 3 && found.brokers.every(({ pid }) => isAlive(pid)) ? found : undefined;
+        return found?.brokers.length === count && found.brokers.every(({ pid }) => isAlive(pid)) ? found : undefined;
       });
       if (startOptions.hasTls === true) access = accessTo(data);
-      await untilUsable(brokersOf(cluster, access)[0] as RunningBroker, [supervisor]);
+      await untilUsable(brokersOf(cluster, access)[0] as RunningBroker, [supervisor], count);
     } catch (error) {
       await end([supervisor], 0);
       throw new Error(`Tidemark did not start: ${readFileSync(logFile, "utf8")}`, { cause: error });
@@ -98,6 +113,14 @@ export const tidemarkSystem: System = {
       pids,
       startMs,
       controllerPid: async () => (readCluster(data) as ClusterFile).controller.pid,
+      // `up` starts it again by itself.
+      revive: () =>
+        until("the broker's next process", { limitMs: 300_000, pids: [supervisor] }, async () => {
+          const pid = readCluster(data)?.brokers[0]?.pid;
+          if (pid === undefined || !isAlive(pid)) return undefined;
+          remember(pid);
+          return pid;
+        }),
       stop: async (options = {}) => {
         const now = readCluster(data);
         await end([supervisor], 10_000);
@@ -106,4 +129,6 @@ export const tidemarkSystem: System = {
       },
     };
   },
-};
+});
+
+export const tidemarkSystem = tidemarkOf(root);

@@ -6,6 +6,7 @@ import { FakeClock, settle } from "#base/testing/fake-clock.ts";
 import { Broker } from "./broker.ts";
 import type { BrokerPorts } from "./broker-setup.ts";
 import type { Registration, ToBroker, ToController } from "#contract/control.ts";
+import { PieceJoiner } from "#contract/row-pieces.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { ByteStream, ExchangeResult, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
@@ -32,7 +33,8 @@ class World implements Network {
     this.dials++;
     const [near, far] = streamPair();
     const decoder = new LineDecoder(1e6);
-    far.onData = (chunk) => this.heard.push(...(decoder.push(chunk) as ToController[]));
+    const joiner = new PieceJoiner();
+    far.onData = (chunk) => this.heard.push(...joiner.push(decoder.push(chunk), (value) => value as ToController));
     this.stream = far;
     return { kind: "accepted", stream: near };
   }

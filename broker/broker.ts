@@ -2,21 +2,20 @@ import { assert } from "#base/assert.ts";
 import { type Incarnation, NO_TOPIC_ID } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import { Metrics } from "#base/metrics.ts";
+import { ABILITIES } from "#contract/abilities.ts";
 import {
   ANNOUNCE_PATH,
   CONTRACT_VERSION,
   KAFKA_PATH,
-  type KeptMetadata,
   type Refused,
   type Registration,
   REPLICATION_PATH,
 } from "#contract/control.ts";
-import type { MetadataRows } from "#contract/rows.ts";
 import type { ByteStream, ExchangeServer } from "#ports/network.ts";
 import type { BrokerPorts, BrokerSetup } from "./broker-setup.ts";
 import { ControlSession, type Directive } from "./control/control-session.ts";
 import { MetadataFile } from "./control/metadata-file.ts";
-import { type ImageChange, MetadataImage } from "./control/metadata-image.ts";
+import { type ImageChange, type ImageUpdate, MetadataImage } from "./control/metadata-image.ts";
 import { parseAnnouncement } from "./control/parse.ts";
 import { Departure } from "./departure.ts";
 import type { BrokerContext } from "./handlers/context.ts";
@@ -67,9 +66,9 @@ export class Broker {
       image: this.image,
       handlers: {
         registration: () => this.#registration(),
-        keptMetadata: () => this.#keptMetadata(),
+        keptMetadata: () => this.#metadata.newest,
         diskShortage: () => this.#running?.context.space.shortage ?? null,
-        onChange: (change) => this.#onChange(change),
+        onChange: (change, update) => this.#onChange(change, update),
         onRegistered: (registered) => this.#registered(registered.clusterId),
         onDirective: (directive) => this.#onDirective(directive),
         onBanned: (refused) => ends.onBanned(refused),
@@ -129,7 +128,8 @@ export class Broker {
         if (path !== ANNOUNCE_PATH) return { status: 404, body: { error: `nothing at ${path}` } };
         const announcement = parseAnnouncement(body);
         if (announcement === null) return { status: 400, body: { error: "the body is no controller's announcement" } };
-        return { status: this.#session.onAnnouncement(announcement) ? 200 : 409, body: {} };
+        const status = this.#session.onAnnouncement(announcement) ? 200 : 409;
+        return { status, body: { incarnation: this.incarnation } };
       },
     };
   }
@@ -180,8 +180,10 @@ export class Broker {
     this.#isServing = false;
     await running.stop();
     this.#session.stop();
+    const logs = Array.from(running.replicas.replicas(), ({ log }) => log);
+    if (this.#failure === null) await this.#metadata.close();
     if (this.#failure !== null) await this.#failure;
-    else await running.folder.markCleanStop(this.incarnation);
+    else await running.folder.markCleanStop(this.incarnation, logs);
     await running.folder.close();
   }
 
@@ -211,31 +213,38 @@ export class Broker {
       cleanStopOf: folder.cleanStopOf,
       hasIoErrorMark: folder.hasIoErrorMark,
       damaged,
-      metadataVersion: this.#metadata.version,
+      metadataVersion: this.#metadata.newest.version,
+      metadataWriter: this.#metadata.newest.writer,
+      abilities: ABILITIES,
     };
   }
 
-  #keptMetadata(): KeptMetadata | null {
-    const { version } = this.#metadata;
-    if (version === null) return null;
-    const rows = this.image.version === null ? (this.#running?.earlierRows ?? null) : this.image.snapshot();
-    return rows === null ? null : { version, rows };
-  }
-
-  #onChange(change: ImageChange): void {
+  #onChange(change: ImageChange, update: ImageUpdate): void {
     this.#running?.replicas.applyRows(change.rows);
-    this.#updateGroups(change.rows);
+    this.#updateCoordinators(change);
+    if (change.rows.brokers.length > 0) this.#running?.peers.refresh();
     // At every change: the broker may be caught up for a moment only, between two questions of a readiness probe.
     this.#noteIfCaughtUp();
-    this.#metadata.save().catch((error: unknown) => this.#fail(error));
+    this.#metadata.save(update).catch((error: unknown) => this.#fail(error));
   }
 
-  /** This broker coordinates the groups whose partition it leads. Committed offsets go when their topic is deleted. */
-  #updateGroups({ topics, partitions, deletions }: MetadataRows): void {
-    const groups = this.#running?.context.groups;
-    if (groups === undefined) return;
-    if (topics.length > 0 || partitions.length > 0 || deletions.length > 0) groups.refresh();
+  /**
+   * This broker coordinates the groups and transactions whose partition it leads. Committed offsets, and what share
+   * groups have done, go when their topic is deleted.
+   */
+  #updateCoordinators({ rows: { topics, partitions, deletions }, unmentioned }: ImageChange): void {
+    const context = this.#running?.context;
+    if (context === undefined) return;
+    const { groups, transactions, shareStates } = context;
+    const names = new Set([...topics, ...deletions, ...unmentioned].map(({ name }) => name));
+    if (names.size > 0 || partitions.length > 0) {
+      groups.refresh();
+      transactions.refresh();
+      shareStates.refresh();
+    }
+    if (names.size > 0) groups.onTopicsChanged(names);
     if (deletions.length === 0) return;
+    shareStates.forget();
     const deletedIds = new Set(deletions.map(({ topicId }) => topicId));
     const deletedNames = new Set(deletions.map(({ name }) => name));
     // An offset that was committed without a topic id may belong to a newer topic of the same name: then it stays.
@@ -246,6 +255,7 @@ export class Broker {
   #registered(clusterId: string): void {
     assert(this.#running !== null, "a session begins only after recovery");
     const { folder, replicas } = this.#running;
+    this.#running.earlierRows = null;
     folder.adopt(clusterId).catch((error: unknown) => this.#fail(error));
     this.#isServing = true;
     replicas.onSession();

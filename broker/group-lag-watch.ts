@@ -3,6 +3,7 @@ import type { BrokerContext } from "./handlers/context.ts";
 import { committedPartitions, type CommittingGroup, type GroupLag, lagsOf } from "./groups/group-lag.ts";
 import { logEndsOf } from "./peers/log-ends.ts";
 import type { Peers } from "./peers/peers.ts";
+import { sharedPartitions, shareLagsOf, shareProgress } from "./share-group-lag.ts";
 
 /** Callers that ask again within this time get the same answer. */
 const FRESH_MS = 5000;
@@ -39,15 +40,20 @@ export class GroupLagWatch {
   }
 
   async #look(): Promise<void> {
-    const ends = await logEndsOf({ broker: this.#broker, peers: this.#peers }, committedPartitions(this.#groups()));
-    // Offsets that were committed while the ends were asked for count too, so no lag is too great.
-    this.lags = lagsOf(this.#groups(), ends);
+    const shared = [...sharedPartitions(this.#broker)];
+    const wanted = committedPartitions(this.#groups());
+    for (const { topic, partition } of shared) wanted.set(topic, (wanted.get(topic) ?? new Set()).add(partition));
+    const ends = await logEndsOf({ broker: this.#broker, peers: this.#peers }, wanted);
+    // What was committed or finished while the ends were asked for counts too, so no lag is too great.
+    const ofShareGroups = shareLagsOf(await shareProgress(this.#broker, shared), ends);
+    const lags = [...lagsOf(this.#groups(), ends), ...ofShareGroups];
+    this.lags = lags.sort((a, b) => b.records - a.records);
     this.#lookedAtMs = this.#broker.clock.monotonic();
   }
 
   *#groups(): Generator<CommittingGroup> {
     for (const partition of this.#broker.groups.partitions) {
-      for (const { id } of partition.isLoaded ? partition.groups : []) {
+      for (const id of partition.isLoaded ? partition.ids : []) {
         const offsets = partition.offsets(id);
         if (offsets !== undefined) yield { id, offsets };
       }

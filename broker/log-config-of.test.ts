@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import type { TopicId } from "#base/ids.ts";
 import type { MetadataRows } from "#contract/rows.ts";
-import { earlierLogConfigOf } from "./log-config-of.ts";
+import { earlierLogConfigs } from "./log-config-of.ts";
 
 const rows: MetadataRows = {
   brokers: [],
@@ -12,11 +12,11 @@ const rows: MetadataRows = {
 };
 
 test("before the first session a log is opened with what an earlier process was told", () => {
-  const config = earlierLogConfigOf(rows, { topic: "t", broker: "1", static: {} });
+  const config = earlierLogConfigs(rows, { broker: "1", static: {} })("t");
   expect(config).toMatchObject({ flushMessages: 1, segmentBytes: 1_048_576 });
 });
 
 test("a topic that no earlier process knew has what the brokers were started with", () => {
-  const config = earlierLogConfigOf(null, { topic: "t", broker: "1", static: { "log.flush.interval.messages": "7" } });
+  const config = earlierLogConfigs(null, { broker: "1", static: { "log.flush.interval.messages": "7" } })("t");
   expect(config.flushMessages).toBe(7);
 });

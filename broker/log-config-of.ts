@@ -15,13 +15,23 @@ export const logConfigOf = (config: EffectiveConfig, topic: TopicRow | undefined
  * The same before the controller sent this process any metadata: from the rows that an earlier process of this broker
  * stored. Recovery must already sync everything where `flush.messages=1` was in force.
  */
-export function earlierLogConfigOf(
+export function earlierLogConfigs(
   rows: MetadataRows | null,
-  of: { topic: string; broker: string; static: ConfigMap },
-): LogConfig {
+  of: { broker: string; static: ConfigMap },
+): (topic: string) => LogConfig {
+  // The function that is returned must not keep all rows alive.
+  const brokerConfigs = rows?.brokerConfigs ?? [];
   const set = (broker: string): ConfigMap =>
-    rows?.brokerConfigs.find((row) => row.broker === broker)?.config ?? UNKNOWN_TOPIC.config;
-  const topic = rows?.topics.find((row) => row.name === of.topic);
+    brokerConfigs.find((row) => row.broker === broker)?.config ?? UNKNOWN_TOPIC.config;
   const layers = { broker: set(of.broker), cluster: set(""), static: of.static };
-  return effectiveTopicConfig(withFixedConfig(of.topic, topic?.config ?? UNKNOWN_TOPIC.config), layers);
+  const ofTopics = new Map(rows?.topics.map(({ name, config }) => [name, config]));
+  // Most topics set the same: they share one object.
+  const known = new Map<string, LogConfig>();
+  return (topic) => {
+    const own = withFixedConfig(topic, ofTopics.get(topic) ?? UNKNOWN_TOPIC.config);
+    const key = JSON.stringify(own);
+    const config = known.get(key) ?? effectiveTopicConfig(own, layers);
+    known.set(key, config);
+    return config;
+  };
 }

@@ -5,8 +5,9 @@ import type { Logger } from "#base/logging.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
 import type { CheckpointSource, LogStore, StoredName, StoredPartition } from "./replication/log-store.ts";
-import { type DataFolder, folderOf, type PartitionCheckpoint, type PartitionFolder } from "./storage/data-folder.ts";
+import { type DataFolder, folderOf, type PartitionFolder } from "./storage/data-folder.ts";
 import type { LogConfig } from "./storage/log-config.ts";
+import type { OpenOptions } from "./storage/open-options.ts";
 import { PartitionLog } from "./storage/partition-log.ts";
 import { SharedStorage } from "./storage/shared-storage.ts";
 
@@ -19,6 +20,8 @@ export interface LogFoldersPorts {
   readonly clock: Clock;
   readonly logger: Logger;
 }
+
+type Opening = Pick<OpenOptions, "config" | "isCleanStart" | "isIdKnown" | "summary">;
 
 /** The partitions of one data folder, for replication to open, remove and checkpoint. */
 export class LogFolders implements LogStore {
@@ -81,14 +84,14 @@ export class LogFolders implements LogStore {
 
   /** Null for a folder without a topic id: no record was ever written there. It is set aside. */
   async #recoverOne(found: PartitionFolder, config: LogConfig): Promise<StoredPartition | null> {
-    const { folder, topic, partition, topicId } = found;
+    const { folder, topic, partition, topicId, summary } = found;
     if (topicId === null) {
       const aside = await this.#folder.setAside(folder, null);
       this.#ports.logger.warn("a folder without a topic id is kept aside", { folder, aside });
       return null;
     }
     const isCleanStart = this.#folder.wasCleanlyClosed(folder);
-    const stored = await this.#open({ topic, topicId, partition }, { config, isCleanStart });
+    const stored = await this.#open({ topic, topicId, partition }, { config, isCleanStart, isIdKnown: true, summary });
     if (stored.isDamaged) this.#folder.noteDamage(folder);
     return stored;
   }
@@ -98,12 +101,21 @@ export class LogFolders implements LogStore {
     return this.#open(name, { config, isCleanStart: false });
   }
 
-  async #open(name: StoredName, options: { config: LogConfig; isCleanStart: boolean }): Promise<StoredPartition> {
+  async #open(
+    name: StoredName,
+    { config, isCleanStart, isIdKnown = false, summary }: Opening,
+  ): Promise<StoredPartition> {
     const folder = folderOf(name.topic, name.partition);
     const checkpoint = this.#folder.checkpointOf(folder);
+    const { disk, clock, logger } = this.#ports;
     const { log, recovery } = await PartitionLog.open({
-      ...this.#ports,
-      ...options,
+      disk,
+      clock,
+      logger,
+      config,
+      isCleanStart,
+      isIdKnown,
+      summary,
       folder,
       topicId: name.topicId,
       checkpoint,
@@ -136,18 +148,21 @@ export class LogFolders implements LogStore {
       await move();
     } catch (error) {
       if (!isRefusal(error)) throw error;
+      this.#folder.noteOpened(folder, { isOpen: false });
       this.#ports.logger.error("a folder cannot be moved out of the way", { folder, why: error.message });
     }
   }
 
   async checkpoint(partitions: readonly CheckpointSource[]): Promise<void> {
-    const checkpoints = new Map<string, PartitionCheckpoint>();
-    for (const { topic, partition, highWatermark, log } of partitions) {
-      const { recoveryPoint, keptStart: logStart, compaction } = log;
-      const { cleanedEnd } = compaction;
-      checkpoints.set(folderOf(topic, partition), { recoveryPoint, logStart, highWatermark, cleanedEnd });
-    }
+    const checkpoints = partitions.values().map(({ highWatermark, log }) => {
+      const { folder, recoveryPoint, keptStart: logStart, compaction } = log;
+      return [folder, { recoveryPoint, logStart, highWatermark, cleanedEnd: compaction.cleanedEnd }] as const;
+    });
     await this.#folder.writeCheckpoints(checkpoints);
+  }
+
+  async closeUnused(): Promise<void> {
+    await this.#shared.files.closeUnused();
   }
 
   /** Closes every file. */

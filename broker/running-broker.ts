@@ -3,8 +3,9 @@ import type { Logger } from "#base/logging.ts";
 import type { Metrics } from "#base/metrics.ts";
 import { effectiveBrokerConfig, followerThrottledRate } from "#contract/config-values.ts";
 import type { PartitionName } from "#contract/control.ts";
-import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { MetadataRows } from "#contract/rows.ts";
+import { undisturbed } from "#ports/disk.ts";
 import type { BrokerPorts, BrokerSetup } from "./broker-setup.ts";
 import type { ControlSession } from "./control/control-session.ts";
 import type { MetadataFile } from "./control/metadata-file.ts";
@@ -13,10 +14,13 @@ import { GroupLagWatch } from "./group-lag-watch.ts";
 import { BrokerContext } from "./handlers/context.ts";
 import { EffectiveConfig } from "./handlers/effective-config.ts";
 import { addFetchSessionMetrics } from "./handlers/fetch-sessions.ts";
+import { addShareMetrics } from "./shares/share-counts.ts";
 import { addCleanerMetrics } from "./http/cleaner-metrics.ts";
 import { addGroupMetrics } from "./http/group-metrics.ts";
 import { addReplicaMetrics } from "./http/replica-metrics.ts";
-import { earlierLogConfigOf, logConfigOf } from "./log-config-of.ts";
+import { addStandstillMetrics } from "./http/standstill-metrics.ts";
+import { addTransactionMetrics } from "./http/transaction-metrics.ts";
+import { earlierLogConfigs, logConfigOf } from "./log-config-of.ts";
 import { LogFolders } from "./log-folders.ts";
 import { Peers } from "./peers/peers.ts";
 import { LogCleaner } from "./replication/log-cleaner.ts";
@@ -47,8 +51,11 @@ export interface BrokerBase {
 /** Everything that a broker consists of once its data folder is recovered, until it stops. */
 export class RunningBroker {
   readonly folder: DataFolder;
-  /** Rows that an earlier process of this broker stored last; null when none did. */
-  readonly earlierRows: MetadataRows | null;
+  /**
+   * Rows that an earlier process of this broker stored last, of partitions only its own. Null when none did, and once
+   * this one has registered.
+   */
+  earlierRows: MetadataRows | null;
   readonly replicas: ReplicaManager;
   readonly context: BrokerContext;
   /** Null when no listener asks who its clients are. */
@@ -71,8 +78,10 @@ export class RunningBroker {
     const { disk, random, logger } = base.ports;
     const { clusterId, brokerId } = base.setup;
     const folder = await DataFolder.open({ disk, random, logger, clusterId, brokerId });
-    const broker = new RunningBroker(base, folder, await base.metadata.load());
-    const damaged = await broker.replicas.recover();
+    const earlier = await base.metadata.load();
+    const partitions = earlier?.partitions.filter(({ replicas }) => replicas.includes(brokerId)) ?? [];
+    const broker = new RunningBroker(base, folder, earlier && { ...earlier, partitions });
+    const damaged = await undisturbed(disk, () => broker.replicas.recover());
     broker.damaged = [...damaged, ...broker.#missingPartitions()];
     await folder.begin();
     return broker;
@@ -88,6 +97,7 @@ export class RunningBroker {
     const replicas = this.#replicaManager();
     this.replicas = replicas;
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
+    addStandstillMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
     this.context = new BrokerContext({
       brokerId: setup.brokerId,
       clusterId: () => session.clusterId,
@@ -98,6 +108,7 @@ export class RunningBroker {
       replicas,
       controller: session,
       config: this.#config,
+      ask: (broker, question) => this.peers.ask(broker, question),
       access: this.#accessControl(),
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
       onDiskShortage: () => session.hurryHeartbeat(),
@@ -106,6 +117,7 @@ export class RunningBroker {
     this.context.quotas.addMetrics(metrics);
     this.context.space.addMetrics(metrics);
     addFetchSessionMetrics(metrics, this.context.fetchSessions);
+    addShareMetrics(metrics, this.context.shareSessions);
     this.authentication = this.#newAuthentication();
     this.server = new KafkaServer(
       { clock, logger: base.peerLogger },
@@ -114,6 +126,7 @@ export class RunningBroker {
     this.peers = new Peers(ports.network, { broker: this.context, onBug });
     this.lag = new GroupLagWatch({ broker: this.context, peers: this.peers });
     addGroupMetrics(metrics, () => this.lag.lags);
+    addTransactionMetrics(metrics, this.context.transactions);
     this.#cleaner = this.#logCleaner();
     addCleanerMetrics(metrics, this.#cleaner.figures);
   }
@@ -137,6 +150,7 @@ export class RunningBroker {
     // A disk that cannot tell is never looked at again.
     if (this.#base.ports.disk.space !== undefined) void context.space.start();
     this.authentication?.start();
+    context.transactions.start();
     this.#expiry = every(this.#base.ports.clock, context.config().offsetsRetentionCheckIntervalMs, () => {
       context.groups.expire(context.config().offsetsRetentionMinutes * MINUTE_MS);
     });
@@ -151,7 +165,10 @@ export class RunningBroker {
     this.#cleaner.stop();
     this.context.space.stop();
     this.context.groups.stop();
-    await this.replicas.stop();
+    this.context.transactions.stop();
+    this.context.shareStore.stop();
+    this.context.shareStates.stop();
+    await undisturbed(this.#base.ports.disk, () => this.replicas.stop());
   }
 
   #accessControl(): AccessControl | null {
@@ -175,6 +192,10 @@ export class RunningBroker {
     const { ports, setup, image, session, peerLogger, onStorageFailure } = this.#base;
     const config = this.#config;
     const { logRetentionCheckIntervalMs, producerIdExpirationMs } = config.ofBroker();
+    const earlierConfigOf = earlierLogConfigs(this.earlierRows, {
+      broker: String(setup.brokerId),
+      static: setup.config,
+    });
     return new ReplicaManager(
       { clock: ports.clock, network: ports.network, logger: peerLogger },
       {
@@ -189,9 +210,7 @@ export class RunningBroker {
         clusterId: () => session.clusterId,
         brokerEpoch: () => session.brokerEpoch,
         logConfig: (topic) =>
-          image.version === null
-            ? earlierLogConfigOf(this.earlierRows, { topic, broker: String(setup.brokerId), static: setup.config })
-            : logConfigOf(config, image.topicByName(topic)),
+          image.version === null ? earlierConfigOf(topic) : logConfigOf(config, image.topicByName(topic)),
         lagTimeMsMax: () => config.ofBroker().replicaLagTimeMaxMs,
         copyRates: {
           ofLeader: () => config.ofBroker().leaderReplicationThrottledRate,
@@ -219,14 +238,13 @@ export class RunningBroker {
           bytesPerSecond: config.logCleanerIoBytesPerSecondMax,
         };
       },
-      isLeftAlone: (topic) => topic === OFFSETS_TOPIC,
+      isLeftAlone: isCoordinatorTopic,
     });
   }
 
   /** Partitions that an earlier process hosted and that have no log here: a person may have removed their folders. */
   #missingPartitions(): PartitionName[] {
     const missing = (this.earlierRows?.partitions ?? [])
-      .filter((row) => row.replicas.includes(this.#base.setup.brokerId))
       .filter(({ topicId, partition }) => this.replicas.get(topicId, partition) === undefined)
       .map(({ topicId, partition }) => ({ topicId, partition }));
     if (missing.length > 0) this.#base.ports.logger.warn("partitions that were here are gone", { missing });

@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
 import { hostIdentity } from "#adapters/host-identity.ts";
 import { type HttpServer, httpNetwork, serveHttp } from "#adapters/http-network.ts";
+import { collectWhenIdle } from "#adapters/idle-collection.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { openFolder } from "#adapters/node-disk.ts";
 import { ProcessFiles } from "#adapters/process-files.ts";
@@ -24,7 +25,7 @@ import type { ClientSecurity } from "./broker-setup.ts";
 import { readKeys } from "#adapters/key-document.ts";
 import type { AuthorizationRules } from "./security/access-control.ts";
 import { type ListenerLogins, namesEverybody } from "./security/authentication.ts";
-import { METADATA_FILE } from "./control/metadata-file.ts";
+import { METADATA_FILES } from "./control/metadata-file.ts";
 import type { HttpApi } from "./http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
@@ -92,7 +93,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
     allowsPlaintext: () => broker?.allowsPlaintext ?? true,
   });
   const folder = await openFolder(options.dataFolder, {
-    secretFiles: [METADATA_FILE],
+    secretFiles: METADATA_FILES,
     onShortage: files.onShortage,
   });
   // The sockets are bound first, so that the broker registers the ports that it really has. Clients are refused until
@@ -143,6 +144,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
   addCertificateMetrics(started.metrics, certificatesOf(options, certificates), () => nodeClock.now());
   const stopApi = (): Promise<void> => closeApi(api, apiListener);
   stopOnSignals(started, { kafka, http, stopApi, logger });
+  collectWhenIdle(nodeClock);
   await started.start();
   if (apiListener !== null) api = await apiOf(started, options, logger);
   await started.registered();

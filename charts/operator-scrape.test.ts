@@ -14,7 +14,15 @@ const world: World = new World([], { reconciled: (controller, outcome) => metric
 const metrics = new OperatorMetrics(
   {
     isLeader: () => true,
-    clusters: () => [{ namespace: "apps", name: "shop", status: world.control.status() }],
+    clusters: async () => [
+      {
+        cluster: world.control.cluster,
+        lastOverview: await world.control.overview(),
+        heap: { usedBytes: 1, limitBytes: 2 },
+        restarts: { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 },
+      },
+    ],
+    memoryShare: () => 0.5,
     watchStalenessMs: () => world.caches.stalenessMs(),
     queueDepths: () => world.reconcilers.queueDepths(),
   },

@@ -2,6 +2,7 @@ import { Command } from "commander";
 import { aclsCommand, quotasCommand, usersCommand } from "./access/command.ts";
 import { reassignCommand } from "./reassign/command.ts";
 import { collect, adminCommand as command, partitionOption, wholeNumber } from "./terminal/command-options.ts";
+import { transactionsCommand } from "./transactions/command.ts";
 
 const PARTITIONS_MAX = 100_000;
 const REPLICAS_MAX = 32_767;
@@ -79,9 +80,10 @@ function configsCommand(): Command {
   const of = (name: string, summary: string): Command =>
     command(name, summary)
       .option("--topic <topic>", "of this topic")
-      .option("--broker <id>", "of this broker, or of all");
+      .option("--broker <id>", "of this broker, or of all")
+      .option("--group <group>", "of this group of KIP-848, or this share group");
   return new Command("configs")
-    .summary("show and change settings of topics and brokers")
+    .summary("show and change settings of topics, brokers and groups")
     .addCommand(
       of("show", "what is set")
         .option("--all", "what is in force, defaults too")
@@ -104,6 +106,7 @@ export const adminCommands = (): Command[] => [
   topicsCommand(),
   configsCommand(),
   groupsCommand(),
+  transactionsCommand(),
   reassignCommand(),
   usersCommand(),
   aclsCommand(),

@@ -11,25 +11,35 @@ export interface ConfigOptions extends ClientOptions {
   readonly topic?: string;
   /** A broker's id, or "all". */
   readonly broker?: string;
+  readonly group?: string;
 }
 
 interface Resource {
-  readonly resourceType: 2 | 4;
+  readonly resourceType: 2 | 4 | 32;
   readonly resourceName: string;
 }
 
 const TOPIC = 2;
 const BROKER = 4;
+const GROUP = 32;
 /** Where a value comes from, by Kafka's number for it. */
-const SOURCES: readonly string[] = ["", "topic", "broker", "all brokers", "broker's start", "default"];
+const SOURCES: Readonly<Record<number, string>> = {
+  1: "topic",
+  2: "broker",
+  3: "all brokers",
+  4: "broker's start",
+  5: "default",
+  8: "group",
+};
 const DEFAULT_SOURCE = 5;
 const SET = 0;
 const DELETE = 1;
 
-function resourceOf({ topic, broker }: ConfigOptions): Resource {
-  if ((topic === undefined) === (broker === undefined)) {
-    throw new TidemarkError("BAD_INPUT", "give either --topic or --broker");
+function resourceOf({ topic, broker, group }: ConfigOptions): Resource {
+  if ([topic, broker, group].filter((one) => one !== undefined).length !== 1) {
+    throw new TidemarkError("BAD_INPUT", "give one of --topic, --broker and --group");
   }
+  if (group !== undefined) return { resourceType: GROUP, resourceName: group };
   if (topic !== undefined) return { resourceType: TOPIC, resourceName: topic };
   if (!/^([0-9]{1,10}|all)$/.test(broker!)) {
     throw new TidemarkError("BAD_INPUT", `--broker ${broker}: it must be a broker's id, or all`);

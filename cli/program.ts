@@ -113,6 +113,7 @@ function consumeCommand(): Command {
     .addOption(
       new Option("--until-end", "stop at the ends as of the start; without a group that is so").conflicts("follow"),
     )
+    .option("--uncommitted", "records of open and aborted transactions, too")
     .option(
       "--format <text>",
       "value, key-value, json, or of %v value, %k key, %h headers, %t topic, %p partition, %o offset, %T timestamp, " +

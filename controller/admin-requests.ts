@@ -5,7 +5,7 @@ import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { Answer, Move } from "./machine/decision.ts";
 import type { Event, PartitionEnds } from "./machine/events.ts";
 import { preferredStanding } from "./machine/leader-moves.ts";
-import { allPartitions, type State, topicByName } from "./machine/state.ts";
+import { partitionsWhere, type State, topicByName } from "./machine/state.ts";
 import type { HandOvers } from "./moves/hand-overs.ts";
 import { COPIES_MAX, type Reassigner } from "./moves/reassigner.ts";
 
@@ -18,6 +18,7 @@ export interface AdminLinks {
   readonly reassigner: Reassigner;
   state(): State;
   submit(event: Event, done: (answer: Answer | null) => void): void;
+  review(): void;
   knownEnds(): PartitionEnds[];
 }
 
@@ -37,9 +38,9 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
   if (request.kind === "alterReassignments") await links.reassigner.prepare(request);
   const answer = await new Promise<Answer | null>((done) => links.submit(eventOf(request, links), done));
   if (answer === null || answer.kind !== "admin") return failedOf(answer);
-  // Settings decide who may lead and what minIsr is.
   if (request.kind === "drainBroker") links.reassigner.wake();
-  if (request.kind === "alterConfigs") links.submit({ kind: "circumstancesChanged" }, () => {});
+  // Settings decide who may lead and what minIsr is.
+  if (request.kind === "alterConfigs") links.review();
   return answer.response;
 }
 
@@ -105,28 +106,26 @@ function eventOf(request: Exclude<AdminRequest, { kind: Undecided }>, links: Adm
 
 async function electPreferred(asked: readonly Named[] | null, links: AdminLinks): Promise<AdminResponse> {
   const state = links.state();
-  const outcomes = (asked ?? everyPartition(state)).map((named) => ({ named, ...standingOf(state, named) }));
+  const outcomes = (asked ?? ledByOthers(state)).map((named) => ({ named, ...standingOf(state, named) }));
   const moves = outcomes.flatMap(({ move }) => (move === null ? [] : [move]));
-  const moved = await links.handOvers.run(moves);
+  const areMoved = await links.handOvers.run(moves);
+  const moved = new Set(moves.filter((_, index) => areMoved[index]));
   const failed: Omit<Elected, "topic" | "partition"> = {
     errorCode: kafkaErrors.PREFERRED_LEADER_NOT_AVAILABLE,
     errorMessage: "The leadership could not be handed over in time; try again.",
   };
   const partitions = outcomes.map(({ named, move, errorCode, errorMessage }): Elected => {
-    if (move === null || moved[moves.indexOf(move)] === true) return { ...named, errorCode, errorMessage };
+    if (move === null || moved.has(move)) return { ...named, errorCode, errorMessage };
     return { ...named, ...failed };
   });
-  // Asked for all, only what there was to do is of interest.
-  const told =
-    asked === null ? partitions.filter(({ errorCode }) => errorCode !== kafkaErrors.ELECTION_NOT_NEEDED) : partitions;
-  return { kind: "electLeaders", partitions: told };
+  return { kind: "electLeaders", partitions };
 }
 
-function* everyPartitionOf(state: State): Generator<Named> {
-  for (const { topic, row } of allPartitions(state)) yield { topic: topic.name, partition: row.partition };
+/** A request for all partitions is answered only for those that need an election. */
+function ledByOthers(state: State): Named[] {
+  const found = partitionsWhere(state, ({ leader, replicas }) => leader !== replicas[0]);
+  return found.map(({ topic, row }) => ({ topic: topic.name, partition: row.partition }));
 }
-
-const everyPartition = (state: State): Named[] => [...everyPartitionOf(state)];
 
 function standingOf(
   state: State,

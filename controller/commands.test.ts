@@ -2,21 +2,6 @@ import { expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
 import { TestCluster } from "./testing/cluster.ts";
 
-test("whatever a broker leads and others can take is handed over when it is asked for", async () => {
-  const cluster = new TestCluster();
-  await cluster.start(2);
-  await cluster.createTopic("t", [
-    [1, 2],
-    [2, 1],
-  ]);
-  await cluster.createTopic("alone", [[1]]);
-  const left = cluster.controller.moveLeadersAway(brokerId(1));
-  await cluster.pass(100);
-  expect(await left).toBe(1);
-  const leaders = [...cluster.metadata.state.partitions.values()].flat().map(({ leader }) => leader);
-  expect(leaders).toEqual([2, 2, 1]);
-});
-
 test("a broker that is said to have ended is looked at: one that answers is left alone", async () => {
   const cluster = new TestCluster();
   await cluster.start(3);
@@ -39,4 +24,15 @@ test("what brokers are started with may change under a running controller, and r
   cluster.controller.configure({ "min.insync.replicas": "1" });
   await cluster.pass(50);
   expect(cluster.row().minIsr).toBe(1);
+});
+
+test("a host of many controllers has each look at its claim less often", async () => {
+  const cluster = new TestCluster({ claimLookMs: () => 10_000 });
+  await cluster.start(1);
+  await cluster.pass(1500);
+  await cluster.newController().start();
+  await cluster.pass(5000);
+  expect(cluster.ends).toEqual([]);
+  await cluster.pass(6000);
+  expect(cluster.ends).toEqual([{ kind: "deposed" }]);
 });

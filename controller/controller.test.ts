@@ -73,11 +73,11 @@ describe("registration", () => {
     one.process = "silent";
     one.cut();
     await cluster.pass(3000);
-    fault = { kind: "none", answerDelayMs: 2000 };
+    fault = { kind: "none", answerDelayMs: 5000 };
     const creation = cluster.createTopic("t", [[2]]);
     await settle();
     one.dial(cluster.controller);
-    await cluster.pass(4500);
+    await cluster.pass(10_500);
     await creation;
     expect(cluster.metadata.state.brokers.get(brokerId(1))?.isFenced).toBe(true);
     expect(one.isConnected).toBe(false);

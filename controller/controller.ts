@@ -7,15 +7,12 @@ import type { ConfigMap } from "#contract/config-values.ts";
 import {
   type AdminRequest,
   type AdminResponse,
-  ANNOUNCE_PATH,
   CONTROL_PATH,
   type ControllerAnnouncement,
   type Delta,
   HEARTBEAT_INTERVAL_MS,
 } from "#contract/control.ts";
-import { NO_QUOTAS, type Quotas } from "#contract/quotas.ts";
-import { isNewer, type MetadataVersion } from "#contract/rows.ts";
-import { NO_SECURITY, type Security } from "#contract/security.ts";
+import { isNewer, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
 import type { Address, ByteStream, ExchangeServer } from "#ports/network.ts";
 import { answerAdmin } from "./admin-requests.ts";
 import { Committer } from "./commits/committer.ts";
@@ -24,10 +21,8 @@ import type { ControllerPorts } from "./controller-ports.ts";
 import { rowsOf } from "./machine/apply.ts";
 import type { Change } from "./machine/changes.ts";
 import { type ElectionCounts, electionCountsOf } from "./machine/election-counts.ts";
-import { movesAwayFrom } from "./machine/leader-moves.ts";
 import { tlsOnlyRequest } from "./machine/plaintext.ts";
 import {
-  allPartitions,
   type BrokerRecord,
   clusterConfigOf,
   EMPTY_STORED_STATE,
@@ -39,11 +34,20 @@ import { HandOvers } from "./moves/hand-overs.ts";
 import { PreferredLeaders } from "./moves/preferred-leaders.ts";
 import { Reassigner } from "./moves/reassigner.ts";
 import { LogComparison } from "./recovery/log-comparison.ts";
+import { Announcer } from "./sessions/announcer.ts";
 import { BrokerSessions } from "./sessions/broker-sessions.ts";
 import { FailureDetector, type LostBroker } from "./sessions/failure-detector.ts";
+import { MetadataFeed } from "./sessions/metadata-feed.ts";
 import { parseAdminRequest } from "./sessions/parse-messages.ts";
-import { type ControllerCondition, type ControllerStatus, type MetadataProblem, statusOf } from "./status.ts";
-import { Takeover } from "./takeover.ts";
+import {
+  type ControllerCondition,
+  type ControllerStatus,
+  type MetadataProblem,
+  type Runtime,
+  statusOf,
+} from "./status.ts";
+import { type TakenOver, Takeover } from "./takeover.ts";
+import { type ControllerView, viewOf } from "./view.ts";
 
 /** Why a controller ended by itself: another took over, or `error`, after which the process must end. */
 export type ControllerEnd = { readonly kind: "deposed" } | { readonly kind: "failed"; readonly error: unknown };
@@ -64,9 +68,13 @@ export interface ControllerOptions {
   readonly isPlaceOfOurs?: (broker: BrokerRecord) => boolean;
   /** Undefined: this controller does not speak TLS with brokers. */
   readonly tls?: ControllerTls;
+  /** Least time between two looks whether the store is still this controller's. Left out: a second. */
+  readonly claimLookMs?: (() => number) | undefined;
   readonly onEnd: (end: ControllerEnd) => void;
-  /** After each commit and each change of condition. */
-  readonly onChange?: () => void;
+  /** After each commit, with its rows. With null: it has begun or ceased to decide. */
+  readonly onChange?: (rows: MetadataRows | null) => void;
+  /** Every administrative request passes here. The host may answer in the controller's place. */
+  readonly aroundAdmin?: (request: AdminRequest, decide: () => Promise<AdminResponse>) => Promise<AdminResponse>;
 }
 
 /** When processes are to refuse plaintext from each other. */
@@ -80,7 +88,6 @@ export interface ControllerTls {
 /** Paths of POST requests that people and tools send. */
 export const ADMIN_PATH = "/v1/admin";
 
-const ANNOUNCE_TIMEOUT_MS = 500;
 /** Brokers that have not dialled since a takeover are told again; the store is asked whether it is still ours. */
 const WATCH_MS = 1000;
 /** Partitions that one line of a log names. */
@@ -108,8 +115,10 @@ export class Controller {
   readonly #options: ControllerOptions;
   readonly #committer: Committer;
   readonly #takeover: Takeover;
+  readonly #announcer: Announcer;
   #active: Active | null = null;
   #isEnded = false;
+  #claimDueAtMs = Number.NEGATIVE_INFINITY;
   #config: ConfigMap;
   #blockedBy: MetadataProblem | null = null;
   /** When every process spoke TLS for the first time; null while one does not. */
@@ -123,6 +132,7 @@ export class Controller {
     this.#config = options.config;
     const incarnation = ports.random.id();
     this.#committer = new Committer(ports, { writer: incarnation });
+    this.#announcer = new Announcer(ports);
     this.#takeover = new Takeover(ports, {
       committer: this.#committer,
       clusterId: options.clusterId,
@@ -156,8 +166,14 @@ export class Controller {
   }
 
   async #takeOver({ isRecovering }: { isRecovering: boolean }): Promise<void> {
-    const state = await this.#takeover.run({ isRecovering });
-    if (state !== null && !this.#isEnded) this.#activate(state);
+    const taken = await this.#takeover.run({ isRecovering });
+    if (taken !== null && !this.#isEnded) this.#activate(taken);
+  }
+
+  /** Decides nothing more, and prepares the store for the controller of another process. `stop` has to follow. */
+  async retire(): Promise<void> {
+    this.#end();
+    await this.#ports.store.handOn?.();
   }
 
   /** Ends all sessions; brokers go on serving. */
@@ -167,38 +183,32 @@ export class Controller {
   }
 
   status(): ControllerStatus {
-    const state = this.#active?.queue.state ?? stateOf(EMPTY_STORED_STATE, FIRST_VERSION, this.#config);
-    return statusOf(state, {
+    return statusOf(this.#state(), this.#runtime());
+  }
+
+  view(): ControllerView {
+    return viewOf(this.#state(), this.#runtime());
+  }
+
+  #state(): State {
+    return this.#active?.queue.state ?? stateOf(EMPTY_STORED_STATE, FIRST_VERSION, this.#config);
+  }
+
+  #runtime(): Runtime {
+    return {
       condition: this.condition,
       reason: this.#reason(),
       problem: this.#blockedBy,
       uncleanElections: this.#uncleanElections,
-      reassignments: this.#active?.reassigner.list(null) ?? [],
+      reassignments: () => this.#active?.reassigner.list(null) ?? [],
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
-    });
-  }
-
-  /** Who may log in and do what. Not a part of the status: passwords can be tried against it. */
-  security(): Security {
-    return this.#active?.queue.state.security ?? NO_SECURITY;
-  }
-
-  quotas(): Quotas {
-    return this.#active?.queue.state.quotas ?? NO_QUOTAS;
+    };
   }
 
   /** The brokers are started with another configuration from now on. Validated by the caller. */
   configure(config: ConfigMap): void {
     this.#config = config;
     this.#active?.queue.configure(config);
-  }
-
-  /** Hands over what the broker leads and others can take; resolves to how many partitions it still leads. */
-  async moveLeadersAway(broker: BrokerId): Promise<number> {
-    const active = this.#active;
-    if (active === null) return Number.POSITIVE_INFINITY;
-    await active.handOvers.run(movesAwayFrom(active.queue.state, broker));
-    return [...allPartitions(active.queue.state)].filter(({ row }) => row.leader === broker).length;
   }
 
   /** Something else says that this broker's process has ended. */
@@ -213,7 +223,11 @@ export class Controller {
   }
 
   /** Decides an administrative request. Always resolves. */
-  async admin(request: AdminRequest): Promise<AdminResponse> {
+  admin(request: AdminRequest): Promise<AdminResponse> {
+    return this.#options.aroundAdmin?.(request, () => this.#admin(request)) ?? this.#admin(request);
+  }
+
+  async #admin(request: AdminRequest): Promise<AdminResponse> {
     const active = this.#active;
     if (active === null || this.#blockedBy !== null) {
       const errorMessage = this.#blockedBy?.reason ?? "this controller is not active; try again";
@@ -226,6 +240,7 @@ export class Controller {
       reassigner,
       state: () => queue.state,
       submit: (event, done) => queue.submit(event, done),
+      review: () => queue.review(),
       knownEnds: () => comparison.known(),
     });
   }
@@ -246,7 +261,7 @@ export class Controller {
     return this.#active === null ? "starting" : "active";
   }
 
-  #activate(state: State): void {
+  #activate({ state, changes: index }: TakenOver): void {
     const { clock, logger, network } = this.#ports;
     const { brokerSessionTimeoutMs: sessionTimeoutMs } = clusterConfigOf(state);
     const queue = new DecisionQueue(this.#committer, {
@@ -269,7 +284,6 @@ export class Controller {
       {
         submit,
         state: () => queue.state,
-        holder: (broker) => sessions.holder(broker),
         send: (broker, message) => void sessions.send(broker, message),
       },
     );
@@ -277,6 +291,7 @@ export class Controller {
       { clock, logger },
       {
         queue,
+        feed: new MetadataFeed({ clock }, { changes: index, writer: this.#committer.writer }),
         detector,
         handOvers,
         comparison,
@@ -327,9 +342,9 @@ export class Controller {
       detector.presume({ broker, incarnation, http });
     }
     // Before any broker is heard: what the settings of this start change, and what a predecessor left half-done.
-    queue.submit({ kind: "circumstancesChanged" });
+    queue.review();
     this.#announce([...state.brokers.keys()]);
-    this.#options.onChange?.();
+    this.#options.onChange?.(null);
   }
 
   #onExchange(path: string, accept: () => ByteStream, refuse: (status: number, text: string) => void): void {
@@ -353,7 +368,7 @@ export class Controller {
     if (active === null) return;
     this.#report(electionCountsOf(before, changes));
     const delta: Delta = { type: "delta", version: state.version, rows: rowsOf(changes) };
-    active.sessions.broadcast(encodeLine(delta));
+    active.sessions.publish(delta, changes);
     for (const change of changes) {
       if (change.kind === "broker" && change.broker.isFenced) {
         active.detector.forget(change.broker.id);
@@ -362,7 +377,7 @@ export class Controller {
     }
     active.comparison.onCommitted(changes);
     active.reassigner.onCommitted(changes);
-    this.#options.onChange?.();
+    this.#options.onChange?.(delta.rows);
   }
 
   #report({ elected, offline, unclean }: ElectionCounts): void {
@@ -394,11 +409,14 @@ export class Controller {
     const active = this.#active;
     if (active === null) return;
     const { state } = active.queue;
-    const absent = [...state.brokers.values()].filter(
-      (broker) => !broker.isFenced && active.sessions.holder(broker.id) === null,
-    );
+    // An announcement makes a broker of an earlier release begin its registration anew.
+    const present = active.sessions.present();
+    const absent = [...state.brokers.values()].filter((broker) => !broker.isFenced && !present.has(broker.id));
     this.#announce(absent.map((broker) => broker.id));
     void this.#endPlaintext(active);
+    const nowMs = this.#ports.clock.monotonic();
+    if (nowMs < this.#claimDueAtMs) return;
+    this.#claimDueAtMs = nowMs + (this.#options.claimLookMs?.() ?? 0);
     try {
       if (!(await this.#committer.isDeposed(state.version))) return;
     } catch (error) {
@@ -443,8 +461,7 @@ export class Controller {
     for (const id of brokers) {
       const broker = state.brokers.get(id);
       assert(broker !== undefined, "only registered brokers are told of a takeover");
-      if (!this.#isPlaceOfOurs(broker)) continue;
-      void this.#ports.network.post(broker.http, ANNOUNCE_PATH, announcement, { timeoutMs: ANNOUNCE_TIMEOUT_MS });
+      if (this.#isPlaceOfOurs(broker)) void this.#announcer.tell(broker, announcement, active.detector);
     }
   }
 
@@ -464,7 +481,7 @@ export class Controller {
       // A store that knows of no topic was not set back: it is another one.
       const kind = state.topics.size === 0 ? "lost" : "rolledBack";
       this.#blockedBy = { kind, reason, newestReported: reported };
-      this.#options.onChange?.();
+      this.#options.onChange?.(null);
     } else if (isNewer(reported, this.#blockedBy.newestReported)) {
       this.#blockedBy = { ...this.#blockedBy, reason, newestReported: reported };
     }

@@ -10,8 +10,10 @@ import { certificatesIn } from "#adapters/tls/certificate-folder.ts";
 import { ProcessTls } from "#adapters/tls/process-tls.ts";
 import { TokenFiles } from "#adapters/token-files.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
+import { jsonPieces } from "#base/json-pieces.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
+import { sendPieces } from "#base/prometheus-text.ts";
 import type { ExchangeServer } from "#ports/network.ts";
 import { Controller, type ControllerEnd } from "./controller.ts";
 import { type ControllerProcessOptions, isAmong, parseControllerOptions } from "./options.ts";
@@ -20,8 +22,11 @@ import { FileStore, STORE_FILES } from "./store/file-store.ts";
 /** Exit codes of a controller process: the supervisor starts it again after any but a bad start. */
 const EXIT = { failed: 1, badStart: 2 } as const;
 
-/** GET: the cluster as the controller sees it (`ControllerStatus`). */
-const STATUS_PATH = "/v1/status";
+/** The cluster as the controller sees it: all of it, and without its topics for those who ask often. */
+const pages = new Map<string, (controller: Controller) => object>([
+  ["/v1/status", (controller) => controller.status()],
+  ["/v1/standing", (controller) => controller.view().standing()],
+]);
 
 /** One line for people on standard error, then the end. */
 function die(code: number, what: string): never {
@@ -49,7 +54,7 @@ function onEnd(end: ControllerEnd): never {
 
 async function serve(options: ControllerProcessOptions, logger: Logger): Promise<void> {
   const folder = await openFolder(options.dataFolder, { secretFiles: STORE_FILES });
-  const store = new FileStore({ disk: folder.disk, logger });
+  const store = new FileStore({ disk: folder.disk, clock: nodeClock, logger });
   const tokens = new TokenFiles({ current: options.tokenFile }, () => nodeClock.monotonic());
   const certificates = certificatesIn(options.tlsFolder, { clock: nodeClock, logger });
   const logAboutPeers = new LimitedLogger({ clock: nodeClock, logger });
@@ -90,8 +95,8 @@ async function serve(options: ControllerProcessOptions, logger: Logger): Promise
 }
 
 function answerPage(controller: Controller, request: IncomingMessage, response: ServerResponse): void {
-  const isStatus = request.method === "GET" && request.url === STATUS_PATH;
-  const body = isStatus ? controller.status() : { error: `there is no ${request.method} ${request.url} here` };
-  response.writeHead(isStatus ? 200 : 404, { "content-type": "application/json" });
-  response.end(JSON.stringify(body));
+  const page = request.method === "GET" ? pages.get(request.url ?? "") : undefined;
+  const body = page?.(controller) ?? { error: `there is no ${request.method} ${request.url} here` };
+  response.writeHead(page === undefined ? 404 : 200, { "content-type": "application/json" });
+  void sendPieces(response, jsonPieces(body));
 }

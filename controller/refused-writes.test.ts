@@ -57,3 +57,27 @@ describe("a write that the store refuses for good", () => {
     expect(cluster.controller.status()).toMatchObject({ condition: "active", reason: null });
   });
 });
+
+describe("changes of quotas", () => {
+  const limiting = (user: string): AdminRequest => {
+    const changes = [{ entity: { user }, values: { request_percentage: 1 } }];
+    return { kind: "alterQuotas", changes, validateOnly: false };
+  };
+
+  test("that are asked for at the same time all reach the brokers", async () => {
+    const cluster = new TestCluster();
+    await cluster.start(1);
+    await Promise.all(["alice", "bob"].map((user) => cluster.admin(limiting(user))));
+    await cluster.pass(50);
+    const told = cluster.broker(1).received.flatMap((one) => (one.type === "delta" ? (one.rows.quotas ?? []) : []));
+    expect([told.map(({ entity }) => entity.user), cluster.ends]).toEqual([["alice", "bob"], []]);
+  });
+
+  test("that the store refuses are answered with its reason", async () => {
+    const cluster = new TestCluster();
+    await cluster.start(1);
+    cluster.metadata.refuses = () => "pod x is older";
+    const errorMessage = expect.stringContaining("pod x is older");
+    expect(await cluster.admin(limiting("alice"))).toMatchObject({ kind: "failed", errorMessage });
+  });
+});

@@ -28,7 +28,8 @@ export interface MetadataProblem {
   readonly newestReported: MetadataVersion | null;
 }
 
-export interface ControllerStatus {
+/** The part of the status that does not grow with topics and partitions. */
+export interface ControllerStanding {
   readonly clusterId: string;
   readonly condition: ControllerCondition;
   /** One line for people; null when all is well. */
@@ -38,6 +39,12 @@ export interface ControllerStatus {
   readonly version: MetadataVersion;
   /** Elections since this controller took over after which acknowledged records may be gone. */
   readonly uncleanElections: number;
+  readonly brokers: readonly RegisteredBroker[];
+  /** Settings of running brokers: "" = of all. */
+  readonly brokerConfigs: readonly BrokerConfigRow[];
+}
+
+export interface ControllerStatus extends ControllerStanding {
   readonly brokers: readonly BrokerStatus[];
   readonly topics: readonly TopicRow[];
   /** `waitingFor`: brokers without which no leader can be elected; absent when it has a leader. */
@@ -45,34 +52,52 @@ export interface ControllerStatus {
   readonly deletions: readonly DeletionRow[];
   /** Partitions on their way to another assignment, with what their copies still lack. */
   readonly reassignments: readonly Reassignment[];
-  /** Settings of running brokers: "" = of all. */
-  readonly brokerConfigs: readonly BrokerConfigRow[];
 }
 
-export type BrokerStatus = BrokerRow & {
+export interface RegisteredBroker extends BrokerRow {
   /** Names the data folder: another one under the same broker id is an empty disk. */
   readonly storageId: StorageId;
   /** Milliseconds since its last sign of life; null without a session. */
   readonly sessionAgeMs: number | null;
+  readonly isDraining: boolean;
+  readonly node?: string;
+}
+
+export interface BrokerStatus extends RegisteredBroker {
   /** Partitions that it leads, that are assigned to it, and whose data it has yet to delete. */
   readonly leads: number;
   readonly assigned: number;
   readonly unconfirmed: number;
-  readonly isDraining: boolean;
-};
+}
 
-export function statusOf(
-  state: State,
-  at: {
-    condition: ControllerCondition;
-    reason: string | null;
-    problem: MetadataProblem | null;
-    uncleanElections: number;
-    reassignments: readonly Reassignment[];
-    /** Milliseconds since a broker's last sign of life; null without a session. */
-    silenceMs: (broker: BrokerId) => number | null;
-  },
-): ControllerStatus {
+/** What a running controller knows besides its state. */
+export interface Runtime extends Pick<ControllerStanding, "condition" | "reason" | "problem" | "uncleanElections"> {
+  readonly reassignments: () => readonly Reassignment[];
+  /** Milliseconds since a broker's last sign of life; null without a session. */
+  readonly silenceMs: (broker: BrokerId) => number | null;
+}
+
+export function standingOf(state: State, at: Runtime): ControllerStanding {
+  const brokers = [...state.brokers.values()].map((record) => ({
+    ...brokerRowOf(record),
+    storageId: record.storageId,
+    sessionAgeMs: at.silenceMs(record.id),
+    isDraining: record.isDraining,
+    ...(record.node === undefined ? {} : { node: record.node }),
+  }));
+  return {
+    clusterId: state.clusterId,
+    condition: at.condition,
+    reason: at.reason,
+    problem: at.problem,
+    version: state.version,
+    uncleanElections: at.uncleanElections,
+    brokers: brokers.sort((a, b) => a.id - b.id),
+    brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
+  };
+}
+
+export function statusOf(state: State, at: Runtime): ControllerStatus {
   const leads = new Map<BrokerId, number>();
   const assigned = new Map<BrokerId, number>();
   const unconfirmed = new Map<BrokerId, number>();
@@ -85,27 +110,18 @@ export function statusOf(
     for (const broker of row.removed) count(unconfirmed, broker);
     return hasLeader(row) ? row : { ...row, waitingFor: waitsFor(state, row) };
   });
-  const brokers = [...state.brokers.values()].map((record) => ({
-    ...brokerRowOf(record),
-    storageId: record.storageId,
-    sessionAgeMs: at.silenceMs(record.id),
-    leads: leads.get(record.id) ?? 0,
-    assigned: assigned.get(record.id) ?? 0,
-    unconfirmed: unconfirmed.get(record.id) ?? 0,
-    isDraining: record.isDraining,
-  }));
+  const standing = standingOf(state, at);
   return {
-    clusterId: state.clusterId,
-    condition: at.condition,
-    reason: at.reason,
-    problem: at.problem,
-    version: state.version,
-    uncleanElections: at.uncleanElections,
-    brokers: brokers.sort((a, b) => a.id - b.id),
+    ...standing,
+    brokers: standing.brokers.map((broker) => ({
+      ...broker,
+      leads: leads.get(broker.id) ?? 0,
+      assigned: assigned.get(broker.id) ?? 0,
+      unconfirmed: unconfirmed.get(broker.id) ?? 0,
+    })),
     topics: [...state.topics.values()],
     partitions,
     deletions: [...state.deletions.values()],
-    reassignments: at.reassignments,
-    brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
+    reassignments: at.reassignments(),
   };
 }

@@ -10,7 +10,8 @@ import { withEnd } from "./machine/history.ts";
 import { CONTROLLER_EPOCHS_AHEAD, recoveredChanges } from "./machine/recovered-metadata.ts";
 import { type State, stateOf } from "./machine/state.ts";
 import { MetadataRecovery, type Recovery } from "./recovery/metadata-recovery.ts";
-import type { Loaded } from "./store/metadata-store.ts";
+import { ChangeIndex } from "./sessions/change-index.ts";
+import { type Loaded, usedEpochOf } from "./store/metadata-store.ts";
 
 export interface TakeoverOptions {
   readonly committer: Committer;
@@ -18,6 +19,12 @@ export interface TakeoverOptions {
   readonly clusterId: string;
   /** What the brokers are started with. */
   readonly config: () => ConfigMap;
+}
+
+/** What a controller goes on from. */
+export interface TakenOver {
+  readonly state: State;
+  readonly changes: ChangeIndex;
 }
 
 /**
@@ -43,10 +50,10 @@ export class Takeover {
   /**
    * Waits for as long as the store cannot be reached.
    * @param options.isRecovering  The metadata in the store was lost or set back: the brokers' newest counts.
-   * @returns the state to go on from; null when it was stopped.
+   * @returns null when it was stopped.
    * @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER, STORE_CORRUPT, REFUSED when another controller was faster.
    */
-  async run({ isRecovering }: { isRecovering: boolean }): Promise<State | null> {
+  async run({ isRecovering }: { isRecovering: boolean }): Promise<TakenOver | null> {
     const { committer } = this.#options;
     let recovery: Recovery | null = null;
     for (;;) {
@@ -56,7 +63,13 @@ export class Takeover {
       if (isRecovering && recovery === null) return null;
       const state = await this.#write(loaded, recovery);
       if (state === "overtaken") continue;
-      return state === "stopped" || this.#isStopped ? null : state;
+      if (state === "stopped" || this.#isStopped) return null;
+      const changes = new ChangeIndex();
+      // A recovery changes every row. Any other takeover changes none.
+      const { recent = [{ ...loaded, changes: [] }] } = loaded;
+      if (recovery === null) for (const commit of recent) changes.note(commit);
+      changes.note({ version: state.version, writer: committer.writer, changes: [] });
+      return { state, changes };
     }
   }
 
@@ -86,12 +99,12 @@ export class Takeover {
   async #write(loaded: Loaded, recovery: Recovery | null): Promise<State | "overtaken" | "stopped"> {
     const config = this.#options.config();
     const before = stateOf(loaded.state, loaded.version, config);
-    const changes: Change[] = this.#clusterChanges(loaded.state.clusterId, recovery);
-    const epoch = nextEpoch(loaded.version.controllerEpoch, recovery);
-    if (recovery !== null) changes.push(...recoveredChanges(before, { kept: recovery.kept?.rows ?? null, epoch }));
+    const naming = this.#clusterChanges(loaded.state.clusterId, recovery);
+    const epoch = nextEpoch(usedEpochOf(loaded), recovery);
+    const recovered = recovery === null ? [] : recoveredChanges(before, { kept: recovery.kept?.rows ?? null, epoch });
     // After a recovery, versions that brokers were told before it say nothing about this store.
     const history = recovery === null ? withEnd(before.history, loaded.version) : { floor: epoch, ends: [] };
-    changes.push({ kind: "history", history });
+    const changes: Change[] = [...naming, ...recovered, { kind: "history", history }];
     const version: MetadataVersion = { controllerEpoch: epoch, sequence: 0 };
     const settled = await this.#options.committer.commit({ expected: loaded.version, version, changes });
     if (settled === "stopped" || settled === "overtaken") return settled;
@@ -115,7 +128,7 @@ export class Takeover {
 }
 
 /** Above every epoch that the store knows, and after a recovery far above those that brokers were told. */
-const nextEpoch = (stored: ControllerEpoch, recovery: Recovery | null): ControllerEpoch =>
+const nextEpoch = (stored: number, recovery: Recovery | null): ControllerEpoch =>
   recovery === null
     ? controllerEpoch(stored + 1)
     : controllerEpoch(Math.max(stored, recovery.toldEpochMax) + CONTROLLER_EPOCHS_AHEAD);

@@ -63,6 +63,8 @@ spec:
               x-kubernetes-validations:
                 - rule: has(self.storage)
                   message: "must have storage: {size: 10Gi}, or storage: {ephemeral: true} for data that goes with its pod"
+                - rule: "!has(self.brokersPerNode) || self.brokersPerNode < 1 || self.replicas % self.brokersPerNode == 0"
+                  message: must have replicas that fill whole nodes; make replicas a multiple of brokersPerNode
                 - rule: "!has(self.listeners) || self.listeners.all(one, !has(one.advertisedPort) ||
                     int(string(one.advertisedPort).replace('+{ordinal}', '')) +
                     (string(one.advertisedPort).endsWith('{ordinal}') ? self.replicas - 1 : 0) <= 65535)"
@@ -92,6 +94,13 @@ spec:
                 replicas:
                   type: integer
                   description: Number of brokers; at least the highest replication factor of a topic (status.minimumReplicas).
+                  format: int32
+                  minimum: 1
+                  maximum: 100
+                brokersPerNode:
+                  type: integer
+                  description: "Brokers that share a node: they are added, restarted and removed together, and the replicas of a partition
+                    are kept on different nodes. Left out: brokers spread over nodes as far as possible."
                   format: int32
                   minimum: 1
                   maximum: 100
@@ -659,6 +668,46 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    group.consumer.assignment.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.consumer.heartbeat.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.consumer.max.assignment.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.consumer.max.heartbeat.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.consumer.max.session.timeout.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.consumer.max.size:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.consumer.min.assignment.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.consumer.min.heartbeat.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.consumer.min.session.timeout.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.consumer.session.timeout.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
                     group.initial.rebalance.delay.ms:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
@@ -672,6 +721,86 @@ spec:
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
                     group.min.session.timeout.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.assignment.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.delivery.count.limit:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.heartbeat.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.max.assignment.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.max.delivery.count.limit:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.max.heartbeat.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.max.partition.max.record.locks:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.max.record.lock.duration.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.max.session.timeout.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.max.share.sessions:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.max.size:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.min.assignment.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.min.delivery.count.limit:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.min.heartbeat.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.min.partition.max.record.locks:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.min.record.lock.duration.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.min.session.timeout.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.partition.max.record.locks:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.record.lock.duration.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    group.share.session.timeout.ms:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
@@ -870,7 +999,63 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    share.coordinator.snapshot.update.records.per.snapshot:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    share.coordinator.state.topic.min.isr:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    share.coordinator.state.topic.num.partitions:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    share.coordinator.state.topic.replication.factor:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    share.coordinator.state.topic.segment.bytes:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
                     socket.request.max.bytes:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    transaction.abort.timed.out.transaction.cleanup.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    transaction.max.timeout.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    transaction.remove.expired.transaction.cleanup.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    transaction.state.log.min.isr:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    transaction.state.log.num.partitions:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    transaction.state.log.replication.factor:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    transaction.state.log.segment.bytes:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    transactional.id.expiration.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    transactional.id.slots:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
@@ -891,7 +1076,8 @@ spec:
                       pattern: ^[+-]?[0-9]{1,19}$
                 rack:
                   type: object
-                  description: "Spreads the replicas of a partition over racks. Needs rbac.nodes: true in the chart."
+                  description: "Spreads the replicas of a partition over racks. Needs rbac.nodes: true in the chart, unless pods have the
+                    label of their node."
                   required:
                     - topologyKey
                   properties:
@@ -2076,7 +2262,7 @@ spec:
                 conditions:
                   type: array
                   description: What holds of the object, one entry for each type.
-                  maxItems: 16
+                  maxItems: 32
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -307,7 +307,7 @@ spec:
                 conditions:
                   type: array
                   description: What holds of the object, one entry for each type.
-                  maxItems: 16
+                  maxItems: 32
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -160,8 +160,9 @@ spec:
                           maxLength: 249
                       roles:
                         type: array
-                        description: "Producer: writes to the topics, also idempotently, and by the transactional ids. Consumer: reads the
-                          topics, as a member of the groups."
+                        description: "Producer: writes to the topics, also idempotently, and in transactions by the transactional ids. A User of
+                          the Cluster's namespace that names none has those that begin with its name. Consumer: reads
+                          the topics, as a member of the groups."
                         minItems: 1
                         maxItems: 2
                         items:
@@ -385,7 +386,7 @@ spec:
                 conditions:
                   type: array
                   description: What holds of the object, one entry for each type.
-                  maxItems: 16
+                  maxItems: 32
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

@@ -1,4 +1,4 @@
-# Nine brokers on nodes of three zones, several on a node where nodes have the cores: one broker uses about one core.
+# Nine brokers on three nodes of four cores, in three zones: one broker uses about one core.
 # Needs `rbac.nodes: true` in the chart's values, and a StorageClass `fast`. docs/sizing.md explains the numbers.
 # Clients use TLS and log in: docs/security.md says how they get in.
 apiVersion: tidemark.dev/v1alpha1
@@ -7,18 +7,17 @@ metadata:
   name: production
 spec:
   replicas: 9
+  brokersPerNode: 3
   security: Secure
   # Each replica of a partition is in another zone, so that a lost node or zone takes one replica at most.
-  # Where all nodes are in one zone: kubernetes.io/hostname.
+  # Where all nodes are in one zone, leave out rack and topologySpreadConstraints.
   rack:
     topologyKey: topology.kubernetes.io/zone
   topologySpreadConstraints:
     - topologyKey: topology.kubernetes.io/zone
-      maxSkew: 1
+      # The brokers of one node.
+      maxSkew: 3
       whenUnsatisfiable: DoNotSchedule
-    - topologyKey: kubernetes.io/hostname
-      maxSkew: 1
-      whenUnsatisfiable: ScheduleAnyway
   storage:
     size: 500Gi
     storageClass: fast

@@ -1,11 +1,12 @@
 import { expect, test } from "@jest/globals";
 import { Registry } from "prom-client";
-import type { MeasuredCluster } from "../controller/metrics.ts";
 import { type MeasuredOperator, OperatorMetrics } from "./metrics.ts";
+import { overviewWith } from "./reconcilers/testing/fake-controls.ts";
 
 const STANDBY: MeasuredOperator = {
   isLeader: () => false,
-  clusters: () => [],
+  clusters: async () => [],
+  memoryShare: () => 0,
   watchStalenessMs: () => [],
   queueDepths: () => [],
 };
@@ -54,14 +55,15 @@ test("a standby shows the Lease as another's, and neither queues nor watches", a
 
 test("the holder shows queues, watches and its clusters, which a scrape looks at once", async () => {
   let looks = 0;
-  const status = { condition: "active", version: { controllerEpoch: 7 }, brokers: [], topics: [], partitions: [] };
-  const cluster = { namespace: "shop", name: "log", status: { ...status, deletions: [] } };
+  const restarts = { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 };
+  const cluster = { cluster: { namespace: "shop", name: "log" }, lastOverview: overviewWith({}), heap: null, restarts };
   const metrics = new OperatorMetrics(
     {
       isLeader: () => true,
-      clusters: () => {
+      memoryShare: () => 0.25,
+      clusters: async () => {
         looks += 1;
-        return [cluster as unknown as MeasuredCluster];
+        return [cluster];
       },
       watchStalenessMs: () => [["Topic", 1500]],
       queueDepths: () => [["topic", 4]],
@@ -69,9 +71,10 @@ test("the holder shows queues, watches and its clusters, which a scrape looks at
     { registry: new Registry(), controllers: [] },
   );
   expect(await samplesOf(metrics, "tidemark_controller_epoch")).toEqual([
-    'tidemark_controller_epoch{tidemark_namespace="shop",tidemark_cluster="log"} 7',
+    'tidemark_controller_epoch{tidemark_namespace="shop",tidemark_cluster="log"} 1',
   ]);
   expect(looks).toBe(1);
+  expect(await samplesOf(metrics, "tidemark_operator_memory")).toEqual(["tidemark_operator_memory_used_ratio 0.25"]);
   expect(await samplesOf(metrics, "workqueue_depth")).toEqual(['workqueue_depth{name="topic",controller="topic"} 4']);
   expect(await samplesOf(metrics, "tidemark_watch_staleness_seconds")).toEqual([
     'tidemark_watch_staleness_seconds{kind="Topic"} 1.5',

@@ -1,7 +1,7 @@
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { Metrics } from "#base/metrics.ts";
 import { prometheusPieces } from "#base/prometheus-text.ts";
-import { addControllerMetrics, type MeasuredCluster } from "../controller/metrics.ts";
+import { addControllerMetrics, type MeasuredCluster } from "./cluster-metrics.ts";
 import type { ReconcileMeter } from "./reconcilers/ports.ts";
 
 export const LEASE_NAME = "tidemark-operator";
@@ -14,7 +14,9 @@ type Result = (typeof RESULTS)[number];
 export interface MeasuredOperator {
   /** It holds the Lease. */
   isLeader(): boolean;
-  clusters(): readonly MeasuredCluster[];
+  clusters(): Promise<readonly MeasuredCluster[]>;
+  /** See `MemoryWatch.share`. */
+  memoryShare(): number;
   /** Per kind that is watched: how long ago the API server last said anything of it. */
   watchStalenessMs(): Iterable<readonly [kind: string, stalenessMs: number]>;
   /** Per queue: keys that wait to be looked at. */
@@ -78,10 +80,10 @@ export class OperatorMetrics implements ReconcileMeter {
     this.#time.observe({ controller }, tookMs / 1000);
   }
 
-  /** All metrics as text. The clusters are looked at once for all of them: each look counts partitions. */
+  /** All metrics as text. The clusters are looked at once for all of them. */
   async pieces(): Promise<Iterable<string>> {
     const text = await this.#registry.metrics();
-    this.#clusters = this.#operator.clusters();
+    this.#clusters = await this.#operator.clusters();
     return prometheusPieces(this.#ofClusters.read(), text);
   }
 
@@ -119,6 +121,14 @@ function addStates(registry: Registry, operator: MeasuredOperator): void {
       labelNames: ["name"],
     },
     () => [[{ name: LEASE_NAME }, operator.isLeader() ? 1 : 0]],
+  );
+  gauge(
+    {
+      name: "tidemark_operator_memory_used_ratio",
+      help: "Part in use of the memory limit, or of the fullest heap if that is more; the least of 20 seconds.",
+      labelNames: [],
+    },
+    () => [[{}, operator.memoryShare()]],
   );
   gauge(
     {

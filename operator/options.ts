@@ -2,6 +2,9 @@ import { isLogLevel, type LogLevel } from "#adapters/winston-logger.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { isSecurityLevel, type SecurityLevel, securityLevels } from "./resources/cluster-security.ts";
 
+/** Brokers' manifests, probes and the chart name this port. Only operators that share a machine need another. */
+const HTTP_PORT = 8080;
+
 /** What an operator process is told by its pod. */
 export interface OperatorOptions {
   readonly podName: string;
@@ -9,6 +12,7 @@ export interface OperatorOptions {
   readonly podUid: string;
   /** Where brokers reach it. */
   readonly podIp: string;
+  readonly httpPort: number;
   /** Empty: all of them. */
   readonly watchNamespaces: readonly string[];
   /** For Clusters that name none. */
@@ -18,6 +22,8 @@ export interface OperatorOptions {
   /** `spec.security` of new Clusters that do not say it. */
   readonly clusterSecurity: SecurityLevel;
   readonly logLevel: LogLevel;
+  /** Of the container; null: the system is asked. */
+  readonly memoryLimitBytes: number | null;
 }
 
 /** @throws TidemarkError BAD_INPUT naming the variable and what it must be. */
@@ -37,7 +43,20 @@ export function operatorOptions(env: NodeJS.ProcessEnv): OperatorOptions {
   if (!isSecurityLevel(clusterSecurity)) {
     throw new TidemarkError("BAD_INPUT", `CLUSTER_SECURITY must be ${securityLevels.join(" or ")}`);
   }
+  const httpPort = Number(env["TIDEMARK_LISTEN_ON"] ?? HTTP_PORT);
+  if (!Number.isInteger(httpPort) || httpPort < 1 || httpPort > 65_535) {
+    throw new TidemarkError("BAD_INPUT", "TIDEMARK_LISTEN_ON must be a port from 1 to 65535");
+  }
+  const limit = env["MEMORY_LIMIT_BYTES"];
+  if (limit !== undefined && !/^[1-9]\d*$/.test(limit)) {
+    throw new TidemarkError(
+      "BAD_INPUT",
+      "MEMORY_LIMIT_BYTES must be a number of bytes; the chart sets it from the pod",
+    );
+  }
   return {
+    memoryLimitBytes: limit === undefined ? null : Number(limit),
+    httpPort,
     podName: need("POD_NAME"),
     podNamespace: need("POD_NAMESPACE"),
     podUid: need("POD_UID"),

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { PROMETHEUS_CONTENT_TYPE, sendPieces } from "#base/prometheus-text.ts";
-import type { ControllerHost } from "./controller-host.ts";
+import type { ControllerHost } from "./hosting/controller-host.ts";
 import type { Election } from "./ports/election.ts";
 import type { Unreadable } from "./ports/kubernetes.ts";
 
@@ -34,8 +34,10 @@ export class OperatorPages {
     // A failure to put metrics into words is a bug, and ends the process like any other.
     if (request.method === "GET" && path === "/metrics") return void this.#metrics(response);
     if (request.method === "GET" && path.startsWith("/clusters/")) {
-      const { status, body } = this.#options.host.pageAt(path);
-      return json(response, status, body);
+      const page = this.#options.host.pageAt(path);
+      if ("body" in page) return json(response, page.status, page.body);
+      response.writeHead(200, { "content-type": "application/json" });
+      return void sendPieces(response, page.pieces);
     }
     json(response, 404, { error: `there is no ${request.method} ${path}; see /healthz, /readyz, /metrics` });
   }

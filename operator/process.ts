@@ -1,38 +1,34 @@
 import { processMetrics } from "#adapters/process-metrics.ts";
-import { heapShare } from "#adapters/heap-share.ts";
-import { type HttpServer, httpNetwork, serveHttp } from "#adapters/http-network.ts";
+import { type HttpServer, serveHttp } from "#adapters/http-network.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { endOnBugs, reasonOf, stopOnSignals } from "#adapters/process-end.ts";
 import { type RequestGuard, tokenGuard } from "#adapters/request-guard.ts";
 import { Handshakes } from "#adapters/tls/handshakes.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
-import { sleep } from "#base/clock.ts";
+import { sleep, within } from "#base/clock.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { ApiClient } from "./adapters/kubernetes/api-client.ts";
 import { ApiLease } from "./adapters/kubernetes/api-lease.ts";
-import { ApiShardObjects } from "./adapters/kubernetes/api-shard-objects.ts";
-import { apiAccess } from "./adapters/kubernetes/credentials.ts";
+import { type ApiAccess, apiAccess } from "./adapters/kubernetes/credentials.ts";
 import { LeaseElection } from "./adapters/kubernetes/lease-election.ts";
-import { olderOperator } from "./adapters/kubernetes/operator-pods.ts";
-import { ShardStore } from "./adapters/kubernetes/shard-store.ts";
 import { ClusterCredentials } from "./cluster-credentials.ts";
-import { clusterInPath, ControllerHost } from "./controller-host.ts";
-import type { HostPorts } from "./hosted-controller.ts";
-import { watchMemory } from "./memory-watch.ts";
+import { BugFence } from "./hosting/bug-fence.ts";
+import { clusterInPath, type ControllerHost } from "./hosting/controller-host.ts";
+import { startHosting } from "./hosting/start-hosting.ts";
 import { LEASE_NAME, OperatorMetrics } from "./metrics.ts";
 import { type OperatorOptions, operatorOptions } from "./options.ts";
 import { OperatorPages, type Readiness } from "./pages.ts";
-import type { Election } from "./ports/election.ts";
+import type { Election, ElectionHandlers } from "./ports/election.ts";
 import { CONTROLLERS, ReconcilerHost } from "./reconciler-host.ts";
 import { clusterHostOf } from "./specs/certificates.ts";
 
 const EXIT = { failed: 1, badStart: 2 } as const;
-/** Brokers' manifests, probes and the chart name this port. */
-const HTTP_PORT = 8080;
 /** A request to the API server that takes longer holds up nobody who waits for the next controller. */
 const RECONCILES_MS_MAX = 250;
+/** For controllers to leave their metadata as earlier releases read it. The pod is killed after 15 s. */
+const RETIRE_MS_MAX = 10_000;
 
 /** One line for people on standard error, then the end. */
 function die(code: number, what: string): never {
@@ -45,50 +41,42 @@ export async function runOperator(env: NodeJS.ProcessEnv): Promise<void> {
   try {
     const options = operatorOptions(env);
     const logger = winstonLogger({ operator: options.podName }, options.logLevel);
-    endOnBugs(logger, (reason) => die(EXIT.failed, reason));
-    await serve(options, { logger, client: new ApiClient(await apiAccess(env)) });
+    endOnBugs(
+      logger,
+      (reason) => die(EXIT.failed, reason),
+      (error) => BugFence.claims(error),
+    );
+    await serve(options, { logger, access: await apiAccess(env) });
   } catch (error) {
     die(EXIT.badStart, reasonOf(error));
   }
 }
 
-interface Parts {
-  readonly logger: Logger;
-  readonly client: ApiClient;
-}
-
-async function serve(options: OperatorOptions, { logger, client }: Parts): Promise<void> {
-  const address = { host: options.podIp, port: HTTP_PORT };
-  const credentials = new ClusterCredentials({ clock: nodeClock, logger }, (secret) =>
+async function serve(
+  options: OperatorOptions,
+  { logger, access }: { logger: Logger; access: ApiAccess },
+): Promise<void> {
+  const client = new ApiClient(access);
+  const credentials: ClusterCredentials = new ClusterCredentials({ clock: nodeClock, logger }, (secret) =>
     reconciling.caches.get("Secret", secret),
   );
-  const host: ControllerHost = new ControllerHost(hostPorts(options, { logger, client, credentials }), {
-    address,
-    holder: () => election.holder,
-  });
-  const lease = new ApiLease(client, { namespace: options.podNamespace, name: LEASE_NAME, now: () => new Date() });
-  const election: Election = new LeaseElection(
-    { clock: nodeClock, logger, lease },
-    {
-      identity: `${options.podUid}_${nodeRandom.id()}`,
-      address: `${address.host}:${address.port}`,
-      handlers: {
-        onElected() {
-          host.activate();
-          reconciling.start();
-        },
-        onLost() {
-          Promise.all([reconciling.stop(), host.deactivate()]).catch((error: unknown) =>
-            die(EXIT.failed, reasonOf(error)),
-          );
-        },
-      },
+  const election = electionOf(options, {
+    logger,
+    access,
+    onElected() {
+      host.activate();
+      reconciling.start();
     },
-  );
+    onLost() {
+      Promise.all([reconciling.stop(), host.deactivate()]).catch((error: unknown) => die(EXIT.failed, reasonOf(error)));
+    },
+  });
+  const { host, memory } = startHosting(options, { logger, access, credentials, election });
   const metrics: OperatorMetrics = new OperatorMetrics(
     {
       isLeader: () => election.isCertain,
-      clusters: () => host.clusters.map((hosted) => ({ ...hosted.cluster, status: hosted.status() })),
+      clusters: () => host.measured(),
+      memoryShare: () => memory.share,
       watchStalenessMs: () => reconciling.caches.stalenessMs(),
       queueDepths: () => reconciling.queueDepths(),
     },
@@ -111,15 +99,14 @@ async function serve(options: OperatorOptions, { logger, client }: Parts): Promi
   const pages = new OperatorPages({ host, election, metrics, readiness });
   const http = await serveHttp({
     host: "",
-    port: HTTP_PORT,
+    port: options.httpPort,
     exchanges: host.exchangeServer,
     guard: guardOf(host, logger),
     startTls: new Handshakes(new LimitedLogger({ clock: nodeClock, logger })).withNames((name) => credentials.at(name)),
     fallback: (request, response) => pages.answer(request, response),
   });
   election.start();
-  watchMemory({ clock: nodeClock, logger, look: heapShare });
-  logger.info("the operator runs", { port: HTTP_PORT, namespaces: options.watchNamespaces });
+  logger.info("the operator runs", { port: options.httpPort, namespaces: options.watchNamespaces });
   const parts = { logger, reconciling, host, election, http, client };
   stopOnSignals(
     (signal) => stop(signal, parts),
@@ -141,38 +128,27 @@ async function stop(
 ): Promise<void> {
   parts.logger.info("stopping", { signal });
   await Promise.race([parts.reconciling.stop(), sleep(nodeClock, RECONCILES_MS_MAX)]);
+  await within(nodeClock, RETIRE_MS_MAX, Promise.all(parts.host.clusters.map((one) => one.retire())));
   await parts.host.deactivate();
   await parts.election.stop();
   await parts.http.close();
   parts.client.close();
 }
 
-function hostPorts(
-  options: OperatorOptions,
-  { logger, client, credentials }: Parts & { credentials: ClusterCredentials },
-): HostPorts {
-  const objectsOf = ({ namespace, name: cluster }: { namespace: string; name: string }): ApiShardObjects =>
-    new ApiShardObjects(client, { namespace, cluster });
-  return {
-    clock: nodeClock,
-    random: nodeRandom,
-    logger,
-    networkOf: (cluster, { tokens, allowsPlaintext }) =>
-      httpNetwork(tokens, { tls: { certificates: credentials.of(cluster), allowsPlaintext } }),
-    areAllOperatorsNew: async () => (await olderOperator(client, options)) === null,
-    storeOf: (cluster, { owner, isRecovering }) =>
-      new ShardStore(
-        { objects: objectsOf(cluster), logger },
-        {
-          cluster: cluster.name,
-          labels: { "tidemark.dev/cluster": cluster.name },
-          owner,
-          isRecovering,
-          whoIsOlder: () => olderOperator(client, options),
-        },
-      ),
-    setOwner: (cluster, owner) => objectsOf(cluster).setOwner(owner),
-  };
+function electionOf(
+  { podNamespace, podUid, podIp, httpPort }: OperatorOptions,
+  { logger, access, ...handlers }: ElectionHandlers & { logger: Logger; access: ApiAccess },
+): Election {
+  // With a connection of its own, a renewal never waits behind other requests.
+  const lease = new ApiLease(new ApiClient(access), {
+    namespace: podNamespace,
+    name: LEASE_NAME,
+    now: () => new Date(),
+  });
+  return new LeaseElection(
+    { clock: nodeClock, logger, lease },
+    { identity: `${podUid}_${nodeRandom.id()}`, address: `${podIp}:${httpPort}`, handlers },
+  );
 }
 
 /** Where nothing is that could be asked (a standby, an unknown Cluster), there is no token either, and no secret. */

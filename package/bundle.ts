@@ -7,6 +7,9 @@ const ADD_ONS = ["@node-rs/crc32", "snappy", "lz4-napi"];
 /** The oldest Node that the package supports: newer syntax is rewritten for it. */
 const TARGET = "node22.22";
 
+/** How our sources load a package at its first use, and not at the start. */
+const lateRequire = /createRequire\(import\.meta\.url\)\((?="[^"]+"\))/g;
+
 /** How our sources name a file beside them that is started, or read, when they run. */
 const neighbour = /new URL\("(\.{1,2}\/[^"]+)", import\.meta\.url\)/g;
 
@@ -75,7 +78,8 @@ const settings = (root: string, programs: Set<string>) =>
 
 /**
  * Rewrites `new URL("…", import.meta.url)` to the place of that file in the package. A TypeScript file so named is a
- * program that another one starts: it is built too.
+ * program that another one starts: it is built too. A package that is loaded late becomes part of the bundle, and still
+ * runs at its first use.
  */
 function neighbours(root: string, programs: Set<string>): Plugin {
   return {
@@ -83,7 +87,8 @@ function neighbours(root: string, programs: Set<string>): Plugin {
     setup(build) {
       build.onLoad({ filter: /\.ts$/ }, async ({ path: file }) => {
         if (path.relative(root, file).includes("node_modules")) return null;
-        const contents = (await readFile(file, "utf8")).replaceAll(neighbour, (_, target: string) => {
+        const text = (await readFile(file, "utf8")).replaceAll(lateRequire, "require(");
+        const contents = text.replaceAll(neighbour, (_, target: string) => {
           const source = path
             .relative(root, path.resolve(path.dirname(file), target))
             .split(path.sep)

@@ -1,6 +1,10 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { describe, expect, test } from "@jest/globals";
 import { heartbeat } from "../broker/wire/apis/12-heartbeat.ts";
-import { question } from "../bench/ask.ts";
+import { decodeRequest, encodeResponse, SIZE_BYTES } from "../broker/wire/frame.ts";
+import { ask } from "../bench/ask.ts";
+import { Connection } from "../bench/connection.ts";
 import { figureNames } from "../bench/figures/all.ts";
 import { ranges } from "../bench/group-member.ts";
 import { isReached, type Row, ratioOf, tableOf } from "../bench/report.ts";
@@ -76,8 +80,24 @@ test("a latency belongs to the time in which its batch was due, its end left out
   expect(() => p99Of(sent, { fromMs: 200, untilMs: 300 })).toThrow("no batch was due");
 });
 
-test("a request with tagged fields is refused: the bench's connections have no such headers", () => {
-  const body = { groupId: "g", generationId: 1, memberId: "m" };
-  expect(question(heartbeat, 2, body).body).toHaveLength(10);
-  expect(() => question(heartbeat, 4, body)).toThrow("Heartbeat v4 has tagged fields");
+test("a request whose version has tagged fields has them in its header, and so has the answer", async () => {
+  const server = createServer((socket) =>
+    socket.on("data", (frame: Buffer) => {
+      const { header, body } = decodeRequest(heartbeat, frame.subarray(SIZE_BYTES));
+      const asked = { version: header.apiVersion, correlationId: header.correlationId };
+      for (const chunk of encodeResponse(heartbeat, asked, { throttleTimeMs: 0, errorCode: body.generationId }))
+        socket.write(chunk);
+    }),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const connection = new Connection({ host: "127.0.0.1", port: (server.address() as AddressInfo).port });
+  try {
+    for (const version of [2, 4]) {
+      const { errorCode } = await ask(connection, heartbeat, version, { groupId: "g", generationId: 7, memberId: "m" });
+      expect(errorCode).toBe(7);
+    }
+  } finally {
+    connection.close();
+    server.close();
+  }
 });

@@ -1,20 +1,24 @@
 /**
  * Apache Kafka's own DumpLogSegments over the files that our brokers wrote: every batch of every segment valid, every
  * record inside it walked, every index entry where it says. Run twice over the same data: after kill -9 of everything,
- * and after a start that recovered from it and a clean stop; of a topic that was compacted, too. Needs Java and Maven;
- * says so without them.
+ * and after a start that recovered from it and a clean stop; of a topic that was compacted, and one with transactions,
+ * too. Needs Java and Maven; says so without them.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { javaArguments, kafkaJars, root, run } from "../bench/jars.ts";
 import { bootstrapOf } from "../bench/load.ts";
+import { recordsIn } from "../bench/log-ends.ts";
 import { killStartedAtExit, makeTopic, type Running, type RunningBroker, signal, until } from "../bench/system.ts";
 import { tidemarkSystem } from "../bench/tidemark-system.ts";
 
 const topic = "dumped";
 /** Of few keys, so that compaction leaves little of it. */
 const compacted = "dumped-compacted";
+const transactional = "dumped-transactional";
+/** Each transaction is one record and its marker. */
+const outcomes = ["ABORT", "COMMIT", "ABORT"];
 const keys = 50;
 const keyedRecords = 4000;
 const tombstones = 10;
@@ -72,6 +76,39 @@ async function produceCompacted(jars: string, running: Running): Promise<void> {
     const ends = cleanedEnds().filter((end) => end > wanted);
     return ends.length === replicas ? true : undefined;
   });
+}
+
+/** Resolves when every replica has all markers. */
+async function produceTransactions(running: Running): Promise<void> {
+  await makeTopic(running.brokers[0] as RunningBroker, { name: transactional, partitions: 1 });
+  const kafka = new Kafka({ brokers: bootstrapOf(running).split(","), logLevel: logLevel.NOTHING });
+  const producer = kafka.producer({ transactionalId: transactional, idempotent: true, retry: { retries: 20 } });
+  await producer.connect();
+  for (const value of outcomes) {
+    const transaction = await producer.transaction();
+    await transaction.send({ topic: transactional, messages: [{ value }] });
+    await (value === "COMMIT" ? transaction.commit() : transaction.abort());
+  }
+  await producer.disconnect();
+  await until("the last marker", { limitMs: 60_000, pids: running.pids }, async () =>
+    (await recordsIn(running, transactional)) === 2 * outcomes.length ? true : undefined,
+  );
+}
+
+/** The tool reads every marker, and finds the aborted transactions in the index. */
+async function checkTransactions(jars: string): Promise<boolean> {
+  const files = [".log", ".txnindex"].flatMap((suffix) => filesOf(transactional, suffix)).join(",");
+  const program = [...javaArguments(jars, "256m"), "org.apache.kafka.tools.DumpLogSegments"];
+  const { output } = await run("java", [...program, "--deep-iteration", "--files", files]);
+  const markers = Array.from(output.matchAll(/endTxnMarker: (\w+)/g), ([, outcome]) => outcome);
+  const entries = output.matchAll(/firstOffset: (\d+) lastOffset: (\d+) lastStableOffset/g);
+  const aborted = Array.from(entries, ([, first, last]) => `${first}-${last}`);
+  console.log(`  transactions: markers ${markers.join(" ")}; aborted offsets ${aborted.join(" ")}`);
+  const wanted = outcomes.flatMap((outcome, at) => (outcome === "ABORT" ? [`${2 * at}-${2 * at + 1}`] : []));
+  const onEachReplica = (items: readonly string[]): string => Array(replicas).fill(items.join()).join();
+  // A coordinator that was killed before it noted the last marker as written sends it again, as Kafka's does.
+  const expected = new RegExp(`^(${outcomes.join("")}(${outcomes.at(-1)})*){${replicas}}$`);
+  return expected.test(markers.join("")) && aborted.join() === onEachReplica(wanted);
 }
 
 /** Up to where each broker's checkpoint says that the topic is compacted. */
@@ -170,6 +207,7 @@ async function main(): Promise<number> {
     await makeTopic(running.brokers[0] as RunningBroker, { name: topic, partitions: 2, config });
     await produceAll(jars.folder, running);
     await produceCompacted(jars.folder, running);
+    await produceTransactions(running);
     for (const pid of running.pids) signal(pid, "SIGKILL");
   } finally {
     await running.stop({ keepsData: true });
@@ -178,6 +216,7 @@ async function main(): Promise<number> {
   const again = await tidemarkSystem.start(folder, { keepsData: true });
   await again.stop({ keepsData: true });
   isSound = (await check(jars.folder, "after recovery and a clean stop")) && isSound;
+  isSound = (await checkTransactions(jars.folder)) && isSound;
   rmSync(folder, { recursive: true, force: true });
   console.log(isSound ? "dump check: passed" : "dump check: FAILED");
   return isSound ? 0 : 1;

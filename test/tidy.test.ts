@@ -118,7 +118,7 @@ describe("the checks find what is planted", () => {
   test("waiting, time, randomness and logging in pure rooms", () => {
     const text = "export async function f() {\n  await g(Date.now(), Math.random());\n  console.log(1);\n}\n";
     expect(checks.purityBreaks(file("controller/machine/decide/x.ts", text))).toHaveLength(5);
-    expect(checks.purityBreaks(file("broker/groups/group-state.ts", text))).toHaveLength(5);
+    expect(checks.purityBreaks(file("broker/groups/classic/group-state.ts", text))).toHaveLength(5);
     expect(checks.purityBreaks(file("broker/groups/coordinator.ts", text))).toEqual([]);
     const clock = 'import type { Clock } from "#base/clock.ts";\n';
     expect(checks.purityBreaks(file("controller/machine/x.ts", clock))).toHaveLength(1);

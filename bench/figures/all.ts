@@ -1,20 +1,30 @@
 import type { Row } from "../report.ts";
+import { aclRow } from "./acls.ts";
 import { backlogFigures } from "./backlog.ts";
+import { commandFigures } from "./command.ts";
 import { commitFigures } from "./commits.ts";
 import { compactionConfig, compactionFigures } from "./compaction.ts";
-import { type Context, type Figures, folderOf, note, type Pair, withPairs } from "./context.ts";
+import { connectionFigures } from "./connections.ts";
+import { type Context, type Figures, folderOf, note, type Pair, say, withPairs } from "./context.ts";
+import { coreFigures } from "./cores.ts";
+import { controlPlaneRows, controlPlaneRuns } from "./control-plane.ts";
 import { endToEndFigures } from "./end-to-end.ts";
 import { failoverFigures } from "./failover.ts";
+import { hostingFigures } from "./hosting.ts";
 import { eventReaderFigures, httpProduceFigures } from "./http.ts";
 import { idleFigures } from "./idle.ts";
+import { joinFigures } from "./join.ts";
 import { latencyFigures } from "./latency.ts";
 import { loginRows } from "./logins.ts";
 import { partitionFigures } from "./partitions.ts";
 import { rebalanceFigures } from "./rebalance.ts";
+import { shareFigures } from "./share.ts";
 import { startFigures } from "./start.ts";
 import { tailFigures } from "./tail.ts";
 import { tlsFigures } from "./tls.ts";
 import { coldRow, coldThroughput, throughputFigures } from "./throughput.ts";
+import { transactionLatencyFigures } from "./transaction-latency.ts";
+import { transactionFigures } from "./transactions.ts";
 
 type Measure = (context: Context, pairs: readonly Pair[]) => Promise<Row[]>;
 
@@ -25,6 +35,10 @@ const onWarmBrokers: Readonly<Record<string, Measure>> = {
   "end-to-end": endToEndFigures,
   tail: tailFigures,
   backlog: backlogFigures,
+  transactions: transactionFigures,
+  "transaction-latency": transactionLatencyFigures,
+  share: shareFigures,
+  cores: coreFigures,
   // Last: their topics leave files and metrics behind for a while.
   partitions: partitionFigures,
 };
@@ -40,30 +54,59 @@ export const figureNames = [
   ...Object.keys(onWarmBrokers),
   "tls",
   ...Object.keys(ofGroups),
+  "join",
   ...Object.keys(overHttp),
   "logins",
   ...Object.keys(ofCompaction),
   "idle",
+  "hosting",
+  "connections",
+  "command",
   "failover",
+  ...Object.keys(controlPlaneRuns),
 ];
+
+/** The figures that are wanted, and those of them that could not be measured. */
+class Wanted {
+  readonly failed: string[] = [];
+  readonly #names: ReadonlySet<string>;
+
+  constructor(names: ReadonlySet<string>) {
+    this.#names = names;
+  }
+
+  has(name: string): boolean {
+    return this.#names.has(name);
+  }
+
+  /** No rows when none of `names` is wanted, or when `measure` fails. */
+  async rowsOf(names: readonly string[], measure: () => Promise<Row[]>): Promise<Row[]> {
+    const asked = names.filter((name) => this.has(name));
+    if (asked.length === 0) return [];
+    try {
+      return await measure();
+    } catch (error) {
+      this.failed.push(...asked);
+      say(`not measured: ${asked.join(", ")}: ${Error.isError(error) ? error.message : String(error)}`);
+      return [];
+    }
+  }
+}
 
 async function measureAll(
   measures: Readonly<Record<string, Measure>>,
-  wanted: ReadonlySet<string>,
+  wanted: Wanted,
   on: { context: Context; pairs: readonly Pair[] },
 ): Promise<Row[]> {
   const rows: Row[] = [];
   for (const [name, measure] of Object.entries(measures)) {
-    if (wanted.has(name)) rows.push(...(await measure(on.context, on.pairs)));
+    rows.push(...(await wanted.rowsOf([name], () => measure(on.context, on.pairs))));
   }
   return rows;
 }
 
-const isAny = (measures: Readonly<Record<string, Measure>>, wanted: ReadonlySet<string>): boolean =>
-  Object.keys(measures).some((name) => wanted.has(name));
-
 /** Figures that need brokers which have been at work for a while: all on the same processes. */
-async function warmFigures(context: Context, wanted: ReadonlySet<string>): Promise<Row[]> {
+async function warmFigures(context: Context, wanted: Wanted): Promise<Row[]> {
   const pairs: Pair[] = [];
   const cold: Figures = {};
   try {
@@ -79,31 +122,50 @@ async function warmFigures(context: Context, wanted: ReadonlySet<string>): Promi
   }
 }
 
-const groupFigures = (context: Context, wanted: ReadonlySet<string>): Promise<Row[]> =>
+const groupFigures = (context: Context, wanted: Wanted): Promise<Row[]> =>
   withPairs(context, { config: groupConfig }, (pairs) => measureAll(ofGroups, wanted, { context, pairs }));
 
-async function httpFigures(context: Context, wanted: ReadonlySet<string>): Promise<Row[]> {
+async function httpFigures(context: Context, wanted: Wanted): Promise<Row[]> {
   const systems = context.systems.filter(({ name }) => name === "Tidemark");
   return withPairs({ ...context, systems }, { servesHttp: true }, (pairs) =>
     measureAll(overHttp, wanted, { context, pairs }),
   );
 }
 
-/** The rows of the figures that are wanted, of {@link figureNames}. */
-export async function allFigures(context: Context, wanted: ReadonlySet<string>): Promise<Row[]> {
-  const rows: Row[] = [];
-  if (wanted.has("start")) rows.push(...(await startFigures(context)));
-  if (isAny(onWarmBrokers, wanted)) rows.push(...(await warmFigures(context, wanted)));
-  if (wanted.has("tls")) rows.push(...(await tlsFigures(context)));
-  if (isAny(ofGroups, wanted)) rows.push(...(await groupFigures(context, wanted)));
-  if (isAny(overHttp, wanted)) rows.push(...(await httpFigures(context, wanted)));
+/** The rows of figures, and the names of those that could not be measured. */
+export interface Measured {
+  readonly rows: readonly Row[];
+  readonly failed: readonly string[];
+}
+
+/** The rows of the figures that are asked for, of {@link figureNames}. One that fails costs no other. */
+export async function allFigures(context: Context, asked: ReadonlySet<string>): Promise<Measured> {
+  const wanted = new Wanted(asked);
   const hasTidemark = context.systems.some(({ name }) => name === "Tidemark");
-  if (wanted.has("logins") && hasTidemark) rows.push(...(await loginRows(context)));
-  if (isAny(ofCompaction, wanted)) {
-    const measure = (pairs: readonly Pair[]): Promise<Row[]> => measureAll(ofCompaction, wanted, { context, pairs });
-    rows.push(...(await withPairs(context, { config: compactionConfig }, measure)));
-  }
-  if (wanted.has("idle")) rows.push(...(await idleFigures(context)));
-  if (wanted.has("failover")) rows.push(...(await failoverFigures(context)));
-  return rows;
+  const compaction = (pairs: readonly Pair[]): Promise<Row[]> => measureAll(ofCompaction, wanted, { context, pairs });
+  const parts: readonly { names: readonly string[]; measure: () => Promise<Row[]> }[] = [
+    { names: ["start"], measure: () => startFigures(context) },
+    { names: Object.keys(onWarmBrokers), measure: () => warmFigures(context, wanted) },
+    { names: ["tls"], measure: () => tlsFigures(context) },
+    { names: Object.keys(ofGroups), measure: () => groupFigures(context, wanted) },
+    { names: ["join"], measure: () => joinFigures(context) },
+    { names: Object.keys(overHttp), measure: () => httpFigures(context, wanted) },
+    { names: ["logins"], measure: async () => (hasTidemark ? [...(await loginRows(context)), await aclRow()] : []) },
+    {
+      names: Object.keys(ofCompaction),
+      measure: () => withPairs(context, { config: compactionConfig }, compaction),
+    },
+    { names: ["idle"], measure: () => idleFigures(context) },
+    { names: ["hosting"], measure: () => hostingFigures(context) },
+    { names: ["connections"], measure: () => connectionFigures(context) },
+    { names: ["command"], measure: () => commandFigures(context) },
+    { names: ["failover"], measure: () => failoverFigures(context) },
+    ...Object.entries(controlPlaneRuns).map(([name, runs]) => ({
+      names: [name],
+      measure: () => controlPlaneRows(context, runs),
+    })),
+  ];
+  const rows: Row[] = [];
+  for (const { names, measure } of parts) rows.push(...(await wanted.rowsOf(names, measure)));
+  return { rows, failed: wanted.failed };
 }

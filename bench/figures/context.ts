@@ -9,7 +9,9 @@ import type { Running, StartOptions, System } from "../system.ts";
 export interface Extent {
   readonly runs: number;
   readonly windowMs: number;
-  /** Length of a run that warms up, and of the one that begins with the first process. */
+  /** Length of the run that begins with the first process. */
+  readonly coldWindowMs: number;
+  /** Length of a run that warms up. */
   readonly warmUpWindowMs: number;
   readonly clientWarmUpMs: number;
   /** Most runs before the measured ones while the system still changes by 10 % from run to run. */

@@ -1,11 +1,11 @@
 import type { Row } from "../report.ts";
-import { nowMs } from "../machine.ts";
+import { cpuSeconds, nowMs } from "../machine.ts";
 import { metadata, produce, recordBatch } from "../requests.ts";
 import { percentile } from "../statistics.ts";
 import { makeTopic, type RunningBroker, withConnection } from "../system.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 
-const SINGLE_RECORDS = 3000;
+const SINGLE_RECORDS = 9000;
 
 /** How long single records take, one after the other over one connection to the leader: sorted, milliseconds. */
 async function singleRecords({ running }: Pair): Promise<number[]> {
@@ -30,7 +30,7 @@ async function singleRecords({ running }: Pair): Promise<number[]> {
 /** How long a produce takes at a steady rate that neither system finds hard, and one record from end to end. */
 export async function latencyFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const [median, tail, endMedian, endTail]: [Figures, Figures, Figures, Figures] = [{}, {}, {}, {}];
-  const [singleMedian, singleTail]: [Figures, Figures] = [{}, {}];
+  const [singleMedian, singleTail, singleCost]: [Figures, Figures, Figures] = [{}, {}, {}];
   const seconds = Math.round(context.extent.windowMs / 1000);
   const warmUpSeconds = Math.round(context.extent.clientWarmUpMs / 1000);
   for (const { running } of pairs) {
@@ -50,15 +50,24 @@ export async function latencyFigures(context: Context, pairs: readonly Pair[]): 
       note(tail, system.name, produce.p99);
       note(endMedian, system.name, end.p50);
       note(endTail, system.name, end.p99);
+      const cpu = cpuSeconds(running.pids);
       const single = await singleRecords(pair);
+      note(singleCost, system.name, SINGLE_RECORDS / (cpuSeconds(running.pids) - cpu));
       note(singleMedian, system.name, percentile(single, 0.5));
       note(singleTail, system.name, percentile(single, 0.99));
     }
   }
   const single = "a record at a time over one connection";
   return [
-    row(singleMedian, { group: "Latency", figure: `${single}, p50`, unit: "ms", better: "less" }),
-    row(singleTail, { group: "Latency", figure: `${single}, p99`, unit: "ms", better: "less" }),
+    row(singleCost, {
+      group: "Produce",
+      figure: `${single}, per broker CPU-second`,
+      unit: "records",
+      better: "more",
+      target: 3,
+    }),
+    row(singleMedian, { group: "Latency", figure: `${single}, p50`, unit: "ms", better: "less", target: 0.35 }),
+    row(singleTail, { group: "Latency", figure: `${single}, p99`, unit: "ms", better: "less", target: 0.2 }),
     row(median, {
       group: "Latency",
       figure: "produce at a steady 4,000 records/s, p50",

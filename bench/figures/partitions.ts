@@ -1,24 +1,30 @@
 import type { Row } from "../report.ts";
-import type { Context, Figures, Pair } from "./context.ts";
-import { note, row, say } from "./context.ts";
+import type { Context, Pair } from "./context.ts";
+import { Series } from "./series.ts";
 import { measureLoadOf } from "./throughput.ts";
 
 /** Of one topic; each has three replicas. */
 const COUNTS = [6, 60, 600, 3000];
+/** From here on there are aims. */
+const MANY = 600;
 
 /** How the cost of a record grows with the number of partitions that it may go to. */
 export async function partitionFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
-  const rows: Row[] = [];
-  const { windowMs, clientWarmUpMs } = context.extent;
-  for (const partitions of COUNTS) {
-    const figures: Figures = {};
+  const carried = new Series("partitions", "Produce, per broker CPU-second");
+  const { windowMs, clientWarmUpMs: warmUpMs } = context.extent;
+  for (const count of COUNTS) {
     for (const pair of pairs) {
-      const megabytes = await measureLoadOf(context, pair, { partitions, warmUpMs: clientWarmUpMs, windowMs });
-      say(`${pair.system.name}: ${partitions} partitions, ${megabytes.toFixed(1)} MB per broker CPU-second`);
-      note(figures, pair.system.name, megabytes);
+      carried.note({ ...pair, count }, await measureLoadOf(context, pair, { partitions: count, warmUpMs, windowMs }));
     }
-    const figure = `1 KB records over ${partitions.toLocaleString("en-US")} partitions, per broker CPU-second`;
-    rows.push(row(figures, { group: "Produce", figure, unit: "MB", better: "more" }));
   }
-  return rows;
+  const about = { group: "Produce", unit: "MB", better: "more" } as const;
+  const rows = COUNTS.flatMap((count) => {
+    const figure = `1 KB records over ${count.toLocaleString("en-US")} partitions, per broker CPU-second`;
+    if (count < MANY) return [carried.at(count, { ...about, figure })];
+    return [
+      carried.at(count, { ...about, figure, target: 10 }),
+      carried.share({ count, base: 6 }, { ...about, figure: "the same, of that over 6 partitions", limit: 75 }),
+    ];
+  });
+  return [...rows, ...carried.plotted(null, { ...about, figure: "" })];
 }

@@ -1,3 +1,4 @@
+import { writeToEach } from "../every-partition.ts";
 import type { Load, Window, WindowTimes } from "../load.ts";
 import type { Row } from "../report.ts";
 import { makeTopic, type RunningBroker, withConnection } from "../system.ts";
@@ -9,6 +10,7 @@ type Shape = Omit<Load, "topic">;
 
 const kilobytes: Shape = { recordBytes: 1024, batchBytes: 131_072, lingerMs: 5, producers: 1 };
 const small: Shape = { recordBytes: 100, batchBytes: 131_072, lingerMs: 5, producers: 1 };
+const compressed: Shape = { ...kilobytes, compression: "lz4" };
 const unbatched: Shape = { recordBytes: 1024, batchBytes: 0, lingerMs: 0, producers: 10 };
 
 let topics = 0;
@@ -23,6 +25,7 @@ async function measure(
   const topic = `load-${++topics}`;
   const broker = pair.running.brokers[0] as RunningBroker;
   await makeTopic(broker, { name: topic, partitions });
+  await writeToEach(pair.running, topic);
   const window = await context.client.load(pair.running, { ...shape, topic }, times);
   const code = await withConnection(broker, (connection) => deleteTopic(connection, topic));
   if (code !== 0) throw new Error(`${pair.system.name} did not delete topic ${topic}: code ${code}`);
@@ -70,7 +73,7 @@ export async function measureLoadOf(
  * carried by then, over all the processor time that its processes have used.
  */
 export async function coldThroughput(context: Context, pair: Pair): Promise<number> {
-  const windowMs = context.extent.warmUpWindowMs - pair.running.startMs;
+  const windowMs = context.extent.coldWindowMs - pair.running.startMs;
   const window = await measure(context, pair, kilobytes, { warmUpMs: 0, windowMs, countsStart: true });
   say(`just started ${describe(pair, kilobytes, window)}`);
   return megabytesPer(window, kilobytes);
@@ -102,6 +105,12 @@ export async function throughputFigures(context: Context, pairs: readonly Pair[]
   await warmRuns(context, pairs, unbatched, ({ system }, window) => {
     note(single, system.name, perCpuSecond(window));
   });
+  const lz4: Figures = {};
+  if (context.client.compresses) {
+    await warmRuns(context, pairs, compressed, ({ system }, window) => {
+      note(lz4, system.name, megabytesPer(window, compressed));
+    });
+  }
   const cpu = "per broker CPU-second, warm";
   return [
     row(large, {
@@ -109,14 +118,21 @@ export async function throughputFigures(context: Context, pairs: readonly Pair[]
       figure: `1 KB records in 128 KiB batches, ${cpu}`,
       unit: "MB",
       better: "more",
-      target: 1.6,
+      target: 2.6,
     }),
     row(tiny, {
       group: "Produce",
       figure: `100 B records in 128 KiB batches, ${cpu}`,
       unit: "k records",
       better: "more",
-      target: 1.3,
+      target: 2.4,
+    }),
+    row(lz4, {
+      group: "Produce",
+      figure: `1 KB records in 128 KiB batches with lz4, ${cpu}`,
+      unit: "MB",
+      better: "more",
+      target: 3.8,
     }),
     row(single, {
       group: "Produce",

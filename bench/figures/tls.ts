@@ -1,5 +1,4 @@
-import type { Connection } from "../connection.ts";
-import { openConnection } from "../access.ts";
+import { Crowd } from "../crowd.ts";
 import { residentBytes, sleep } from "../machine.ts";
 import type { Row } from "../report.ts";
 import type { RunningBroker, System } from "../system.ts";
@@ -7,19 +6,14 @@ import { type Context, type Figures, note, row, say, withPairs } from "./context
 import { largeBatchRuns } from "./throughput.ts";
 
 const CLIENTS = 2000;
-const CLIENTS_AT_ONCE = 50;
 
 /** Resident memory of a broker, in megabytes, while so many clients are connected to it and ask for nothing. */
-export async function memoryOfIdleClients(broker: RunningBroker): Promise<number> {
-  const connections: Connection[] = [];
-  while (connections.length < CLIENTS) {
-    const some = Array.from({ length: CLIENTS_AT_ONCE }, () => openConnection(broker));
-    connections.push(...(await Promise.all(some)));
-  }
+export async function memoryOfIdleClients(broker: RunningBroker, count = CLIENTS): Promise<number> {
+  const crowd = new Crowd(broker);
+  await crowd.resize(count);
   await sleep(2000);
   const megabytes = residentBytes(broker.pid) / 1e6;
-  if (!connections.every(({ isOpen }) => isOpen)) throw new Error("the broker has closed idle connections");
-  for (const connection of connections) connection.close();
+  await crowd.resize(0);
   return megabytes;
 }
 

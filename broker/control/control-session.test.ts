@@ -54,20 +54,22 @@ class FakeController implements Network {
   }
 }
 
-function open(options: { isStarted: boolean } = { isStarted: true }) {
+function open(options: { isStarted: boolean; controller?: Address } = { isStarted: true }) {
   const clock = new FakeClock();
   const network = new FakeController();
   const image = new MetadataImage();
+  const earlier = new MetadataImage();
+  earlier.applySnapshot(kept.rows, kept.version);
   const registered: number[] = [];
   const warned: string[] = [];
   const session = new ControlSession(
     { clock, network, logger: { ...silent, warn: (message) => void warned.push(message) } },
     {
-      controller: { host: "first", port: 1 },
+      controller: options.controller ?? { host: "first", port: 1 },
       image,
       handlers: {
         registration: () => ({ type: "register", incarnation: "i1" }) as unknown as Registration,
-        keptMetadata: () => kept,
+        keptMetadata: () => (image.version === null ? earlier : image),
         diskShortage: () => null,
         onChange() {},
         onRegistered: (message) => registered.push(message.controllerEpoch),
@@ -178,6 +180,26 @@ describe("control session", () => {
     expect(network.dialled.at(-1)).toBe("second:2");
   });
 
+  test("an announcement of the controller that it has reached by another address changes nothing", async () => {
+    const { network, session } = open();
+    await settle();
+    network.register(2, 0);
+    await settle();
+    session.onAnnouncement({ controllerEpoch: controllerEpoch(2), clusterId: "c1", http: { host: "pod", port: 2 } });
+    await settle();
+    expect([session.isRegistered, network.dialled]).toEqual([true, ["first:1"]]);
+  });
+
+  test("an announcement does not wait for a dial that hangs", async () => {
+    const { network, session } = open({ isStarted: false });
+    const exchange = network.exchange.bind(network);
+    network.exchange = (address) => (address.host === "first" ? new Promise(() => {}) : exchange(address));
+    session.start();
+    session.onAnnouncement({ controllerEpoch: controllerEpoch(2), clusterId: "c1", http: { host: "pod", port: 2 } });
+    await settle();
+    expect(network.dialled).toEqual(["pod:2"]);
+  });
+
   test("a controller that falls silent for a session timeout is dialled again", async () => {
     const { clock, network, session } = open();
     await settle();
@@ -247,15 +269,96 @@ describe("control session", () => {
     expect(await second).toMatchObject({ kind: "failed", errorCode: 7 });
   });
 
-  test("asks nothing of users of a controller that would break the session over it", async () => {
+  test("dials an operator that it has lost once a second", async () => {
+    const { network, clock } = open({ isStarted: true, controller: { host: "a", port: 1, path: "/clusters/n/c" } });
+    await settle();
+    network.register(1, 1);
+    await settle();
+    network.isReachable = false;
+    network.stream?.destroy();
+    await clock.advance(2000);
+    network.dialled.length = 0;
+    await clock.advance(5000);
+    expect(network.dialled).toHaveLength(5);
+  });
+
+  test("a call that a moving controller has not begun goes to the next one", async () => {
+    const { network, session, clock } = open();
+    await settle();
+    network.register(1, 1);
+    await settle();
+    const answer = session.admin({ kind: "allocateProducerIds" });
+    const response = { kind: "failed", errorCode: 41, errorMessage: null, isMoving: true } as const;
+    network.say({ type: "adminAnswer", call: 1, response });
+    await settle();
+    network.stream?.destroy();
+    await clock.advance(500);
+    network.register(2, 0);
+    await settle();
+    network.say({ type: "adminAnswer", call: 2, response: { kind: "allocateProducerIds", first: 0, count: 1000 } });
+    expect(await answer).toMatchObject({ count: 1000 });
+  });
+
+  test("asks nothing of users or groups of a controller that would break the session over it", async () => {
     const { network, session } = open({ isStarted: false });
     network.features = [];
     session.start();
     await settle();
     network.register(1, 1);
     await settle();
-    const asked = { kind: "alterUsers", changes: [] } as const;
-    expect(await session.admin(asked)).toMatchObject({ kind: "failed", errorCode: 35 });
+    const group = { kind: "group", name: "g", changes: [] } as const;
+    for (const asked of [
+      { kind: "alterUsers", changes: [] },
+      { kind: "alterConfigs", resources: [group], validateOnly: false },
+    ] as const) {
+      expect(await session.admin(asked)).toMatchObject({ kind: "failed", errorCode: 35 });
+    }
     expect(network.received.filter(({ type }) => type === "admin")).toEqual([]);
+  });
+});
+
+describe("a controller that sends only what has changed", () => {
+  const at = (sequence: number) => ({ controllerEpoch: 3, sequence });
+  const answer = { type: "registered", clusterId: "c1", controllerEpoch: 3, brokerEpoch: 7, sessionTimeoutMs: 4000 };
+  const piece = (name: string) => ({
+    type: "piece",
+    topics: [{ topicId: name.repeat(32), name, config: {}, partitionCount: 1 }],
+    partitions: [[name.repeat(32), [[0, 1, 0, 0, 1, [1]]]]],
+  });
+
+  test("goes on from a snapshot, which the broker does not act on before", async () => {
+    const { network, image } = open();
+    await settle();
+    for (const line of [piece("a"), { type: "snapshot", version: at(20), rows: none }, piece("b")]) network.say(line);
+    await settle();
+    expect(image.version).toBeNull();
+    network.say({ ...answer, version: at(21), writer: "w", since: at(20), snapshot: none });
+    await settle();
+    expect([image.version, image.writer, image.snapshot().partitions.length]).toEqual([at(21), "w", 2]);
+  });
+
+  test.each([
+    { from: "what an earlier process kept", since: kept.version, isRegistered: true },
+    { from: "no other version", since: at(8), isRegistered: false },
+  ])("goes on from $from", async ({ since, isRegistered }) => {
+    const { network, session } = open();
+    await settle();
+    network.say({ ...answer, version: at(21), since, snapshot: none });
+    await settle();
+    expect(session.isRegistered).toBe(isRegistered);
+  });
+
+  test.each([
+    ["that is damaged", { ...piece("a"), partitions: [["a"]] }],
+    ["that belongs to no message", piece("a")],
+  ])("is left when it sends a piece %s", async (_, line) => {
+    const { network, session } = open();
+    await settle();
+    network.register(3, 9);
+    await settle();
+    network.say(line);
+    network.say({ type: "controllerHeartbeat", version: at(9) });
+    await settle();
+    expect(session.isRegistered).toBe(false);
   });
 });

@@ -6,6 +6,7 @@ import { type BrokerEpoch, brokerEpoch } from "#base/ids.ts";
 import { encodeLine, LineDecoder } from "#base/json-lines.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
+import { Patience } from "#base/patience.ts";
 import {
   type AdminCall,
   type AdminRequest,
@@ -18,20 +19,22 @@ import {
   type HandOverVoid,
   HEARTBEAT_INTERVAL_MS,
   type IsrRefused,
-  type KeptMetadata,
+  type MetadataReport,
   type QueryLogEnds,
   type Refused,
   type Registered,
   type Registration,
   type ShutdownReady,
+  type Snapshot,
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
-import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
-import { QUOTAS_FEATURE, SECURITY_FEATURE } from "#contract/features.ts";
+import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";
+import { type DiskShortage, isSameVersion, type MetadataVersion } from "#contract/rows.ts";
+import { GROUP_CONFIGS_FEATURE, PIECES_FEATURE, QUOTAS_FEATURE, SECURITY_FEATURE } from "#contract/features.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
-import type { ImageChange, MetadataImage } from "./metadata-image.ts";
+import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-image.ts";
 import { parseRedirect, parseToBroker } from "./parse.ts";
 
 /** What a controller asks of a broker's replicas, or of the broker itself. */
@@ -40,12 +43,12 @@ export type Directive = IsrRefused | QueryLogEnds | HandOver | HandOverVoid | Sh
 export interface ControlHandlers {
   /** Asked at each dial: the registration says what is true at that time. */
   registration(): Registration;
-  /** The newest metadata that a controller ever sent this broker; null when none did. */
-  keptMetadata(): KeptMetadata | null;
+  /** The newest metadata that a controller ever sent this broker: the image, or that of an earlier process. */
+  keptMetadata(): MetadataImage;
   /** Of the broker's disk; null: it has enough space. */
   diskShortage(): DiskShortage | null;
   /** After every change of the image, in the same turn. */
-  onChange(change: ImageChange): void;
+  onChange(change: ImageChange, update: ImageUpdate): void;
   /**
    * The controller has registered this broker, and its snapshot is applied. Messages sent in earlier sessions may be
    * lost: whatever the controller must know is sent again.
@@ -60,6 +63,11 @@ const SNAPSHOT_BYTES_MAX = 256 * 1024 * 1024;
 const DIAL_TIMEOUT_MS = 1000;
 const REDIAL_MS_MIN = 20;
 const REDIAL_MS_MAX = 250;
+/**
+ * The brokers of all Clusters lose their operator together, and each dial costs the next one a TLS handshake. A broker
+ * that has been registered can wait longer, because its next controller announces itself.
+ */
+export const OPERATOR_REDIAL_MS_MAX = 1000;
 /** Another controller may take this long to take over. Then the broker warns that there is none, once a minute. */
 const ABSENCE_MS = 10_000;
 const ABSENCE_AGAIN_MS = 60_000;
@@ -71,16 +79,26 @@ type State =
   | { readonly kind: "idle" }
   | { readonly kind: "dialling" }
   /** The controller has yet to answer the registration. */
-  | { readonly kind: "registering"; readonly stream: ByteStream }
+  | { readonly kind: "registering"; readonly stream: ByteStream; snapshot?: MetadataImage }
   | { readonly kind: "registered"; readonly stream: ByteStream }
   | { readonly kind: "stopped" };
 
-/** Asked for these, a controller that does not have the feature would break the session. */
 const featuresOfRequests: { readonly [K in AdminRequest["kind"]]?: string } = {
   alterUsers: SECURITY_FEATURE,
   createAcls: SECURITY_FEATURE,
   deleteAcls: SECURITY_FEATURE,
   alterQuotas: QUOTAS_FEATURE,
+};
+
+/** What the controller must know to be asked this. Otherwise it would break the session. */
+function featureOf(request: AdminRequest): string | undefined {
+  if (request.kind !== "alterConfigs") return featuresOfRequests[request.kind];
+  return request.resources.some(({ kind }) => kind === "group") ? GROUP_CONFIGS_FEATURE : undefined;
+}
+
+const wordsFor: Readonly<Record<string, string>> = {
+  [SECURITY_FEATURE]: "users",
+  [GROUP_CONFIGS_FEATURE]: "settings of groups",
 };
 
 /**
@@ -97,6 +115,7 @@ export class ControlSession {
   readonly #image: MetadataImage;
   readonly #handlers: ControlHandlers;
   readonly #calls: AdminCalls;
+  readonly #patience: Patience;
   /** Where this broker was told to find a controller: the name of a Service, or the address of the only one. */
   readonly #configured: Address;
   /** Where it dials: as configured, or as a controller said last. */
@@ -123,6 +142,7 @@ export class ControlSession {
     this.#logger = ports.logger;
     this.#limitedLogger = new LimitedLogger(ports);
     this.#calls = new AdminCalls(ports.clock);
+    this.#patience = new Patience(ports.clock);
     this.#configured = options.controller;
     this.#controller = options.controller;
     this.#image = options.image;
@@ -167,15 +187,22 @@ export class ControlSession {
 
   /** Asks the controller to decide. Always resolves: a call that cannot be answered resolves to `failed`. */
   async admin(request: AdminRequest): Promise<AdminResponse> {
+    const response = await this.#ask(request);
+    if (response.kind !== "failed" || response.isMoving !== true) return response;
+    await this.#session();
+    return this.#ask(request);
+  }
+
+  async #ask(request: AdminRequest): Promise<AdminResponse> {
     if (!this.isRegistered) await this.#session();
     if (!this.isRegistered) {
       const errorMessage = "no controller can be reached; try again";
       return { kind: "failed", errorCode: kafkaErrors.NOT_CONTROLLER, errorMessage };
     }
     const { stream } = this.#state as { readonly stream: ByteStream };
-    const feature = featuresOfRequests[request.kind];
+    const feature = featureOf(request);
     if (feature !== undefined && !stream.features.has(feature)) {
-      const what = feature === SECURITY_FEATURE ? "users" : feature;
+      const what = wordsFor[feature] ?? feature;
       const errorMessage = `the controller is of a version without ${what}; try again once it is upgraded`;
       return { kind: "failed", errorCode: kafkaErrors.UNSUPPORTED_VERSION, errorMessage };
     }
@@ -201,8 +228,11 @@ export class ControlSession {
     // A Cluster restored into another namespace has the same metadata and token. Only the path tells the two apart.
     if ((announcement.http.path ?? "") !== (this.#configured.path ?? "")) return false;
     const isSame = announcement.http.host === this.#controller.host && announcement.http.port === this.#controller.port;
-    if (isSame && this.isRegistered && announcement.controllerEpoch === this.#controllerEpoch) return true;
     this.#controller = announcement.http;
+    // The broker may have been faster than the announcement, also by way of the operators' Service.
+    const isThere = this.isRegistered ? announcement.controllerEpoch === this.#controllerEpoch : isSame;
+    if (isThere && this.#stream !== null) return true;
+    if (!isSame && this.#state.kind === "dialling") this.#state = { kind: "idle" };
     this.#break("another controller took over");
     this.#redialNow();
     return true;
@@ -213,7 +243,7 @@ export class ControlSession {
     return state.kind === "registering" || state.kind === "registered" ? state.stream : null;
   }
 
-  /** Resolves when this broker is registered, or after a while without a session. */
+  /** Resolves at this broker's next registration, or after a while without one. */
   #session(): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#clock.after(ADMIN_TIMEOUT_MS / 3, resolve);
@@ -229,7 +259,9 @@ export class ControlSession {
     const dialling: State = { kind: "dialling" };
     this.#state = dialling;
     const address = this.#controller;
-    const result = await this.#network.exchange(address, CONTROL_PATH, { timeoutMs: DIAL_TIMEOUT_MS });
+    const result = await this.#patience.attempt(DIAL_TIMEOUT_MS, (limit) =>
+      this.#network.exchange(address, CONTROL_PATH, limit),
+    );
     if (this.#state !== dialling) {
       if (result.kind === "accepted") result.stream.destroy();
       return;
@@ -262,7 +294,8 @@ export class ControlSession {
     if (this.#state.kind === "stopped") return;
     this.#redial?.cancel();
     this.#redial = this.#clock.after(this.#redialMs, () => void this.#dial());
-    this.#redialMs = Math.min(this.#redialMs * 2, REDIAL_MS_MAX);
+    const isKnownToOperator = this.#configured.path !== undefined && this.#clusterId !== "";
+    this.#redialMs = Math.min(this.#redialMs * 2, isKnownToOperator ? OPERATOR_REDIAL_MS_MAX : REDIAL_MS_MAX);
   }
 
   #redialNow(): void {
@@ -275,7 +308,8 @@ export class ControlSession {
     this.#state = { kind: "registering", stream };
     this.#heardAtMs = this.#clock.monotonic();
     const decoder = new LineDecoder(SNAPSHOT_BYTES_MAX);
-    stream.onData = (chunk) => this.#receive(stream, decoder, chunk);
+    const joiner = new PieceJoiner();
+    stream.onData = (chunk) => this.#receive(stream, () => joiner.push(decoder.push(chunk), parseToBroker));
     stream.onClose = () => {
       if (this.#stream !== stream) return;
       this.#lose("the control stream broke");
@@ -284,12 +318,12 @@ export class ControlSession {
     stream.write(encodeLine(this.#handlers.registration()));
   }
 
-  #receive(stream: ByteStream, decoder: LineDecoder, chunk: Uint8Array): void {
+  #receive(stream: ByteStream, read: () => (ToBroker | null)[]): void {
     if (this.#stream !== stream) return;
     this.#heardAtMs = this.#clock.monotonic();
     let messages: (ToBroker | null)[];
     try {
-      messages = decoder.push(chunk).map(parseToBroker);
+      messages = read();
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
       this.#limitedLogger.warn("the controller sent something unreadable; connecting again", { why: error.message });
@@ -305,6 +339,8 @@ export class ControlSession {
 
   #act(message: ToBroker): void {
     switch (message.type) {
+      case "snapshot":
+        return this.#onSnapshot(message);
       case "registered":
         return this.#onRegistered(message);
       case "refused":
@@ -325,7 +361,33 @@ export class ControlSession {
 
   #reportMetadata(): void {
     const kept = this.#handlers.keptMetadata();
-    if (kept !== null) this.#stream?.write(encodeLine({ type: "metadataReport", ...kept }));
+    const stream = this.#stream;
+    if (kept.version === null || stream === null) return;
+    const report: MetadataReport = { type: "metadataReport", version: kept.version, rows: kept.snapshot() };
+    const lines = stream.features.has(PIECES_FEATURE) ? inRowPieces(report) : [report];
+    for (const line of lines) stream.write(encodeLine(line));
+  }
+
+  #onSnapshot({ version, rows }: Snapshot): void {
+    if (this.#state.kind !== "registering") return;
+    this.#state.snapshot = new MetadataImage();
+    this.#state.snapshot.applySnapshot(rows, version);
+  }
+
+  /** Null when the controller goes on from a version that this broker does not have. */
+  #updateOf({ version, writer, since, snapshot: rows }: Registered): ImageUpdate | null {
+    if (since === undefined) return { kind: "snapshot", version, writer, rows };
+    const base = (this.#state.kind === "registering" ? this.#state.snapshot : null) ?? this.#handlers.keptMetadata();
+    if (base.version === null || !isSameVersion(base.version, since)) return null;
+    const update: ImageUpdate = { kind: "catchUp", version, writer, rows };
+    if (base === this.#image) return update;
+    // Replicas must not see the old rows: these may name this broker as a leader.
+    base.apply(update);
+    return base.asUpdate();
+  }
+
+  #apply(update: ImageUpdate): void {
+    this.#handlers.onChange(this.#image.apply(update), update);
   }
 
   #isCurrent(version: MetadataVersion): boolean {
@@ -340,6 +402,8 @@ export class ControlSession {
       this.#breakAndRedial("a stale controller answered");
       return;
     }
+    const update = this.#updateOf(message);
+    if (update === null) return this.#breakAndRedial("a gap in the metadata");
     this.#controllerEpoch = message.controllerEpoch;
     this.#clusterId = message.clusterId;
     this.#brokerEpoch = message.brokerEpoch;
@@ -347,7 +411,7 @@ export class ControlSession {
     this.#state = { kind: "registered", stream };
     this.#warnAtMs = null;
     this.#redialMs = REDIAL_MS_MIN;
-    this.#handlers.onChange(this.#image.applySnapshot(message.snapshot, message.version));
+    this.#apply(update);
     this.#sendHeartbeat();
     this.#handlers.onRegistered(message);
     const waiting = this.#waitingForSession;
@@ -375,13 +439,13 @@ export class ControlSession {
       this.#breakAndRedial("a gap in the metadata");
       return;
     }
-    this.#handlers.onChange(this.#image.applyDelta(message.rows, message.version));
+    this.#apply({ kind: "delta", version: message.version, rows: message.rows });
   }
 
   #tick(): void {
     const silentMs = this.#clock.monotonic() - this.#heardAtMs;
     if (this.#state.kind === "registering") {
-      if (silentMs > 2 * DIAL_TIMEOUT_MS) this.#breakAndRedial("registration unanswered");
+      if (silentMs > this.#patience.stretch(2 * DIAL_TIMEOUT_MS)) this.#breakAndRedial("registration unanswered");
     } else if (this.#state.kind === "registered") {
       if (silentMs > this.#sessionTimeoutMs) this.#breakAndRedial("the controller fell silent");
       else this.#sendHeartbeat();

@@ -1,39 +1,51 @@
-import { object } from "#base/shape.ts";
-import { TidemarkError } from "#base/errors.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import { controllerEpoch } from "#base/ids.ts";
+import { jsonPieces } from "#base/json-pieces.ts";
+import { object, optional, text } from "#base/shape.ts";
+import { Turnstile } from "#base/turnstile.ts";
+import { compactRow } from "#contract/packed-partitions.ts";
 import { metadataRows, metadataVersion } from "#contract/row-shapes.ts";
-import type { MetadataRows, MetadataVersion } from "#contract/rows.ts";
+import { isNewer, type MetadataRows } from "#contract/rows.ts";
 import { type Disk, replaceFile } from "#ports/disk.ts";
-import type { MetadataImage } from "./metadata-image.ts";
+import { type ImageUpdate, MetadataImage } from "./metadata-image.ts";
+import { JOURNAL_FILE, MetadataJournal, unreadable } from "./metadata-journal.ts";
 
-/** Has the verifiers of passwords: only its owner may read it. */
-export const METADATA_FILE = "metadata.json";
+const JSON_FILE = "metadata.json";
+/** They have the verifiers of passwords: only their owner may read them. */
+export const METADATA_FILES: readonly string[] = [JSON_FILE, JOURNAL_FILE];
 
-interface StoredMetadata {
-  readonly version: MetadataVersion;
-  readonly rows: MetadataRows;
-}
+/** An image of so many rows is written whole at each change. */
+const SMALL_ROWS_MAX = 500;
+/** How every release begins the file. */
+const JSON_HEAD = /^{"version":{"controllerEpoch":(\d+),"sequence":(\d+)}/;
+const JSON_HEAD_BYTES = 100;
 
-const storedMetadata = object({ version: metadataVersion, rows: metadataRows });
+const jsonShape = object({ version: metadataVersion, writer: optional(text), rows: metadataRows });
 
 /**
  * Keeps the newest metadata that this broker received on its own disk. With it, the controller notices when its own
- * store was lost or set back. It then decides nothing until a person has said how to recover.
+ * store was lost or set back, and the broker's next process needs only what has changed. A small image is in
+ * `metadata.json`. A large one is in a journal, and in `metadata.json` too after a clean stop, for earlier releases.
  */
 export class MetadataFile {
   readonly #disk: Disk;
   readonly #image: MetadataImage;
-  #stored: MetadataVersion | null = null;
-  #isWriting = false;
-  #isDirty = false;
+  readonly #journal: MetadataJournal;
+  readonly #turn = new Turnstile(1);
+  readonly #unsaved: ImageUpdate[] = [];
+  /** What an earlier process stored, until this one has an image. */
+  #earlier: MetadataImage | null = null;
+  #hasJournal = false;
 
   constructor(disk: Disk, image: MetadataImage) {
     this.#disk = disk;
     this.#image = image;
+    this.#journal = new MetadataJournal(disk);
   }
 
-  /** The newest version that this broker ever received, in memory or on disk; null when none. */
-  get version(): MetadataVersion | null {
-    return this.#image.version ?? this.#stored;
+  /** The newest metadata that this broker ever received, in memory or on disk. Without a version when there is none. */
+  get newest(): MetadataImage {
+    return this.#earlier ?? this.#image;
   }
 
   /**
@@ -41,40 +53,85 @@ export class MetadataFile {
    * @throws TidemarkError LOG_CORRUPT
    */
   async load(): Promise<MetadataRows | null> {
-    const bytes = await this.#disk.readFile(METADATA_FILE);
-    if (bytes === null) return null;
-    const stored = parseStored(bytes);
-    if (stored === null) {
-      throw new TidemarkError("LOG_CORRUPT", `${METADATA_FILE} in the data folder is unreadable; restore or remove it`);
-    }
-    this.#stored = stored.version;
-    return stored.rows;
+    const journaled = await this.#journal.read();
+    this.#hasJournal = journaled !== null;
+    this.#earlier = journaled === null || (await this.#isJsonNewer(journaled)) ? await this.#readJson() : journaled;
+    return this.#earlier?.snapshot() ?? null;
   }
 
-  /** Writes the image to disk. Changes that come during a write go into one more write after it. */
-  async save(): Promise<void> {
-    this.#isDirty = true;
-    if (this.#isWriting) return;
-    this.#isWriting = true;
-    try {
-      while (this.#isDirty) {
-        this.#isDirty = false;
-        const version = this.#image.version;
-        if (version === null) break;
-        const content: StoredMetadata = { version, rows: this.#image.snapshot() };
-        await replaceFile(this.#disk, METADATA_FILE, new TextEncoder().encode(JSON.stringify(content)));
-        this.#stored = version;
+  /** Stores an update that the image has applied. Those that come during a write share the next one. */
+  async save(update: ImageUpdate): Promise<void> {
+    this.#earlier = null;
+    if (this.#unsaved.push(update) === 1) await this.#turn.pass(() => this.#write());
+  }
+
+  /** After the last update of a process that stops cleanly. */
+  close(): Promise<void> {
+    return this.#turn.pass(async () => {
+      try {
+        if (this.#hasJournal) await this.#writeJson(this.newest.asUpdate());
+      } catch (error) {
+        if (!isTidemarkError(error) || error.code !== "DISK_FULL") throw error;
+        await this.#disk.remove(`${JSON_FILE}.tmp`);
       }
+    });
+  }
+
+  async #write(): Promise<void> {
+    const updates = this.#unsaved.splice(0);
+    const fits = this.#journal.hasRoom && updates.every(({ kind }) => kind !== "snapshot");
+    if (fits && (await this.#journal.append(updates))) return;
+    // The image has every update, also those that came just now.
+    this.#unsaved.length = 0;
+    const whole = this.#image.asUpdate();
+    const isLarge = rowCountOf(whole.rows) > SMALL_ROWS_MAX;
+    await (isLarge ? this.#journal.begin(whole) : this.#writeJson(whole));
+    if (this.#hasJournal && !isLarge) await this.#journal.remove();
+    this.#hasJournal = isLarge;
+  }
+
+  #writeJson({ version, writer, rows }: ImageUpdate): Promise<void> {
+    return replaceFile(this.#disk, JSON_FILE, encoded(jsonPieces({ version, writer, rows })));
+  }
+
+  /** An earlier release may have run since the journal was written. Reads only the beginning of the file. */
+  async #isJsonNewer({ version }: MetadataImage): Promise<boolean> {
+    const file = await this.#disk.open(JSON_FILE);
+    if (file === null) return false;
+    const head = Buffer.alloc(JSON_HEAD_BYTES);
+    try {
+      await file.read(head, 0);
     } finally {
-      this.#isWriting = false;
+      await file.close();
     }
+    const [, epoch, sequence] = JSON_HEAD.exec(head.toString()) ?? [];
+    if (epoch === undefined) throw unreadable(JSON_FILE);
+    return isNewer({ controllerEpoch: controllerEpoch(Number(epoch)), sequence: Number(sequence) }, version);
+  }
+
+  async #readJson(): Promise<MetadataImage | null> {
+    const bytes = await this.#disk.readFile(JSON_FILE);
+    if (bytes === null) return null;
+    const stored = parseJson(bytes);
+    if (stored === null) throw unreadable(JSON_FILE);
+    const image = new MetadataImage();
+    const rows = { ...stored.rows, partitions: stored.rows.partitions.map(compactRow) };
+    image.apply({ ...stored, kind: "snapshot", rows });
+    return image;
   }
 }
 
-function parseStored(bytes: Uint8Array): StoredMetadata | null {
+const rowCountOf = ({ topics, partitions, security }: MetadataRows): number =>
+  topics.length + partitions.length + (security === undefined ? 0 : security.users.length + security.acls.length);
+
+function* encoded(texts: Iterable<string>): Generator<Uint8Array> {
+  for (const one of texts) yield Buffer.from(one);
+}
+
+function parseJson(bytes: Uint8Array): Omit<ImageUpdate, "kind"> | null {
   try {
     const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
-    return storedMetadata(value) ? (value as StoredMetadata) : null;
+    return jsonShape(value) ? (value as Omit<ImageUpdate, "kind">) : null;
   } catch {
     return null;
   }

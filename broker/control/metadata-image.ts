@@ -1,4 +1,7 @@
+import { assert } from "#base/assert.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
+import { canAll, CONSUMER_GROUPS, SHARE_GROUPS, TRANSACTIONS } from "#contract/abilities.ts";
+import { type GroupConfigs, NO_GROUP_CONFIGS, withGroupConfigRows } from "#contract/group-settings.ts";
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import { NO_SECURITY, type Security, securityRowsOf, withSecurityRows } from "#contract/security.ts";
 import type {
@@ -10,6 +13,15 @@ import type {
   PartitionRow,
   TopicRow,
 } from "#contract/rows.ts";
+
+/** What brings an image to another version. `catchUp`: see `Registered.since`. */
+export interface ImageUpdate {
+  readonly kind: "snapshot" | "catchUp" | "delta";
+  readonly version: MetadataVersion;
+  /** See `Registered.writer`. A delta has that of the update before it. */
+  readonly writer?: string | undefined;
+  readonly rows: MetadataRows;
+}
 
 /** What applying rows changed: exactly the rows that were news here. */
 export interface ImageChange {
@@ -27,6 +39,7 @@ const NOTHING_SET: Readonly<Record<string, string>> = {};
  */
 export class MetadataImage {
   #version: MetadataVersion | null = null;
+  #writer: string | undefined;
   readonly #brokers = new Map<BrokerId, BrokerRow>();
   readonly #topics = new Map<TopicId, TopicRow>();
   readonly #topicsByName = new Map<string, TopicRow>();
@@ -35,12 +48,22 @@ export class MetadataImage {
   readonly #brokerConfigs = new Map<string, Readonly<Record<string, string>>>();
   #security: Security | null = null;
   #diskShortages: ReadonlyMap<BrokerId, DiskShortage> = new Map();
+  #hasTransactions = false;
+  #hasConsumerGroups = false;
+  #hasShareGroups = false;
   /** Null before a controller has told any. */
   #quotas: Quotas | null = null;
+  /** Null before a controller has told any. */
+  #groupConfigs: GroupConfigs | null = null;
 
   /** Newest version applied; null before the first snapshot. */
   get version(): MetadataVersion | null {
     return this.#version;
+  }
+
+  /** The controller that made this version; undefined when it was of an earlier release. */
+  get writer(): string | undefined {
+    return this.#writer;
   }
 
   /** Every registered broker, fenced ones included, by id. */
@@ -112,9 +135,29 @@ export class MetadataImage {
     return this.#diskShortages;
   }
 
+  /** Every broker of the cluster serves transactions. */
+  get hasTransactions(): boolean {
+    return this.#hasTransactions;
+  }
+
+  /** Every broker of the cluster serves consumer groups of KIP-848. */
+  get hasConsumerGroups(): boolean {
+    return this.#hasConsumerGroups;
+  }
+
+  /** Every broker of the cluster serves share groups. */
+  get hasShareGroups(): boolean {
+    return this.#hasShareGroups;
+  }
+
   /** How much clients may do. The same map as long as no quota has changed. */
   get quotas(): Quotas {
     return this.#quotas ?? NO_QUOTAS;
+  }
+
+  /** Settings of single groups. */
+  get groupConfigs(): GroupConfigs {
+    return this.#groupConfigs ?? NO_GROUP_CONFIGS;
   }
 
   /** All rows, as a snapshot of this version. */
@@ -127,7 +170,20 @@ export class MetadataImage {
       brokerConfigs: [...this.#brokerConfigs].map(([broker, config]) => ({ broker, config })),
       ...(this.#security === null ? {} : { security: securityRowsOf(this.#security) }),
       ...(this.#quotas === null ? {} : { quotas: [...this.#quotas.values()] }),
+      ...(this.#groupConfigs === null ? {} : { groupConfigs: [...this.#groupConfigs.values()] }),
     };
+  }
+
+  /** What makes another image equal to this one. */
+  asUpdate(): ImageUpdate {
+    assert(this.#version !== null, "only an image that has had a snapshot is passed on");
+    return { kind: "snapshot", version: this.#version, writer: this.#writer, rows: this.snapshot() };
+  }
+
+  apply({ kind, version, writer, rows }: ImageUpdate): ImageChange {
+    if (kind === "delta") return this.applyDelta(rows, version);
+    this.#writer = writer;
+    return kind === "snapshot" ? this.applySnapshot(rows, version) : this.#catchUp(rows, version);
   }
 
   /** Applies what one commit changed. */
@@ -142,12 +198,15 @@ export class MetadataImage {
    */
   applySnapshot(rows: MetadataRows, version: MetadataVersion): ImageChange {
     const mentioned = new Set(rows.topics.map((topic) => topic.topicId));
-    const deleted = new Set(rows.deletions.map((row) => row.topicId));
-    const unmentioned = [...this.#topics.values()].filter(
-      (topic) => !mentioned.has(topic.topicId) && !deleted.has(topic.topicId),
-    );
-    for (const topic of unmentioned) this.#forget(topic.topicId);
+    const goneTopics = [...this.#topics.keys()].filter((topicId) => !mentioned.has(topicId));
     this.#forgetPartitionsBeyond(rows);
+    return this.#catchUp({ ...rows, goneTopics }, version);
+  }
+
+  #catchUp(rows: MetadataRows, version: MetadataVersion): ImageChange {
+    const deleted = new Set(rows.deletions.map((row) => row.topicId));
+    const unmentioned = (rows.goneTopics ?? []).flatMap((id) => (deleted.has(id) ? [] : (this.#topics.get(id) ?? [])));
+    for (const topic of unmentioned) this.#forget(topic.topicId);
     this.#deletions.clear();
     this.#brokerConfigs.clear();
     const brokers = new Set(rows.brokers.map((broker) => broker.id));
@@ -155,6 +214,7 @@ export class MetadataImage {
     // Absence deletes nothing here either: a controller that knows users and rules names all of them.
     if (rows.security !== undefined) this.#security = NO_SECURITY;
     if (rows.quotas !== undefined) this.#quotas = NO_QUOTAS;
+    if (rows.groupConfigs !== undefined) this.#groupConfigs = NO_GROUP_CONFIGS;
     this.#version = version;
     return { rows: this.#applyRows(rows), unmentioned };
   }
@@ -184,12 +244,16 @@ export class MetadataImage {
       this.#diskShortages = new Map(
         rowsNow.flatMap(({ id, diskShortage: one }) => (one === undefined ? [] : [[id, one]])),
       );
+      this.#hasTransactions = canAll(rowsNow, TRANSACTIONS);
+      this.#hasConsumerGroups = canAll(rowsNow, CONSUMER_GROUPS);
+      this.#hasShareGroups = canAll(rowsNow, SHARE_GROUPS);
     }
     const topics = rows.topics.filter((row) => this.#applyTopic(row));
     const partitions = rows.partitions.filter((row) => this.#applyPartition(row));
     for (const { broker, config } of rows.brokerConfigs) this.#brokerConfigs.set(broker, config);
     if (rows.security !== undefined) this.#security = withSecurityRows(this.#security ?? NO_SECURITY, rows.security);
     if (rows.quotas !== undefined) this.#quotas = withQuotaRows(this.quotas, rows.quotas);
+    if (rows.groupConfigs !== undefined) this.#groupConfigs = withGroupConfigRows(this.groupConfigs, rows.groupConfigs);
     return { brokers, topics, partitions, deletions: rows.deletions, brokerConfigs: rows.brokerConfigs };
   }
 

@@ -1,18 +1,16 @@
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { LeaderEpoch, TopicId } from "#base/ids.ts";
+import type { TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
-import type { CoordinatorReplica } from "./coordinator-replica.ts";
-import { GroupPartition } from "./group-partition.ts";
-import type { GroupLimits } from "./group-state.ts";
-
-/** One partition of `__consumer_offsets` in the metadata. */
-export interface CoordinatedRow {
-  readonly isLedHere: boolean;
-  readonly leaderEpoch: LeaderEpoch;
-}
+import type { CoordinatorReplica } from "../coordination/coordinator-replica.ts";
+import { hashOf } from "../coordination/key-hash.ts";
+import { type CoordinatedRow, LedPartitions } from "../coordination/led-partitions.ts";
+import type { TransactionEnd } from "../wire/end-marker.ts";
+import type { ClusterOfGroup } from "./consumer/hosted-consumer-group.ts";
+import { GroupPartition, type GroupPartitionPorts } from "./group-partition.ts";
+import type { GroupLimits } from "./classic/group-state.ts";
 
 export interface CoordinatorParts {
   readonly clock: Clock;
@@ -25,6 +23,10 @@ export interface CoordinatorParts {
   readonly limits: () => GroupLimits;
   /** A partition smaller than this is never rewritten. */
   readonly rewriteBytesMin: () => number;
+  /** What a group of KIP-848 needs. */
+  readonly clusterOf: (id: string) => ClusterOfGroup;
+  /** What a share group needs. */
+  readonly shareGroup: GroupPartitionPorts["shareGroup"];
 }
 
 export type FoundPartition =
@@ -34,7 +36,7 @@ export type FoundPartition =
 /** The groups that this broker coordinates: those of the partitions of `__consumer_offsets` that it leads. */
 export class GroupCoordinator {
   readonly #parts: CoordinatorParts;
-  readonly #led = new Map<number, GroupPartition>();
+  readonly #led = new LedPartitions<GroupPartition>();
   readonly #listeners = new Set<() => void>();
 
   constructor(parts: CoordinatorParts) {
@@ -73,21 +75,13 @@ export class GroupCoordinator {
 
   /** Every partition that this broker leads, also those that are still being read. */
   get partitions(): readonly GroupPartition[] {
-    return [...this.#led.values()];
+    return this.#led.all;
   }
 
   /** To be called when the metadata changes: begins with partitions that this broker leads, and ends the others. */
   refresh(): void {
-    const rows = this.#parts.rows();
-    for (const [index, partition] of this.#led) {
-      const row = rows[index];
-      if (row?.isLedHere === true && row.leaderEpoch === partition.epoch) continue;
-      partition.end();
-      this.#led.delete(index);
-    }
-    rows.forEach((row, index) => {
-      if (!row.isLedHere || this.#led.has(index)) return;
-      const partition = new GroupPartition(
+    this.#led.refresh(this.#parts.rows(), (index, epoch) => {
+      return new GroupPartition(
         {
           clock: this.#parts.clock,
           logger: this.#parts.logger,
@@ -95,39 +89,56 @@ export class GroupCoordinator {
           newId: () => uuidFrom(this.#parts.random.id()),
           rewriteBytesMin: this.#parts.rewriteBytesMin,
           limits: this.#parts.limits,
+          clusterOf: this.#parts.clusterOf,
+          shareGroup: this.#parts.shareGroup,
           onLoaded: () => this.#notify(),
         },
-        row.leaderEpoch,
-        () => this.#parts.replica(index),
+        { index, epoch, replica: () => this.#parts.replica(index) },
       );
-      this.#led.set(index, partition);
-      partition.load();
     });
     this.#notify();
   }
 
+  /**
+   * Writes the end of a transaction into a partition of `__consumer_offsets`. Calls `done` with 0 when the offsets that
+   * the transaction has written there count, or are gone. NOT_LEADER_OR_FOLLOWER comes also while the groups are read.
+   */
+  endTransaction(
+    partition: number,
+    end: TransactionEnd,
+    transactionVersion: number,
+    done: (errorCode: number) => void,
+  ): void {
+    const led = this.#led.get(partition);
+    if (led === undefined) done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    else led.endTransaction(end, transactionVersion, done);
+  }
+
+  /** Topics have appeared, have gone, or have other partitions. */
+  onTopicsChanged(topics: ReadonlySet<string>): void {
+    for (const partition of this.#led.all) if (partition.isLoaded) partition.onTopicsChanged(topics);
+  }
+
   /** Deletes the offsets of topics that no longer exist. */
   forget(isGone: (topic: string, topicId: TopicId) => boolean): void {
-    for (const partition of this.#led.values()) if (partition.isLoaded) partition.forget(isGone);
+    for (const partition of this.#led.all) if (partition.isLoaded) partition.forget(isGone);
   }
 
   expire(retentionMs: number): void {
-    for (const partition of this.#led.values()) if (partition.isLoaded) partition.expire(retentionMs);
+    for (const partition of this.#led.all) if (partition.isLoaded) partition.expire(retentionMs);
   }
 
   stop(): void {
-    for (const partition of this.#led.values()) partition.end();
-    this.#led.clear();
+    this.#led.end();
     this.#notify();
   }
 }
 
-/** The partition that has a group. Kafka's tools compute it in the same way: String.hashCode without its sign. */
-export function partitionFor(group: string, partitions: number): number {
-  let hash = 0;
-  for (let at = 0; at < group.length; at++) hash = (Math.imul(hash, 31) + group.charCodeAt(at)) | 0;
-  return (hash & 0x7fff_ffff) % partitions;
-}
+/**
+ * The partition that has a group: by the hash without its sign bit. Kafka takes the absolute value, so that about half
+ * of all groups have another partition there. It stays like this: groups would not find their offsets.
+ */
+export const partitionFor = (group: string, partitions: number): number => (hashOf(group) & 0x7fff_ffff) % partitions;
 
 /** Writes 32 hexadecimal digits as a UUID, like the member ids of Kafka. */
 const uuidFrom = (id: string): string => id.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, "$1-$2-$3-$4-$5");

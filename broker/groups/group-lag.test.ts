@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { CommittedOffsets } from "./committed-offsets.ts";
+import { CommittedOffsets } from "./offsets/committed-offsets.ts";
 import { committedPartitions, lagsOf } from "./group-lag.ts";
 
 function committing(id: string, topics: Readonly<Record<string, readonly number[]>>) {

@@ -1,4 +1,4 @@
-import type { CommittedOffsets } from "./committed-offsets.ts";
+import type { CommittedOffsets } from "./offsets/committed-offsets.ts";
 
 /** How far a group is behind in a topic. */
 export interface GroupLag {

@@ -2,18 +2,29 @@ import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { type CoordinatorReplica, whenNotReplaced } from "../coordination/coordinator-replica.ts";
+import type { StoredRecord } from "../coordination/coordinator-log.ts";
+import { loadWhenReady } from "../coordination/loading.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
-import { CommittedOffsets, type TopicPartition } from "./committed-offsets.ts";
-import { type CoordinatorReplica, isReadyToRead } from "./coordinator-replica.ts";
-import { GroupLog } from "./group-log.ts";
-import type { GroupMetadata } from "./group-metadata.ts";
-import { type CommittedOffset, groupRecord, offsetRecord, type StoredRecord } from "./group-records.ts";
-import { Group, type GroupLimits, type Identity, type JoinRequest, type SyncRequest } from "./group-state.ts";
-import { LogRewrite } from "./log-rewrite.ts";
-import type { JoinAnswer, SyncAnswer } from "./member.ts";
-import { PendingOffsets } from "./pending-offsets.ts";
-import { readStoredGroups } from "./stored-groups.ts";
-import { CONSUMER, subscribedTopics } from "./subscription.ts";
+import type { VerificationGuard } from "../replication/replica-answers.ts";
+import type { TransactionEnd } from "../wire/end-marker.ts";
+import { Group, type GroupLimits, type Identity, type JoinRequest, type SyncRequest } from "./classic/group-state.ts";
+import { HostedClassicGroup } from "./classic/hosted-classic-group.ts";
+import { type JoinAnswer, joinRefusal, memberIdFor, type SyncAnswer, syncRefusal } from "./classic/member.ts";
+import { takeOver } from "./conversion.ts";
+import { readConsumerGroupRecord } from "./consumer/consumer-group-records.ts";
+import type { ConsumerGroup } from "./consumer/consumer-group-state.ts";
+import { type ConsumerHeartbeat, type HeartbeatAnswer, refusal } from "./consumer/heartbeat.ts";
+import { type ClusterOfGroup, HostedConsumerGroup } from "./consumer/hosted-consumer-group.ts";
+import { type GroupKind, groupKindOf, groupRecord, readClassicGroup } from "./group-records.ts";
+import { type Change, GroupStore } from "./group-store.ts";
+import type { Commits, Committer, HostedGroup } from "./hosted-group.ts";
+import type { CommittedOffsets, TopicPartition } from "./offsets/committed-offsets.ts";
+import { HostedShareGroup, type ShareStates } from "./share/hosted-share-group.ts";
+import { readShareGroupRecord } from "./share/share-group-records.ts";
+import type { ShareGroupPorts } from "./share/share-group-state.ts";
+import { ShareGroups } from "./share/share-groups.ts";
+import { readStoredGroups, type StoredGroups } from "./stored-groups.ts";
 
 export interface GroupPartitionPorts {
   /** Called when the groups were read. */
@@ -25,144 +36,312 @@ export interface GroupPartitionPorts {
   /** A partition smaller than this is never rewritten. */
   rewriteBytesMin(): number;
   readonly limits: () => GroupLimits;
+  /** What a group of KIP-848 needs. */
+  clusterOf(id: string): ClusterOfGroup;
+  /** What a share group needs. */
+  shareGroup(id: string): { readonly group: ShareGroupPorts; readonly states: ShareStates };
 }
 
-/** The offsets of one commit. */
-export type Commits = readonly (TopicPartition & { readonly value: CommittedOffset })[];
+/** Offsets that a producer commits in its open transaction. */
+export interface TransactionalCommit {
+  readonly who: Committer;
+  readonly commits: Commits;
+  readonly producer: { readonly id: number; readonly epoch: number };
+  /** Asks the transaction's coordinator whether this partition takes part. 0: it does. Never rejects. */
+  readonly takePart: () => Promise<number>;
+  readonly done: (errorCode: number) => void;
+}
 
 interface Entry {
-  readonly group: Group;
-  readonly offsets: CommittedOffsets;
-  /** The group's last record in the log; null when there is none, or when it deletes the group. */
-  metadata: GroupMetadata | null;
-  /** Offsets, or their deletions, that are appended and not committed. */
-  readonly pending: PendingOffsets;
-  /** Number of appends under way. */
-  writes: number;
+  host: HostedGroup;
   /** Wakes the group at `dueMs`. */
   deadline: Deadline | null;
   dueMs: number;
 }
-
-const READY_LOOK_MS = 10;
 
 /**
  * The groups of one partition of `__consumer_offsets`, while this broker leads it in one leader epoch. It answers
  * nothing before it has read all its groups (`isLoaded`).
  */
 export class GroupPartition {
+  /** Its number in the topic. */
+  readonly index: number;
   readonly epoch: LeaderEpoch;
+  /** What concerns share groups only. */
+  readonly shares: ShareGroups;
   readonly #ports: GroupPartitionPorts;
   readonly #replica: () => CoordinatorReplica | undefined;
   readonly #entries = new Map<string, Entry>();
-  #log: GroupLog | null = null;
-  #rewrite: LogRewrite | null = null;
+  #store: GroupStore | null = null;
+  /** No other broker was the coordinator before this moment, in monotonic milliseconds. */
+  #newestAtMs = Number.NEGATIVE_INFINITY;
   #hasEnded = false;
 
-  constructor(ports: GroupPartitionPorts, epoch: LeaderEpoch, replica: () => CoordinatorReplica | undefined) {
+  constructor(
+    ports: GroupPartitionPorts,
+    of: { index: number; epoch: LeaderEpoch; replica: () => CoordinatorReplica | undefined },
+  ) {
     this.#ports = ports;
-    this.epoch = epoch;
-    this.#replica = replica;
+    this.index = of.index;
+    this.epoch = of.epoch;
+    this.#replica = of.replica;
+    this.shares = new ShareGroups({
+      inTurn: (act) => this.#inTurn(act),
+      find: (id) => this.#entries.get(id)?.host,
+      add: (id) => {
+        const host = this.#newShareGroup(id);
+        this.#put(id, host);
+        return host;
+      },
+      settle: (id) => this.#settle(id),
+      drop: (id, done) => this.#drop(id, this.#entries.get(id)!, done),
+    });
   }
 
   get isLoaded(): boolean {
-    return this.#log !== null && !this.#hasEnded;
+    return this.#store !== null && !this.#hasEnded;
   }
 
-  get groups(): readonly Group[] {
-    return [...this.#entries.values()].map(({ group }) => group);
+  /** Ids of all groups, whatever their kind. */
+  get ids(): readonly string[] {
+    return [...this.#entries.keys()];
   }
 
+  /** A group of the classic protocol, or one that has offsets only. */
   group(id: string): Group | undefined {
-    return this.#entries.get(id)?.group;
+    const host = this.#entries.get(id)?.host;
+    return host instanceof HostedClassicGroup ? host.group : undefined;
+  }
+
+  /** A group of KIP-848. */
+  consumerGroup(id: string): ConsumerGroup | undefined {
+    const host = this.#entries.get(id)?.host;
+    return host instanceof HostedConsumerGroup ? host.group : undefined;
+  }
+
+  /** Null: there is no such group. One that has nothing but offsets is "classic". */
+  kindOf(id: string): GroupKind | null {
+    return this.#entries.get(id)?.host.kind ?? null;
   }
 
   offsets(id: string): CommittedOffsets | undefined {
-    return this.#entries.get(id)?.offsets;
+    return this.#entries.has(id) ? this.#store!.offsets.of(id) : undefined;
+  }
+
+  /** Calls `done` with 0 when what is known here was the newest when this was called, else with NOT_COORDINATOR. */
+  whenNewest(done: (errorCode: number) => void): void {
+    whenNotReplaced(this.#replica(), this.epoch, done);
+  }
+
+  /**
+   * As `whenNewest`, but it will do that this was so `ageMs` ago. The next coordinator waits for a session before it
+   * gives the partitions of silent members away, so a member may go on for a part of that.
+   */
+  #whenNewestFor(ageMs: number, done: (errorCode: number) => void): void {
+    const nowMs = this.#nowMs();
+    if (nowMs - this.#newestAtMs < ageMs) return done(0);
+    this.whenNewest((errorCode) => {
+      if (errorCode === 0) this.#newestAtMs = Math.max(this.#newestAtMs, nowMs);
+      done(errorCode);
+    });
+  }
+
+  /** Whether a transaction has written an offset for the partition, and it is not known yet whether it will count. */
+  isUnstable(id: string, at: TopicPartition): boolean {
+    return this.#store !== null && this.#store.offsets.staged.at(id, at).length > 0;
   }
 
   /** Another broker leads the partition, or this one stops. Waiting members get NOT_COORDINATOR. */
   end(): void {
     this.#hasEnded = true;
-    this.#rewrite?.stop();
-    for (const { group, deadline } of this.#entries.values()) {
+    this.#store?.end();
+    for (const { host, deadline } of this.#entries.values()) {
       deadline?.cancel();
-      group.end(kafkaErrors.NOT_COORDINATOR);
+      host.end(kafkaErrors.NOT_COORDINATOR);
     }
     this.#entries.clear();
   }
 
   /** Reads the groups, as soon as the replica is ready for it. */
   load(): void {
-    if (this.#hasEnded) return;
-    const replica = this.#replica();
-    if (replica === undefined || !isReadyToRead(replica, this.epoch)) {
-      this.#ports.deadlines.after(READY_LOOK_MS, () => this.load());
-      return;
-    }
-    this.#read(replica).catch((error: unknown) => {
-      this.#ports.logger.error("groups cannot be read; trying again", { error: String(error) });
-      this.#ports.deadlines.after(1000, () => this.load());
+    loadWhenReady(this.#ports, {
+      what: "groups",
+      epoch: this.epoch,
+      isWanted: () => !this.#hasEnded,
+      replica: this.#replica,
+      read: (replica) => this.#read(replica),
     });
   }
 
   join(id: string, request: JoinRequest, reply: (answer: JoinAnswer) => void): void {
-    const entry = this.#entries.get(id) ?? this.#add(id);
-    entry.group.join(request, this.#nowMs(), reply);
-    this.#settle(id, entry);
+    const { host } = this.#entries.get(id) ?? this.#add(id);
+    if (!(host instanceof HostedClassicGroup)) return this.#joinInTurn(id, request, reply);
+    host.group.join(request, this.#nowMs(), reply);
+    this.#settle(id);
+  }
+
+  /** A classic member comes to a group of another kind. An empty one becomes classic, and keeps its offsets. */
+  #joinInTurn(id: string, request: JoinRequest, reply: (answer: JoinAnswer) => void): void {
+    this.#inTurn((errorCode) => {
+      const host = this.#entries.get(id)?.host;
+      if (errorCode !== 0) reply(joinRefusal(errorCode, request.memberId));
+      else if (host === undefined || host.kind === "classic") this.join(id, request, reply);
+      else if (!(host instanceof HostedConsumerGroup)) {
+        reply(joinRefusal(kafkaErrors.INCONSISTENT_GROUP_PROTOCOL, request.memberId));
+      } else if (host.isEmpty) {
+        this.#write(id, { records: this.#store!.records(id).deletions() }, (problem) => {
+          if (problem !== 0) return reply(joinRefusal(problem, request.memberId));
+          if (this.#entries.get(id)?.host === host && host.isEmpty) {
+            host.end();
+            this.#put(id, this.#newClassicGroup(id));
+          }
+          this.join(id, request, reply);
+        });
+      } else host.join(request, memberIdFor(request, this.#ports.newId()), reply);
+    });
   }
 
   sync(id: string, request: SyncRequest, reply: (answer: SyncAnswer) => void): void {
-    const entry = this.#entries.get(id);
-    if (entry === undefined) return reply(NO_SUCH_MEMBER);
-    entry.group.sync(request, this.#nowMs(), reply);
-    this.#settle(id, entry);
+    const host = this.#entries.get(id)?.host;
+    if (host instanceof HostedConsumerGroup) {
+      return this.#inTurn((errorCode) => {
+        if (errorCode !== 0) return reply(syncRefusal(errorCode));
+        // It may have turned into a classic group meanwhile.
+        if (this.#entries.get(id)?.host === host) host.sync(request, reply);
+        else this.sync(id, request, reply);
+      });
+    }
+    if (!(host instanceof HostedClassicGroup)) return reply(syncRefusal(kafkaErrors.UNKNOWN_MEMBER_ID));
+    host.group.sync(request, this.#nowMs(), reply);
+    this.#settle(id);
   }
 
-  heartbeat(id: string, who: Identity & { readonly generationId: number }): number {
-    const entry = this.#entries.get(id);
-    return entry === undefined ? kafkaErrors.UNKNOWN_MEMBER_ID : entry.group.heartbeat(who, this.#nowMs());
+  heartbeat(id: string, who: Committer): number {
+    const host = this.#entries.get(id)?.host;
+    if (host instanceof HostedConsumerGroup) return host.classicHeartbeat(who);
+    return this.group(id)?.heartbeat(who, this.#nowMs()) ?? kafkaErrors.UNKNOWN_MEMBER_ID;
   }
 
-  leave(id: string, who: Identity): number {
-    const entry = this.#entries.get(id);
-    if (entry === undefined) return kafkaErrors.UNKNOWN_MEMBER_ID;
-    const errorCode = entry.group.leave(who, this.#nowMs());
-    this.#settle(id, entry);
-    return errorCode;
+  leave(id: string, who: Identity, reply: (errorCode: number) => void): void {
+    const host = this.#entries.get(id)?.host;
+    if (host instanceof HostedConsumerGroup) {
+      return this.#inTurn((errorCode) => {
+        if (errorCode !== 0) reply(errorCode);
+        else if (this.#entries.get(id)?.host === host) host.leave(who, reply);
+        else this.leave(id, who, reply);
+      });
+    }
+    if (!(host instanceof HostedClassicGroup)) return reply(kafkaErrors.UNKNOWN_MEMBER_ID);
+    const errorCode = host.group.leave(who, this.#nowMs());
+    this.#settle(id);
+    reply(errorCode);
+  }
+
+  /** A heartbeat of KIP-848. `reply` comes once everything that it has changed is committed. */
+  consumerHeartbeat(id: string, request: ConsumerHeartbeat, reply: (answer: HeartbeatAnswer) => void): void {
+    this.#inTurn((errorCode) => {
+      if (errorCode !== 0) return reply(refusal(errorCode));
+      const host = this.#entries.get(id)?.host;
+      if (host instanceof HostedConsumerGroup) host.heartbeat(request, reply);
+      else this.#convert(id, request, reply);
+    });
+  }
+
+  /** The first member of KIP-848 comes. What the group had of members and offsets stays. */
+  #convert(id: string, request: ConsumerHeartbeat, reply: (answer: HeartbeatAnswer) => void): void {
+    const former = this.#entries.get(id)?.host;
+    if (request.memberEpoch !== 0) {
+      const why = former === undefined ? `there is no group ${id}` : `group ${id} is not of the consumer protocol`;
+      return reply(refusal(kafkaErrors.GROUP_ID_NOT_FOUND, why));
+    }
+    const host = this.#newConsumerGroup(id);
+    const topicOf = this.#ports.clusterOf(id).topic;
+    const problem = takeOver(host.group, { id, former, topicOf, nowMs: this.#nowMs() });
+    const answer = problem ?? host.group.heartbeat(request, this.#nowMs());
+    if (answer.errorCode !== 0) return reply(answer);
+    this.#put(id, host);
+    host.change(
+      () => answer,
+      (errorCode) => reply(errorCode === 0 ? answer : refusal(errorCode)),
+      {
+        records: this.#store!.records(id).deletions(),
+        // Classic members that wait for an answer join again, and hear of the partitions that they keep.
+        onAppended: () => former?.end(kafkaErrors.REBALANCE_IN_PROGRESS),
+        onRefused: () => {
+          host.end();
+          if (former !== undefined) this.#put(id, former);
+        },
+      },
+    );
+    host.lookForTopics(request);
+  }
+
+  /**
+   * Kafka's error code for a client that fetches offsets.
+   * @param who  null and −1: the client names no member.
+   */
+  fetchProblem(id: string, { memberId, memberEpoch }: { memberId: string | null; memberEpoch: number }): number {
+    if (memberId === null && memberEpoch < 0) return 0;
+    return this.consumerGroup(id)?.fetchProblem({ memberId: memberId ?? "", memberEpoch }) ?? 0;
   }
 
   /** Calls `done` with 0 when the offsets are committed to the log, otherwise with an error code. */
-  commit(
-    id: string,
-    who: Identity & { readonly generationId: number },
-    { commits, done }: { commits: Commits; done: (errorCode: number) => void },
-  ): void {
+  commit(id: string, who: Committer, { commits, done }: { commits: Commits; done: (errorCode: number) => void }): void {
     const known = this.#entries.get(id);
     if (known === undefined && who.generationId >= 0) return done(kafkaErrors.ILLEGAL_GENERATION);
-    const entry = known ?? this.#add(id);
-    const problem = entry.group.commitProblem(who, this.#nowMs());
-    if (problem !== 0 || commits.length === 0) {
-      this.#settle(id, entry);
-      return done(problem);
-    }
-    const records = commits.map(({ topic, partition, value }) => offsetRecord({ group: id, topic, partition }, value));
-    for (const commit of commits) entry.pending.add(commit, commit.value);
-    this.#append(entry, records, (errorCode) => {
-      for (const commit of commits) {
-        entry.pending.remove(commit, commit.value);
-        if (errorCode === 0) entry.offsets.set(commit, commit.value);
-      }
-      done(errorCode);
+    const { host } = known ?? this.#add(id);
+    const problem = host.commitProblem(who, commits, this.#nowMs());
+    if (problem === 0 && commits.length > 0) return this.#write(id, { offsets: commits }, done);
+    this.#settle(id);
+    done(problem);
+  }
+
+  /** As `commit`, but the offsets count once the producer's transaction is committed. */
+  commitInTransaction(id: string, commit: TransactionalCommit): void {
+    if (!this.#entries.has(id) && commit.who.generationId >= 0) return commit.done(kafkaErrors.ILLEGAL_GENERATION);
+    this.#stage(id, commit, null);
+  }
+
+  /** The first offsets in a transaction need a guard, for which its coordinator is asked. */
+  #stage(id: string, commit: TransactionalCommit, guard: VerificationGuard | null): void {
+    const { who, commits, producer, takePart } = commit;
+    if (this.#store === null || this.#hasEnded) return commit.done(kafkaErrors.NOT_COORDINATOR);
+    const done = (errorCode: number): void => {
+      commit.done(errorCode);
+      this.#settle(id);
+    };
+    const { host } = this.#entries.get(id) ?? this.#add(id);
+    const problem = host.transactionalCommitProblem(who, commits);
+    if (problem !== 0 || commits.length === 0) return done(problem);
+    this.#store.stage(id, {
+      producer: { ...producer, guard },
+      commits,
+      done,
+      onUnverified: (fresh) =>
+        void takePart().then((errorCode) => (errorCode === 0 ? this.#stage(id, commit, fresh) : done(errorCode))),
     });
+  }
+
+  /**
+   * Writes the end of a producer's transaction. Calls `done` with 0 when it is committed, and the transaction's offsets
+   * count or are gone; otherwise with an error code for the transaction's coordinator.
+   */
+  endTransaction(end: TransactionEnd, transactionVersion: number, done: (errorCode: number) => void): void {
+    if (this.#store === null || this.#hasEnded) return done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    const onEnded = (groups: ReadonlySet<string>): void => groups.forEach((id) => this.#settle(id));
+    this.#store.endTransaction(end, transactionVersion, { done, onEnded });
   }
 
   /** Deletes a group without members, with its offsets. */
   delete(id: string, done: (errorCode: number) => void): void {
-    const entry = this.#entries.get(id);
-    if (entry === undefined) return done(kafkaErrors.GROUP_ID_NOT_FOUND);
-    if (!entry.group.isEmpty) return done(kafkaErrors.NON_EMPTY_GROUP);
-    this.#drop(id, entry, { offsets: entry.offsets.matching(() => true), done });
+    this.#inTurn((errorCode) => {
+      const entry = this.#entries.get(id);
+      if (errorCode !== 0) done(errorCode);
+      else if (entry === undefined) done(kafkaErrors.GROUP_ID_NOT_FOUND);
+      else if (!entry.host.isEmpty) done(kafkaErrors.NON_EMPTY_GROUP);
+      else if (entry.host instanceof HostedShareGroup) this.shares.delete(id, entry.host, done);
+      else this.#drop(id, entry, done);
+    });
   }
 
   /** Deletes offsets, unless the group's members are subscribed to their topic. Each has an error code of its own. */
@@ -171,196 +350,238 @@ export class GroupPartition {
     asked: readonly TopicPartition[],
     done: (errors: number | readonly number[]) => void,
   ): void {
-    const entry = this.#entries.get(id);
-    if (entry === undefined) return done(kafkaErrors.GROUP_ID_NOT_FOUND);
-    const read = this.#readTopics(entry.group);
-    if (read === "unknown") return done(kafkaErrors.NON_EMPTY_GROUP);
+    const host = this.#entries.get(id)?.host;
+    if (host === undefined || host.kind === "share") return done(kafkaErrors.GROUP_ID_NOT_FOUND);
+    const read = host.readTopics();
+    if (read === null) return done(kafkaErrors.NON_EMPTY_GROUP);
     const errors = asked.map(({ topic }) => (read.has(topic) ? kafkaErrors.GROUP_SUBSCRIBED_TO_TOPIC : 0));
     const offsets = asked.filter((_, at) => errors[at] === 0);
-    this.#forget(id, entry, { offsets, done: (errorCode) => done(errorCode === 0 ? errors : errorCode) });
+    this.#forget(id, offsets, (errorCode) => done(errorCode === 0 ? errors : errorCode));
+  }
+
+  /** Topics have appeared, have gone, or have other partitions. */
+  onTopicsChanged(topics: ReadonlySet<string>): void {
+    for (const { host } of this.#entries.values()) {
+      if (host instanceof HostedConsumerGroup) host.onTopicsChanged(topics);
+      if (host instanceof HostedShareGroup && [...host.readTopics()].some((name) => topics.has(name))) host.refresh();
+    }
   }
 
   /** Deletes the offsets of topics that no longer exist. */
   forget(isGone: (topic: string, topicId: TopicId) => boolean): void {
-    for (const [id, entry] of this.#entries) {
-      const offsets = entry.offsets.matching((topic, { topicId }) => isGone(topic, topicId));
-      if (offsets.length > 0) this.#forget(id, entry, { offsets, done: () => {} });
-    }
+    this.#inTurn((errorCode) => {
+      if (errorCode !== 0) return;
+      const { offsets } = this.#store!;
+      for (const [id, { host }] of this.#entries) {
+        if (host instanceof HostedShareGroup) host.forget(isGone);
+        const gone = this.#store!.offsetsOf(id).filter((at) => {
+          const values = [offsets.of(id).get(at), ...offsets.staged.at(id, at).map(({ value }) => value)];
+          // What is on its way may belong to a new topic of the same name.
+          const isPending = this.#store!.isPending(id, at);
+          return !isPending && values.every((value) => value === undefined || isGone(at.topic, value.topicId));
+        });
+        this.#forget(id, gone, () => {});
+      }
+    });
   }
 
   /** Deletes offsets that were not used for `retentionMs`, and groups that have neither members nor offsets left. */
   expire(retentionMs: number): void {
-    const now = this.#ports.clock.now();
-    for (const [id, entry] of this.#entries) {
-      const offsets = this.#expired(entry, now - retentionMs);
-      const isGone = entry.group.isEmpty && offsets.length === entry.offsets.matching(() => true).length;
-      if (isGone) this.#drop(id, entry, { offsets, done: () => {} });
-      else if (offsets.length > 0) this.#forget(id, entry, { offsets, done: () => {} });
-    }
+    this.#inTurn((errorCode) => {
+      if (errorCode !== 0) return;
+      const before = this.#ports.clock.now() - retentionMs;
+      for (const [id, entry] of this.#entries) {
+        // A transaction that has an offset for the partition keeps what there is: it may be aborted.
+        const offsets = this.#expired(id, entry.host, before).filter(
+          (at) => !this.#store!.isPending(id, at) && !this.isUnstable(id, at),
+        );
+        // What a share group has done is not to be forgotten for being old.
+        const isLeft = entry.host.isEmpty && entry.host.kind !== "share" && !this.#store!.isWriting(id);
+        if (isLeft && offsets.length === this.#store!.offsetsOf(id).length) this.#drop(id, entry, () => {});
+        else this.#forget(id, offsets, () => {});
+      }
+    });
   }
 
-  #expired({ group, offsets }: Entry, before: number): TopicPartition[] {
-    // The time begins when the group loses its last member. In a group that never had members it begins at each commit.
-    if (group.state === "Empty") {
-      const emptySince = group.protocolType === null ? Number.NEGATIVE_INFINITY : group.changedAt;
-      return offsets.matching((_, value) => Math.max(emptySince, value.commitTimestamp) <= before);
-    }
-    const read = group.state === "Stable" ? this.#readTopics(group) : "unknown";
-    if (read === "unknown") return [];
-    return offsets.matching((topic, value) => !read.has(topic) && value.commitTimestamp <= before);
+  #expired(id: string, host: HostedGroup, before: number): TopicPartition[] {
+    const read = host.isSettled ? host.readTopics() : null;
+    if (read === null) return [];
+    const { emptySinceMs } = host;
+    return this.#store!.offsets.of(id).matching(
+      (topic, value) => !read.has(topic) && Math.max(emptySinceMs, value.commitTimestamp) <= before,
+    );
   }
 
-  /** The topics to which the members of a group are subscribed. */
-  #readTopics(group: Group): ReadonlySet<string> | "unknown" {
-    if (group.state === "Empty") return NO_TOPICS;
-    if (group.protocolType !== CONSUMER) return "unknown";
-    const topics = group.members.map(({ parts }) => subscribedTopics(parts.protocols[0]?.metadata ?? NO_BYTES));
-    return topics.includes(null) ? "unknown" : new Set(topics.flatMap((names) => names ?? []));
+  /** Calls `act` with 0 when everything that was written before is in the log: what `act` writes comes next. */
+  #inTurn(act: (errorCode: number) => void): void {
+    if (this.#store === null || this.#hasEnded) return act(kafkaErrors.NOT_COORDINATOR);
+    this.#store.inTurn(act);
   }
 
-  #drop(
-    id: string,
-    entry: Entry,
-    { offsets, done }: { offsets: readonly TopicPartition[]; done: (errorCode: number) => void },
-  ): void {
-    this.#forget(id, entry, {
-      offsets,
-      isWhole: true,
+  /** Deletes a group and all its offsets. */
+  #drop(id: string, entry: Entry, done: (errorCode: number) => void): void {
+    const offsets = this.#store!.offsetsOf(id).map((at) => ({ ...at, value: null }));
+    const records = this.#store!.records(id).deletions();
+    this.#write(id, { offsets, records }, (errorCode) => {
+      // A member may have joined, or committed, while the deletion was written.
+      const isGone = this.#entries.get(id) === entry && entry.host.isEmpty && this.#store!.isUnknown(id);
+      if (errorCode === 0 && isGone) this.#remove(id, entry);
+      done(errorCode);
+    });
+  }
+
+  #forget(id: string, offsets: readonly TopicPartition[], done: (errorCode: number) => void): void {
+    if (offsets.length === 0) return done(0);
+    this.#write(id, { offsets: offsets.map((at) => ({ ...at, value: null })) }, done);
+  }
+
+  /** Writes records of a group. They change its state when they are committed; then `done` gets 0. */
+  #write(id: string, change: Change, done: (errorCode: number) => void): void {
+    if (this.#store === null || this.#hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
+    this.#store.write(id, change, {
       done: (errorCode) => {
-        // A member may have joined, or committed, while the deletion was written.
-        const isGone = entry.group.isEmpty && entry.offsets.isEmpty && entry.writes === 0;
-        if (errorCode === 0 && isGone) this.#remove(id, entry);
         done(errorCode);
+        this.#settle(id);
       },
     });
-  }
-
-  #forget(
-    id: string,
-    entry: Entry,
-    of: { offsets: readonly TopicPartition[]; isWhole?: boolean; done: (errorCode: number) => void },
-  ): void {
-    const { offsets, isWhole = false, done } = of;
-    const records = offsets.map(({ topic, partition }) => offsetRecord({ group: id, topic, partition }, null));
-    if (isWhole) records.push(groupRecord(id, null));
-    if (records.length === 0) return done(0);
-    const values = offsets.map((at) => entry.offsets.get(at));
-    const { metadata } = entry;
-    if (isWhole) entry.metadata = null;
-    for (const at of offsets) entry.pending.add(at, null);
-    this.#append(entry, records, (errorCode) => {
-      if (errorCode !== 0) entry.metadata ??= metadata;
-      for (const at of offsets) entry.pending.remove(at, null);
-      // An offset that was committed meanwhile stands behind the deletion in the log, so it stays.
-      offsets.forEach((at, place) => {
-        if (errorCode === 0 && entry.offsets.get(at) === values[place]) entry.offsets.delete(at);
-      });
-      done(errorCode);
-    });
-  }
-
-  #append(entry: Entry, records: readonly StoredRecord[], done: (errorCode: number) => void): void {
-    if (this.#log === null || this.#hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
-    entry.writes += 1;
-    this.#log.append(records, (errorCode) => {
-      entry.writes -= 1;
-      if (this.#hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
-      done(errorCode);
-      this.#settle(entry.group.id, entry);
-    });
-    this.#rewrite?.look();
-  }
-
-  /** The records that the next coordinator needs: one for each group and each committed offset. */
-  *#standing(): Generator<StoredRecord> {
-    for (const [id, { metadata, offsets, pending }] of this.#entries) {
-      if (metadata !== null) yield groupRecord(id, metadata);
-      for (const [at, value] of pending.over(offsets)) {
-        if (value !== null) yield offsetRecord({ group: id, ...at }, value);
-      }
-    }
   }
 
   #nowMs(): number {
     return this.#ports.clock.monotonic();
   }
 
-  #add(id: string, offsets = new CommittedOffsets()): Entry {
-    const { clock } = this.#ports;
-    const group: Group = new Group(
-      id,
-      {
-        newId: () => this.#ports.newId(),
-        now: () => clock.now(),
-        persist: (metadata, done) => {
-          entry.metadata = metadata;
-          this.#append(entry, [groupRecord(id, metadata)], (errorCode) => done(errorCode, this.#nowMs()));
-        },
-      },
-      this.#ports.limits,
-    );
-    const entry: Entry = {
-      group,
-      offsets,
-      metadata: null,
-      pending: new PendingOffsets(),
-      writes: 0,
-      deadline: null,
-      dueMs: Number.POSITIVE_INFINITY,
-    };
+  #add(id: string): Entry {
+    return this.#put(id, this.#newClassicGroup(id));
+  }
+
+  /** Puts a group in the place of the one that had the id. */
+  #put(id: string, host: HostedGroup): Entry {
+    const former = this.#entries.get(id);
+    former?.deadline?.cancel();
+    const entry: Entry = { host, deadline: null, dueMs: Number.POSITIVE_INFINITY };
     this.#entries.set(id, entry);
     return entry;
   }
 
-  #remove(id: string, entry: Entry): void {
-    entry.deadline?.cancel();
-    entry.group.end(kafkaErrors.UNKNOWN_MEMBER_ID);
-    if (this.#entries.get(id) === entry) this.#entries.delete(id);
+  #newClassicGroup(id: string): HostedClassicGroup {
+    const { clock, limits } = this.#ports;
+    const ports = {
+      newId: () => this.#ports.newId(),
+      now: () => clock.now(),
+      persist: (metadata: Parameters<typeof groupRecord>[1], done: (errorCode: number, nowMs: number) => void) =>
+        this.#write(id, { records: [groupRecord(id, metadata)] }, (errorCode) => done(errorCode, this.#nowMs())),
+    };
+    return new HostedClassicGroup(new Group(id, ports, limits));
   }
 
-  /**
-   * Sets the group's next deadline. Removes a group that never had a generation, and has neither members nor offsets.
-   */
-  #settle(id: string, entry: Entry): void {
-    const { group, offsets, writes } = entry;
-    if (this.#hasEnded || group.state === "Dead") return;
-    if (group.isEmpty && group.generation === 0 && offsets.isEmpty && writes === 0) return this.#remove(id, entry);
-    const dueMs = entry.group.nextDeadlineMs;
+  #newConsumerGroup(id: string): HostedConsumerGroup {
+    return new HostedConsumerGroup(id, {
+      clock: this.#ports.clock,
+      store: this.#store!,
+      cluster: this.#ports.clusterOf(id),
+      settle: () => this.#settle(id),
+      whenNewestFor: (ageMs, done) => this.#whenNewestFor(ageMs, done),
+      classicMembersMax: () => this.#ports.limits().membersMax,
+      turnInto: (classic) => {
+        this.#entries.get(id)?.host.end(kafkaErrors.UNKNOWN_MEMBER_ID);
+        const host = this.#newClassicGroup(id);
+        host.group.restore(classic, this.#nowMs());
+        this.#put(id, host);
+        host.group.rebalance(this.#nowMs());
+        this.#settle(id);
+      },
+    });
+  }
+
+  #newShareGroup(id: string): HostedShareGroup {
+    return new HostedShareGroup(id, {
+      ...this.#ports.shareGroup(id),
+      clock: this.#ports.clock,
+      store: this.#store!,
+      settle: () => this.#settle(id),
+      whenNewestFor: (ageMs, done) => this.#whenNewestFor(ageMs, done),
+    });
+  }
+
+  #remove(id: string, entry: Entry): void {
+    entry.deadline?.cancel();
+    entry.host.end(kafkaErrors.UNKNOWN_MEMBER_ID);
+    this.#entries.delete(id);
+    this.#store!.forget(id);
+  }
+
+  /** Sets the group's next deadline. Removes a group of which nothing is known any more. */
+  #settle(id: string): void {
+    const entry = this.#entries.get(id);
+    if (entry === undefined || this.#hasEnded) return;
+    if (entry.host.isUnused && this.#store!.isUnknown(id)) return this.#remove(id, entry);
+    const dueMs = entry.host.nextDeadlineMs;
     if (dueMs >= entry.dueMs) return;
     entry.deadline?.cancel();
     entry.dueMs = dueMs;
     entry.deadline = this.#ports.deadlines.after(Math.max(0, dueMs - this.#nowMs()), () => {
       entry.deadline = null;
-      entry.dueMs = Number.POSITIVE_INFINITY;
-      entry.group.advance(this.#nowMs());
-      this.#settle(id, entry);
+      if (entry.host.kind === "classic") return this.#advance(id, entry);
+      // Such a group changes with its log. While that takes no records, no other deadline is set.
+      entry.dueMs = Number.NEGATIVE_INFINITY;
+      this.#inTurn(() => this.#advance(id, entry));
     });
+  }
+
+  #advance(id: string, entry: Entry): void {
+    entry.dueMs = Number.POSITIVE_INFINITY;
+    if (this.#hasEnded || this.#entries.get(id) !== entry) return;
+    entry.host.advance(this.#nowMs());
+    this.#settle(id);
   }
 
   async #read(replica: CoordinatorReplica): Promise<void> {
     const { clock, logger, rewriteBytesMin: bytesMin } = this.#ports;
     const stored = await readStoredGroups(replica, { clock, logger, isWanted: () => !this.#hasEnded });
     if (stored === null) return;
-    this.#log = new GroupLog(replica, clock, this.epoch);
-    const ports = { clock, logger, bytesMin, standing: () => this.#standing() };
-    const of = { replica, loadedBytes: stored.sizeBytes };
-    if (!stored.hasUnread) this.#rewrite = new LogRewrite(ports, this.#log, of);
-    for (const [id, offsets] of stored.offsets) this.#add(id, offsets);
-    for (const [id, metadata] of stored.metadata) {
-      const entry = this.#entries.get(id) ?? this.#add(id);
-      entry.metadata = metadata;
-      entry.group.restore(metadata, this.#nowMs());
-      this.#settle(id, entry);
-    }
+    this.#store = new GroupStore({ clock, logger, bytesMin }, { replica, epoch: this.epoch, stored });
+    for (const id of stored.offsets.groups()) this.#add(id);
+    for (const id of stored.groups.keys()) this.#restore(id, stored);
+    // The store has them. Here they would stay when their groups are gone.
+    stored.groups.clear();
     this.#ports.onLoaded();
+  }
+
+  /** Goes on with what an earlier coordinator has written of a group's members. */
+  #restore(id: string, stored: StoredGroups): void {
+    const records = stored.groups.get(id)!;
+    const kind = records.lastKey === null ? null : groupKindOf(records.lastKey);
+    // A broker of a release without this protocol had the group, and its members speak another one.
+    records.disregard((key) => groupKindOf(key) !== kind);
+    const { all } = records;
+    if (all.length === 0) return;
+    if (kind === "classic") {
+      const host = this.#newClassicGroup(id);
+      for (const { value } of all) stored.tolerate(() => host.group.restore(readClassicGroup(value!), this.#nowMs()));
+      this.#put(id, host);
+    } else if (kind === "share") {
+      const host = this.#newShareGroup(id);
+      host.restore(changesIn(all, stored, readShareGroupRecord));
+      this.#put(id, host);
+    } else {
+      const host = this.#newConsumerGroup(id);
+      host.restore(changesIn(all, stored, readConsumerGroupRecord));
+      this.#put(id, host);
+    }
+    this.#settle(id);
   }
 }
 
-const NO_TOPICS: ReadonlySet<string> = new Set();
-const NO_BYTES = new Uint8Array(0);
-const NO_SUCH_MEMBER: SyncAnswer = {
-  errorCode: kafkaErrors.UNKNOWN_MEMBER_ID,
-  protocolType: null,
-  protocolName: null,
-  assignment: NO_BYTES,
-};
+/** What records say, without those that cannot be read. */
+const changesIn = <Change>(
+  records: readonly StoredRecord[],
+  stored: StoredGroups,
+  read: (key: Uint8Array, value: Uint8Array) => Change | null,
+): readonly Change[] =>
+  records.flatMap(({ key, value }) => {
+    let change: Change | null = null;
+    stored.tolerate(() => {
+      change = read(key, value!);
+    });
+    return change ?? [];
+  });

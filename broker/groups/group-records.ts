@@ -1,3 +1,4 @@
+import type { StoredRecord } from "../coordination/coordinator-log.ts";
 import { compileReader, compileWriter } from "../wire/codec.ts";
 import { MalformedError } from "../wire/malformed.ts";
 import { Reader } from "../wire/reader.ts";
@@ -14,7 +15,7 @@ import {
   topicId,
 } from "../wire/schema.ts";
 import { Writer } from "../wire/writer.ts";
-import type { GroupMetadata } from "./group-metadata.ts";
+import type { GroupMetadata } from "./classic/group-metadata.ts";
 
 /*
  * Records of `__consumer_offsets`, in the versions that Kafka 4 writes, so that Kafka's tools can read them. Keys and
@@ -56,20 +57,24 @@ const groupValue = {
 export type CommittedOffset = Omit<Infer<typeof offsetValue>, "expireTimestamp">;
 export type OffsetKey = Infer<typeof offsetKey>;
 
-/** Key and value of one record. */
-export interface StoredRecord {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array | null;
-}
+/** The protocol of a group's members. */
+export type GroupKind = "classic" | "consumer" | "share";
 
-export type GroupRecord =
-  | { readonly kind: "offset"; readonly key: OffsetKey; readonly value: CommittedOffset | null }
-  | { readonly kind: "group"; readonly group: string; readonly value: GroupMetadata | null }
-  /** A record of a later Kafka. This broker does without it. */
-  | { readonly kind: "unknown"; readonly keyVersion: number };
+/** What a record tells of. */
+export type Subject =
+  | { readonly kind: "offset"; readonly key: OffsetKey }
+  | { readonly kind: "group"; readonly group: string }
+  /** Of a later Kafka. This broker does without it. */
+  | { readonly kind: "unknown" };
 
 const OFFSET_KEY_VERSION = 1;
 const GROUP_KEY_VERSION = 2;
+/** The kinds of groups to which records belong, by the numbers that their keys begin with. */
+const KINDS = new Map<number, GroupKind>([
+  [GROUP_KEY_VERSION, "classic"],
+  ...[3, 4, 5, 6, 7, 8, 16].map((type) => [type, "consumer"] as const),
+  ...[10, 11, 12, 13, 14, 15].map((type) => [type, "share"] as const),
+]);
 const OFFSET_VALUE_VERSION = 4;
 /** The last version that is not flexible. */
 const GROUP_VALUE_VERSION = 3;
@@ -86,22 +91,25 @@ export const groupRecord = (group: string, value: GroupMetadata | null): StoredR
   value: value === null ? null : written(writeGroupValue, GROUP_VALUE_VERSION, value),
 });
 
-/** @throws MalformedError when the bytes are no such record. */
-export function readGroupRecord(key: Uint8Array, value: Uint8Array | null): GroupRecord {
+/** The kind of group that a record belongs to, by its key. Null for offsets and unknown records. */
+export const groupKindOf = (key: Uint8Array): GroupKind | null => KINDS.get(new Reader(key).int16()) ?? null;
+
+/** @throws MalformedError when the bytes are no key. */
+export function subjectOf(key: Uint8Array): Subject {
   const reader = new Reader(key);
-  const keyVersion = reader.int16();
-  if (keyVersion === GROUP_KEY_VERSION) {
-    const { group } = readGroupKey(reader) as Infer<typeof groupKey>;
-    return { kind: "group", group, value: value === null ? null : (readValue(readGroupValue, value) as GroupMetadata) };
-  }
-  if (keyVersion !== 0 && keyVersion !== OFFSET_KEY_VERSION) return { kind: "unknown", keyVersion };
-  const ofOffset = readOffsetKey(reader) as OffsetKey;
-  return {
-    kind: "offset",
-    key: ofOffset,
-    value: value === null ? null : (readValue(readOffsetValue, value) as CommittedOffset),
-  };
+  const version = reader.int16();
+  if (version === 0 || version === OFFSET_KEY_VERSION)
+    return { kind: "offset", key: readOffsetKey(reader) as OffsetKey };
+  // All keys of groups begin with the group's id.
+  if (KINDS.has(version)) return { kind: "group", ...(readGroupKey(reader) as Infer<typeof groupKey>) };
+  return { kind: "unknown" };
 }
+
+/** @throws MalformedError when the bytes are no committed offset. */
+export const readOffset = (value: Uint8Array): CommittedOffset => readValue(readOffsetValue, value) as CommittedOffset;
+
+/** @throws MalformedError when the bytes are no group. */
+export const readClassicGroup = (value: Uint8Array): GroupMetadata => readValue(readGroupValue, value) as GroupMetadata;
 
 function written(write: (writer: Writer, value: unknown) => void, version: number, value: unknown): Uint8Array {
   const writer = new Writer();

@@ -1,22 +1,21 @@
 import type { Clock } from "#base/clock.ts";
 import { type Offset, plusRecords } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import type { StoredRecord } from "../coordination/coordinator-log.ts";
+import { type CoordinatorReplica, readCommitted } from "../coordination/coordinator-replica.ts";
+import { readEndMarker } from "../wire/end-marker.ts";
 import { isMalformed } from "../wire/malformed.ts";
-import { batchPositions, isControl, lastOffsetOf } from "../wire/record-batch.ts";
+import { batchPositions, isControl, isTransactional, lastOffsetOf, producerIdOf } from "../wire/record-batch.ts";
 import { recordsOf } from "../wire/record-batch-records.ts";
-import { CommittedOffsets, type TopicPartition } from "./committed-offsets.ts";
-import type { CoordinatorReplica } from "./coordinator-replica.ts";
-import type { GroupMetadata } from "./group-metadata.ts";
-import { type CommittedOffset, readGroupRecord } from "./group-records.ts";
-
-const READ_BYTES = 1024 * 1024;
+import { readOffset, subjectOf } from "./group-records.ts";
+import { OffsetsState } from "./offsets/offsets-state.ts";
+import { StandingRecords } from "./standing-records.ts";
 
 /** What one partition of `__consumer_offsets` says, after all its records. */
 export class StoredGroups {
-  /** Groups that have or had members, by id. */
-  readonly metadata = new Map<string, GroupMetadata>();
-  /** Committed offsets, by group id. */
-  readonly offsets = new Map<string, CommittedOffsets>();
+  /** Groups of which more is written than offsets, by id. */
+  readonly groups = new Map<string, StandingRecords>();
+  readonly offsets = new OffsetsState();
   /** Bytes of all batches. */
   sizeBytes = 0;
   /** A record could not be read. It may be of a later version, so it must not be deleted. */
@@ -34,22 +33,17 @@ export class StoredGroups {
       this.sizeBytes += chunk.length;
       for (const at of batchPositions(chunk)) {
         next = plusRecords(lastOffsetOf(chunk, at), 1);
-        if (isControl(chunk, at)) continue;
-        for (const { key, value } of recordsOf(chunk, at)) if (key !== null) this.#applyRecord(key, value);
+        if (isControl(chunk, at)) this.#applyEnd(chunk, at);
+        else for (const record of recordsOf(chunk, at)) this.#applyRecord(record, stagerOf(chunk, at));
       }
     }
     return next;
   }
 
-  #applyRecord(key: Uint8Array, value: Uint8Array | null): void {
+  /** Runs `read`. What it cannot read is left out, and stays in the log. */
+  tolerate(read: () => void): void {
     try {
-      // The bytes lie in the log's memory, which is used again.
-      const record = readGroupRecord(new Uint8Array(key), value === null ? null : new Uint8Array(value));
-      if (record.kind === "group") {
-        if (record.value === null) this.metadata.delete(record.group);
-        else this.metadata.set(record.group, record.value);
-      } else if (record.kind === "offset") this.#applyOffset(record.key, record.value);
-      else this.hasUnread = true;
+      read();
     } catch (error) {
       if (!isMalformed(error)) throw error;
       this.hasUnread = true;
@@ -57,33 +51,51 @@ export class StoredGroups {
     }
   }
 
-  #applyOffset({ group, topic, partition }: { group: string } & TopicPartition, value: CommittedOffset | null): void {
-    const offsets = this.offsets.get(group) ?? new CommittedOffsets();
-    if (value === null) offsets.delete({ topic, partition });
-    else offsets.set({ topic, partition }, value);
-    if (offsets.isEmpty) this.offsets.delete(group);
-    else this.offsets.set(group, offsets);
+  #applyEnd(chunk: Uint8Array, at: number): void {
+    const end = readEndMarker(chunk, at);
+    const transaction = end === null ? null : this.offsets.staged.close(producerIdOf(chunk, at));
+    if (end !== null && transaction !== null) this.offsets.end(transaction, end);
+  }
+
+  #applyRecord(
+    opened: { key: Uint8Array | null; value: Uint8Array | null; offset: Offset },
+    stager: number | null,
+  ): void {
+    const { key, value, offset: place } = opened;
+    if (key === null) return;
+    // The bytes lie in the log's memory, which is used again.
+    const record = { key: new Uint8Array(key), value: value === null ? null : new Uint8Array(value) };
+    this.tolerate(() => this.#put(record, place, stager));
+  }
+
+  #put(record: StoredRecord, place: Offset, stager: number | null): void {
+    const subject = subjectOf(record.key);
+    if (subject.kind === "unknown") this.hasUnread = true;
+    else if (subject.kind === "group") {
+      const standing = this.groups.get(subject.group) ?? new StandingRecords();
+      standing.put(record, place);
+      // Many groups live for a moment only, and their deletions stand in the log for long.
+      if (standing.isEmpty) this.groups.delete(subject.group);
+      else this.groups.set(subject.group, standing);
+    } else {
+      const value = record.value === null ? null : readOffset(record.value);
+      // Transactions delete nothing.
+      if (stager === null || value === null) this.offsets.put(subject.key, value, place);
+      else this.offsets.staged.add(stager, subject.key, { ...value, place });
+    }
   }
 }
 
-/**
- * Reads everything that is committed in a coordinator's partition. Between two reads the broker serves other clients.
- * Null when `isWanted` has become false meanwhile.
- */
+/** The producer whose transaction has the batch's records; null when they count at once. */
+const stagerOf = (chunk: Uint8Array, at: number): number | null =>
+  isTransactional(chunk, at) ? producerIdOf(chunk, at) : null;
+
+/** Reads everything that is committed in a partition of groups. Null when `isWanted` has become false meanwhile. */
 export async function readStoredGroups(
   replica: CoordinatorReplica,
   { clock, logger, isWanted }: { clock: Clock; logger: Logger; isWanted: () => boolean },
 ): Promise<StoredGroups | null> {
   const stored = new StoredGroups(logger);
-  let at: Offset = replica.log.logStart;
-  while (at < replica.highWatermark) {
-    const result = await replica.read(at, { maxBytes: READ_BYTES, upTo: "highWatermark" });
-    if (!isWanted()) return null;
-    if (result.kind === "refused") throw new Error(`reading from ${at} is refused with ${result.errorCode}`);
-    const next = stored.apply(result.chunks);
-    if (next === null || next <= at) throw new Error(`nothing can be read at ${at}`);
-    at = next;
-    await new Promise<void>((resolve) => clock.soon(resolve));
-  }
-  return isWanted() ? stored : null;
+  const isRead = await readCommitted(replica, { clock, isWanted, take: (chunks) => stored.apply(chunks) });
+  return isRead ? stored : null;
 }

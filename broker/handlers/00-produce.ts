@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import {
   type BrokerId,
@@ -6,11 +7,13 @@ import {
   type Offset,
   type PartitionIndex,
   type TimestampMs,
+  type TopicId,
 } from "#base/ids.ts";
 import { RECORD_BYTES_MAX } from "#contract/config-keys.ts";
 import type { TopicConfig } from "#contract/config-values.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import type { VerificationGuard } from "../replication/replica-answers.ts";
 import { type ProduceRequest, type ProduceResponse, produce } from "../wire/apis/00-produce.ts";
 import type { Compression } from "../wire/compression-in-threads.ts";
 import { recompress } from "../wire/recompression.ts";
@@ -18,17 +21,27 @@ import { compressionCodecs, compressionOf, isTransactional } from "../wire/recor
 import { type BatchFault, type BatchLimits, validateBatch } from "../wire/record-batch-validation.ts";
 import type { BrokerContext } from "./context.ts";
 import { type Call, handler } from "./handler.ts";
-import { findLeader, LeaderHints, type TargetTopic, topicByName, topicByNameFor } from "./leaders.ts";
+import {
+  findLeader,
+  LeaderHints,
+  type TargetTopic,
+  topicById,
+  topicByIdFor,
+  topicByName,
+  topicByNameFor,
+} from "./leaders.ts";
+import { ProduceTransaction, writerOf } from "./produce-transaction.ts";
 import type { HostedReplica } from "./replicas.ts";
 import { storedCompression } from "./stored-compression.ts";
 
 /*
- * Produce: 3–11. Like Kafka, the broker advertises 0–2 as well, because old versions of librdkafka look for them, and
+ * Produce: 3–13. Like Kafka, the broker advertises 0–2 as well, because old versions of librdkafka look for them, and
  * refuses them.
  *
  * Behaviour: a request has one batch for each partition. The broker checks and appends the batches before it begins the
  * connection's next request, and answers when the acks have come. acks=0 has no answer: an error closes the connection.
- * From v10 on an error names the new leader (KIP-951). Internal topics are refused with INVALID_TOPIC_EXCEPTION.
+ * From v10 on an error names the new leader (KIP-951). From v13 on topics are named by their ids (KIP-516). Internal
+ * topics are refused with INVALID_TOPIC_EXCEPTION.
  *
  * Where `compression.type` demands another codec than a batch has, another thread compresses the batch anew. The
  * connection's next request waits for that, so that records keep their order. One broker does so for two batches at a
@@ -44,7 +57,13 @@ import { storedCompression } from "./stored-compression.ts";
  * While a disk of the partition's in-sync replicas is nearly full, producers are slowed down, then refused with
  * KAFKA_STORAGE_ERROR, which clients take for a reason to try again.
  *
- * Left out: transactions. A transactional id or batch is refused with INVALID_TXN_STATE.
+ * A transactional batch that would begin a transaction in its partition is appended only once the transaction's
+ * coordinator says that the partition takes part: otherwise nobody would ever end the transaction there (KIP-890). Up
+ * to v11 the producer has told the coordinator of the partition before. From v12 on this question adds it. One question
+ * serves all partitions of a request, and the connection's next request waits for the answer, so that a producer's
+ * batches keep their order. Later batches of the transaction are appended at once.
+ *
+ * While the cluster does not serve transactions, a transactional id or batch is refused with INVALID_TXN_STATE.
  */
 
 type Acks = -1 | 0 | 1;
@@ -61,13 +80,17 @@ interface PartitionAnswer {
 }
 
 interface TopicAnswer {
+  /** "" when the client names topics by id. */
   readonly name: string;
+  /** NO_TOPIC_ID when the client names topics by name. */
+  readonly topicId: TopicId;
   readonly partitionResponses: PartitionAnswer[];
 }
 
 const NO_TIMESTAMP = -1 as TimestampMs;
 /** First version whose clients may send zstd. */
 const ZSTD_SINCE = 7;
+const TOPIC_IDS_SINCE = 13;
 const NO_RECORD_ERRORS: PartitionAnswer["recordErrors"] = [];
 
 function newAnswer(index: PartitionIndex): PartitionAnswer {
@@ -85,11 +108,25 @@ function newAnswer(index: PartitionIndex): PartitionAnswer {
 
 /** A valid batch on its way to its partition. */
 interface Incoming {
+  readonly topic: TopicRow;
   readonly replica: HostedReplica;
   readonly batch: Uint8Array;
   readonly config: TopicConfig;
   readonly limits: BatchLimits;
   readonly answer: PartitionAnswer;
+}
+
+/** A batch that would begin a transaction in its partition, if the coordinator says that the partition takes part. */
+type Unverified = Incoming & { readonly guard: VerificationGuard };
+
+/**
+ * The transaction of a request, and what has to wait before it can be appended. So has the connection's next request.
+ */
+interface Transactional {
+  readonly transaction: ProduceTransaction;
+  readonly unverified: Unverified[];
+  /** Appends that logs hold back. */
+  readonly held: Promise<void>[];
 }
 
 /** One produce request under way. */
@@ -101,6 +138,8 @@ class Production {
   readonly #responses: TopicAnswer[] = [];
   /** Batches that get another codec before they are appended. */
   readonly #recompressed: (Incoming & { readonly compression: Compression })[] = [];
+  /** Null when the request has no transactional batch. */
+  #transactional: Transactional | null = null;
   /** Partitions without an outcome. 1 more while `start` goes through them, so that no answer leaves before its end. */
   #open = 1;
 
@@ -113,17 +152,13 @@ class Production {
 
   /** Returns a promise when the connection's next request has to wait. */
   start(): void | Promise<void> {
-    const { acks, transactionalId, topicData } = this.#request;
-    const mayWriteAs = transactionalId === null || this.#call.may("WRITE", "TRANSACTIONAL_ID", transactionalId);
-    const general = mayWriteAs
-      ? generalError(acks, transactionalId)
-      : kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    const general = this.#generalError();
     const purpose = { broker: this.#broker, call: this.#call, operation: "WRITE" } as const;
-    for (const { name, partitionData } of topicData) {
-      const response: TopicAnswer = { name, partitionResponses: [] };
+    for (const { name, topicId, partitionData } of this.#request.topicData) {
+      const response: TopicAnswer = { name, topicId, partitionResponses: [] };
       this.#responses.push(response);
-      const target = topicByNameFor(purpose, name);
-      const problem = problemOf(name, target, general);
+      const target = this.#hasIds ? topicByIdFor(purpose, topicId) : topicByNameFor(purpose, name);
+      const problem = problemOf(target.topic?.name ?? name, target, general);
       for (const { index, records } of partitionData) {
         const answer = newAnswer(index);
         response.partitionResponses.push(answer);
@@ -137,7 +172,37 @@ class Production {
       }
     }
     this.#settle();
-    return this.#recompressed.length === 0 ? undefined : this.#appendRecompressed();
+    return this.#recompressed.length > 0 || this.#isDelayed ? this.#appendRest() : undefined;
+  }
+
+  get #hasIds(): boolean {
+    return this.#call.header.apiVersion >= TOPIC_IDS_SINCE;
+  }
+
+  /** Of the request; 0 when there is none. Notes the transaction that the request goes on with. */
+  #generalError(): number {
+    const { acks, transactionalId } = this.#request;
+    if (transactionalId !== null && !this.#call.may("WRITE", "TRANSACTIONAL_ID", transactionalId)) {
+      return kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    }
+    const areAcksKnown = acks === -1 || acks === 0 || acks === 1;
+    if (!this.#broker.servesTransactions) {
+      if (!areAcksKnown) return kafkaErrors.INVALID_REQUIRED_ACKS;
+      return transactionalId === null ? 0 : kafkaErrors.INVALID_TXN_STATE;
+    }
+    const { errorCode, producer } = writerOf(this.#request);
+    if (errorCode !== 0) return errorCode;
+    if (producer !== null && transactionalId !== null) {
+      const { apiVersion } = this.#call.header;
+      const transaction = new ProduceTransaction(this.#broker, { apiVersion, transactionalId, producer });
+      this.#transactional = { transaction, unverified: [], held: [] };
+    }
+    return areAcksKnown ? 0 : kafkaErrors.INVALID_REQUIRED_ACKS;
+  }
+
+  get #isDelayed(): boolean {
+    const waiting = this.#transactional;
+    return waiting !== null && waiting.unverified.length + waiting.held.length > 0;
   }
 
   #checkAndAppend(
@@ -153,7 +218,7 @@ class Production {
     if (!this.#broker.space.isEnough && !this.#fits(topic, batch, answer)) return;
     this.#open++;
     const compression = storedCompression(batch, config);
-    const incoming = { replica, batch, config, limits, answer };
+    const incoming = { topic, replica, batch, config, limits, answer };
     if (compression === null) this.#appendFitting(incoming);
     // The batch may lie in the socket's buffer, which the next read overwrites.
     else this.#recompressed.push({ ...incoming, batch: new Uint8Array(batch), compression });
@@ -190,7 +255,7 @@ class Production {
     const fault = validateBatch(batch, limits);
     if (fault !== undefined) {
       sayFault(fault, answer);
-    } else if (isTransactional(batch, 0)) {
+    } else if (isTransactional(batch, 0) && !this.#broker.servesTransactions) {
       answer.errorCode = kafkaErrors.INVALID_TXN_STATE;
       answer.errorMessage = NO_TRANSACTIONS;
     } else if (this.#call.header.apiVersion < ZSTD_SINCE && compressionOf(batch, 0) === compressionCodecs.zstd) {
@@ -198,6 +263,34 @@ class Production {
       answer.errorMessage = `zstd needs version ${ZSTD_SINCE} of Produce`;
     }
     return answer.errorCode === 0;
+  }
+
+  async #appendRest(): Promise<void> {
+    await this.#appendRecompressed();
+    while (this.#isDelayed) {
+      const { transaction, unverified, held } = this.#transactional!;
+      await Promise.all(held.splice(0));
+      await this.#appendVerified(transaction, unverified.splice(0));
+    }
+  }
+
+  /** Appends the batches whose partitions take part in the transaction. */
+  async #appendVerified(transaction: ProduceTransaction, unverified: readonly Unverified[]): Promise<void> {
+    if (unverified.length === 0) return;
+    const partitions = unverified.map(({ topic, answer }) => ({ topic: topic.name, partition: answer.index }));
+    const codes = await transaction.ask(partitions);
+    if (!this.#isWanted()) return;
+    this.#nowMs = this.#broker.clock.now();
+    for (const [at, { guard, ...incoming }] of unverified.entries()) {
+      const code = codes[at] ?? kafkaErrors.COORDINATOR_NOT_AVAILABLE;
+      if (code === 0) {
+        this.#append(incoming, guard);
+        continue;
+      }
+      const { errorCode, errorMessage } = transaction.refusalFor(code);
+      incoming.answer.errorMessage = errorMessage;
+      this.#end(incoming.answer, errorCode);
+    }
   }
 
   /** Goes through a request's batches one after the other, so that only one of them is decompressed at a time. */
@@ -223,23 +316,30 @@ class Production {
     return this.#request.acks === 0 || this.#call.isOpen;
   }
 
-  #appendFitting({ replica, batch, config, answer }: Incoming): void {
-    if (batch.length <= config.segmentBytes) return this.#append(replica, batch, answer);
+  #appendFitting(incoming: Incoming): void {
+    const { batch, config, answer } = incoming;
+    if (batch.length <= config.segmentBytes) return this.#append(incoming);
     answer.errorMessage = `record batch of ${batch.length} bytes; a segment takes ${config.segmentBytes}`;
     this.#end(answer, kafkaErrors.RECORD_LIST_TOO_LARGE);
   }
 
-  #append(replica: HostedReplica, batch: Uint8Array, answer: PartitionAnswer): void {
+  /** @param guard  of a batch whose partition takes part in the transaction, as the coordinator says. */
+  #append(incoming: Incoming, guard?: VerificationGuard): void {
+    const { replica, batch, answer } = incoming;
     const acks = this.#request.acks as Acks;
-    const result = replica.append(batch, { acks, nowMs: this.#nowMs });
+    const transactionVersion = this.#transactional?.transaction.version;
+    const result = replica.append(batch, { acks, nowMs: this.#nowMs, guard, transactionVersion });
     switch (result.kind) {
-      case "held": {
-        // The batch may lie in the socket's buffer, which the next read overwrites.
-        const kept = new Uint8Array(batch);
-        return replica.whenReleased(() => {
-          if (this.#isWanted()) this.#append(replica, kept, answer);
+      // The batch may lie in the socket's buffer, which the next read overwrites.
+      case "held":
+        return this.#hold({ ...incoming, batch: new Uint8Array(batch) }, guard);
+      case "unverified":
+        assert(this.#transactional !== null, "only transactional batches begin a transaction");
+        return void this.#transactional.unverified.push({
+          ...incoming,
+          batch: new Uint8Array(batch),
+          guard: result.guard,
         });
-      }
       case "refused":
         return this.#end(answer, result.errorCode);
       default: {
@@ -253,6 +353,22 @@ class Production {
         else replica.whenCommitted(result.lastOffset, options, done);
       }
     }
+  }
+
+  /** Appends the batch once its partition takes batches again. */
+  #hold(incoming: Incoming, guard: VerificationGuard | undefined): void {
+    const retry = (): void => {
+      if (this.#isWanted()) this.#append(incoming, guard);
+    };
+    const { replica } = incoming;
+    if (this.#transactional === null) return replica.whenReleased(retry);
+    // The coordinator may have to be asked then, and the producer's next batch must not overtake this one.
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#transactional.held.push(promise);
+    replica.whenReleased(() => {
+      retry();
+      resolve();
+    });
   }
 
   #end(answer: PartitionAnswer, errorCode: number): void {
@@ -281,8 +397,8 @@ class Production {
 
   #addHints(): ReturnType<LeaderHints["endpoints"]> {
     const hints = new LeaderHints(this.#broker, this.#call.listener);
-    for (const { name, partitionResponses } of this.#responses) {
-      const { topic } = topicByName(this.#broker, name);
+    for (const { name, topicId, partitionResponses } of this.#responses) {
+      const { topic } = this.#hasIds ? topicById(this.#broker, topicId) : topicByName(this.#broker, name);
       for (const answer of partitionResponses) {
         answer.currentLeader = hints.leaderFor(answer.errorCode, topic, answer.index);
       }
@@ -305,20 +421,21 @@ function sayFault({ code, message, records }: BatchFault, answer: PartitionAnswe
   }));
 }
 
+/** Errors of a request that concern all its partitions, whatever their topics. */
+const OF_ALL: ReadonlySet<number> = new Set([
+  kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+  kafkaErrors.INVALID_PRODUCER_ID_MAPPING,
+]);
+
 /** Of a topic, before its partitions are looked for; 0 when there is none. */
 function problemOf(name: string, { errorCode }: TargetTopic, general: number): number {
-  if (general === kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED) return general;
+  if (OF_ALL.has(general)) return general;
   if (errorCode === kafkaErrors.TOPIC_AUTHORIZATION_FAILED) return errorCode;
   return isInternalTopic(name) ? kafkaErrors.INVALID_TOPIC_EXCEPTION : general;
 }
 
-function generalError(acks: number, transactionalId: string | null): number {
-  if (acks !== -1 && acks !== 0 && acks !== 1) return kafkaErrors.INVALID_REQUIRED_ACKS;
-  return transactionalId === null ? 0 : kafkaErrors.INVALID_TXN_STATE;
-}
-
 export const produceHandler = handler(
   produce,
-  { served: { min: 3, max: 11 }, advertised: { min: 0, max: 11 } },
+  { served: { min: 3, max: 13 }, advertised: { min: 0, max: 13 } },
   (request, call, broker) => new Production(request, call, broker).start(),
 );

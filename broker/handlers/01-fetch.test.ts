@@ -71,7 +71,7 @@ function fill(replica: FakeReplica, ...sizes: number[]): Buffer[] {
 }
 
 describe("records", () => {
-  test.each([4, 12, 13, 17])("come back byte for byte, with the partition's bounds (v%i)", async (version) => {
+  test.each([4, 12, 13, 18])("come back byte for byte, with the partition's bounds (v%i)", async (version) => {
     const { client, replica } = setUp();
     const batches = fill(replica, 10, 5000);
     const answer = await ask(client, [{}], { version });

@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { NO_OFFSET, type Offset, type PartitionIndex } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { Deadline } from "../replication/deadlines.ts";
-import type { ReadResult } from "../replication/replica-answers.ts";
+import type { AbortedTransaction, ReadResult } from "../replication/replica-answers.ts";
 import { type FetchRequest, type FetchResponse, fetch } from "../wire/apis/01-fetch.ts";
 import { recordsCountOf } from "../wire/record-batch.ts";
 import type { BrokerContext } from "./context.ts";
@@ -22,16 +22,19 @@ import { preferredReplica, type ReadRole, readRoleFor } from "./read-replica.ts"
 import type { HostedReplica } from "./replicas.ts";
 
 /*
- * Fetch: 4–17.
+ * Fetch: 4–18.
  *
  * Behaviour: a partition's answer has whole batches, from the one that holds the fetch offset up to the high watermark.
+ * A client that reads committed records gets them up to the last stable offset, where the oldest open transaction
+ * begins. The answer then lists the aborted transactions among them, and the client drops their records.
  * The first partition with records gives at least one batch, however large; the others share the bytes that are left.
  * The broker answers when it has min.bytes, or after max.wait. It answers at once when a partition has an error, when a
  * client's log has diverged, and when records came from disk: there are more of them.
  *
  * Compaction leaves batches without records, which hold the place of their offsets. They are left out in front of a
  * record. When no record follows, they do not end the wait, and are sent when it is over: clients that can step over
- * them do so, and the others do not ask again without a pause.
+ * them do so, and the others do not ask again without a pause. The markers that end transactions count as records: all
+ * clients step over them, and take a producer's later records for aborted ones if they miss the marker before.
  *
  * Record bytes go from the log's memory to the socket without a copy. v7 has fetch sessions (KIP-227), v13 topic ids,
  * v16 the addresses of new leaders (KIP-951). The requests of one session are handled one after the other, whichever
@@ -40,8 +43,8 @@ import type { HostedReplica } from "./replicas.ts";
  * With RackAwareReplicaSelector in `replica.selector.class`, the leader sends a consumer that names its rack (v11) to
  * an in-sync follower in that rack. The follower serves it up to its own high watermark (KIP-392).
  *
- * Left out: transactions. The last stable offset is the high watermark. Followers replicate by another protocol, so a
- * replica id is ignored.
+ * Left out: replicas. Followers replicate by another protocol, so a replica id and a replica's high watermark (v18) are
+ * ignored.
  */
 
 /** One request reads so many bytes from disk, which stay in memory until the client has taken them. */
@@ -59,6 +62,9 @@ const CLOSING_EPOCH = -1;
 const NO_SESSION = 0;
 const NO_RECORDS: readonly Uint8Array[] = [];
 const NO_ENDPOINTS: readonly never[] = [];
+const NONE_ABORTED: readonly AbortedTransaction[] = [];
+/** Isolation level of clients that want no record of an open or aborted transaction. */
+const READ_COMMITTED = 1;
 
 type TopicAnswer = Pick<FetchedPartition, "topic" | "topicId"> & { readonly partitions: PartitionAnswer[] };
 
@@ -71,11 +77,12 @@ class Fetching implements PartitionOwner, SessionUser {
   /** With so many bytes the request is answered at once. */
   readonly #bytesMin: number;
   readonly #readRole: ReadRole;
+  readonly #readsCommitted: boolean;
   #session: FetchSession | null;
   /** The partitions to look at. For a session this is its queue, which grows when other partitions move. */
   readonly #wanted: readonly FetchedPartition[];
-  /** The answer for each of `#wanted`; undefined until it was looked at, or when there was no room for it. */
-  readonly #answers: (PartitionAnswer | undefined)[] = [];
+  /** The answers for the first of `#wanted`: as far as they were looked at, and there was room. */
+  readonly #answers: PartitionAnswer[] = [];
   /** The replica of each of `#wanted`. */
   readonly #replicas: (HostedReplica | undefined)[] = [];
   #bytes = 0;
@@ -107,6 +114,7 @@ class Fetching implements PartitionOwner, SessionUser {
     this.#bytesMax = Math.max(0, Math.min(request.maxBytes, broker.config().fetchMaxBytes, quotaBytes));
     this.#bytesMin = Math.min(request.minBytes, Math.max(1, this.#bytesMax));
     this.#readRole = readRoleFor(broker, request.rackId);
+    this.#readsCommitted = request.isolationLevel === READ_COMMITTED;
     this.#wanted = session === null ? partitionsOf(request, this) : session.queue;
   }
 
@@ -151,6 +159,11 @@ class Fetching implements PartitionOwner, SessionUser {
   /** Looks at the partitions from `at` on, and waits for each that is read from disk. */
   #lookFrom(at: number): void {
     for (let next = at; next < this.#wanted.length; next++) {
+      if (this.#isFull && this.#session !== null) {
+        // The others stay in the session's queue, for one of the next requests.
+        this.#answers.length = next;
+        break;
+      }
       const partition = this.#wanted[next]!;
       if (!partition.hasChanged && this.#answers[next]?.records.length === 0) continue;
       const result = this.#lookAt(partition, next);
@@ -165,13 +178,15 @@ class Fetching implements PartitionOwner, SessionUser {
     this.#decide();
   }
 
+  /** The answer takes no more records. */
+  get #isFull(): boolean {
+    return this.#bytes > 0 && (this.#bytes >= this.#bytesMax || this.#diskBytes >= DISK_BYTES_MAX);
+  }
+
   /** Looks at one partition. Returns a promise when its records come from disk. */
   #lookAt(partition: FetchedPartition, at: number): Promise<PartitionAnswer> | null {
     const { index, leaderEpoch, fetchOffset } = partition;
     const isFirst = this.#bytes === 0;
-    const isFull = !isFirst && (this.#bytes >= this.#bytesMax || this.#diskBytes >= DISK_BYTES_MAX);
-    // The partition stays in the session's queue, for one of the next requests.
-    if (isFull && this.#session !== null) return this.#skip(at);
     partition.hasChanged = false;
     const found = findReplica(this.#broker, this.#readable(partition), { partition: index, leaderEpoch });
     if (found.kind === "refused") return this.#accept(at, this.#refusal(index, found.errorCode));
@@ -188,12 +203,12 @@ class Fetching implements PartitionOwner, SessionUser {
     const divergence = this.#divergence(replica, partition);
     if (divergence !== null) return this.#accept(at, divergence);
     const room = Math.min(partition.bytesMax, this.#bytesMax - this.#bytes);
-    if (isFull || (!isFirst && room <= 0)) return this.#accept(at, this.#boundsOnly(replica, partition));
+    if (this.#isFull || (!isFirst && room <= 0)) return this.#accept(at, this.#boundsOnly(replica, partition));
     const result = replica.read(fetchOffset, {
       maxBytes: Math.max(1, room),
       diskBytesMax: DISK_BYTES_MAX,
       ofFollower: true,
-      upTo: "highWatermark",
+      upTo: this.#readsCommitted ? "stable" : "highWatermark",
     });
     const limits = { room, isFirst };
     if (!isPromise(result)) return this.#accept(at, this.#answerOf(partition, result, limits));
@@ -217,11 +232,6 @@ class Fetching implements PartitionOwner, SessionUser {
   #topicOf({ topic, topicId }: FetchedPartition): TargetTopic {
     const hasIds = this.#call.header.apiVersion >= TOPIC_IDS_SINCE;
     return hasIds ? topicById(this.#broker, topicId) : topicByName(this.#broker, topic);
-  }
-
-  #skip(at: number): null {
-    this.#answers[at] = undefined;
-    return null;
   }
 
   #accept(at: number, answer: PartitionAnswer): null {
@@ -277,7 +287,10 @@ class Fetching implements PartitionOwner, SessionUser {
     if (read.kind === "refused") return this.#refusal(partition.index, read.errorCode);
     // Only the first partition may return more than there is room for.
     const fits = isFirst || sizeOf(read.chunks) <= room;
-    return { ...this.#marks({ ...read, log: read }, partition.index), records: fits ? read.chunks : NO_RECORDS };
+    const marks = this.#marks({ ...read, log: read }, partition.index);
+    return fits
+      ? { ...marks, abortedTransactions: this.#readsCommitted ? read.aborted : null, records: read.chunks }
+      : { ...marks, records: NO_RECORDS };
   }
 
   /** The answer for a partition without room for its records: the client's offset is checked all the same. */
@@ -292,16 +305,16 @@ class Fetching implements PartitionOwner, SessionUser {
   }
 
   #marks(
-    of: { readonly highWatermark: Offset; readonly log: { readonly logStart: Offset } },
+    of: Pick<HostedReplica, "highWatermark" | "lastStableOffset"> & { readonly log: { readonly logStart: Offset } },
     partitionIndex: PartitionIndex,
   ): Omit<PartitionAnswer, "records"> {
     return {
       partitionIndex,
       errorCode: 0,
       highWatermark: of.highWatermark,
-      lastStableOffset: of.highWatermark,
+      lastStableOffset: of.lastStableOffset,
       logStartOffset: of.log.logStart,
-      abortedTransactions: this.#request.isolationLevel === 1 ? [] : null,
+      abortedTransactions: this.#readsCommitted ? NONE_ABORTED : null,
     };
   }
 
@@ -312,7 +325,7 @@ class Fetching implements PartitionOwner, SessionUser {
       highWatermark: NO_OFFSET,
       lastStableOffset: NO_OFFSET,
       logStartOffset: NO_OFFSET,
-      abortedTransactions: this.#request.isolationLevel === 1 ? [] : null,
+      abortedTransactions: this.#readsCommitted ? NONE_ABORTED : null,
       records: NO_RECORDS,
     };
   }
@@ -348,9 +361,8 @@ class Fetching implements PartitionOwner, SessionUser {
     const session = this.#session;
     const wanted = this.#wanted;
     const responses: TopicAnswer[] = [];
-    for (let at = 0; at < wanted.length; at++) {
-      const answer = this.#answers[at];
-      if (answer === undefined) continue;
+    for (let at = 0; at < this.#answers.length; at++) {
+      const answer = this.#answers[at]!;
       const partition = wanted[at]!;
       if (session !== null && !partition.tell(answer) && isIncremental) continue;
       const { topic, topicId } = partition;
@@ -373,6 +385,7 @@ class Fetching implements PartitionOwner, SessionUser {
     if (apiVersion < SESSIONS_SINCE || sessionEpoch !== OPENING_EPOCH || this.#wanted.length === 0) return NO_SESSION;
     const hasTopicIds = apiVersion >= TOPIC_IDS_SINCE;
     this.#session = this.#broker.fetchSessions.open(this.#wanted, { hasTopicIds });
+    this.#session?.readAt(this.#request.isolationLevel);
     return this.#session?.id ?? NO_SESSION;
   }
 
@@ -381,7 +394,7 @@ class Fetching implements PartitionOwner, SessionUser {
     if (this.#call.header.apiVersion < HINTS_SINCE) return [];
     const hints = new LeaderHints(this.#broker, this.#call.listener);
     for (const [at, answer] of this.#answers.entries()) {
-      if (answer === undefined || answer.errorCode === 0) continue;
+      if (answer.errorCode === 0) continue;
       const partition = this.#wanted[at]!;
       answer.currentLeader = hints.leaderFor(answer.errorCode, this.#topicOf(partition).topic, partition.index);
     }
@@ -435,6 +448,7 @@ function fetchOn(
   // An empty session has nothing to wait for. When there is no room for a larger one, the client begins a new session.
   if (outcome === "empty") return refuse(kafkaErrors.NONE);
   if (outcome === "full") return refuse(kafkaErrors.FETCH_SESSION_ID_NOT_FOUND);
+  session.readAt(request.isolationLevel);
   if (isOverQuota(call)) {
     // The client has heard of the change of its session, and names the next epoch in its next request.
     broker.fetchSessions.use(session, IDLE);
@@ -458,7 +472,7 @@ function sizeOf(chunks: readonly Uint8Array[]): number {
 
 const isPromise = (result: ReadResult | Promise<ReadResult>): result is Promise<ReadResult> => "then" in result;
 
-export const fetchHandler = handler(fetch, { served: { min: 4, max: 17 } }, (request, call, broker) => {
+export const fetchHandler = handler(fetch, { served: { min: 4, max: 18 } }, (request, call, broker) => {
   const { sessionId, sessionEpoch } = request;
   const { fetchSessions } = broker;
   const session = sessionId === NO_SESSION ? undefined : fetchSessions.get(sessionId);

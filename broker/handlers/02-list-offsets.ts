@@ -18,14 +18,15 @@ import type { FoundOffset, HostedReplica } from "./replicas.ts";
  * ListOffsets: 1–11.
  *
  * Behaviour: a timestamp gives the exact offset of the first record that is not older. Only records below the high
- * watermark count. Right after an election the high watermark may lie below the start of the leader's epoch: until then
- * "latest" is OFFSET_NOT_AVAILABLE (before v5 LEADER_NOT_AVAILABLE). Repeated partitions are refused.
+ * watermark count, and for clients that read committed records only those below the last stable offset. Right after an
+ * election the high watermark may lie below the start of the leader's epoch: until then "latest" is
+ * OFFSET_NOT_AVAILABLE (before v5 LEADER_NOT_AVAILABLE). Repeated partitions are refused.
  *
  * Left out: tiered storage. The earliest local offset is the earliest one. The last tiered offset and the earliest one
  * that awaits upload are −1.
  */
 
-type Partition = ListOffsetsRequest["topics"][number]["partitions"][number];
+type Partition = ListOffsetsRequest["topics"][number]["partitions"][number] & { readonly readsCommitted: boolean };
 type PartitionAnswer = ListOffsetsResponse["topics"][number]["partitions"][number];
 
 /** Negative timestamps ask for a special offset. `since` is the first version that knows them. */
@@ -42,6 +43,8 @@ const SINCE: ReadonlyMap<number, number> = new Map(
 );
 const OFFSET_NOT_AVAILABLE_SINCE = 5;
 const EPOCHS_SINCE = 4;
+/** Isolation level of clients that want no record of an open or aborted transaction. */
+const READ_COMMITTED = 1;
 
 async function list(
   request: ListOffsetsRequest,
@@ -51,6 +54,7 @@ async function list(
   const twice = repeated(
     request.topics.flatMap(({ name, partitions }) => partitions.map((one) => `${name} ${one.partitionIndex}`)),
   );
+  const readsCommitted = request.isolationLevel === READ_COMMITTED;
   const topics: { name: string; partitions: PartitionAnswer[] }[] = [];
   for (const { name, partitions } of request.topics) {
     const answers: PartitionAnswer[] = [];
@@ -59,7 +63,7 @@ async function list(
       answers.push(
         isRepeated
           ? refusal(partition.partitionIndex, kafkaErrors.INVALID_REQUEST)
-          : await listOne({ broker, call, operation: "DESCRIBE" }, name, partition),
+          : await listOne({ broker, call, operation: "DESCRIBE" }, name, { ...partition, readsCommitted }),
       );
     }
     topics.push({ name, partitions: answers });
@@ -89,11 +93,12 @@ async function listOne(purpose: Purpose, name: string, partition: Partition): Pr
 }
 
 async function find(replica: HostedReplica, partition: Partition, version: number): Promise<PartitionAnswer> {
-  const { partitionIndex, timestamp } = partition;
+  const { partitionIndex, timestamp, readsCommitted } = partition;
   const { log } = replica;
+  const end = (): Offset => (readsCommitted ? replica.lastStableOffset : replica.highWatermark);
   switch (timestamp) {
     case special.latest.timestamp: {
-      if (replica.isReadyAsLeader) return success(partitionIndex, at(replica.highWatermark, replica.leaderEpoch));
+      if (replica.isReadyAsLeader) return success(partitionIndex, at(end(), replica.leaderEpoch));
       const isKnown = version >= OFFSET_NOT_AVAILABLE_SINCE;
       return refusal(partitionIndex, isKnown ? kafkaErrors.OFFSET_NOT_AVAILABLE : kafkaErrors.LEADER_NOT_AVAILABLE);
     }
@@ -107,9 +112,9 @@ async function find(replica: HostedReplica, partition: Partition, version: numbe
     case special.earliestPendingUpload.timestamp:
       return success(partitionIndex, null);
     case special.greatestTimestamp.timestamp:
-      return success(partitionIndex, below(replica, await log.offsetOfMaxTimestamp()));
+      return success(partitionIndex, below(end, await log.offsetOfMaxTimestamp()));
     default:
-      return success(partitionIndex, below(replica, await log.offsetForTimestamp(timestamp as TimestampMs)));
+      return success(partitionIndex, below(end, await log.offsetForTimestamp(timestamp as TimestampMs)));
   }
 }
 
@@ -121,9 +126,9 @@ const at = (offset: Offset, leaderEpoch: LeaderEpoch): FoundOffset => ({
   leaderEpoch,
 });
 
-/** Clients do not see records that are not committed. */
-const below = (replica: HostedReplica, found: FoundOffset | null): FoundOffset | null =>
-  found !== null && found.offset < replica.highWatermark ? found : null;
+/** Clients do not learn of records that they cannot read. */
+const below = (end: () => Offset, found: FoundOffset | null): FoundOffset | null =>
+  found !== null && found.offset < end() ? found : null;
 
 const success = (partitionIndex: PartitionIndex, found: FoundOffset | null): PartitionAnswer => ({
   partitionIndex,

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
-import { isInternalTopic, isReservedTopic, OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { isInternalTopic, isReservedTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import { type MetadataRequest, type MetadataResponse, metadata } from "../wire/apis/03-metadata.ts";
@@ -19,7 +19,8 @@ import { controllerOf, listedBrokers, reachableLeader } from "./leaders.ts";
  *
  * Unknown topics that a client names are created when `auto.create.topics.enable` and the request's own flag allow it.
  * The answer waits up to a second for them. Topics that take longer have LEADER_NOT_AVAILABLE, and the client asks
- * again. `__consumer_offsets` is created too, as for the first group; other reserved names are not.
+ * again. `__consumer_offsets` is created too, as for the first group, and `__transaction_state` once the cluster serves
+ * transactions; other reserved names are not.
  */
 
 type TopicAnswer = MetadataResponse["topics"][number];
@@ -52,7 +53,8 @@ function namesToCreate(request: MetadataRequest, call: Call<unknown>, broker: Br
   const names = new Set<string>();
   for (const { name, topicId } of topics ?? []) {
     if (name === null || topicId !== NO_TOPIC_ID || broker.image.topicByName(name) !== undefined) continue;
-    if ((name === OFFSETS_TOPIC || !isReservedTopic(name)) && call.sees("DESCRIBE", "TOPIC", name)) names.add(name);
+    const isMade = name === OFFSETS_TOPIC || (name === TRANSACTIONS_TOPIC && broker.servesTransactions);
+    if ((isMade || !isReservedTopic(name)) && call.sees("DESCRIBE", "TOPIC", name)) names.add(name);
   }
   return [...names];
 }

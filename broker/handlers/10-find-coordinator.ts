@@ -1,31 +1,40 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
-import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { OFFSETS_TOPIC, SHARES_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { partitionOfKey } from "../coordination/key-hash.ts";
 import { partitionFor } from "../groups/coordinator.ts";
 import {
   type FindCoordinatorRequest,
   type FindCoordinatorResponse,
   findCoordinator,
 } from "../wire/apis/10-find-coordinator.ts";
+import { clusterDenial } from "./cluster-rights.ts";
 import type { BrokerContext } from "./context.ts";
+import { type Problem, problemOfCoordinatorTopic } from "./coordinator-topic.ts";
 import { type Call, handler } from "./handler.ts";
 import { endpointOf, reachableLeader } from "./leaders.ts";
 
 /*
- * FindCoordinator: 0–5, at any broker.
+ * FindCoordinator: 0–6, at any broker.
  *
  * Behaviour: a group's coordinator is the leader of the group's partition of `__consumer_offsets`. That topic is
  * created when a client looks for the first group. While there is no coordinator, the client gets
  * COORDINATOR_NOT_AVAILABLE and asks again. A new coordinator first reads its groups: requests for them wait there for
  * up to three seconds, then get COORDINATOR_LOAD_IN_PROGRESS.
  *
- * Left out: coordinators of transactions and of share groups (v6).
+ * The coordinator of a transactional id is found in the same way, by `__transaction_state`, once the cluster serves
+ * transactions (see ApiVersions). From v6 on brokers find the one that keeps what a share group has done in a
+ * partition, by `__share_group_state`.
  */
 
 type Found = FindCoordinatorResponse["coordinators"][number];
 
 const GROUP = 0;
 const TRANSACTION = 1;
+const SHARE = 2;
+const SHARES_SINCE = 6;
+/** Group, topic id in Base64, partition. */
+const SHARE_KEY = /^.+:[\w-]{22}:\d+$/s;
 /** The fields for a single coordinator, in an answer that lists several. */
 const UNUSED = { errorCode: 0, nodeId: 0 as BrokerId, host: "", port: 0 };
 const NOBODY = { nodeId: -1 as BrokerId, host: "", port: -1 };
@@ -40,8 +49,9 @@ async function find(
   const denials = keys.map((key) => denialOf(call, request.keyType, key));
   // Nothing is created for a client that may find none of them.
   const problem = denials.includes(null) ? await generalProblem(broker, request.keyType) : null;
+  const place = places.get(request.keyType) ?? ofGroups;
   const coordinators = keys.map((key, at) =>
-    found(broker, { key, problem: denials[at] ?? problem, listener: call.listener }),
+    found(broker, { key, place, problem: denials[at] ?? problem, listener: call.listener }),
   );
   const [first] = coordinators;
   if (isOfOne && first !== undefined) return call.answer({ ...first, throttleTimeMs: 0, coordinators: [] });
@@ -50,18 +60,34 @@ async function find(
 
 const BATCHED_SINCE = 4;
 
-interface Problem {
-  readonly errorCode: number;
-  readonly errorMessage: string;
+/** Where the coordinators of a kind of key keep their state. */
+interface Place {
+  readonly topic: string;
+  readonly partitionOf: (key: string, partitions: number) => number;
+  /** Of a key without a name; null: it has a coordinator like any. */
+  readonly namelessProblem: Problem | null;
 }
 
-const ONLY_GROUPS: Problem = {
-  errorCode: kafkaErrors.INVALID_REQUEST,
-  errorMessage: "this cluster coordinates consumer groups only (key type 0)",
+const ofGroups: Place = {
+  topic: OFFSETS_TOPIC,
+  partitionOf: partitionFor,
+  namelessProblem: { errorCode: kafkaErrors.INVALID_GROUP_ID, errorMessage: "no group is named" },
 };
+const ofTransactions: Place = { topic: TRANSACTIONS_TOPIC, partitionOf: partitionOfKey, namelessProblem: null };
+
+const ofShares: Place = { topic: SHARES_TOPIC, partitionOf: partitionOfKey, namelessProblem: null };
+const places: ReadonlyMap<number, Place> = new Map([
+  [GROUP, ofGroups],
+  [TRANSACTION, ofTransactions],
+  [SHARE, ofShares],
+]);
+
+const invalid = (errorMessage: string): Problem => ({ errorCode: kafkaErrors.INVALID_REQUEST, errorMessage });
+const NOT_COORDINATED = invalid("this cluster has no coordinators for keys of this type");
 
 /** Null when the client may find the coordinator of a group or a transactional id. */
 function denialOf(call: Call<unknown>, keyType: number, key: string): Problem | null {
+  if (keyType === SHARE) return problemOfShare(call, key);
   const isOfGroup = keyType === GROUP;
   if (!isOfGroup && keyType !== TRANSACTION) return null;
   if (call.may("DESCRIBE", isOfGroup ? "GROUP" : "TRANSACTIONAL_ID", key)) return null;
@@ -70,26 +96,31 @@ function denialOf(call: Call<unknown>, keyType: number, key: string): Problem | 
     : { errorCode: kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, errorMessage: "It takes DESCRIBE on the id." };
 }
 
-const generalProblem = async (broker: BrokerContext, keyType: number): Promise<Problem | null> =>
-  keyType === GROUP ? problemOfTopic(broker) : ONLY_GROUPS;
+function problemOfShare(call: Call<unknown>, key: string): Problem | null {
+  if (call.header.apiVersion < SHARES_SINCE) return NOT_COORDINATED;
+  return (
+    clusterDenial(call, "CLUSTER_ACTION") ?? (SHARE_KEY.test(key) ? null : invalid("the key is no share partition"))
+  );
+}
 
-/** Creates `__consumer_offsets` if need be. Null when it exists. */
-async function problemOfTopic(broker: BrokerContext): Promise<Problem | null> {
-  if (broker.image.topicByName(OFFSETS_TOPIC) !== undefined) return null;
-  const errors = await broker.autoCreator.create([OFFSETS_TOPIC]);
-  if (errors.size === 0) return null;
-  return { errorCode: kafkaErrors.COORDINATOR_NOT_AVAILABLE, errorMessage: `${OFFSETS_TOPIC} cannot be created yet` };
+/** Creates the topic of the coordinators if need be. Null when it exists. */
+async function generalProblem(broker: BrokerContext, keyType: number): Promise<Problem | null> {
+  if (keyType === GROUP) return problemOfCoordinatorTopic(broker, OFFSETS_TOPIC);
+  if (keyType === TRANSACTION && broker.servesTransactions)
+    return problemOfCoordinatorTopic(broker, TRANSACTIONS_TOPIC);
+  if (keyType === SHARE && broker.servesShareGroups) return problemOfCoordinatorTopic(broker, SHARES_TOPIC);
+  return NOT_COORDINATED;
 }
 
 function found(
   broker: BrokerContext,
-  { key, problem, listener }: { key: string; problem: Problem | null; listener: string },
+  { key, place, problem, listener }: { key: string; place: Place; problem: Problem | null; listener: string },
 ): Found {
-  if (problem !== null) return { key, ...NOBODY, ...problem };
-  if (key === "") return { key, ...NOBODY, errorCode: kafkaErrors.INVALID_GROUP_ID, errorMessage: "no group is named" };
-  const topic = broker.image.topicByName(OFFSETS_TOPIC);
+  const ownProblem = problem ?? (key === "" ? place.namelessProblem : null);
+  if (ownProblem !== null) return { key, ...NOBODY, ...ownProblem };
+  const topic = broker.image.topicByName(place.topic);
   const rows = topic === undefined ? [] : broker.image.partitions(topic.topicId);
-  const row = rows[partitionFor(key, rows.length)];
+  const row = rows[place.partitionOf(key, rows.length)];
   const leader = row === undefined ? NOBODY.nodeId : reachableLeader(broker, row, listener);
   const leaderRow = broker.image.broker(leader);
   const endpoint = leaderRow === undefined ? undefined : endpointOf(leaderRow, listener);
@@ -104,4 +135,4 @@ function found(
   return { key, nodeId: leader, host: endpoint.host, port: endpoint.port, errorCode: 0, errorMessage: null };
 }
 
-export const findCoordinatorHandler = handler(findCoordinator, { served: { min: 0, max: 5 } }, find);
+export const findCoordinatorHandler = handler(findCoordinator, { served: { min: 0, max: 6 } }, find);

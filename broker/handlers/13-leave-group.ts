@@ -7,8 +7,11 @@ import { type Call, handler } from "./handler.ts";
  * LeaveGroup: 0–5, at the group's coordinator.
  *
  * Behaviour: from v3 on a request names several members, and each gets an error code of its own. Static members are
- * named by their instance ids; their member ids may be left out.
+ * named by their instance ids; their member ids may be left out. In a group of KIP-848 this is answered once it is
+ * committed that they have left.
  */
+
+type Left = LeaveGroupResponse["members"][number];
 
 const SEVERAL_SINCE = 3;
 
@@ -19,15 +22,20 @@ function leave(request: LeaveGroupRequest, call: Call<LeaveGroupResponse>, broke
     return call.answer({ throttleTimeMs: 0, errorCode: found.errorCode, members: [] });
   }
   if (call.header.apiVersion < SEVERAL_SINCE) {
-    const errorCode = found.partition.leave(groupId, { memberId: request.memberId, instanceId: null });
-    return call.answer({ throttleTimeMs: 0, errorCode, members: [] });
+    return found.partition.leave(groupId, { memberId: request.memberId, instanceId: null }, (errorCode) =>
+      call.answer({ throttleTimeMs: 0, errorCode, members: [] }),
+    );
   }
-  const members = request.members.map(({ memberId, groupInstanceId }) => ({
-    memberId,
-    groupInstanceId,
-    errorCode: found.partition.leave(groupId, { memberId, instanceId: groupInstanceId }),
-  }));
-  call.answer({ throttleTimeMs: 0, errorCode: 0, members });
+  const leaving = request.members.map(({ memberId, groupInstanceId }) => {
+    const { promise, resolve } = Promise.withResolvers<Left>();
+    found.partition.leave(groupId, { memberId, instanceId: groupInstanceId }, (errorCode) =>
+      resolve({ memberId, groupInstanceId, errorCode }),
+    );
+    return promise;
+  });
+  Promise.all(leaving)
+    .then((members) => call.answer({ throttleTimeMs: 0, errorCode: 0, members }))
+    .catch((error: unknown) => call.fail(error));
 }
 
 export const leaveGroupHandler = handler(

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { Group } from "../groups/group-state.ts";
+import type { Group } from "../groups/classic/group-state.ts";
 import {
   type DescribeGroupsRequest,
   type DescribeGroupsResponse,
@@ -14,8 +14,8 @@ import type { Purpose } from "./leaders.ts";
 /*
  * DescribeGroups: 0–6, at the groups' coordinator.
  *
- * Behaviour: a group that does not exist is Dead, and from v6 on has GROUP_ID_NOT_FOUND. The metadata of members is
- * empty until the group is Stable: only then it has chosen one of their protocols.
+ * Behaviour: a group that does not exist, or is of another kind, is Dead, and from v6 on has GROUP_ID_NOT_FOUND. The
+ * metadata of members is empty until the group is Stable: only then it has chosen one of their protocols.
  */
 
 type Described = DescribeGroupsResponse["groups"][number];
@@ -37,7 +37,8 @@ function describeOne(purpose: Purpose, groupId: string, version: number): Descri
   const group = found.partition.group(groupId);
   if (group !== undefined) return told(group);
   if (version < NOT_FOUND_SINCE) return without(groupId, { errorCode: 0, groupState: "Dead" });
-  const errorMessage = `group ${groupId} does not exist`;
+  const isThere = found.partition.kindOf(groupId) !== null;
+  const errorMessage = isThere ? `Group ${groupId} is not a classic group.` : `Group ${groupId} not found.`;
   return without(groupId, { errorCode: kafkaErrors.GROUP_ID_NOT_FOUND, errorMessage, groupState: "Dead" });
 }
 

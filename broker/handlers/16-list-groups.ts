@@ -1,4 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import type { GroupPartition } from "../groups/group-partition.ts";
 import { type ListGroupsRequest, type ListGroupsResponse, listGroups } from "../wire/apis/16-list-groups.ts";
 import { mayToAll } from "./cluster-rights.ts";
 import type { BrokerContext } from "./context.ts";
@@ -9,10 +10,10 @@ import { type Call, handler } from "./handler.ts";
  * ListGroups: 0–5. Each broker lists the groups that it coordinates.
  *
  * Behaviour: COORDINATOR_LOAD_IN_PROGRESS while the broker still reads one of its partitions of `__consumer_offsets`.
- * All groups have the type Classic. Filters ignore upper and lower case.
+ * Filters ignore upper and lower case.
  */
 
-const CLASSIC = "Classic";
+type Listed = ListGroupsResponse["groups"][number];
 
 function list(
   { statesFilter, typesFilter }: ListGroupsRequest,
@@ -25,17 +26,25 @@ function list(
   }
   const seesAll = mayToAll(call, "DESCRIBE");
   const groups = partitions
-    .flatMap((partition) => partition.groups)
-    .filter(({ id }) => seesAll || call.sees("DESCRIBE", "GROUP", id))
-    .filter(({ state }) => names(statesFilter, state) && names(typesFilter, CLASSIC))
-    .map(({ id, protocolType, state }) => ({
-      groupId: id,
-      protocolType: protocolType ?? "",
-      groupState: state,
-      groupType: CLASSIC,
-    }));
+    .flatMap(groupsOf)
+    .filter(({ groupId }) => seesAll || call.sees("DESCRIBE", "GROUP", groupId))
+    .filter(({ groupState = "", groupType = "" }) => names(statesFilter, groupState) && names(typesFilter, groupType));
   return { throttleTimeMs: 0, errorCode: 0, groups };
 }
+
+const groupsOf = (partition: GroupPartition): Listed[] =>
+  partition.ids.flatMap((groupId) => {
+    const classic = partition.group(groupId);
+    if (classic !== undefined) {
+      return { groupId, protocolType: classic.protocolType ?? "", groupState: classic.state, groupType: "classic" };
+    }
+    const consumer = partition.consumerGroup(groupId);
+    if (consumer !== undefined) {
+      return { groupId, protocolType: "consumer", groupState: consumer.state, groupType: "consumer" };
+    }
+    const share = partition.shares.find(groupId)?.group;
+    return share === undefined ? [] : { groupId, protocolType: "share", groupState: share.state, groupType: "share" };
+  });
 
 const names = (filter: readonly string[], value: string): boolean =>
   filter.length === 0 || filter.some((name) => name.toLowerCase() === value.toLowerCase());

@@ -11,11 +11,17 @@ import { type Call, type Handler, handler, type Versions } from "./handler.ts";
  * cluster and broker it expects, and gets REBOOTSTRAP_REQUIRED from another one (KIP-1242): Kubernetes gives the
  * addresses of deleted pods to new ones.
  *
- * Left out: finalized features. Their epoch is 0, because −1 would mean that they are unknown.
+ * The answer has the features `transaction.version`, `group.version` and `share.version`, each only while every broker
+ * of the cluster serves what it stands for. Their APIs are listed all the time: clients keep what a connection was
+ * told, and could not use them on one that is older than the feature. Versions below 4 leave out which levels of
+ * features are supported, because old clients fail on a feature whose least level is 0.
+ *
+ * Left out: other finalized features.
  */
 
 const VERSIONS: Versions = { min: 0, max: 5 };
 const NAMES_SINCE = 3;
+const ZERO_FEATURES_SINCE = 4;
 const NO_NODE = -1;
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
@@ -29,6 +35,26 @@ function errorOf(request: ApiVersionsRequest, version: number, broker: BrokerCon
   return isOtherCluster || isOtherBroker ? kafkaErrors.REBOOTSTRAP_REQUIRED : 0;
 }
 
+/** What Kafka calls a feature, and the level that this broker has of it. */
+const FEATURES = [
+  { name: "transaction.version", level: 2, isServed: (broker: BrokerContext) => broker.servesTransactions },
+  { name: "group.version", level: 1, isServed: (broker: BrokerContext) => broker.servesConsumerGroups },
+  { name: "share.version", level: 1, isServed: (broker: BrokerContext) => broker.servesShareGroups },
+];
+
+function featuresFor(version: number, broker: BrokerContext) {
+  const served = FEATURES.filter(({ isServed }) => isServed(broker));
+  return {
+    // −1 would mean that the features are unknown. Clients take features only with a greater epoch than they have seen.
+    finalizedFeaturesEpoch: served.length,
+    finalizedFeatures: served.map(({ name, level }) => ({ name, maxVersionLevel: level, minVersionLevel: level })),
+    supportedFeatures:
+      version < ZERO_FEATURES_SINCE
+        ? []
+        : served.map(({ name, level }) => ({ name, minVersion: 0, maxVersion: level })),
+  };
+}
+
 /** @param others  every other handler: the answer lists their versions. */
 export function apiVersionsHandler(others: readonly Handler[]): Handler {
   const apiKeys = [
@@ -37,8 +63,10 @@ export function apiVersionsHandler(others: readonly Handler[]): Handler {
   ];
   apiKeys.sort((a, b) => a.apiKey - b.apiKey);
   return handler(apiVersions, { served: VERSIONS }, (request, call: Call<ApiVersionsResponse>, broker) => {
-    const errorCode = errorOf(request, call.header.apiVersion, broker);
-    call.answer({ errorCode, apiKeys: errorCode === 0 ? apiKeys : [], throttleTimeMs: 0, finalizedFeaturesEpoch: 0 });
+    const { apiVersion } = call.header;
+    const errorCode = errorOf(request, apiVersion, broker);
+    const features = featuresFor(apiVersion, broker);
+    call.answer({ errorCode, apiKeys: errorCode === 0 ? apiKeys : [], throttleTimeMs: 0, ...features });
   });
 }
 

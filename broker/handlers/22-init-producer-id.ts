@@ -1,4 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import type { Producer } from "../transactions/transaction-state.ts";
 import {
   type InitProducerIdRequest,
   type InitProducerIdResponse,
@@ -7,17 +8,24 @@ import {
 import { mayToAll } from "./cluster-rights.ts";
 import type { BrokerContext } from "./context.ts";
 import { type Call, handler } from "./handler.ts";
+import { askTransactions, findTransactions, toldTo } from "./transaction-calls.ts";
 
 /*
  * InitProducerId: 0–5.
  *
- * Behaviour: every request gets a new id with epoch 0, also when it names an earlier one. While this broker has no ids
- * left and no controller, the producer gets COORDINATOR_LOAD_IN_PROGRESS and asks again.
+ * Behaviour: without a transactional id every request gets a new producer id with epoch 0, also when it names an
+ * earlier one. While this broker has no ids left and no controller, the producer gets COORDINATOR_LOAD_IN_PROGRESS and
+ * asks again.
  *
- * Left out: transactions. A transactional id is refused with INVALID_TXN_STATE.
+ * With a transactional id the coordinator answers: the producer gets the next epoch, which fences the one before. An
+ * open transaction is aborted first. Until the cluster serves transactions (see ApiVersions) such a request is refused
+ * with INVALID_TXN_STATE. A new id gets THROTTLING_QUOTA_EXCEEDED while the coordinator has no room for it.
+ *
+ * Left out: two-phase commit (v6).
  */
 
-const NO_PRODUCER = -1;
+const NOT_GIVEN = -1;
+const FENCED_SINCE = 4;
 
 async function init(
   request: InitProducerIdRequest,
@@ -25,11 +33,7 @@ async function init(
   broker: BrokerContext,
 ): Promise<void> {
   const { transactionalId } = request;
-  if (transactionalId !== null) {
-    const mayWrite = call.may("WRITE", "TRANSACTIONAL_ID", transactionalId);
-    const { INVALID_TXN_STATE, TRANSACTIONAL_ID_AUTHORIZATION_FAILED } = kafkaErrors;
-    return call.answer(refusal(mayWrite ? INVALID_TXN_STATE : TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
-  }
+  if (transactionalId !== null) return initTransactional({ ...request, transactionalId }, call, broker);
   // Producers are idempotent by default: the right to write to a topic is enough (KIP-679).
   if (!mayToAll(call, "IDEMPOTENT_WRITE") && !call.mayAny("WRITE", "TOPIC")) {
     return call.answer(refusal(kafkaErrors.CLUSTER_AUTHORIZATION_FAILED));
@@ -39,11 +43,43 @@ async function init(
   call.answer({ throttleTimeMs: 0, errorCode: 0, producerId, producerEpoch: 0 });
 }
 
-const refusal = (errorCode: number): InitProducerIdResponse => ({
-  throttleTimeMs: 0,
-  errorCode,
-  producerId: NO_PRODUCER,
-  producerEpoch: -1,
-});
+function initTransactional(
+  request: InitProducerIdRequest & { readonly transactionalId: string },
+  call: Call<InitProducerIdResponse>,
+  broker: BrokerContext,
+): void {
+  const { transactionalId, transactionTimeoutMs: timeoutMs } = request;
+  if (!broker.servesTransactions) {
+    const mayWrite = call.may("WRITE", "TRANSACTIONAL_ID", transactionalId);
+    const { INVALID_TXN_STATE, TRANSACTIONAL_ID_AUTHORIZATION_FAILED } = kafkaErrors;
+    return call.answer(refusal(mayWrite ? INVALID_TXN_STATE : TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
+  }
+  const found = findTransactions({ broker, call, operation: "WRITE" }, transactionalId);
+  if (found.kind === "refused") return call.answer(refusal(found.errorCode));
+  const expected = expectedOf(request);
+  if (expected === "half") return call.answer(refusal(kafkaErrors.INVALID_REQUEST));
+  if (timeoutMs <= 0 || timeoutMs > broker.config().transactionMaxTimeoutMs) {
+    return call.answer(refusal(kafkaErrors.INVALID_TRANSACTION_TIMEOUT));
+  }
+  const { apiVersion: version } = call.header;
+  const event = { kind: "init", timeoutMs, expected } as const;
+  askTransactions(found, { transactionalId, event }, ({ errorCode, ...producer }) =>
+    call.answer({
+      throttleTimeMs: 0,
+      errorCode: toldTo(errorCode, { version, since: FENCED_SINCE }),
+      ...(errorCode === 0 ? producer : NO_PRODUCER),
+    }),
+  );
+}
+
+/** Who the producer was before; null when it does not say. */
+function expectedOf({ producerId, producerEpoch }: InitProducerIdRequest): Producer | null | "half" {
+  if (producerId === NOT_GIVEN && producerEpoch === NOT_GIVEN) return null;
+  return producerId === NOT_GIVEN || producerEpoch === NOT_GIVEN ? "half" : { producerId, producerEpoch };
+}
+
+const NO_PRODUCER = { producerId: NOT_GIVEN, producerEpoch: NOT_GIVEN };
+
+const refusal = (errorCode: number): InitProducerIdResponse => ({ throttleTimeMs: 0, errorCode, ...NO_PRODUCER });
 
 export const initProducerIdHandler = handler(initProducerId, { served: { min: 0, max: 5 } }, init);

@@ -3,6 +3,7 @@ import {
   configTypeNumbers,
   type DescribedConfig,
   describeBrokerConfig,
+  describeGroupConfig,
   describeTopicConfig,
 } from "#contract/config-description.ts";
 import type { Outcome } from "#contract/control.ts";
@@ -17,11 +18,11 @@ import type { BrokerContext } from "./context.ts";
 import { type Call, handler } from "./handler.ts";
 
 /*
- * DescribeConfigs: 1–4, of topics and brokers, at any broker.
+ * DescribeConfigs: 1–4, of topics, brokers and groups, at any broker.
  *
  * Behaviour: lists every key with the value in force, the source of the value, and the other settings that would count
  * without it. A broker is named by its id; "" names the dynamic settings of all brokers. No value is secret. Kafka's
- * other types (broker loggers, client metrics, groups) have no settings here.
+ * other types (broker loggers, client metrics) have no settings here.
  */
 
 type Asked = DescribeConfigsRequest["resources"][number];
@@ -64,6 +65,13 @@ function configsOf(broker: BrokerContext, type: number, name: string): Described
         return { errorCode: kafkaErrors.INVALID_REQUEST, errorMessage };
       }
       return describeBrokerConfig(name, broker.layersOf(name));
+    case "group":
+      if (name === "") return { errorCode: kafkaErrors.INVALID_REQUEST, errorMessage: "name a group" };
+      // A group that does not exist has settings all the same: those that it would begin with.
+      return describeGroupConfig(
+        broker.image.groupConfigs.get(name)?.config ?? {},
+        broker.layersOf(String(broker.brokerId)),
+      );
     case undefined:
       // Kafka has settings for the other types. Here there are none.
       if (isResourceType(type)) return [];

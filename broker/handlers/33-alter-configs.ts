@@ -4,8 +4,8 @@ import { alterConfigResources } from "./alter-config-resources.ts";
 import { handler } from "./handler.ts";
 
 /*
- * AlterConfigs: 0–2, of topics and brokers, at any broker. The controller decides. Kafka has deprecated it in favour of
- * IncrementalAlterConfigs, which older clients lack.
+ * AlterConfigs: 0–2, of topics, brokers and groups, at any broker. The controller decides. Kafka has deprecated it in
+ * favour of IncrementalAlterConfigs, which older clients lack.
  *
  * Behaviour: one result for each resource, of which all keys are changed or none. Keys that are not named go back to
  * their defaults.

@@ -12,7 +12,8 @@ import { afterPause } from "../security/login-pause.ts";
  * SaslAuthenticate: 0–2, on listeners with authentication; elsewhere ILLEGAL_SASL_STATE, and the connection goes on.
  *
  * Behaviour: one message of the login that the last SaslHandshake began. A login that fails is told so after a pause,
- * in the same words whatever was wrong, and the connection is closed.
+ * in the same words whatever was wrong, and the connection is closed. Where too many clients of one address log in at
+ * once, those that come last are closed without an answer, after which clients try again.
  */
 
 const NOTHING = new Uint8Array(0);
@@ -26,7 +27,9 @@ async function authenticate(
     const errorMessage = "this listener asks nobody to log in";
     return call.answer({ errorCode: kafkaErrors.ILLEGAL_SASL_STATE, errorMessage, authBytes: NOTHING });
   }
-  const { isLast, token, lifetimeMs, ended, ...outcome } = await call.session.authenticate(authBytes);
+  const answer = await call.session.authenticate(authBytes);
+  if (answer === null) return call.close();
+  const { isLast, token, lifetimeMs, ended, ...outcome } = answer;
   if (ended !== undefined) {
     const { mechanism: by, principal, refusal } = ended;
     // The address without the slash that Java writes before it.

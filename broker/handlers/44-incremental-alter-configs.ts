@@ -7,7 +7,7 @@ import { alterConfigResources } from "./alter-config-resources.ts";
 import { handler } from "./handler.ts";
 
 /*
- * IncrementalAlterConfigs: 0–1, of topics and brokers, at any broker (KIP-339). The controller decides.
+ * IncrementalAlterConfigs: 0–1, of topics, brokers and groups, at any broker (KIP-339). The controller decides.
  *
  * Behaviour: one result for each resource, of which all changes are made or none. Keys that are not named keep their
  * values.

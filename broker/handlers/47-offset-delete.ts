@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { TopicPartition } from "../groups/committed-offsets.ts";
+import type { TopicPartition } from "../groups/offsets/committed-offsets.ts";
 import { type OffsetDeleteRequest, type OffsetDeleteResponse, offsetDelete } from "../wire/apis/47-offset-delete.ts";
 import type { BrokerContext } from "./context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";

@@ -6,32 +6,25 @@ import { findReplica, type Purpose, topicByNameFor } from "./leaders.ts";
 /*
  * DescribeProducers: 0, at any replica of a partition.
  *
- * Behaviour: lists every producer id that the partition remembers, with its last batch.
- *
- * Left out: transactions. No producer has one open.
+ * Behaviour: lists every producer id that the partition remembers, with its last batch, and with the start of its open
+ * transaction. Kafka's tools find transactions here that hang because their coordinator does not know of them.
  */
 
 type Partition = DescribeProducersResponse["topics"][number]["partitions"][number];
-type Producer = Partition["activeProducers"][number];
-
-const NO_COORDINATOR = -1;
 
 function describe(purpose: Purpose, name: string, partitionIndex: PartitionIndex): Partition {
   const at = { partition: partitionIndex, leaderEpoch: -1 as LeaderEpoch };
   const found = findReplica(purpose.broker, topicByNameFor(purpose, name), at);
   if (found.kind === "refused") return { partitionIndex, errorCode: found.errorCode, activeProducers: [] };
-  // The batches of a producer come oldest first, so the last one stays.
-  const producers = new Map<number, Producer>();
-  for (const { producerId, epoch, lastSequence, timestampMs } of found.replica.log.producers.batches()) {
-    producers.set(producerId, {
-      producerId,
-      producerEpoch: epoch,
-      lastSequence,
-      lastTimestamp: timestampMs,
-      coordinatorEpoch: NO_COORDINATOR,
-    });
-  }
-  return { partitionIndex, errorCode: 0, activeProducers: [...producers.values()] };
+  const activeProducers = Array.from(found.replica.log.producers.describe(), (producer) => ({
+    producerId: producer.producerId,
+    producerEpoch: producer.epoch,
+    lastSequence: producer.lastSequence,
+    lastTimestamp: producer.lastTimestampMs,
+    coordinatorEpoch: producer.coordinatorEpoch,
+    currentTxnStartOffset: producer.openSince,
+  }));
+  return { partitionIndex, errorCode: 0, activeProducers };
 }
 
 export const describeProducersHandler = handler(

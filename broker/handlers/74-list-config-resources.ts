@@ -9,9 +9,9 @@ import { handler } from "./handler.ts";
 /*
  * ListConfigResources: 0–1, at any broker.
  *
- * Behaviour: lists all topics and brokers, with or without settings. Kafka's other types (broker loggers, client
- * metrics, groups) have no settings here, and none are listed. Types that Kafka does not have are refused with
- * UNSUPPORTED_VERSION.
+ * Behaviour: lists all topics and brokers, with or without settings, and the groups that have settings of their own.
+ * Kafka's other types (broker loggers, client metrics) have no settings here, and none are listed. Types that Kafka
+ * does not have are refused with UNSUPPORTED_VERSION.
  */
 
 type Resource = ListConfigResourcesResponse["configResources"][number];
@@ -36,11 +36,13 @@ export const listConfigResourcesHandler = handler(
 );
 
 function resourcesOf(broker: BrokerContext, types: readonly number[]): Resource[] {
-  const { topic, broker: ofBrokers } = resourceTypes;
+  const { topic, broker: ofBrokers, group } = resourceTypes;
   const topics = types.includes(topic) ? broker.image.topics() : [];
   const brokers = types.includes(ofBrokers) ? broker.image.brokers() : [];
+  const groups = types.includes(group) ? [...broker.image.groupConfigs.keys()] : [];
   return [
     ...topics.map(({ name }) => ({ resourceName: name, resourceType: topic })),
     ...brokers.map(({ id }) => ({ resourceName: String(id), resourceType: ofBrokers })),
+    ...groups.map((id) => ({ resourceName: id, resourceType: group })),
   ];
 }

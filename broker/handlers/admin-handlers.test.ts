@@ -332,6 +332,18 @@ describe("IncrementalAlterConfigs", () => {
       ["b", 42],
     ]);
   });
+
+  test("cuts off a message that quotes more than fits into an answer", async () => {
+    const broker = new TestBroker();
+    const key = "é".repeat(16_383);
+    const refused = { errorCode: 40, errorMessage: `unknown topic config ${key}` };
+    broker.admin = async () => ({ kind: "alterConfigs", resources: [{ kind: "topic", name: "t", ...refused }] });
+    const configs = [{ name: key, configOperation: 0, value: "1" }];
+    const resources = [{ resourceType: 2, resourceName: "t", configs }];
+    const { responses } = await broker.connect().request(incrementalAlterConfigs, 1, { resources, validateOnly: true });
+    expect(responses[0]?.errorCode).toBe(40);
+    expect(responses[0]?.errorMessage).toMatch(/^unknown topic config é+$/);
+  });
 });
 
 describe("AlterConfigs", () => {
@@ -342,13 +354,13 @@ describe("AlterConfigs", () => {
     const resources = [
       { resourceType: 2, resourceName: "t", configs },
       { resourceType: 2, resourceName: "no-value", configs: [{ name: "segment.ms", value: null }] },
-      { resourceType: 32, resourceName: "g", configs: [] },
+      { resourceType: 32, resourceName: "", configs: [] },
     ];
     const { responses } = await broker.connect().request(alterConfigs, version, { resources, validateOnly: true });
     expect(responses.map(({ resourceName, errorCode }) => [resourceName, errorCode])).toEqual([
       ["t", 0],
       ["no-value", 42],
-      ["g", 42],
+      ["", 42],
     ]);
     const changes = [{ key: "retention.ms", operation: "set", value: "1" }];
     expect(askedOf(broker, "alterConfigs")).toEqual([
@@ -361,17 +373,19 @@ describe("ListConfigResources", () => {
   const list = async (version: number, resourceTypes: number[]) => {
     const broker = new TestBroker();
     broker.addTopic({ name: "t", id: 1 });
+    broker.apply({ groupConfigs: [{ group: "g", config: { "share.auto.offset.reset": "earliest" } }] });
     const answer = await broker.connect().request(listConfigResources, version, { resourceTypes });
     return { ...answer, names: answer.configResources.map((one) => `${one.resourceType} ${one.resourceName}`) };
   };
 
-  test("names topics and brokers, and nothing of what has no configuration", async () => {
+  test("names topics, brokers and groups with settings, and nothing of what has no configuration", async () => {
     const all = await list(1, []);
     expect(all.errorCode).toBe(0);
     expect(all.names).toContain("2 t");
     expect(all.names).toContain("4 1");
     expect((await list(1, [2])).names).toEqual(["2 t"]);
-    expect((await list(1, [16, 32])).names).toEqual([]);
+    expect((await list(1, [32])).names).toEqual(["32 g"]);
+    expect((await list(1, [16])).names).toEqual([]);
     expect((await list(0, [])).names).toEqual([]);
   });
 

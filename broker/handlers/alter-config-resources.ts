@@ -56,6 +56,7 @@ function alterationOf<Asked extends Named>(
   const kind = resourceKind(type);
   if (kind === undefined) return invalid(unknownResourceType(type));
   if (kind === "topic" && name === "") return invalid("topics have no default resource; name one");
+  if (kind === "group" && name === "") return invalid("groups have no default resource; name one");
   const badName = kind === "topic" ? topicNameProblem(name) : null;
   if (badName !== null) return { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage: badName };
   const changes = changesOf(asked);

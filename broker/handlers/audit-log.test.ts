@@ -18,17 +18,25 @@ const turn = (enabled: boolean): void =>
   broker.apply({ brokerConfigs: [{ broker: "", config: { "audit.log.enable": String(enabled) } }] });
 const lines = () => broker.lines.filter(({ message }) => message.startsWith("audit: ")).map(({ fields }) => fields);
 
-async function logIn(user: string, password: string): Promise<TestClient> {
-  const client = broker.connect(SASL_LISTENER);
+async function show(client: TestClient, user: string, password: string): Promise<void> {
   await client.request(saslHandshake, 1, { mechanism: "PLAIN" });
-  const answer = client.request(saslAuthenticate, 2, { authBytes: Buffer.from(`\0${user}\0${password}`) });
-  let isOver = false;
-  void answer.then(() => (isOver = true));
-  while (!isOver) {
-    await settle();
-    await broker.clock.advance(100);
-  }
+  await client.request(saslAuthenticate, 2, { authBytes: Buffer.from(`\0${user}\0${password}`) });
+}
+
+/** Time stands still meanwhile: a password takes its while to check, and the broker closes who takes too long. */
+async function logIn(): Promise<TestClient> {
+  const client = broker.connect(SASL_LISTENER);
+  await show(client, "alice", SECRET);
   return client;
+}
+
+/** Who is refused is told so only after a pause, which begins once the refusal is in the log. */
+async function beRefused(user: string, password: string): Promise<void> {
+  const before = lines().length;
+  const refusal = show(broker.connect(SASL_LISTENER), user, password);
+  while (lines().length === before) await settle();
+  await broker.clock.advance(100);
+  await refusal;
 }
 
 beforeEach(() => {
@@ -44,12 +52,12 @@ beforeEach(() => {
 const DONE = { errorCode: 0, errorMessage: null, kind: "broker", name: "" } as const;
 
 test("each login is a line with user, address and mechanism, and who is nobody is not named", async () => {
-  await logIn("alice", SECRET);
+  await logIn();
   expect(lines()).toEqual([]);
   turn(true);
-  await logIn("alice", SECRET);
-  await logIn("alice", "wrong");
-  await logIn(SECRET, "typed-into-the-wrong-field");
+  await logIn();
+  await beRefused("alice", "wrong");
+  await beRefused(SECRET, "typed-into-the-wrong-field");
   const of = { host: expect.any(String), by: "PLAIN" };
   expect(lines()).toEqual([
     { ...of, principal: "User:alice", outcome: "done" },
@@ -61,7 +69,7 @@ test("each login is a line with user, address and mechanism, and who is nobody i
 
 test("each change is a line with what came of it, and has no value that could be a secret", async () => {
   turn(true);
-  const client = await logIn("alice", SECRET);
+  const client = await logIn();
   const topic = { numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
   await client.request(createTopics, 7, { topics: [{ name: "orders", ...topic }] });
   await client.request(createTopics, 7, { topics: [{ name: "tried", ...topic }], validateOnly: true });

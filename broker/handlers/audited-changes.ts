@@ -4,6 +4,7 @@ import type { Api } from "../wire/api.ts";
 import { createTopics } from "../wire/apis/19-create-topics.ts";
 import { deleteTopics } from "../wire/apis/20-delete-topics.ts";
 import { deleteRecords } from "../wire/apis/21-delete-records.ts";
+import { writeTxnMarkers } from "../wire/apis/27-write-txn-markers.ts";
 import { createAcls } from "../wire/apis/30-create-acls.ts";
 import { deleteAcls } from "../wire/apis/31-delete-acls.ts";
 import { alterConfigs } from "../wire/apis/33-alter-configs.ts";
@@ -80,6 +81,9 @@ const table: ReadonlyMap<number, Changes> = new Map([
     responses.map(({ name, topicId, errorCode }) => ({ what: `topic ${name ?? topicId} deleted`, errorCode })),
   ),
   of(deleteRecords, (_, { topics }) => inPartitions("records deleted in", topics)),
+  of(writeTxnMarkers, (_, { markers }) =>
+    markers.flatMap(({ producerId, topics }) => inPartitions(`transaction of producer ${producerId} ended in`, topics)),
+  ),
   of(createAcls, ({ creations }, { results }) =>
     results.map(({ errorCode }, at) => ({ what: `ACL made: ${ruleText(rowOf(creations[at]!))}`, errorCode })),
   ),

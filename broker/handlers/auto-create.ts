@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { Logger } from "#base/logging.ts";
 import type { BrokerConfig } from "#contract/config-values.ts";
 import type { NewTopic } from "#contract/control.ts";
-import { newOffsetsTopic, OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { isCoordinatorTopic, newCoordinatorTopic } from "#contract/internal-topics.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
 import { adopted, askController, type ControllerAccess } from "./controller-calls.ts";
@@ -18,8 +18,9 @@ export interface CreatorParts extends ControllerAccess {
 }
 
 /**
- * Creates topics that clients name (`auto.create.topics.enable`), and `__consumer_offsets` for the first group. Clients
- * that start together often name the same topic: the controller is asked once for all of them.
+ * Creates topics that clients name (`auto.create.topics.enable`), and those of coordinators for the first group and the
+ * first transaction. Clients that start together often name the same topic: the controller is asked once for all of
+ * them.
  */
 export class AutoCreator {
   readonly #broker: CreatorParts;
@@ -67,7 +68,9 @@ export class AutoCreator {
 
   async #createAll(names: readonly string[]): Promise<Map<string, number>> {
     const broker = this.#broker;
-    const topics = names.map((name) => (name === OFFSETS_TOPIC ? newOffsetsTopic(broker.config()) : asByDefault(name)));
+    const topics = names.map((name) =>
+      isCoordinatorTopic(name) ? newCoordinatorTopic(name, broker.config()) : asByDefault(name),
+    );
     const response = await askController(
       broker,
       { kind: "createTopics", topics, validateOnly: false },
@@ -79,8 +82,8 @@ export class AutoCreator {
     );
     const errors = new Map<string, number>();
     for (const { name, errorCode, errorMessage } of response.topics) {
-      if (name === OFFSETS_TOPIC && errorCode !== 0 && errorCode !== kafkaErrors.TOPIC_ALREADY_EXISTS) {
-        broker.logger.warn(`${name} cannot be created: groups have to wait`, { errorCode, errorMessage });
+      if (isCoordinatorTopic(name) && errorCode !== 0 && errorCode !== kafkaErrors.TOPIC_ALREADY_EXISTS) {
+        broker.logger.warn(`${name} cannot be created: its clients have to wait`, { errorCode, errorMessage });
       }
       if (errorCode !== 0 && errorCode !== kafkaErrors.TOPIC_ALREADY_EXISTS) errors.set(name, errorCode);
       else if (!this.#hasTopic(name)) errors.set(name, kafkaErrors.LEADER_NOT_AVAILABLE);

@@ -7,6 +7,8 @@ import type { Space } from "../quotas/disk-space.ts";
 import type { AccessControl } from "../security/access-control.ts";
 import type { ControllerCalls } from "./controller-calls.ts";
 import type { EffectiveConfig } from "./effective-config.ts";
+import type { ShareStateStore } from "../shares/share-state-store.ts";
+import type { AskBroker } from "../wire/question.ts";
 import type { Replicas } from "./replicas.ts";
 
 /** What a broker's context is made of: the broker hands it in when it starts. */
@@ -21,12 +23,16 @@ export interface BrokerParts {
   readonly replicas: Replicas;
   readonly controller: ControllerCalls;
   readonly config: EffectiveConfig;
+  /** Other brokers, and this one, as a client of theirs. */
+  readonly ask: AskBroker;
   /** What clients may do; null or left out: everything. */
   readonly access?: AccessControl | null;
   /** Space on the disk with the broker's data; null, or left out: nobody can tell. */
   readonly lookAtDisk?: () => Promise<Space | null>;
   /** This broker's disk is nearly full, or is not any more. */
   readonly onDiskShortage?: () => void;
+  /** Where share groups keep their state; left out: at the coordinators of the cluster. */
+  readonly shareStore?: ShareStateStore;
   /** Left out: the first user is a user like any. */
   readonly keepsFirstUser?: boolean;
 }

@@ -8,6 +8,7 @@ import type { Call } from "./handler.ts";
 /** The kind of a resource that has configuration here; undefined for other types. */
 export function resourceKind(type: number): ConfigResource["kind"] | undefined {
   if (type === resourceTypes.topic) return "topic";
+  if (type === resourceTypes.group) return "group";
   return type === resourceTypes.broker ? "broker" : undefined;
 }
 
@@ -23,12 +24,13 @@ export function configDenial(
   operation: Operation,
   { resourceType: type, resourceName: name }: { readonly resourceType: number; readonly resourceName: string },
 ): Outcome | null {
-  const isTopic = resourceKind(type) === "topic";
-  if (!isTopic && type !== resourceTypes.group) return clusterDenial(call, operation);
+  const kind = resourceKind(type);
+  const isTopic = kind === "topic";
+  if (!isTopic && kind !== "group") return clusterDenial(call, operation);
   if (call.may(operation, isTopic ? "TOPIC" : "GROUP", name)) return null;
   const errorCode = isTopic ? kafkaErrors.TOPIC_AUTHORIZATION_FAILED : kafkaErrors.GROUP_AUTHORIZATION_FAILED;
   return { errorCode, errorMessage: `It takes ${operation} on ${isTopic ? "the topic" : "the group"}.` };
 }
 
 export const unknownResourceType = (type: number): string =>
-  `resources of type ${type} have no configuration here; topics (2) and brokers (4) have`;
+  `resources of type ${type} have no configuration here; topics (2), brokers (4) and groups (32) have`;

@@ -1,8 +1,10 @@
 import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import type { Random } from "#base/random.ts";
 import { Turnstile } from "#base/turnstile.ts";
 import type { BrokerConfig, BrokerConfigLayers, TopicConfig } from "#contract/config-values.ts";
+import type { GroupConfig } from "#contract/group-config.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
 import type { GroupCoordinator } from "../groups/coordinator.ts";
@@ -10,10 +12,17 @@ import { Deadlines } from "../replication/deadlines.ts";
 import { DiskSpace } from "../quotas/disk-space.ts";
 import { ClientQuotas } from "../quotas/client-quotas.ts";
 import type { AccessControl } from "../security/access-control.ts";
+import type { ShareCoordinator } from "../shares/coordinator/coordinator.ts";
+import type { RemoteStateStore } from "../shares/coordinator/remote-state-store.ts";
+import type { TransactionCoordinator } from "../transactions/coordinator.ts";
+import type { ShareSessions } from "../shares/share-sessions.ts";
+import type { AskBroker } from "../wire/question.ts";
 import { AuditLog } from "./audit-log.ts";
 import { AutoCreator } from "./auto-create.ts";
 import type { BrokerParts } from "./broker-parts.ts";
 import { composeCoordinator } from "./compose-coordinator.ts";
+import { composeShareSessions, composeShareStates, composeShareStore } from "./compose-shares.ts";
+import { composeTransactions } from "./compose-transactions.ts";
 import type { ControllerCalls } from "./controller-calls.ts";
 import type { EffectiveConfig } from "./effective-config.ts";
 import { FetchSessions } from "./fetch-sessions.ts";
@@ -30,6 +39,7 @@ export class BrokerContext {
   readonly image: MetadataImage;
   readonly replicas: Replicas;
   readonly controller: ControllerCalls;
+  readonly ask: AskBroker;
   /** What clients may do; null: everything. */
   readonly access: AccessControl | null;
   /** Clients log in here: then the cluster itself keeps its first user. */
@@ -44,7 +54,14 @@ export class BrokerContext {
   /** Batches that get another codec take turns: each may take hundreds of megabytes for a moment. */
   readonly recompressions = new Turnstile(RECOMPRESSIONS_MAX);
   readonly groups: GroupCoordinator;
+  readonly transactions: TransactionCoordinator;
   readonly producerIds: ProducerIds;
+  /** What share groups have done, as far as this broker keeps it. */
+  readonly shareStates: ShareCoordinator;
+  /** What share groups have done, whoever keeps it. */
+  readonly shareStore: RemoteStateStore;
+  readonly shareSessions: ShareSessions;
+  readonly #random: Random;
   readonly #clusterId: () => string;
   readonly #config: EffectiveConfig;
 
@@ -55,10 +72,12 @@ export class BrokerContext {
     this.image = parts.image;
     this.replicas = parts.replicas;
     this.controller = parts.controller;
+    this.ask = parts.ask;
     this.access = parts.access ?? null;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
     this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas);
     this.audit = new AuditLog(parts.logger, () => this.config().auditLogEnable);
+    this.#random = parts.random;
     this.#clusterId = parts.clusterId;
     this.#config = parts.config;
     this.space = new DiskSpace(parts, this.quotas, {
@@ -71,7 +90,16 @@ export class BrokerContext {
     this.deadlines = new Deadlines(parts.clock);
     this.autoCreator = new AutoCreator(this);
     this.producerIds = new ProducerIds(parts.controller);
-    this.groups = composeCoordinator(parts, { deadlines: this.deadlines, config: this.#config });
+    this.shareStore = composeShareStore(parts, { deadlines: this.deadlines, autoCreator: this.autoCreator });
+    this.groups = composeCoordinator(parts, {
+      deadlines: this.deadlines,
+      config: this.#config,
+      shareStore: this.shareStore,
+    });
+    this.transactions = composeTransactions(parts, { deadlines: this.deadlines, producerIds: this.producerIds });
+    this.shareStates = composeShareStates(parts, { deadlines: this.deadlines });
+    const store = parts.shareStore ?? this.shareStore;
+    this.shareSessions = composeShareSessions(parts, { deadlines: this.deadlines, store });
     this.fetchSessions = new FetchSessions({
       clock: parts.clock,
       random: parts.random,
@@ -84,6 +112,32 @@ export class BrokerContext {
     return this.#clusterId();
   }
 
+  /**
+   * Whether clients may have transactions: only while every broker of the cluster serves them. Until then transactional
+   * ids have no coordinator.
+   */
+  get servesTransactions(): boolean {
+    return this.image.hasTransactions;
+  }
+
+  /**
+   * Whether clients may have consumer groups of KIP-848: only while every broker of the cluster serves them, and if the
+   * cluster's settings allow them.
+   */
+  get servesConsumerGroups(): boolean {
+    return this.image.hasConsumerGroups && this.config().groupCoordinatorRebalanceProtocols.includes("consumer");
+  }
+
+  /** Whether clients may have share groups: only while every broker of the cluster serves them. */
+  get servesShareGroups(): boolean {
+    return this.image.hasShareGroups;
+  }
+
+  /** An id for a member of a group whose client has not made one. */
+  newMemberId(): string {
+    return Buffer.from(this.#random.id(), "hex").toString("base64url");
+  }
+
   /** The configuration in force on this broker. */
   config(): BrokerConfig {
     return this.#config.ofBroker();
@@ -92,6 +146,11 @@ export class BrokerContext {
   /** The configuration in force for a topic. */
   topicConfig(topic: TopicRow): TopicConfig {
     return this.#config.ofTopic(topic);
+  }
+
+  /** The configuration in force for a consumer group of KIP-848 or a share group. */
+  groupConfig(groupId: string): GroupConfig {
+    return this.#config.ofGroup(groupId);
   }
 
   /** The settings of one broker ("3"), or, with "", those of all brokers alone. */

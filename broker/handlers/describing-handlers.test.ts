@@ -68,7 +68,29 @@ describe("DescribeConfigs", () => {
     expect(all.configs.map(({ name, value }) => [name, value])).toEqual([["message.max.bytes", "77"]]);
   });
 
-  test.each([8, 16, 32])("shows no settings of what has some only with Kafka (type %i)", async (type) => {
+  test("shows a group's own settings before those of the brokers, also of a group that nobody has seen", async () => {
+    const broker = new TestBroker({ config: { "group.consumer.session.timeout.ms": "46000" } });
+    const [session, level] = ["consumer.session.timeout.ms", "share.isolation.level"];
+    broker.apply({ groupConfigs: [{ group: "g", config: { [session]: "50000" } }] });
+    expect(broker.context.groupConfig("g").consumerSessionTimeoutMs).toBe(50_000);
+    const own = { name: session, value: "50000", source: 8 };
+    const ofBrokers = [
+      { name: `group.${session}`, value: "46000", source: 4 },
+      { name: `group.${session}`, value: "45000", source: 5 },
+    ];
+    const client = broker.connect();
+    const asked = { type: 32, keys: [session, level] };
+    const { configs } = await ask(client, { ...asked, name: "g" }, { synonyms: true });
+    expect(configs[0]).toMatchObject({ value: "50000", configSource: 8, synonyms: [own, ...ofBrokers] });
+    expect(configs[1]?.synonyms).toEqual([{ name: level, value: "read_uncommitted", source: 5 }]);
+    const other = await ask(client, { ...asked, name: "nobody" });
+    expect(other.configs.map(({ value, configSource }) => [value, configSource])).toEqual([
+      ["46000", 4],
+      ["read_uncommitted", 5],
+    ]);
+  });
+
+  test.each([8, 16])("shows no settings of what has some only with Kafka (type %i)", async (type) => {
     expect(await ask(new TestBroker().connect(), { type, name: "1" })).toMatchObject({ errorCode: 0, configs: [] });
   });
 
@@ -77,6 +99,7 @@ describe("DescribeConfigs", () => {
     [2, "no/way", 17],
     [4, "9", 42],
     [4, "x", 42],
+    [32, "", 42],
     [3, "1", 42],
   ])("of type %i and name %j answers error %i with a line", async (type, name, code) => {
     const { errorCode, errorMessage, configs } = await ask(new TestBroker().connect(), { type, name });

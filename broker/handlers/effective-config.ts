@@ -7,6 +7,8 @@ import {
   effectiveTopicConfig,
   type TopicConfig,
 } from "#contract/config-values.ts";
+import { effectiveGroupConfig, type GroupConfig } from "#contract/group-config.ts";
+import type { GroupConfigRow } from "#contract/group-settings.ts";
 import { withFixedConfig } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
@@ -22,6 +24,9 @@ export class EffectiveConfig {
   #layers: BrokerConfigLayers;
   #ofBroker: BrokerConfig;
   #ofTopics = new WeakMap<TopicRow, TopicConfig>();
+  /** Of groups without settings of their own: nearly all. */
+  #ofGroups: GroupConfig;
+  #ofSingleGroups = new WeakMap<GroupConfigRow, GroupConfig>();
 
   /** @param staticConfig  what the brokers were started with. */
   constructor(brokerId: BrokerId, image: MetadataImage, staticConfig: ConfigMap) {
@@ -30,6 +35,7 @@ export class EffectiveConfig {
     this.#staticConfig = staticConfig;
     this.#layers = this.layersOf(String(brokerId));
     this.#ofBroker = effectiveBrokerConfig(this.#layers);
+    this.#ofGroups = effectiveGroupConfig(NOTHING, this.#layers);
   }
 
   ofBroker(): BrokerConfig {
@@ -43,6 +49,17 @@ export class EffectiveConfig {
     if (known !== undefined) return known;
     const config = effectiveTopicConfig(withFixedConfig(topic.name, topic.config), this.#layers);
     this.#ofTopics.set(topic, config);
+    return config;
+  }
+
+  ofGroup(groupId: string): GroupConfig {
+    this.#refresh();
+    const row = this.#image.groupConfigs.get(groupId);
+    if (row === undefined) return this.#ofGroups;
+    const known = this.#ofSingleGroups.get(row);
+    if (known !== undefined) return known;
+    const config = effectiveGroupConfig(row.config, this.#layers);
+    this.#ofSingleGroups.set(row, config);
     return config;
   }
 
@@ -63,6 +80,8 @@ export class EffectiveConfig {
     this.#layers = { broker, cluster, static: this.#staticConfig };
     this.#ofBroker = effectiveBrokerConfig(this.#layers);
     this.#ofTopics = new WeakMap();
+    this.#ofSingleGroups = new WeakMap();
+    this.#ofGroups = effectiveGroupConfig(NOTHING, this.#layers);
   }
 }
 

@@ -39,6 +39,8 @@ export class FetchSession implements PartitionOwner {
   readonly #partitions = new Map<string, Map<number, FetchedPartition>>();
   #size = 0;
   #queue: FetchedPartition[] = [];
+  /** Null before the client has named one. */
+  #isolationLevel: number | null = null;
   #user: SessionUser | null = null;
   readonly #parked: (() => void)[] = [];
 
@@ -107,21 +109,37 @@ export class FetchSession implements PartitionOwner {
     if (isAnyQueued) this.#queue = this.#queue.filter(({ isQueued }) => isQueued);
   }
 
-  /** After an answer: quiet partitions leave the queue, and served partitions queue behind unserved ones. */
-  settle(answers: readonly (PartitionAnswer | undefined)[]): void {
+  /**
+   * After an answer for the first of the queue: quiet partitions leave it, and served partitions queue behind unserved
+   * ones. Those for which the answer had no room are not touched.
+   */
+  settle(answers: readonly PartitionAnswer[]): void {
     const unserved: FetchedPartition[] = [];
     const served: FetchedPartition[] = [];
-    for (let at = 0; at < this.#queue.length; at++) {
+    for (let at = 0; at < answers.length; at++) {
       const partition = this.#queue[at]!;
-      const answer = answers[at];
+      const answer = answers[at]!;
       if (!partition.isQueued) continue;
-      if (answer !== undefined && partition.isQuietAfter(answer)) partition.isQueued = false;
+      if (partition.isQuietAfter(answer)) partition.isQueued = false;
       else {
         partition.unwatch();
-        (answer !== undefined && answer.records.length > 0 ? served : unserved).push(partition);
+        (answer.records.length > 0 ? served : unserved).push(partition);
       }
     }
-    this.#queue = unserved.concat(served);
+    this.#queue = unserved.concat(this.#queue.slice(answers.length), served);
+  }
+
+  /** With another isolation level than before, the client sees other records: every partition is looked at again. */
+  readAt(isolationLevel: number): void {
+    const hasChanged = this.#isolationLevel !== null && this.#isolationLevel !== isolationLevel;
+    this.#isolationLevel = isolationLevel;
+    if (!hasChanged) return;
+    for (const partitions of this.#partitions.values()) {
+      for (const partition of partitions.values()) {
+        partition.hasChanged = true;
+        this.#enqueue(partition);
+      }
+    }
   }
 
   onPartitionChange(partition: FetchedPartition): void {

@@ -1,5 +1,6 @@
 import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { ReplicaListener } from "../replication/replica.ts";
+import type { AbortedTransaction } from "../replication/replica-answers.ts";
 import type { FetchRequest } from "../wire/apis/01-fetch.ts";
 import type { HostedReplica } from "./replicas.ts";
 
@@ -15,7 +16,8 @@ export interface PartitionAnswer {
   readonly logStartOffset: Offset;
   readonly divergingEpoch?: { readonly epoch: LeaderEpoch; readonly endOffset: Offset };
   currentLeader?: { leaderId: BrokerId; leaderEpoch: LeaderEpoch } | undefined;
-  readonly abortedTransactions: readonly never[] | null;
+  /** Null unless the client reads committed records. */
+  readonly abortedTransactions: readonly AbortedTransaction[] | null;
   /** The follower to which the client is sent. Absent when this broker serves the client. */
   readonly preferredReadReplica?: BrokerId;
   readonly records: readonly Uint8Array[];
@@ -98,7 +100,8 @@ export class FetchedPartition implements ReplicaListener {
 
   /**
    * Whether an answer holds news for the client of a session: records, another high watermark or log start, or an
-   * obstacle. Notes what the client knows from then on. After an obstacle it is told the high watermark anew.
+   * obstacle. Notes what the client knows from then on. After an obstacle it is told the high watermark anew. The last
+   * stable offset moves only with one of the others.
    * Source: KIP-227.
    */
   tell(answer: PartitionAnswer): boolean {
@@ -116,6 +119,8 @@ export class FetchedPartition implements ReplicaListener {
   /** Whether the client knows everything after an answer, until the replica moves. */
   isQuietAfter(answer: PartitionAnswer): boolean {
     if (isObstacle(answer)) return false;
-    return !this.hasChanged && answer.records.length === 0 && this.fetchOffset >= answer.highWatermark;
+    const { abortedTransactions, highWatermark, lastStableOffset, records } = answer;
+    const end = abortedTransactions === null ? highWatermark : lastStableOffset;
+    return !this.hasChanged && records.length === 0 && this.fetchOffset >= end;
   }
 }

@@ -21,6 +21,24 @@ export function findGroup(
   return broker.groups.find(groupId);
 }
 
+/** Those of the groups of which another broker is the coordinator, or may be, though this one has not heard of it. */
+export async function replacedAmong(broker: BrokerContext, groups: readonly string[]): Promise<ReadonlySet<string>> {
+  const replaced = new Set<string>();
+  const checks = groups.map(
+    (group) =>
+      new Promise<void>((resolve) => {
+        const found = broker.groups.find(group);
+        if (found.kind === "refused") return resolve();
+        found.partition.whenNewest((errorCode) => {
+          if (errorCode !== 0) replaced.add(group);
+          resolve();
+        });
+      }),
+  );
+  await Promise.all(checks);
+  return replaced;
+}
+
 /** How long a request waits while the coordinator reads its groups. */
 const READING_MS_MAX = 3000;
 

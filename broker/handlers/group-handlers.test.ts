@@ -414,7 +414,7 @@ describe("a group", () => {
     expect(described.groups[1]).toMatchObject({ groupState: "Dead", errorCode: kafkaErrors.GROUP_ID_NOT_FOUND });
     const list = async (statesFilter: string[], typesFilter: string[] = []) =>
       (await scene.client.request(listGroups, 5, { statesFilter, typesFilter })).groups;
-    expect(await list([])).toMatchObject([{ groupId: "g", groupState: "Stable", groupType: "Classic" }]);
+    expect(await list([])).toMatchObject([{ groupId: "g", groupState: "Stable", groupType: "classic" }]);
     expect(await list(["empty"])).toEqual([]);
     expect(await list(["stable"], ["consumer"])).toEqual([]);
     const left = await scene.settled(

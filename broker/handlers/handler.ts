@@ -40,6 +40,8 @@ export interface Call<Response> {
   holds(operation: Operation, type: ResourceType, name: string): boolean;
   /** Whether an answer shows the client what it has not named. While authorization only reports, it shows all. */
   sees(operation: Operation, type: ResourceType, name: string): boolean;
+  /** Each is called once when the client's connection ends: for what lasts longer than a request. */
+  readonly atDisconnect: Set<() => void>;
   /** Whether the client still waits for an answer. */
   readonly isOpen: boolean;
   answer(response: Response): void;

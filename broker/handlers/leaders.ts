@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { BrokerId, LeaderEpoch, TopicId } from "#base/ids.ts";
+import { type BrokerId, type LeaderEpoch, NO_BROKER, NO_EPOCH, type TopicId } from "#base/ids.ts";
 import type { Operation } from "#contract/acls.ts";
 import type { BrokerRow, Endpoint, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { BrokerContext } from "./context.ts";
@@ -111,6 +111,8 @@ export function findReplica(broker: BrokerContext, target: TargetTopic, at: Part
   return { kind: "found", topic, replica };
 }
 
+const NO_LEADER = { leaderId: NO_BROKER, leaderEpoch: NO_EPOCH };
+
 /** Names new leaders in an answer with errors, so that clients need not ask for the metadata again (KIP-951). */
 export class LeaderHints {
   readonly #broker: BrokerContext;
@@ -134,6 +136,15 @@ export class LeaderHints {
     const leaderId = reachableLeader(this.#broker, row, this.#listener);
     if (leaderId >= 0) this.#leaders.add(leaderId);
     return { leaderId, leaderEpoch: row.leaderEpoch };
+  }
+
+  /** The same for answers that always name a leader: −1 and −1 when the error has another cause. */
+  leaderOrNone(
+    errorCode: number,
+    topic: TopicRow | undefined,
+    partition: number,
+  ): { leaderId: BrokerId; leaderEpoch: LeaderEpoch } {
+    return this.leaderFor(errorCode, topic, partition) ?? NO_LEADER;
   }
 
   /** The addresses of all leaders that were named. */

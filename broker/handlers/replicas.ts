@@ -5,20 +5,23 @@ import type { Replica } from "../replication/replica.ts";
 export type ReplicaLog = Pick<
   Replica["log"],
   "logStart" | "logEnd" | "sizeBytes" | "endOffsetFor" | "epochAt" | "offsetForTimestamp" | "offsetOfMaxTimestamp"
-> & { readonly producers: Pick<Replica["log"]["producers"], "batches"> };
+> & { readonly producers: Pick<Replica["log"]["producers"], "describe"> };
 
 /** The part of a replica that handlers use. */
 export type HostedReplica = Pick<
   Replica,
   | "role"
   | "highWatermark"
+  | "lastStableOffset"
   | "leaderEpoch"
   | "isReadyAsLeader"
   | "errorForEpoch"
   | "append"
+  | "appendEnd"
   | "whenReleased"
   | "whenCommitted"
   | "whenWritten"
+  | "checkLeader"
   | "read"
   | "followersAt"
   | "deleteRecords"

@@ -2,7 +2,6 @@ import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { PartitionIndex } from "#base/ids.ts";
 import { TestBroker } from "../testing/test-broker.ts";
-import { apiVersions } from "../wire/apis/18-api-versions.ts";
 import { describeAcls } from "../wire/apis/29-describe-acls.ts";
 import { createAcls } from "../wire/apis/30-create-acls.ts";
 import { deleteAcls } from "../wire/apis/31-delete-acls.ts";
@@ -47,18 +46,11 @@ describe("who asks for a feature that there is not", () => {
     for (const { errorCode } of answers) expect(errorCode).toBe(DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
   });
 
-  test.each([0, 1, 2])(
-    "finds no transactions (v%i), and no client is told that there could be some",
-    async (version) => {
-      const client = new TestBroker().connect();
-      const asked = { stateFilters: ["Ongoing", "Odd"], producerIdFilters: [] };
-      const found = await client.request(listTransactions, version, asked);
-      expect(found).toMatchObject({ errorCode: 0, unknownStateFilters: ["Odd"], transactionStates: [] });
-      const { apiKeys } = await client.request(apiVersions, 3, { clientSoftwareName: "t", clientSoftwareVersion: "1" });
-      const transactional = [24, 25, 26, 28, 65, 68, 69, 76];
-      expect(apiKeys.filter(({ apiKey }) => transactional.includes(apiKey))).toEqual([]);
-    },
-  );
+  test.each([0, 1, 2])("finds no transactions where there are none (v%i)", async (version) => {
+    const asked = { stateFilters: ["Ongoing", "Odd"], producerIdFilters: [] };
+    const found = await new TestBroker().connect().request(listTransactions, version, asked);
+    expect(found).toMatchObject({ errorCode: 0, unknownStateFilters: ["Odd"], transactionStates: [] });
+  });
 });
 
 test("a replica is in the broker's one folder, and cannot be moved to another", async () => {

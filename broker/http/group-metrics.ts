@@ -11,7 +11,7 @@ export const LAG_SERIES_MAX = 1000;
 export function addGroupMetrics(metrics: Metrics, lags: () => readonly GroupLag[]): void {
   metrics.gauge(
     "tidemark_group_lag_records",
-    "Records of a topic that a consumer group has yet to read, by its committed offsets; told by its coordinator.",
+    "Records of a topic that a consumer or share group has yet to finish; told by its coordinator.",
     () =>
       lags()
         .slice(0, LAG_SERIES_MAX)

@@ -1,6 +1,6 @@
 import type { BrokerContext } from "../handlers/context.ts";
 import { type Call, type Handler, NO_LISTENER } from "../handlers/handler.ts";
-import type { Asked } from "./peer-link.ts";
+import type { Asked } from "../wire/question.ts";
 
 interface LocalRequest {
   readonly handler: Handler;
@@ -15,6 +15,8 @@ class LocalCall implements Call<unknown> {
   readonly remoteHost = "http";
   readonly session = null;
   readonly toll = null;
+  /** The broker does not disconnect from itself. */
+  readonly atDisconnect = new Set<() => void>();
   readonly #settle: (asked: Asked<unknown>) => void;
   readonly #onBug: (error: unknown) => void;
   isOpen = true;

@@ -1,6 +1,6 @@
 import type { BrokerId, TopicId } from "#base/ids.ts";
 import type { BrokerContext } from "../handlers/context.ts";
-import type { Asked } from "./peer-link.ts";
+import type { Asked } from "../wire/question.ts";
 
 /** How often it is checked that a leader that has not answered still leads. */
 const LOOK_MS = 250;

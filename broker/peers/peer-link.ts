@@ -2,15 +2,8 @@ import type { ByteStream } from "#ports/network.ts";
 import { FrameCutter, ownBytes } from "../server/frames.ts";
 import type { Api } from "../wire/api.ts";
 import { correlationIdOf, decodeResponse, encodeRequest } from "../wire/frame.ts";
+import type { Asked } from "../wire/question.ts";
 import type { Draft, Infer, Shape } from "../wire/schema.ts";
-
-/** What became of a request to another broker. */
-export type Asked<T> =
-  | { readonly kind: "answered"; readonly body: T }
-  /** It was never sent, so the other broker has done nothing. */
-  | { readonly kind: "unsent" }
-  /** It was sent, and no answer came: the other broker may have done it. */
-  | { readonly kind: "lost" };
 
 interface Sent {
   readonly correlationId: number;

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, test } from "@jest/globals";
-import type { BrokerId } from "#base/ids.ts";
+import type { BrokerId, Incarnation } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { KAFKA_PATH } from "#contract/control.ts";
 import type { ByteStream, ExchangeResult, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
-import { TestBroker } from "../testing/test-broker.ts";
+import { brokerRow, TestBroker } from "../testing/test-broker.ts";
 import { listOffsets } from "../wire/apis/02-list-offsets.ts";
 import { Peers } from "./peers.ts";
 
@@ -93,6 +93,18 @@ describe("a broker", () => {
     await settle();
     far!.destroy();
     expect(await asked).toEqual({ kind: "lost" });
+  });
+
+  test("is not waited for when another process has taken its place", async () => {
+    world.far = () => {};
+    const asked = world.ask(OTHER);
+    await settle();
+    world.peers.refresh();
+    world.me.apply({ brokers: [brokerRow(2, { incarnation: "later" as Incarnation })] });
+    world.far = (stream) => world.other.server.acceptPeer(stream);
+    world.peers.refresh();
+    expect(await asked).toEqual({ kind: "lost" });
+    expect(offsetIn(await world.ask(OTHER))).toBe(5);
   });
 
   test("that is frozen is given up after the time that the question has", async () => {

@@ -1,30 +1,22 @@
 import { assert } from "#base/assert.ts";
-import type { BrokerId } from "#base/ids.ts";
+import type { BrokerId, Incarnation } from "#base/ids.ts";
 import { KAFKA_PATH } from "#contract/control.ts";
 import type { Network } from "#ports/network.ts";
 import type { BrokerContext } from "../handlers/context.ts";
 import { handlers } from "../handlers/table.ts";
-import type { Api } from "../wire/api.ts";
-import type { Draft, Infer, Shape } from "../wire/schema.ts";
+import type { Asked, Question } from "../wire/question.ts";
+import type { Draft, Shape } from "../wire/schema.ts";
 import { callHere } from "./local-call.ts";
-import { type Asked, PeerLink } from "./peer-link.ts";
-
-/** A request of an API to one broker of the cluster. */
-export interface Question<Q extends Shape, S extends Shape> {
-  readonly api: Api<Q, S>;
-  readonly version: number;
-  /** With every field, because a handler of this broker gets the object as it is. */
-  readonly body: Infer<Q>;
-  /** After so long without an answer, every request on this lane to that broker counts as lost. */
-  readonly timeoutMs: number;
-  /**
-   * Names one of several connections to the same broker. Answers come in order on each connection, so requests that
-   * wait for something take a lane of their own: others would wait behind them.
-   */
-  readonly lane?: string;
-}
+import { PeerLink } from "./peer-link.ts";
 
 const CONNECT_MS_MAX = 3000;
+/** A connection to one process of a broker; null when it could not be opened. */
+interface Dialled {
+  readonly broker: BrokerId;
+  readonly incarnation: Incarnation | undefined;
+  readonly link: Promise<PeerLink | null>;
+}
+
 const handlersByKey = new Map(handlers.map((one) => [one.api.key, one]));
 
 /**
@@ -36,7 +28,7 @@ export class Peers {
   readonly #broker: BrokerContext;
   readonly #onBug: (error: unknown) => void;
   /** Connections by broker and lane. */
-  readonly #links = new Map<string, Promise<PeerLink | null>>();
+  readonly #links = new Map<string, Dialled>();
   #isStopped = false;
 
   constructor(network: Network, { broker, onBug }: { broker: BrokerContext; onBug: (error: unknown) => void }) {
@@ -57,10 +49,22 @@ export class Peers {
     return asked as Asked<Draft<S>>;
   }
 
+  /**
+   * Closes connections to processes that other ones have replaced. To be called when brokers have registered: when the
+   * end of a connection was lost with the network, requests would wait there for an answer until their time is over.
+   */
+  refresh(): void {
+    for (const [key, dialled] of this.#links) {
+      if (this.#broker.image.broker(dialled.broker)?.incarnation === dialled.incarnation) continue;
+      this.#links.delete(key);
+      close(dialled);
+    }
+  }
+
   /** Closes every connection. Open requests count as lost. */
   stop(): void {
     this.#isStopped = true;
-    for (const link of this.#links.values()) void link.then((one) => one?.destroy());
+    for (const dialled of this.#links.values()) close(dialled);
   }
 
   #askHere<Q extends Shape, S extends Shape>(question: Question<Q, S>): Promise<Asked<Draft<S>>> {
@@ -72,12 +76,15 @@ export class Peers {
 
   #link(broker: BrokerId, lane: string): Promise<PeerLink | null> {
     const key = `${broker} ${lane}`;
-    let link = this.#links.get(key);
-    if (link === undefined) {
-      link = this.#open(broker, () => this.#links.delete(key));
-      this.#links.set(key, link);
-    }
-    return link;
+    const known = this.#links.get(key);
+    if (known !== undefined) return known.link;
+    const forget = (): void => {
+      if (this.#links.get(key) === dialled) this.#links.delete(key);
+    };
+    const { incarnation } = this.#broker.image.broker(broker) ?? {};
+    const dialled: Dialled = { broker, incarnation, link: this.#open(broker, forget) };
+    this.#links.set(key, dialled);
+    return dialled.link;
   }
 
   async #open(broker: BrokerId, forget: () => void): Promise<PeerLink | null> {
@@ -94,3 +101,5 @@ export class Peers {
     return link;
   }
 }
+
+const close = ({ link }: Dialled): void => void link.then((one) => one?.destroy());

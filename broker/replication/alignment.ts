@@ -30,7 +30,8 @@ export function alignmentOf(
   if (follower.logEnd < copyStart) return restart;
   // An empty log holds nothing that could differ.
   if (follower.lastEpoch < 0) return follower.logEnd <= logEnd ? { kind: "aligned" } : restart;
-  if (follower.lastEpoch < leader.firstEpoch) return follower.logEnd === copyStart ? { kind: "aligned" } : restart;
+  // All that the leader had of the follower's epochs is deleted: nobody can tell whether the follower's end was right.
+  if (follower.lastEpoch < leader.firstEpoch) return restart;
   const end = leader.endOffsetFor(follower.lastEpoch);
   // Above everything the leader knows: the comparison goes on from the leader's newest epoch.
   if (end.epoch < 0) return { kind: "diverged", end: { epoch: leader.lastEpoch, endOffset: logEnd } };

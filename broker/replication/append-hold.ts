@@ -1,24 +1,29 @@
 export type HoldReason = "handOver" | "unwritten";
 
+const BIT_OF: Readonly<Record<HoldReason, number>> = { handOver: 1, unwritten: 2 };
+
 /**
  * Holds appends for a moment. Callers park meanwhile; when the hold ends they go on in the order in which they came.
  */
 export class AppendHold {
-  readonly #reasons = new Set<HoldReason>();
+  /** One bit for each reason that stands. */
+  #reasons = 0;
   #parked: (() => void)[] = [];
 
   get isClosed(): boolean {
-    return this.#reasons.size > 0;
+    return this.#reasons !== 0;
   }
 
   /** Stays closed as long as any reason stands. */
   close(reason: HoldReason): void {
-    this.#reasons.add(reason);
+    this.#reasons |= BIT_OF[reason];
   }
 
   /** Takes one reason away; the last one opens the gate. */
   open(reason: HoldReason): void {
-    if (!this.#reasons.delete(reason) || this.isClosed) return;
+    if ((this.#reasons & BIT_OF[reason]) === 0) return;
+    this.#reasons &= ~BIT_OF[reason];
+    if (this.isClosed) return;
     const parked = this.#parked;
     this.#parked = [];
     for (const retry of parked) {

@@ -47,15 +47,29 @@ async function joined(): Promise<void> {
 
 const storeOf = (id: number): DiskStore => cluster.stores.get(id) as DiskStore;
 
-async function compact(id: number): Promise<void> {
+async function compact(id: number, nowMs = 2000): Promise<void> {
   const compactor = new SegmentCleaner(storeOf(id).disk, cluster.clock);
-  const limits = { nowMs: 2000, keyBytesMax: 1 << 16, hashKey: [1, 2, 3, 4], bytesPerSecond: 1e15 } as const;
-  const { log, highWatermark } = cluster.replica(id);
-  const run = await log.compaction.run(compactor, { ...limits, highWatermark });
+  const limits = { nowMs, keyBytesMax: 1 << 16, hashKey: [1, 2, 3, 4], bytesPerSecond: 1e15 } as const;
+  const { log, lastStableOffset } = cluster.replica(id);
+  const run = await log.compaction.run(compactor, { ...limits, lastStableOffset });
   expect(run).toMatchObject({ outcome: "done" });
   expect(run.bytesAfter).toBeLessThan(run.bytesBefore);
   // Memory has all that was appended; what is copied from now on comes from disk.
   log.setTailBytesMax(0);
+}
+
+/** Appends a record in a transaction, of which the coordinator knows. */
+function transact(id: number, value: string, baseSequence: number): void {
+  const producer = { id: 7, epoch: 0, baseSequence };
+  const batch = buildBatch([{ key: value, value, timestamp: 1000 }], { producer, isTransactional: true });
+  const asked = cluster.replica(id).append(batch, { acks: -1, nowMs: 0 });
+  const guard = asked.kind === "unverified" ? asked.guard : undefined;
+  expect(cluster.replica(id).append(batch, { acks: -1, nowMs: 0, guard }).kind).toBe("appended");
+}
+
+function end(id: number, isCommit: boolean): void {
+  const marker = { producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, isCommit };
+  expect(cluster.replica(id).appendEnd(marker, { nowMs: 0, transactionVersion: 1 }).kind).toBe("appended");
 }
 
 /** Every record by its offset; every offset has its place. */
@@ -108,6 +122,45 @@ describe("replicas compact by themselves", () => {
     await checkContent(2, 47);
     await produce(1, 3);
     await checkContent(2, 50);
+  });
+
+  test("and a follower that was away has no transaction open whose marker its leader has removed", async () => {
+    await started([1, 2]);
+    await produce(1, 2);
+    transact(1, "aborted", 0);
+    await cluster.clock.advance(100);
+    await separated();
+    end(1, false);
+    await produce(1, 10);
+    await compact(1);
+    transact(1, "committed", 1);
+    end(1, true);
+    await produce(1, 10);
+    await compact(1, 1e9);
+    expect((await contentOf(1)).has(3)).toBe(false);
+    expect(cluster.replica(2).lastStableOffset).toBe(2);
+    await joined();
+    const { log, lastStableOffset } = cluster.replica(2);
+    expect([log.logEnd, lastStableOffset]).toEqual([26, 26]);
+    const values = [...(await contentOf(2)).values()];
+    expect(values).toContain("committed");
+    expect(values).not.toContain("aborted");
+  });
+
+  test("and a follower keeps what it has of a transaction whose marker comes before the first gap", async () => {
+    await started([1, 2]);
+    await produce(1, 2);
+    transact(1, "aborted", 0);
+    await cluster.clock.advance(100);
+    await separated();
+    end(1, false);
+    await produce(1, 20);
+    await compact(1);
+    expect((await contentOf(1)).has(2)).toBe(false);
+    await joined();
+    const { log, lastStableOffset } = cluster.replica(2);
+    expect([log.logEnd, lastStableOffset]).toEqual([24, 24]);
+    expect((await contentOf(2)).get(2)).toBe("aborted");
   });
 
   test("and the leader while its follower copies", async () => {

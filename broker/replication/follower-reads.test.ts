@@ -162,6 +162,15 @@ describe("a leader that sends consumers to followers", () => {
     expect(followersAt(0)).toEqual([3]);
   });
 
+  test("names none for deleted records, which would send the consumer back, also after it came back", async () => {
+    cluster.replica(1).deleteRecords(2 as Offset, { timeoutMs: 1000 }, () => {});
+    await settle();
+    await cluster.kill(2);
+    await cluster.startBroker(2);
+    await cluster.clock.advance(1000);
+    expect([followersAt(1), followersAt(2)]).toEqual([[], [2, 3]]);
+  });
+
   test("knows where a follower's own retention has removed records, also after it came back", async () => {
     cluster.log(2).retentionStart = 2;
     await cluster.replica(2).applyRetention({ nowMs: 0, producerIdExpirationMs: 1 });

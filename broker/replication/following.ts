@@ -1,8 +1,16 @@
-import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import {
+  type BrokerId,
+  type LeaderEpoch,
+  NO_OFFSET,
+  type Offset,
+  type PartitionIndex,
+  type TopicId,
+} from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { EpochEnd } from "../storage/leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "../storage/log-config.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
+import { batchPositions, isPlaceholder } from "../wire/record-batch.ts";
 import { epochBefore } from "./leader-epochs.ts";
 import { truncationPoint } from "./truncation.ts";
 
@@ -36,6 +44,8 @@ export class Following {
   #state: "copying" | "cutting" | "ended" = "copying";
   /** Whether the last statement said that everything is synced. */
   #statedSynced = false;
+  /** Where the log ended when the channel was opened, if a transaction was open then that may still be; else −1. */
+  #carriedEnd: Offset = NO_OFFSET;
 
   constructor(
     partition: FollowedPartition,
@@ -61,6 +71,7 @@ export class Following {
   /** Where the log ends, for the leader to compare with its own. */
   channelStart(): { leaderEpoch: LeaderEpoch; lastEpoch: LeaderEpoch; logEnd: Offset } {
     const { log } = this.partition;
+    this.#carriedEnd = log.producers.hasOpenTransaction ? log.logEnd : NO_OFFSET;
     return { leaderEpoch: this.epoch, lastEpoch: epochBefore(log, log.logEnd), logEnd: log.logEnd };
   }
 
@@ -77,19 +88,58 @@ export class Following {
     return this.#isSynced() !== this.#statedSynced;
   }
 
+  /** The leader has heard what the configuration demands: no later sync makes another statement due. */
+  get isSettled(): boolean {
+    return this.#statedSynced === mustSync(this.partition.config);
+  }
+
   #isSynced(): boolean {
     const { log, config } = this.partition;
     return mustSync(config) && log.syncedEnd >= log.ackableEnd;
   }
 
   /** Appends what the leader pushed. After any result but "appended" the follower opens a new channel. */
-  append(batches: Uint8Array): "appended" | "corrupt" | "gap" {
+  append(batches: Uint8Array): "appended" | "corrupt" | "gap" | "unended" {
+    const gapAt = this.#hasCarriedOpen() ? firstPlaceholder(batches) : -1;
+    if (gapAt < 0) return this.#append(batches);
+    const before = gapAt === 0 ? "appended" : this.#append(batches.subarray(0, gapAt));
+    if (before !== "appended") return before;
+    // A marker in front of the gap may have ended the transaction.
+    return this.#hasCarriedOpen() ? "unended" : this.#append(batches.subarray(gapAt));
+  }
+
+  #append(batches: Uint8Array): "appended" | "corrupt" | "gap" {
     const { log, topic, partition } = this.partition;
     const result = log.appendAsFollower(batches);
     if (result.kind === "corrupt") {
       this.#logger.warn("a leader sent records that fail their checks", { topic, partition, why: result.reason });
     }
     return result.kind;
+  }
+
+  /**
+   * Whether a transaction is still open that was when the channel was opened. Where the leader has compacted what
+   * follows, the marker may have gone with that: nothing would end the transaction, or the marker of another one would.
+   */
+  #hasCarriedOpen(): boolean {
+    if (this.#carriedEnd < 0) return false;
+    const { firstOpen } = this.partition.log.producers;
+    if (firstOpen >= 0 && firstOpen < this.#carriedEnd) return true;
+    this.#carriedEnd = NO_OFFSET;
+    return false;
+  }
+
+  /** After "unended": cuts the log back to where its oldest open transaction begins, then calls `done`. */
+  dropOpen(done: () => void): void {
+    this.#cut(done, async () => {
+      const { log, topic, partition } = this.partition;
+      const from = log.producers.firstOpen;
+      this.#logger.info("an open transaction is copied anew, as its end may be compacted", { topic, partition, from });
+      // Where its first record is gone, only an empty log knows nothing of it.
+      if (from < log.copyStart) await log.resetTo(log.copyStart);
+      else await log.truncateTo(from);
+      await this.partition.lowerHighWatermark();
+    });
   }
 
   /** The leader's log differs: cuts this one where the leader epochs part, then calls `done`. */
@@ -134,4 +184,10 @@ export class Following {
       this.#logger.info("uncommitted records are removed, as the leader has others", fields);
     }
   }
+}
+
+/** Position of the first batch that only holds the place of others; −1 when there is none. */
+function firstPlaceholder(batches: Uint8Array): number {
+  for (const at of batchPositions(batches)) if (isPlaceholder(batches, at)) return at;
+  return -1;
 }

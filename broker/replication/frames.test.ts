@@ -39,6 +39,8 @@ const conversation: [frames.FromFollower | frames.FromLeader, Uint8Array[]][] = 
   with_({ kind: "marks", handle: 7, highWatermark: big, logStart: 0 as Offset }, frames.encodeMarks),
   with_({ kind: "start", handle: 7, logStart: big }, frames.encodeStart),
   with_({ kind: "started", handle: 7, logStart: big }, frames.encodeStarted),
+  with_({ kind: "check", handle: 7, question: 3 }, frames.encodeCheck),
+  with_({ kind: "checked", handle: 7, question: 3 }, frames.encodeChecked),
   data(5),
   data(3000),
   data(70_000),

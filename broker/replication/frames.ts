@@ -37,6 +37,8 @@ export const FrameKind = {
   ping: 9,
   start: 10,
   started: 11,
+  check: 12,
+  checked: 13,
 } as const;
 
 /** First frame of a follower. */
@@ -123,6 +125,20 @@ export interface StartedFrame {
   readonly logStart: Offset;
 }
 
+/** Does the follower still follow in the channel's leader epoch? Sent only to those that have LEADER_CHECK_FEATURE. */
+export interface CheckFrame {
+  readonly kind: "check";
+  readonly handle: number;
+  readonly question: number;
+}
+
+/** It does: it had heard of no later leader when it sent this. */
+export interface CheckedFrame {
+  readonly kind: "checked";
+  readonly handle: number;
+  readonly question: number;
+}
+
 /** The leader ends a channel: its epoch is over, the follower opened a newer channel, or the follower closed it. */
 export interface EndedFrame {
   readonly kind: "ended";
@@ -134,8 +150,15 @@ export interface PingFrame {
   readonly kind: "ping";
 }
 
-export type FromFollower = HelloFrame | OpenFrame | StatementFrame | StartedFrame | CloseFrame | PingFrame;
-export type FromLeader = OpenedFrame | DataFrame | MarksFrame | StartFrame | EndedFrame | PingFrame;
+export type FromFollower =
+  | HelloFrame
+  | OpenFrame
+  | StatementFrame
+  | StartedFrame
+  | CheckedFrame
+  | CloseFrame
+  | PingFrame;
+export type FromLeader = OpenedFrame | DataFrame | MarksFrame | StartFrame | CheckFrame | EndedFrame | PingFrame;
 
 const TWO_32 = 0x1_0000_0000;
 
@@ -228,6 +251,12 @@ export const encodeStart = (frame: Omit<StartFrame, "kind">): Uint8Array =>
 
 export const encodeStarted = (frame: Omit<StartedFrame, "kind">): Uint8Array =>
   new FrameWriter(FrameKind.started, 12).int(frame.handle).long(frame.logStart).bytes;
+
+export const encodeCheck = (frame: Omit<CheckFrame, "kind">): Uint8Array =>
+  new FrameWriter(FrameKind.check, 8).int(frame.handle).int(frame.question).bytes;
+
+export const encodeChecked = (frame: Omit<CheckedFrame, "kind">): Uint8Array =>
+  new FrameWriter(FrameKind.checked, 8).int(frame.handle).int(frame.question).bytes;
 
 /** The frame up to its batches, which have `batchesBytes` bytes and are sent behind it. */
 export const encodeDataHeader = (frame: Omit<DataFrame, "kind" | "batches">, batchesBytes: number): Uint8Array =>
@@ -341,6 +370,10 @@ function decodeBody(kind: number, reader: FrameReader): FromFollower | Exclude<F
       return { kind: "start", handle: reader.int(), logStart: reader.long(0) as Offset };
     case FrameKind.started:
       return { kind: "started", handle: reader.int(), logStart: reader.long(0) as Offset };
+    case FrameKind.check:
+      return { kind: "check", handle: reader.int(), question: reader.int() };
+    case FrameKind.checked:
+      return { kind: "checked", handle: reader.int(), question: reader.int() };
     case FrameKind.ended:
       return { kind: "ended", handle: reader.int() };
     case FrameKind.ping:
@@ -377,7 +410,5 @@ function topicIdBytes(id: TopicId): Uint8Array {
 }
 
 function topicIdText(bytes: Uint8Array): TopicId {
-  let text = "";
-  for (const byte of bytes) text += byte.toString(16).padStart(2, "0");
-  return text as TopicId;
+  return Buffer.from(bytes).toString("hex") as TopicId;
 }

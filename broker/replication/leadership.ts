@@ -1,6 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { NO_ITEMS } from "#base/nothing.ts";
 import type { IsrProposal, IsrRefused } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
@@ -17,18 +18,22 @@ import {
   mayJoinIsr,
   resent,
 } from "./isr-state.ts";
+import { LeaderCheck } from "./leader-check.ts";
 import { epochBefore } from "./leader-epochs.ts";
 import {
   afterClose,
   afterLogEnd,
   afterOpen,
+  afterQuiet,
   countsLogEnd,
   type FollowerProgress,
+  hasAll,
   type LogEndStatement,
   lagMs,
   newProgress,
 } from "./progress.ts";
 import { type DeletionDone, RecordDeletion } from "./record-deletion.ts";
+import { Verification } from "./verification-state.ts";
 
 /** One follower's channel, as the leader pushes to it. */
 export interface PushTarget {
@@ -38,6 +43,8 @@ export interface PushTarget {
   wakeMark(): void;
   /** Records were deleted: the follower is to hide them, too, and to say so. */
   wakeStart(): void;
+  /** The follower is to say whether it still follows in this leader epoch. */
+  ask(question: number): void;
   /** This leader epoch is over, or the follower opened a newer channel. */
   end(): void;
 }
@@ -70,6 +77,17 @@ export interface LedPartition {
   raiseHighWatermark(to: Offset): void;
   /** A follower's counted log end moved. */
   onProgress(): void;
+  /** Something has changed that may need `tick`. */
+  stir(): void;
+}
+
+/** Another replica of the partition. */
+interface Follower {
+  progress: FollowerProgress;
+  /** Its newest channel; null while it has none. */
+  target: PushTarget | null;
+  /** A statement of a process that the metadata does not show yet. It counts once the metadata does. */
+  early: LogEndStatement | null;
 }
 
 /** A proposal that was not answered by then is sent again. */
@@ -88,10 +106,9 @@ export class Leadership {
   readonly #ports: LeaderPorts;
   readonly #partition: LedPartition;
   readonly deletion: RecordDeletion;
-  readonly #followers = new Map<BrokerId, FollowerProgress>();
-  readonly #targets = new Map<BrokerId, PushTarget>();
-  /** Statements of followers whose process the metadata does not show yet. They count once it does. */
-  readonly #early = new Map<BrokerId, LogEndStatement>();
+  #check: LeaderCheck | null = null;
+  #verification: Verification | null = null;
+  #followers: readonly Follower[] = NO_ITEMS;
   #isr: IsrState;
   #pausedUntilMs = 0;
 
@@ -101,22 +118,59 @@ export class Leadership {
     this.epoch = partition.row.leaderEpoch;
     this.epochStart = partition.log.logEnd;
     this.#isr = committedIsr(partition.row.isr);
-    this.deletion = new RecordDeletion(ports, { log: partition.log, heirs: () => this.#heirs() });
+    this.deletion = new RecordDeletion(ports, this);
     this.#addFollowers();
+  }
+
+  get log(): PartitionLog {
+    return this.#partition.log;
+  }
+
+  /** Made at first use: only coordinators ask whether they still lead. */
+  get check(): LeaderCheck {
+    this.#check ??= new LeaderCheck(this.#ports, this);
+    return this.#check;
+  }
+
+  /** See LeaderCheck.openQuestion. */
+  get openQuestion(): number | null {
+    return this.#check?.openQuestion ?? null;
+  }
+
+  /** Made for the first transaction. */
+  get verification(): Verification {
+    this.#verification ??= new Verification();
+    return this.#verification;
+  }
+
+  /** See Verification.expire. */
+  expireGuards(options: { nowMs: number; producerIdExpirationMs: number }): void {
+    this.#verification?.expire(options);
   }
 
   get isr(): IsrState {
     return this.#isr;
   }
 
-  get targets(): Iterable<PushTarget> {
-    return this.#targets.values();
+  /** There are more records for the followers. */
+  pushRecords(): void {
+    for (const { target } of this.#followers) target?.wake();
+  }
+
+  /** There is a new high watermark for them. */
+  pushMark(): void {
+    for (const { target } of this.#followers) target?.wakeMark();
+  }
+
+  ask(question: number): void {
+    for (const { target } of this.#followers) target?.ask(question);
   }
 
   /** The lowest log end that a follower gave in this epoch; null while one gave none. */
   get slowestEnd(): Offset | null {
     let slowest: Offset | null = this.#partition.log.logEnd;
-    for (const { logEnd } of this.#followers.values()) {
+    for (const { progress } of this.#followers) {
+      const { logEnd } = progress;
       if (logEnd === null) return null;
       if (logEnd < slowest) slowest = logEnd;
     }
@@ -124,13 +178,22 @@ export class Leadership {
   }
 
   progressOf(broker: BrokerId): FollowerProgress | undefined {
-    return this.#followers.get(broker);
+    return this.#follower(broker)?.progress;
   }
 
-  /** Members of the committed ISR that follow now and hold what stands at `from`, or would be given it next. */
+  #follower(broker: BrokerId): Follower | undefined {
+    for (const follower of this.#followers) if (follower.progress.broker === broker) return follower;
+    return undefined;
+  }
+
+  /**
+   * Members of the committed ISR that follow now and hold what stands at `from`, or would be given it next. Followers
+   * confirm their log start only where it differs from this one, so none is named for what is deleted here.
+   */
   followersAt(from: Offset): FollowerEnd[] {
+    if (from < this.#partition.log.logStart) return [];
     return this.#partition.row.isr.flatMap((broker) => {
-      const progress = this.#followers.get(broker);
+      const progress = this.progressOf(broker);
       if (progress === undefined || !progress.isAligned) return [];
       const { logEnd } = progress;
       if (logEnd === null || logEnd < from || this.deletion.startOf(broker) > from) return [];
@@ -141,7 +204,7 @@ export class Leadership {
   /** Neither in sync nor about to be: it was never, or not lately, at the end of the log. */
   isCatchingUp(broker: BrokerId): boolean {
     if (maximalIsr(this.#isr).includes(broker)) return false;
-    const progress = this.#followers.get(broker);
+    const progress = this.progressOf(broker);
     return progress !== undefined && lagMs(progress, this.#view()) > this.#ports.lagTimeMsMax();
   }
 
@@ -150,7 +213,7 @@ export class Leadership {
     const { row, log } = this.#partition;
     const offsets = Math.max(1, log.logEnd - log.copyStart);
     return row.adding.map((broker) => {
-      const end = Math.max(this.#followers.get(broker)?.logEnd ?? 0, log.copyStart);
+      const end = Math.max(this.progressOf(broker)?.logEnd ?? 0, log.copyStart);
       return { broker, bytes: Math.round((log.sizeBytes * (log.logEnd - end)) / offsets) };
     });
   }
@@ -166,16 +229,17 @@ export class Leadership {
     open: { brokerEpoch: BrokerEpoch; lastEpoch: LeaderEpoch; logEnd: Offset },
     target: PushTarget,
   ): Alignment | null {
-    const progress = this.#followers.get(broker);
-    if (progress === undefined) return null;
+    const follower = this.#follower(broker);
+    if (follower === undefined) return null;
+    this.#partition.stir();
     const alignment = alignmentOf(this.#logView(), open);
     const isAligned = alignment.kind === "aligned";
     const { brokerEpoch, logEnd } = open;
-    const after = afterOpen(progress, { brokerEpoch, logEnd, isAligned });
-    this.#followers.set(broker, after.progress);
-    this.#early.delete(broker);
-    this.#targets.get(broker)?.end();
-    this.#targets.set(broker, target);
+    const after = afterOpen(follower.progress, { brokerEpoch, logEnd, isAligned });
+    follower.progress = after.progress;
+    follower.early = null;
+    follower.target?.end();
+    follower.target = target;
     if (after.hasLostWrites) this.#reportLostWrites(broker, logEnd);
     this.deletion.reopened(broker);
     return alignment;
@@ -183,17 +247,19 @@ export class Leadership {
 
   /** A follower states its log end; `target` is the channel that the statement came by. */
   stated(broker: BrokerId, statement: LogEndStatement, target: PushTarget): void {
+    const follower = this.#follower(broker);
+    if (follower === undefined) return;
     // An older stream of the same epoch may still deliver statements: only the newest channel counts.
-    if (statement.leaderEpoch === this.epoch && this.#targets.get(broker) !== target) return;
-    this.#count(broker, statement);
+    if (statement.leaderEpoch === this.epoch && follower.target !== target) return;
+    this.#count(follower, statement);
   }
 
   /** The follower's stream broke or it closed the partition. */
   closed(broker: BrokerId, target: PushTarget): void {
-    if (this.#targets.get(broker) !== target) return;
-    this.#targets.delete(broker);
-    const progress = this.#followers.get(broker);
-    if (progress !== undefined) this.#followers.set(broker, afterClose(progress));
+    const follower = this.#follower(broker);
+    if (follower?.target !== target) return;
+    follower.target = null;
+    follower.progress = afterClose(afterQuiet(follower.progress, this.#view()));
   }
 
   /**
@@ -214,7 +280,7 @@ export class Leadership {
   /** Hides records from readers, and has the followers do so; `done` once all that live have, or with an error. */
   deleteBefore(offset: Offset, options: { timeoutMs: number }, done: DeletionDone): void {
     this.deletion.wait(offset, options, done);
-    for (const target of this.#targets.values()) target.wakeStart();
+    for (const { target } of this.#followers) target?.wakeStart();
   }
 
   /** More of the leader's own log counts. */
@@ -224,7 +290,7 @@ export class Leadership {
     const members = highWatermarkMembers(this.#isr, joining);
     const followerEnds: (Offset | null)[] = [];
     for (const broker of members) {
-      if (broker !== this.#ports.me) followerEnds.push(this.#followers.get(broker)?.logEnd ?? null);
+      if (broker !== this.#ports.me) followerEnds.push(this.progressOf(broker)?.logEnd ?? null);
     }
     const next = nextHighWatermark({
       previous: highWatermark,
@@ -242,21 +308,20 @@ export class Leadership {
     this.#isr = committedIsr(row.isr);
     this.#pausedUntilMs = 0;
     this.#addFollowers();
-    for (const broker of [...this.#followers.keys()]) {
-      if (!row.replicas.includes(broker)) this.#forget(broker);
-    }
-    for (const broker of left) if (this.mustAskStart(broker)) this.#targets.get(broker)?.wakeStart();
+    this.#forgetRemoved();
+    for (const broker of left) if (this.mustAskStart(broker)) this.#follower(broker)?.target?.wakeStart();
     this.advance();
     this.deletion.check();
+    this.#check?.review();
     this.#propose();
   }
 
   /** The rows of brokers changed: a statement may count that did not before, and a follower may be free to join. */
   onBrokers(): void {
-    if (this.#early.size > 0) {
-      const early = [...this.#early];
-      this.#early.clear();
-      for (const [broker, statement] of early) this.#count(broker, statement);
+    for (const follower of this.#followers) {
+      const { early } = follower;
+      follower.early = null;
+      if (early !== null) this.#count(follower, early);
     }
     this.advance();
     this.#propose();
@@ -270,6 +335,7 @@ export class Leadership {
     this.#pausedUntilMs = this.#ports.clock.monotonic() + REFUSED_PAUSE_MS;
     this.advance();
     this.deletion.check();
+    this.#check?.review();
   }
 
   /** A new session with a controller: messages of the earlier one may be lost. */
@@ -278,8 +344,23 @@ export class Leadership {
     this.#propose();
   }
 
-  /** Called a few times a second, because followers fall behind as time passes. */
+  /** Time alone changes nothing: no proposal is open, the ISR has everything, and no other replica follows. */
+  get isSettled(): boolean {
+    const { row, log } = this.#partition;
+    if (this.#isr.kind !== "committed" || row.adding.length > 0) return false;
+    return this.#followers.every(({ progress }) =>
+      row.isr.includes(progress.broker) ? hasAll(progress, log) : !progress.isAligned,
+    );
+  }
+
+  /** Followers that have everything are caught up at this moment. */
+  noteCaughtUp(): void {
+    for (const follower of this.#followers) follower.progress = afterQuiet(follower.progress, this.#view());
+  }
+
+  /** Called a few times a second unless `isSettled`, because followers fall behind as time passes. */
   tick(): void {
+    this.noteCaughtUp();
     const state = this.#isr;
     const nowMs = this.#ports.clock.monotonic();
     if (state.kind !== "committed" && nowMs - state.sentAtMs >= RESEND_MS) {
@@ -292,37 +373,44 @@ export class Leadership {
 
   /** The epoch is over for this broker: ends every channel and every wait. */
   end(): void {
-    for (const target of this.#targets.values()) target.end();
-    this.#targets.clear();
+    for (const follower of this.#followers) {
+      follower.target?.end();
+      follower.target = null;
+    }
     this.deletion.end();
+    this.#check?.end();
   }
 
   /** Every ISR member has synced all that its counted log end covers, with `flush.messages=1` in force there. */
   isEveryFollowerSynced(): boolean {
     return this.#partition.row.isr.every(
-      (broker) => broker === this.#ports.me || this.#followers.get(broker)?.isSynced === true,
+      (broker) => broker === this.#ports.me || this.progressOf(broker)?.isSynced === true,
     );
   }
 
   #addFollowers(): void {
     const { row } = this.#partition;
     for (const broker of row.replicas) {
-      if (broker === this.#ports.me || this.#followers.has(broker)) continue;
+      if (broker === this.#ports.me || this.#follower(broker) !== undefined) continue;
       const isInIsr = row.isr.includes(broker);
-      this.#followers.set(broker, newProgress(broker, { ...this.#view(), isInIsr }));
+      const progress = newProgress(broker, { ...this.#view(), isInIsr });
+      this.#followers = this.#followers.concat([{ progress, target: null, early: null }]);
     }
   }
 
-  #forget(broker: BrokerId): void {
-    this.#followers.delete(broker);
-    this.#early.delete(broker);
-    this.#targets.get(broker)?.end();
-    this.#targets.delete(broker);
+  #forgetRemoved(): void {
+    const { replicas } = this.#partition.row;
+    for (const follower of this.#followers) {
+      if (replicas.includes(follower.progress.broker)) continue;
+      this.#followers = this.#followers.filter((one) => one !== follower);
+      follower.target?.end();
+    }
   }
 
-  #count(broker: BrokerId, statement: LogEndStatement): void {
-    const progress = this.#followers.get(broker);
-    if (progress === undefined) return;
+  #count(follower: Follower, statement: LogEndStatement): void {
+    this.#partition.stir();
+    const { progress } = follower;
+    const { broker } = progress;
     const { log } = this.#partition;
     const brokerEpoch = brokerEpochOf(this.#ports.cluster, broker);
     const { logEnd } = statement;
@@ -336,12 +424,11 @@ export class Leadership {
       epochBefore: epochBefore(log, logEnd),
     });
     if (!counts) {
-      if (statement.leaderEpoch === this.epoch && statement.brokerEpoch > brokerEpoch)
-        this.#early.set(broker, statement);
+      if (statement.leaderEpoch === this.epoch && statement.brokerEpoch > brokerEpoch) follower.early = statement;
       return;
     }
     const after = afterLogEnd(progress, statement, this.#view());
-    this.#followers.set(broker, after.progress);
+    follower.progress = after.progress;
     if (after.hasLostWrites) this.#reportLostWrites(broker, logEnd);
     this.advance();
     if (this.#isr.kind === "committed" && !this.#isr.isr.includes(broker)) this.#propose();
@@ -392,30 +479,31 @@ export class Leadership {
   }
 
   /** Replicas that may lead next. */
-  #heirs(): readonly BrokerId[] {
+  heirs(): readonly BrokerId[] {
     const { elr, lost } = this.#partition.row;
     return [...maximalIsr(this.#isr), ...elr, ...lost];
   }
 
   /** Followers outside the ISR that have caught up and may join: the high watermark waits for them. */
   #joining(): readonly BrokerId[] {
-    if (this.#followers.size + 1 === maximalIsr(this.#isr).length) return NOBODY;
+    if (this.#followers.length + 1 === maximalIsr(this.#isr).length) return NOBODY;
     const members = maximalIsr(this.#isr);
     if (this.#ports.clock.monotonic() < this.#pausedUntilMs) return NOBODY;
-    return [...this.#followers.values()]
+    return this.#followers
+      .map(({ progress }) => progress)
       .filter((progress) => !members.includes(progress.broker) && this.#mayJoin(progress, ANY, ANY))
       .map((progress) => progress.broker);
   }
 
   /** Proposes to remove followers that lag, or to add followers that have caught up; one proposal at a time. */
   #propose(): void {
-    if (this.#isr.kind !== "committed") return;
+    if (this.#isr.kind !== "committed" || this.isSettled) return;
     const view = this.#view();
     if (view.nowMs < this.#pausedUntilMs) return;
     const { isr } = this.#isr;
     const { highWatermark } = this.#partition;
     const lagTimeMsMax = this.#ports.lagTimeMsMax();
-    const followers = [...this.#followers.values()];
+    const followers = this.#followers.map(({ progress }) => progress);
     const removed = followers
       .filter((progress) => isr.includes(progress.broker) && lagMs(progress, view) > lagTimeMsMax)
       .map((progress) => progress.broker);
@@ -451,7 +539,7 @@ export class Leadership {
 
   /** The broker epoch that a member showed here; of one that has not opened yet, what the metadata says. */
   #shownEpoch(broker: BrokerId): BrokerEpoch {
-    const shown = this.#followers.get(broker)?.brokerEpoch ?? -1;
+    const shown = this.progressOf(broker)?.brokerEpoch ?? -1;
     return shown >= 0 ? (shown as BrokerEpoch) : brokerEpochOf(this.#ports.cluster, broker);
   }
 

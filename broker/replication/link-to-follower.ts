@@ -3,12 +3,15 @@ import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerId, type Offset, type PartitionIndex, type TopicId, NO_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { writeAndGiveBack } from "#base/memory-pool.ts";
+import { LEADER_CHECK_FEATURE } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { Alignment } from "./alignment.ts";
 import { offsetAfter } from "./batch-walk.ts";
 import type { CopyThrottle } from "./copy-throttle.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
 import {
+  type CheckedFrame,
+  encodeCheck,
   encodeDataHeader,
   encodeEnded,
   encodeMarks,
@@ -103,6 +106,10 @@ class Channel implements PushTarget {
     this.link.sendStart(this);
   }
 
+  ask(question: number): void {
+    this.link.sendCheck(this, question);
+  }
+
   end(): void {
     this.isAligned = false;
     this.link.sendEnded(this);
@@ -190,6 +197,14 @@ export class LinkToFollower {
     this.#write(encodeStart({ handle: channel.frame.handle, logStart: channel.replica.log.logStart }));
   }
 
+  /** A follower of the first release cannot be asked: its leader takes it that it follows. */
+  sendCheck(channel: Channel, question: number): void {
+    if (this.#isClosed || !channel.isLive) return;
+    const { handle } = channel.frame;
+    if (this.#stream.features.has(LEADER_CHECK_FEATURE)) this.#write(encodeCheck({ handle, question }));
+    else this.#host.clock.soon(() => this.#onChecked({ kind: "checked", handle, question }));
+  }
+
   sendEnded(channel: Channel): void {
     this.#write(encodeEnded(channel.frame.handle));
   }
@@ -217,6 +232,8 @@ export class LinkToFollower {
         return this.#onStatement(frame);
       case "started":
         return this.#onStarted(frame);
+      case "checked":
+        return this.#onChecked(frame);
       case "close":
         return this.#onClose(frame.handle);
       case "ping":
@@ -254,6 +271,8 @@ export class LinkToFollower {
     if (!channel.isAligned) return;
     this.queue(channel);
     if (leadership.mustAskStart(this.follower)) this.sendStart(channel);
+    const question = leadership.openQuestion;
+    if (question !== null) this.sendCheck(channel, question);
   }
 
   /** Ends the follower's earlier channel for the partition: its statements came before this one. */
@@ -283,6 +302,11 @@ export class LinkToFollower {
   #onStarted({ handle, logStart }: StartedFrame): void {
     const channel = this.#channels.get(handle);
     if (channel?.isLive === true) channel.leadership?.started(this.follower, logStart);
+  }
+
+  #onChecked({ handle, question }: CheckedFrame): void {
+    const channel = this.#channels.get(handle);
+    if (channel?.isLive === true) channel.leadership?.check.answered(this.follower, question);
   }
 
   #onClose(handle: number): void {

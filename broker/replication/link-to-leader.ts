@@ -8,7 +8,9 @@ import type { Following } from "./following.ts";
 import { FrameBuffers } from "./frame-buffers.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
 import {
+  type CheckFrame,
   type DataFrame,
+  encodeChecked,
   encodeClose,
   encodeHello,
   encodeOpen,
@@ -266,6 +268,8 @@ export class LinkToLeader {
         return this.#onMarks(frame);
       case "start":
         return this.#onStart(frame);
+      case "check":
+        return this.#onCheck(frame);
       case "ended":
         return this.#onEnded(frame.handle);
       case "ping":
@@ -320,7 +324,8 @@ export class LinkToLeader {
     const copy = this.#copies.get(following);
     if (copy?.channel !== channel) return;
     copy.channel = null;
-    this.#openLater(following);
+    if (result === "unended") following.dropOpen(() => this.#open(following));
+    else this.#openLater(following);
   }
 
   #onMarks(frame: MarksFrame): void {
@@ -353,6 +358,13 @@ export class LinkToLeader {
     partition.keepLogStart(() => {
       if (this.#channels.get(handle) === channel) this.#write(encodeStarted({ handle, logStart }));
     });
+  }
+
+  /** No answer while the log is being cut: the next channel is asked again. */
+  #onCheck({ handle, question }: CheckFrame): void {
+    const channel = this.#channels.get(handle);
+    if (channel?.state !== "aligned" || !channel.following.isCopying) return;
+    this.#write(encodeChecked({ handle, question }));
   }
 
   #onEnded(handle: number): void {

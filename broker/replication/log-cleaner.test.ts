@@ -16,10 +16,11 @@ class Partition {
   readonly partition = 0;
   readonly config = { isCompacted: true, minCleanableDirtyRatio: 0.5 };
   readonly highWatermark = 9;
+  firstOpen = -1;
   readonly topic: string;
   need: Dirtiness | null;
   failure: Error | null = null;
-  readonly requests: Pick<CompactionRequest, "hashKey" | "keyBytesMax">[] = [];
+  readonly requests: CompactionRequest[] = [];
 
   constructor(topic: string, ratio: number, isOverdue = false) {
     this.topic = topic;
@@ -27,7 +28,9 @@ class Partition {
   }
 
   readonly log = {
+    producers: { firstUnstable: (): number => this.firstOpen },
     compaction: {
+      isDirty: true,
       dirtiness: async (): Promise<Dirtiness | null> => this.need,
       run: async (_: Compactor, request: CompactionRequest): Promise<CompactionRun> => {
         order.push(this.topic);
@@ -81,6 +84,13 @@ test("the dirtiest partition comes first, an overdue one before it, and one belo
   expect(order).toHaveLength(3);
   await clock.advance(1);
   expect(order.at(-1)).toBe("below");
+});
+
+test("a run ends at an open transaction, also when records were deleted beyond its start", async () => {
+  const partition = Object.assign(new Partition("t", 1), { firstOpen: 2, lastStableOffset: 5 });
+  cleanerOf([partition]);
+  await clock.advance(BACKOFF_MS);
+  expect(partition.requests).toMatchObject([{ lastStableOffset: 2 }]);
 });
 
 test("each run hashes under another key", async () => {

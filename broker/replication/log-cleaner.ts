@@ -1,5 +1,6 @@
 import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
+import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import type { Compactor } from "#ports/compactor.ts";
@@ -88,7 +89,7 @@ export class LogCleaner {
     await this.#attempt(replica, async () => {
       const { keyBytesMax, bytesPerSecond } = this.#options.limits();
       const limits = { keyBytesMax, bytesPerSecond, hashKey: this.#hashKey() };
-      const request = { ...limits, highWatermark: replica.highWatermark, nowMs: this.#clock.now() };
+      const request = { ...limits, lastStableOffset: decidedEnd(replica), nowMs: this.#clock.now() };
       this.#note(await replica.log.compaction.run(this.#options.compactor, request));
     });
     return true;
@@ -96,7 +97,8 @@ export class LogCleaner {
 
   async #dirtiest(): Promise<Replica | null> {
     const { isLeftAlone } = this.#options;
-    const isCleaned = ({ topic, config }: Replica): boolean => config.isCompacted && !isLeftAlone(topic);
+    const isCleaned = ({ topic, config, log }: Replica): boolean =>
+      config.isCompacted && log.compaction.isDirty && !isLeftAlone(topic);
     const replicas = [...this.#options.replicas()].filter(isCleaned);
     for (const paused of this.#pausedUntilMs.keys()) if (!replicas.includes(paused)) this.#pausedUntilMs.delete(paused);
     let most: { replica: Replica; dirtiness: Dirtiness } | null = null;
@@ -114,8 +116,8 @@ export class LogCleaner {
     return most?.replica ?? null;
   }
 
-  #dirtinessOf({ log, highWatermark }: Replica): Promise<Dirtiness | null> {
-    return log.compaction.dirtiness({ highWatermark, nowMs: this.#clock.now() });
+  #dirtinessOf(replica: Replica): Promise<Dirtiness | null> {
+    return replica.log.compaction.dirtiness({ lastStableOffset: decidedEnd(replica), nowMs: this.#clock.now() });
   }
 
   /** Undefined when `work` failed: then the replica is left alone for a while. */
@@ -151,3 +153,12 @@ export class LogCleaner {
 
 const isBefore = (one: Dirtiness, other: Dirtiness): boolean =>
   one.isOverdue === other.isOverdue ? one.ratio > other.ratio : one.isOverdue;
+
+/**
+ * The last stable offset, even where it lies below the log start. Records of an open transaction must replace nothing
+ * there either: a deletion that was not confirmed yet is undone by a restart.
+ */
+function decidedEnd({ log, highWatermark }: Replica): Offset {
+  const unstable = log.producers.firstUnstable(highWatermark);
+  return unstable < 0 ? highWatermark : lowerOffset(unstable, highWatermark);
+}

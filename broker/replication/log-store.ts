@@ -40,6 +40,8 @@ export interface LogStore {
   remove(name: StoredName): Promise<void>;
   /** Keeps the folder of a closed log under a name that no partition has. */
   setAside(name: StoredName): Promise<void>;
+  /** Closes the files that nobody has used since the last call. */
+  closeUnused(): Promise<void>;
   /** Writes the checkpoints of all partitions. */
   checkpoint(partitions: readonly CheckpointSource[]): Promise<void>;
 }

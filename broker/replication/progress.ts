@@ -143,11 +143,22 @@ export function afterLogEnd(
   };
 }
 
+/**
+ * Time has passed. A follower that has everything states nothing, and stays caught up while its channel is open.
+ * Otherwise the first record after a pause would find it behind for as long as the pause was.
+ */
+export const afterQuiet = (progress: FollowerProgress, leader: LeaderView): FollowerProgress =>
+  progress.isAligned && hasAll(progress, leader) ? { ...progress, caughtUpAtMs: leader.nowMs } : progress;
+
+/** The follower has stated the leader's own log end. */
+export const hasAll = ({ logEnd }: FollowerProgress, leader: Pick<LeaderView, "logEnd">): boolean =>
+  logEnd !== null && logEnd >= leader.logEnd;
+
 /** After the channel ended. What the follower stated still counts, but no later statement does until it opens again. */
 export const afterClose = (progress: FollowerProgress): FollowerProgress => ({ ...progress, isAligned: false });
 
 /** Milliseconds since the follower last had everything; 0 while it has. */
 export function lagMs(progress: FollowerProgress, leader: LeaderView): number {
-  if (progress.logEnd !== null && progress.logEnd >= leader.logEnd) return 0;
+  if (hasAll(progress, leader)) return 0;
   return leader.nowMs - progress.caughtUpAtMs;
 }

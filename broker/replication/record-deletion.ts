@@ -1,5 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, type Offset, NO_OFFSET } from "#base/ids.ts";
+import { NO_ITEMS } from "#base/nothing.ts";
 import { NONE, REQUEST_TIMED_OUT } from "./commit-waiters.ts";
 import type { Deadline, Deadlines } from "./deadlines.ts";
 
@@ -30,9 +31,9 @@ interface Wait {
 export class RecordDeletion {
   readonly #ports: DeletionPorts;
   readonly #partition: DeletionPartition;
-  /** Where followers have confirmed that their logs begin, in this leader epoch. */
-  readonly #starts = new Map<BrokerId, Offset>();
-  readonly #waits = new Set<Wait>();
+  /** Where followers have confirmed that their logs begin, in this leader epoch; null while none has. */
+  #starts: Map<BrokerId, Offset> | null = null;
+  #waits: readonly Wait[] = NO_ITEMS;
   /** Records below this offset are deleted. */
   #deletedEnd: Offset;
 
@@ -43,25 +44,26 @@ export class RecordDeletion {
   }
 
   get isWaiting(): boolean {
-    return this.#waits.size > 0;
+    return this.#waits.length > 0;
   }
 
   wait(offset: Offset, options: { timeoutMs: number }, done: DeletionDone): void {
     if (offset > this.#deletedEnd) this.#deletedEnd = offset;
     const wait: Wait = { offset, done, deadline: null };
     wait.deadline = this.#ports.deadlines.after(options.timeoutMs, () => this.#end(wait, REQUEST_TIMED_OUT));
-    this.#waits.add(wait);
+    this.#waits = [...this.#waits, wait];
     this.check();
   }
 
   started(broker: BrokerId, logStart: Offset): void {
+    this.#starts ??= new Map();
     this.#starts.set(broker, logStart);
     this.check();
   }
 
   /** Where the follower has confirmed that its log begins; −1 when it has not. */
   startOf(broker: BrokerId): Offset {
-    return this.#starts.get(broker) ?? NO_OFFSET;
+    return this.#starts?.get(broker) ?? NO_OFFSET;
   }
 
   /** Whether the follower keeps deleted records hidden, even after a crash. */
@@ -71,19 +73,19 @@ export class RecordDeletion {
 
   /** The follower may be a new process: it has to confirm its log start again. */
   reopened(broker: BrokerId): void {
-    this.#starts.delete(broker);
+    this.#starts?.delete(broker);
   }
 
   /** Ends the waits that are over. Called when a log start was confirmed, or when other replicas may lead next. */
   check(): void {
-    if (this.#waits.size === 0) return;
+    if (this.#waits.length === 0) return;
     const lowWatermark = this.#lowWatermark();
-    for (const wait of [...this.#waits]) if (wait.offset <= lowWatermark) this.#end(wait, NONE, lowWatermark);
+    for (const wait of this.#waits) if (wait.offset <= lowWatermark) this.#end(wait, NONE, lowWatermark);
   }
 
   /** The leadership ends: every wait fails. */
   end(): void {
-    for (const wait of [...this.#waits]) this.#end(wait, kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    for (const wait of this.#waits) this.#end(wait, kafkaErrors.NOT_LEADER_OR_FOLLOWER);
   }
 
   #lowWatermark(): Offset {
@@ -97,7 +99,7 @@ export class RecordDeletion {
   }
 
   #end(wait: Wait, errorCode: number, lowWatermark = NO_OFFSET): void {
-    this.#waits.delete(wait);
+    this.#waits = this.#waits.filter((one) => one !== wait);
     wait.deadline?.cancel();
     wait.done(errorCode, lowWatermark);
   }

@@ -1,5 +1,23 @@
 import type { Offset } from "#base/ids.ts";
 
+/**
+ * Stands for a question to a transaction's coordinator, about the first batch that a partition gets of it. It holds for
+ * one append, unless the transaction ends before that.
+ */
+export interface VerificationGuard {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+}
+
+export interface AppendOptions {
+  readonly acks: -1 | 0 | 1;
+  readonly nowMs: number;
+  /** Of an `unverified` answer for the same batch, once the coordinator has the partition in the transaction. */
+  readonly guard?: VerificationGuard | undefined;
+  /** With 2 a producer that the partition does not know must begin at sequence 0 (KIP-890). 0 when left out. */
+  readonly transactionVersion?: number | undefined;
+}
+
 export type AppendResult =
   | {
       readonly kind: "appended";
@@ -19,7 +37,18 @@ export type AppendResult =
     }
   | { readonly kind: "refused"; readonly errorCode: number }
   /** Appends are held for a moment: call `whenReleased` and append again then. Nothing was done. */
-  | { readonly kind: "held" };
+  | { readonly kind: "held" }
+  /**
+   * The batch would open a transaction here. Nothing was done: ask the transaction's coordinator whether the partition
+   * takes part, then append again with this guard. Refused with INVALID_TXN_STATE when the transaction ended meanwhile.
+   */
+  | { readonly kind: "unverified"; readonly guard: VerificationGuard };
+
+/** A transaction whose records do not count, from `firstOffset` to the marker of its producer. */
+export interface AbortedTransaction {
+  readonly producerId: number;
+  readonly firstOffset: Offset;
+}
 
 export interface ReadOptions {
   readonly maxBytes: number;
@@ -27,15 +56,24 @@ export interface ReadOptions {
   readonly diskBytesMax?: number;
   /** Of a follower, too, once it has met its leader; else of the leader only. */
   readonly ofFollower?: boolean;
-  /** Consumers read below the high watermark. */
-  readonly upTo: "highWatermark" | "logEnd";
+  /** Consumers read below the high watermark; with read committed, below the last stable offset. */
+  readonly upTo: "highWatermark" | "stable" | "logEnd";
 }
 
 export type ReadResult =
   | {
       readonly kind: "records";
       readonly chunks: readonly Uint8Array[];
+      /** Of "stable" reads: the aborted transactions with a record or marker in `chunks`, by rising first offset. */
+      readonly aborted: readonly AbortedTransaction[];
       readonly highWatermark: Offset;
+      readonly lastStableOffset: Offset;
       readonly logStart: Offset;
     }
-  | { readonly kind: "refused"; readonly errorCode: number; readonly highWatermark: Offset; readonly logStart: Offset };
+  | {
+      readonly kind: "refused";
+      readonly errorCode: number;
+      readonly highWatermark: Offset;
+      readonly lastStableOffset: Offset;
+      readonly logStart: Offset;
+    };

@@ -10,6 +10,7 @@ import {
   FIRST_OFFSET,
 } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { Turnstile } from "#base/turnstile.ts";
 import type {
   CopyProgress,
   HandOver,
@@ -29,23 +30,25 @@ import type { Following } from "./following.ts";
 import { LinkToLeader, type LinkToLeaderHost } from "./link-to-leader.ts";
 import { LinkToFollower, type LinkToFollowerHost } from "./link-to-follower.ts";
 import { epochBefore } from "./leader-epochs.ts";
-import type { LogStore, StoredName, StoredPartition } from "./log-store.ts";
-import { Replica, type ReplicaHost } from "./replica.ts";
+import type { StoredName, StoredPartition } from "./log-store.ts";
+import { Replica } from "./replica.ts";
+import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaTable } from "./replica-table.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { TopicTraffics } from "./topic-traffic.ts";
+import { Upkeep, type UpkeepOptions } from "./upkeep.ts";
 
 const TICK_MS = 500;
-const CHECKPOINT_MS = 5000;
 const COPY_PROGRESS_MS = 2000;
 /** A folder that could not be opened is tried again after this time: somebody may have repaired it. */
 const OPEN_AGAIN_MS = 30_000;
+/** Folders that are made, closed or removed at a time. Thousands at once would only fill the memory. */
+const FOLDERS_AT_ONCE = 128;
 
-export interface ReplicaManagerOptions {
+export interface ReplicaManagerOptions extends UpkeepOptions {
   readonly me: BrokerId;
   readonly cluster: ClusterView & CopiesView;
   readonly controller: ControllerLink;
-  readonly logs: LogStore;
   /** "" until this broker is registered. */
   clusterId(): string;
   /** Of this process; −1 until it is registered. */
@@ -58,16 +61,12 @@ export interface ReplicaManagerOptions {
   readonly copyRates: CopyRates;
   /** `replica.selector.class`, as in force now, sends consumers to followers. */
   followersServeReads(): boolean;
-  /** `log.retention.check.interval.ms`. */
-  readonly retentionCheckMs: number;
-  /** `producer.id.expiration.ms`. */
-  readonly producerIdExpirationMs: number;
   /** A disk failed: the process must say so and end. Called at most once. */
   onStorageFailure(error: unknown): void;
 }
 
 /** Every partition that this broker hosts, and its streams with the other brokers. */
-export class ReplicaManager implements ReplicaHost, LinkToFollowerHost, LinkToLeaderHost {
+export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost, LinkToLeaderHost {
   readonly me: BrokerId;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -81,6 +80,7 @@ export class ReplicaManager implements ReplicaHost, LinkToFollowerHost, LinkToLe
   readonly #table = new ReplicaTable();
   /** Work on one folder, by topic and partition, so that a re-created topic finds it free. */
   readonly #folders = new Map<string, SerialQueue>();
+  readonly #folderTurns = new Turnstile(FOLDERS_AT_ONCE);
   readonly #beingOpened = new Map<string, StoredName>();
   /** When folders that could not be opened are tried again. */
   readonly #retries = new Map<string, Timer>();
@@ -90,9 +90,10 @@ export class ReplicaManager implements ReplicaHost, LinkToFollowerHost, LinkToLe
   readonly #linksToFollowers = new Set<LinkToFollower>();
   readonly #linksToLeaders = new Map<BrokerId, LinkToLeader>();
   readonly #timers: Timer[] = [];
+  /** The replicas that time may change. All others cost nothing while nobody uses them. */
+  readonly #restless = new Set<Replica>();
+  readonly #upkeep: Upkeep;
   #attempts = 0;
-  #isCheckpointing = false;
-  #isRetaining = false;
   #hasFailed = false;
   #isStopped = false;
 
@@ -107,6 +108,7 @@ export class ReplicaManager implements ReplicaHost, LinkToFollowerHost, LinkToLe
     this.cluster = options.cluster;
     this.controller = options.controller;
     this.#options = options;
+    this.#upkeep = new Upkeep(this, options);
   }
 
   /** Opens and recovers what is on disk; to be awaited before registration, which names the damaged partitions. */
@@ -121,9 +123,8 @@ export class ReplicaManager implements ReplicaHost, LinkToFollowerHost, LinkToLe
     this.#timers.push(
       every(this.clock, TICK_MS, () => this.#tick()),
       every(this.clock, COPY_PROGRESS_MS, () => this.#sayCopyProgress()),
-      every(this.clock, CHECKPOINT_MS, () => void this.#checkpoint()),
-      every(this.clock, this.#options.retentionCheckMs, () => void this.#applyRetention()),
     );
+    this.#upkeep.start();
   }
 
   /** The replica of a partition, when it is hosted here and its log is open. */
@@ -250,37 +251,22 @@ export class ReplicaManager implements ReplicaHost, LinkToFollowerHost, LinkToLe
     for (const link of this.#linksToLeaders.values()) link.stop();
     for (const link of [...this.#linksToFollowers]) link.close();
     const replicas = [...this.#table.all()];
-    await Promise.all(replicas.map((replica) => replica.close()));
+    for (const replica of replicas) replica.retire();
+    await Promise.all(replicas.map((replica) => this.#folderTurns.pass(() => replica.close())));
+    // A log that is being removed was not synced: its folder has to be gone before the stop counts as clean.
+    await Promise.all([...this.#folders.values()].map((queue) => new Promise<void>((resolve) => queue.run(resolve))));
+    // Checkpoints went on until here: a stop that is cut short by a kill has not synced its logs in vain.
+    this.#upkeep.stop();
     this.deadlines.stop();
     await this.#options.logs.checkpoint(replicas);
   }
 
+  keepTicking(replica: Replica): void {
+    this.#restless.add(replica);
+  }
+
   #tick(): void {
-    for (const replica of this.#table.all()) replica.tick();
-  }
-
-  async #checkpoint(): Promise<void> {
-    if (this.#isCheckpointing || this.#isStopped) return;
-    this.#isCheckpointing = true;
-    try {
-      await this.#options.logs.checkpoint([...this.#table.all()]);
-    } catch (error) {
-      this.onStorageFailure(error);
-    } finally {
-      this.#isCheckpointing = false;
-    }
-  }
-
-  /** One log after the other: there is time until the next check. */
-  async #applyRetention(): Promise<void> {
-    if (this.#isRetaining) return;
-    this.#isRetaining = true;
-    const { producerIdExpirationMs } = this.#options;
-    for (const replica of [...this.#table.all()]) {
-      if (this.#isStopped) break;
-      await replica.applyRetention({ nowMs: this.clock.now(), producerIdExpirationMs });
-    }
-    this.#isRetaining = false;
+    for (const replica of this.#restless) if (replica.tick() === "settled") this.#restless.delete(replica);
   }
 
   #onPartition(row: PartitionRow): void {
@@ -356,10 +342,10 @@ export class ReplicaManager implements ReplicaHost, LinkToFollowerHost, LinkToLe
     return row?.replicas.includes(this.me) === true ? row : undefined;
   }
 
-  #add(stored: StoredPartition): Replica {
-    const config = this.#options.logConfig(stored.topic);
-    const traffic = this.traffics.add(stored.topic);
-    const replica = new Replica(this, { ...stored, config, traffic });
+  #add({ topic, topicId, partition, log, highWatermark }: StoredPartition): Replica {
+    const config = this.#options.logConfig(topic);
+    const traffic = this.traffics.add(topic);
+    const replica = new Replica(this, { topic, topicId, partition, log, highWatermark, config, traffic });
     this.#table.add(replica);
     return replica;
   }
@@ -422,7 +408,7 @@ export class ReplicaManager implements ReplicaHost, LinkToFollowerHost, LinkToLe
   /** How far the copies are that leaders here feed. */
   #sayCopyProgress(): void {
     const partitions: CopyProgress["partitions"][number][] = [];
-    for (const { leadership, topicId, partition } of this.#table.all()) {
+    for (const { leadership, topicId, partition } of this.#restless) {
       const missing = leadership?.missingBytes() ?? [];
       if (leadership === null || missing.length === 0) continue;
       partitions.push({ topicId, partition, leaderEpoch: leadership.epoch, missing });
@@ -442,7 +428,7 @@ export class ReplicaManager implements ReplicaHost, LinkToFollowerHost, LinkToLe
   #remove(replica: Replica): Promise<void> {
     this.#drop(replica);
     // At once, even while its folder is busy: a leader must hear nothing about data that is about to go.
-    const closed = replica.close();
+    const closed = replica.close({ isDoomed: true });
     return new Promise((resolve) => {
       this.#inFolder(replica, async () => {
         await closed;
@@ -466,10 +452,10 @@ export class ReplicaManager implements ReplicaHost, LinkToFollowerHost, LinkToLe
     const key = `${name.topic}-${name.partition}`;
     let queue = this.#folders.get(key);
     if (queue === undefined) {
-      queue = new SerialQueue((error) => this.onStorageFailure(error));
+      queue = new SerialQueue(this);
       this.#folders.set(key, queue);
     }
-    queue.run(work);
+    queue.run(() => this.#folderTurns.pass(work));
     const done = queue;
     queue.run(() => {
       if (this.#folders.get(key) === done && done.isIdleAfterThis) this.#folders.delete(key);

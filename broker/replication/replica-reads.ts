@@ -1,15 +1,17 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
-import type { Offset } from "#base/ids.ts";
+import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { beginsEmpty, readRecords } from "../storage/record-read.ts";
-import type { ReadOptions, ReadResult } from "./replica-answers.ts";
+import { offsetAfter } from "./batch-walk.ts";
+import type { AbortedTransaction, ReadOptions, ReadResult } from "./replica-answers.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
 
 /** The replica that is read, as it is now. */
 interface ReadReplica {
-  readonly log: Pick<PartitionLog, "logStart" | "logEnd" | "readTail" | "read">;
+  readonly log: Pick<PartitionLog, "logStart" | "logEnd" | "readTail" | "read" | "aborted">;
   readonly highWatermark: Offset;
+  readonly lastStableOffset: Offset;
   readonly isLeading: boolean;
   /** The disk does not give back what was written. */
   reportUnreadable(error: TidemarkError): void;
@@ -19,6 +21,8 @@ interface Bounds {
   readonly endOffset: Offset;
   readonly maxBytes: number;
 }
+
+const NONE: readonly AbortedTransaction[] = [];
 
 /** Copies, because a follower reuses the memory of records once they are written. */
 const copied = (chunks: readonly Uint8Array[]): Uint8Array[] => chunks.map((chunk) => chunk.slice());
@@ -54,7 +58,7 @@ export class ReplicaReads {
    * Whole batches from the one that holds `from` on; in the same turn when memory has them. Those in front that have no
    * records are left out while a record follows. Empty between the bound and the log end; OFFSET_OUT_OF_RANGE beyond,
    * but OFFSET_NOT_AVAILABLE of a follower, whose leader may have more; KAFKA_STORAGE_ERROR where the disk does not
-   * give back what was written.
+   * give back what was written. Reads up to "stable" also say which of the transactions in them were aborted.
    */
   read(from: Offset, options: ReadOptions): ReadResult | Promise<ReadResult> {
     const { log, highWatermark, isLeading } = this.#replica;
@@ -63,12 +67,18 @@ export class ReplicaReads {
     if (from < log.logStart) return this.#refused(kafkaErrors.OFFSET_OUT_OF_RANGE);
     if (from > log.logEnd)
       return this.#refused(isLeading ? kafkaErrors.OFFSET_OUT_OF_RANGE : kafkaErrors.OFFSET_NOT_AVAILABLE);
-    const endOffset = options.upTo === "highWatermark" ? highWatermark : log.logEnd;
+    const isStable = options.upTo === "stable";
+    const committedEnd = isStable ? this.#replica.lastStableOffset : highWatermark;
+    const endOffset = options.upTo === "logEnd" ? log.logEnd : committedEnd;
     if (from >= endOffset) return this.#records([]);
     const maxBytes = Math.min(options.maxBytes, options.diskBytesMax ?? options.maxBytes);
     const chunks = log.readTail(from, { endOffset, maxBytes: isLeading ? options.maxBytes : maxBytes });
-    if (chunks === null || beginsEmpty(chunks)) return this.#readDisk(from, { endOffset, maxBytes });
-    return this.#records(isLeading ? chunks : copied(chunks));
+    const last = isStable ? chunks?.at(-1) : undefined;
+    const aborted = last === undefined ? NONE : log.aborted.inMemory(from, () => offsetAfter(last));
+    if (chunks === null || aborted === null || beginsEmpty(chunks)) {
+      return this.#readDisk(from, { endOffset, maxBytes }, { isStable });
+    }
+    return this.#records(isLeading ? chunks : copied(chunks), aborted);
   }
 
   /** The log as a follower reads it for consumers. */
@@ -81,12 +91,22 @@ export class ReplicaReads {
     return { read };
   }
 
-  async #readDisk(from: Offset, bounds: Bounds): Promise<ReadResult> {
+  async #readDisk(from: Offset, bounds: Bounds, { isStable }: { isStable: boolean }): Promise<ReadResult> {
     const term = this.#term;
+    const { aborted } = this.#replica.log;
+    const { endOffset } = bounds;
     try {
-      const chunks = await readRecords(this.#replica.isLeading ? this.#replica.log : this.#copies, from, bounds);
-      // The log was closed or cut during the read: the client looks for the leader again.
-      return term === this.#term ? this.#records(chunks) : this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+      for (;;) {
+        const { version } = aborted;
+        const chunks = await readRecords(this.#replica.isLeading ? this.#replica.log : this.#copies, from, bounds);
+        const last = isStable ? chunks.at(-1) : undefined;
+        const found =
+          last === undefined ? NONE : await aborted.between(from, lowerOffset(offsetAfter(last), endOffset));
+        // The log was closed or cut during the read: the client looks for the leader again.
+        if (term !== this.#term) return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+        // Compaction removes aborted records, and what is known of them: the two must be of one time.
+        if (!isStable || version === aborted.version) return this.#records(chunks, found);
+      }
     } catch (error) {
       if (term !== this.#term) return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
       if (!isTidemarkError(error)) throw error;
@@ -95,14 +115,14 @@ export class ReplicaReads {
     }
   }
 
-  #records(chunks: readonly Uint8Array[]): ReadResult {
-    const { highWatermark, log } = this.#replica;
+  #records(chunks: readonly Uint8Array[], aborted: readonly AbortedTransaction[] = NONE): ReadResult {
+    const { highWatermark, lastStableOffset, log } = this.#replica;
     for (const chunk of chunks) this.#traffic.bytesOut += chunk.length;
-    return { kind: "records", chunks, highWatermark, logStart: log.logStart };
+    return { kind: "records", chunks, aborted, highWatermark, lastStableOffset, logStart: log.logStart };
   }
 
   #refused(errorCode: number): ReadResult {
-    const { highWatermark, log } = this.#replica;
-    return { kind: "refused", errorCode, highWatermark, logStart: log.logStart };
+    const { highWatermark, lastStableOffset, log } = this.#replica;
+    return { kind: "refused", errorCode, highWatermark, lastStableOffset, logStart: log.logStart };
   }
 }

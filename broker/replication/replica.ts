@@ -12,22 +12,27 @@ import {
 } from "#base/ids.ts";
 import type { HandOver, HandOverVoid, IsrRefused } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { LogConfig } from "../storage/log-config.ts";
+import { endMarker, type TransactionEnd } from "../wire/end-marker.ts";
+import { type LogConfig, mustSync } from "../storage/log-config.ts";
+import type { LogListener } from "../storage/log-core.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { AppendHold } from "./append-hold.ts";
 import { CommitWaiters } from "./commit-waiters.ts";
 import { type FollowedPartition, Following } from "./following.ts";
 import { HandOverWatch } from "./hand-over.ts";
 import { epochBefore, leaderEpochStanding } from "./leader-epochs.ts";
-import { type FollowerEnd, type LeaderPorts, Leadership, type LedPartition } from "./leadership.ts";
+import { type FollowerEnd, Leadership, type LedPartition } from "./leadership.ts";
 import type { DeletionDone } from "./record-deletion.ts";
-import type { AppendResult, ReadOptions, ReadResult } from "./replica-answers.ts";
+import type { AppendOptions, AppendResult, ReadOptions, ReadResult } from "./replica-answers.ts";
+import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaReads } from "./replica-reads.ts";
 import { SavedStart } from "./saved-start.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { SyncedReport } from "./synced-report.ts";
 import { countIsrChange, type TopicTraffic } from "./topic-traffic.ts";
 
+const NOT_LEADER: AppendResult = { kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
+const NOT_ENOUGH_REPLICAS: AppendResult = { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
 /** DeleteRecords names the high watermark by this offset. */
 const TO_HIGH_WATERMARK = -1 as Offset;
 /** Appends are held while more bytes than this wait for the disk, until half of them are written. */
@@ -52,35 +57,21 @@ export interface ReplicaListener {
   onReplicaChange(): void;
 }
 
-/** What a replica needs of its broker. */
-export interface ReplicaHost extends LeaderPorts {
-  /** Copies from the leader from now on, until `unfollow`. */
-  follow(following: Following): void;
-  unfollow(following: Following): void;
-  /** Tells the leader how much of a follower's log may be acknowledged. */
-  stateLogEnd(following: Following): void;
-  /** Tells the leader that a follower has removed old records, so that it sends no consumer there for them. */
-  stateLogStart(following: Following): void;
-  /** Makes the replica's high watermark, which was just lowered, the one that a restart begins with. */
-  checkpoint(replica: Replica): Promise<void>;
-  /** A disk failed: the process must end. */
-  onStorageFailure(error: unknown): void;
-}
-
 /** One partition on this broker: its log, its role, and what of it is committed. */
-export class Replica implements LedPartition, FollowedPartition {
+export class Replica implements LedPartition, FollowedPartition, LogListener {
   readonly topic: string;
   readonly topicId: TopicId;
   readonly partition: PartitionIndex;
   readonly log: PartitionLog;
   readonly #traffic: TopicTraffic;
-  readonly #host: ReplicaHost;
+  readonly #host: ReplicaHost<Replica>;
   readonly #queue: SerialQueue;
   readonly #hold = new AppendHold();
-  readonly #commitWaiters: CommitWaiters;
-  readonly #writeWaiters: CommitWaiters;
-  readonly #listeners = new Set<ReplicaListener>();
-  readonly #handOver: HandOverWatch;
+  /** These four are made at first use: most of a broker's partitions need few of them. */
+  #commitWaiters: CommitWaiters | null = null;
+  #writeWaiters: CommitWaiters | null = null;
+  #listeners: Set<ReplicaListener> | null = null;
+  #handOver: HandOverWatch | null = null;
   readonly #reads: ReplicaReads;
   readonly #savedStart: SavedStart;
   readonly #syncedReport: SyncedReport;
@@ -88,10 +79,11 @@ export class Replica implements LedPartition, FollowedPartition {
   #row: PartitionRow | null = null;
   #role: Role = { kind: "opening" };
   #highWatermark: Offset;
+  #isTicking = false;
   #isClosed = false;
 
   constructor(
-    host: ReplicaHost,
+    host: ReplicaHost<Replica>,
     of: {
       topic: string;
       topicId: TopicId;
@@ -111,15 +103,11 @@ export class Replica implements LedPartition, FollowedPartition {
     this.#traffic = of.traffic;
     this.#config = of.config;
     this.#highWatermark = clamp(of.highWatermark, of.log);
-    this.#queue = new SerialQueue((error) => host.onStorageFailure(error));
-    this.#commitWaiters = new CommitWaiters(host.deadlines);
-    this.#writeWaiters = new CommitWaiters(host.deadlines);
-    this.#handOver = new HandOverWatch(host, this.#hold);
+    this.#queue = new SerialQueue(host);
     this.#reads = new ReplicaReads(this, of.traffic);
-    this.#savedStart = new SavedStart(of.log, () => host.checkpoint(this));
+    this.#savedStart = new SavedStart(of.log);
     this.#syncedReport = new SyncedReport(host.controller);
-    this.log.onAckable = () => this.#onAckable();
-    this.log.onFailure = (error) => host.onStorageFailure(error);
+    this.log.listen(this);
   }
 
   /** The newest row accepted; null before the first. */
@@ -138,6 +126,11 @@ export class Replica implements LedPartition, FollowedPartition {
 
   get highWatermark(): Offset {
     return this.#highWatermark;
+  }
+
+  /** Everything below is committed, and of transactions that have ended. It moves with the high watermark only. */
+  get lastStableOffset(): Offset {
+    return this.log.lastStableOffset(this.#highWatermark);
   }
 
   /** −1 before the first row. */
@@ -178,25 +171,53 @@ export class Replica implements LedPartition, FollowedPartition {
    * Appends one validated batch, which then belongs to the log. Records get their offsets in the order of the calls.
    * With acks=all the batch is refused with NOT_ENOUGH_REPLICAS while the ISR is below minIsr.
    */
-  append(batch: Uint8Array, options: { acks: -1 | 0 | 1; nowMs: number }): AppendResult {
-    const row = this.#row;
-    if (this.#role.kind !== "leader" || row === null) {
-      return { kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
-    }
-    const { leadership } = this.#role;
-    if (this.#hold.isClosed) return { kind: "held" };
-    if (options.acks === -1 && row.isr.length < row.minIsr)
-      return { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
-    const { log } = this;
-    const check = log.producers.check(batch, 0);
+  append(batch: Uint8Array, options: AppendOptions): AppendResult {
+    const { leadership, log } = this;
+    if (leadership === null) return NOT_LEADER;
+    const obstacle = this.#obstacle(options.acks);
+    if (obstacle !== null) return obstacle;
+    const check = log.producers.check(batch, 0, options.transactionVersion);
     if (check.kind === "refused") return check;
     if (check.kind === "duplicate") {
       const { kind, baseOffset, lastOffset, timestampMs } = check;
       const logAppendTimeMs = this.#config.timestampType === "LogAppendTime" ? timestampMs : -1;
       return { kind, baseOffset, lastOffset, logAppendTimeMs, logStart: log.logStart };
     }
-    const appended = log.appendAsLeader(batch, { leaderEpoch: leadership.epoch, nowMs: options.nowMs });
-    for (const target of leadership.targets) target.wake();
+    if (check.kind === "begins") {
+      const unverified = leadership.verification.begin(batch, options);
+      if (unverified !== null) return unverified;
+    }
+    return this.#append(leadership, batch, options.nowMs);
+  }
+
+  /**
+   * Appends the marker that ends a transaction here. The same end may come again and succeeds again. Refused like a
+   * batch with acks=all, and with TRANSACTION_COORDINATOR_FENCED or INVALID_PRODUCER_EPOCH when a newer coordinator or
+   * producer is known.
+   */
+  appendEnd(end: TransactionEnd, options: { nowMs: number; transactionVersion: number }): AppendResult {
+    const { leadership } = this;
+    if (leadership === null) return NOT_LEADER;
+    const obstacle = this.#obstacle(-1);
+    if (obstacle !== null) return obstacle;
+    const errorCode = this.log.producers.checkEnd(end, options.transactionVersion);
+    if (errorCode !== 0) return { kind: "refused", errorCode };
+    leadership.verification.ended(end, options.transactionVersion);
+    return this.#append(leadership, endMarker(end, options.nowMs), options.nowMs);
+  }
+
+  /** Why a leader appends nothing now; null when it may. */
+  #obstacle(acks: AppendOptions["acks"]): AppendResult | null {
+    if (this.#hold.isClosed) return { kind: "held" };
+    const { isr, minIsr } = this.row;
+    return acks === -1 && isr.length < minIsr ? NOT_ENOUGH_REPLICAS : null;
+  }
+
+  #append(leadership: Leadership, batch: Uint8Array, nowMs: number): AppendResult {
+    const { log } = this;
+    this.stir();
+    const appended = log.appendAsLeader(batch, { leaderEpoch: leadership.epoch, nowMs });
+    leadership.pushRecords();
     if (log.unwrittenBytes > UNWRITTEN_BYTES_MAX) this.#hold.close("unwritten");
     const { baseOffset, lastOffset, logAppendTimeMs } = appended;
     this.#traffic.bytesIn += batch.length;
@@ -220,7 +241,7 @@ export class Replica implements LedPartition, FollowedPartition {
   whenCommitted(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
     if (this.#role.kind !== "leader") done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
     else if (this.#highWatermark > lastOffset) done(0);
-    else this.#commitWaiters.add(lastOffset, options, done);
+    else (this.#commitWaiters ??= new CommitWaiters(this.#host.deadlines)).add(lastOffset, options, done);
   }
 
   /**
@@ -229,10 +250,17 @@ export class Replica implements LedPartition, FollowedPartition {
    * 0 only once it is committed.
    */
   whenWritten(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
-    if (this.#handOver.isUndecided) this.whenCommitted(lastOffset, options, done);
+    if (this.#handOver?.isUndecided) this.whenCommitted(lastOffset, options, done);
     else if (this.log.ackableEnd > lastOffset) done(0);
     else if (this.#role.kind !== "leader") done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
-    else this.#writeWaiters.add(lastOffset, options, done);
+    else (this.#writeWaiters ??= new CommitWaiters(this.#host.deadlines)).add(lastOffset, options, done);
+  }
+
+  /** Calls `done` with 0 when no other broker led the partition before this call; see `LeaderCheck.wait`. */
+  checkLeader(options: { timeoutMs: number }, done: (errorCode: number) => void): void {
+    const { leadership } = this;
+    if (leadership === null) done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    else leadership.check.wait(options, done);
   }
 
   /** Whole batches from the one that holds `from` on; see ReplicaReads. */
@@ -267,19 +295,22 @@ export class Replica implements LedPartition, FollowedPartition {
   }
 
   keepLogStart(done: () => void): void {
-    this.#savedStart.save(done, (error) => this.#host.onStorageFailure(error));
+    const checkpoint = (): Promise<void> => this.#host.checkpoint(this);
+    this.#savedStart.save(done, { checkpoint, onFailure: (error) => this.onLogFailure(error) });
   }
 
   listen(listener: ReplicaListener): void {
+    this.#listeners ??= new Set();
     this.#listeners.add(listener);
   }
 
   unlisten(listener: ReplicaListener): void {
-    this.#listeners.delete(listener);
+    this.#listeners?.delete(listener);
   }
 
   #notify(): void {
-    if (this.#listeners.size > 0) for (const listener of [...this.#listeners]) listener.onReplicaChange();
+    if (this.#listeners === null || this.#listeners.size === 0) return;
+    for (const listener of [...this.#listeners]) listener.onReplicaChange();
   }
 
   /** The controller sent a row of this partition. A late or repeated one changes nothing. */
@@ -287,6 +318,7 @@ export class Replica implements LedPartition, FollowedPartition {
     const current = this.#row;
     if (this.#isClosed || !acceptsRow({ current, next: row })) return;
     this.#row = row;
+    this.stir();
     if (current !== null && row.leader === this.#host.me) countIsrChange(this.#traffic, current.isr, row.isr);
     if (current !== null && current.leaderEpoch === row.leaderEpoch && current.leader === row.leader) {
       this.leadership?.onRow(row);
@@ -294,7 +326,7 @@ export class Replica implements LedPartition, FollowedPartition {
       this.#leaveRole({ isStillLeader: current?.leader === this.#host.me && row.leader === this.#host.me });
       this.#queue.run(() => this.#enterRole());
     }
-    if (row.isr.length < row.minIsr) this.#commitWaiters.fail(kafkaErrors.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
+    if (row.isr.length < row.minIsr) this.#commitWaiters?.fail(kafkaErrors.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
     this.#syncedReport.forget();
     this.#reportIfSynced();
     this.#notify();
@@ -307,20 +339,21 @@ export class Replica implements LedPartition, FollowedPartition {
     } else if (this.#role.kind === "leader") this.#role.leadership.end();
     this.#role = { kind: "opening" };
     this.#reads.end();
-    this.#handOver.end();
+    this.#handOver?.end();
     this.#hold.open("unwritten");
     if (!next.isStillLeader) this.#failWaiters();
   }
 
   #failWaiters(): void {
-    this.#commitWaiters.fail(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
-    this.#writeWaiters.fail(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    this.#commitWaiters?.fail(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    this.#writeWaiters?.fail(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
   }
 
   /** Takes the role that the newest row gives. Rows that were replaced before their turn came are skipped. */
   #enterRole(): void | Promise<void> {
     if (this.#isClosed || this.#role.kind !== "opening") return;
     if (this.#mustCopyAnew) return this.#empty().then(() => this.#enterRole());
+    this.stir();
     const { row } = this;
     if (row.leader === this.#host.me && this.#mayLead(row)) return this.#lead(row);
     this.#failWaiters();
@@ -377,6 +410,7 @@ export class Replica implements LedPartition, FollowedPartition {
   configure(config: LogConfig): void {
     this.#config = config;
     this.log.configure(config);
+    this.stir();
     this.#reportIfSynced();
   }
 
@@ -393,26 +427,42 @@ export class Replica implements LedPartition, FollowedPartition {
   onSession(): void {
     this.#syncedReport.forget();
     this.leadership?.onSession();
-    this.#handOver.onSession();
+    this.#handOver?.onSession();
     this.#reportIfSynced();
   }
 
   onHandOver(message: HandOver): void {
     const { leadership } = this;
-    if (leadership?.epoch === message.leaderEpoch) this.#handOver.start(message, leadership, this.log);
+    if (leadership?.epoch !== message.leaderEpoch) return;
+    this.#handOver ??= new HandOverWatch(this.#host, this.#hold);
+    this.#handOver.start(message, leadership, this.log);
   }
 
   onHandOverVoid(message: HandOverVoid): void {
-    this.#handOver.onVoid(message);
+    this.#handOver?.onVoid(message);
   }
 
-  /** Called a few times a second. It notices a sync that moved no log end, which the leader may wait for. */
-  tick(): void {
-    this.leadership?.tick();
-    this.#reportIfSynced();
-    if (this.#role.kind === "follower" && this.#role.following.hasOtherSync) {
-      this.#host.stateLogEnd(this.#role.following);
+  stir(): void {
+    if (this.#isTicking) return;
+    this.#isTicking = true;
+    this.leadership?.noteCaughtUp();
+    this.#host.keepTicking(this);
+  }
+
+  /** Notices followers that lag, and a sync that moved no log end. "settled": no tick is needed until `stir`. */
+  tick(): "settled" | "restless" {
+    const role = this.#role;
+    let isSettled = true;
+    if (role.kind === "leader") {
+      role.leadership.tick();
+      this.#reportIfSynced();
+      isSettled = role.leadership.isSettled && this.row.synced === mustSync(this.#config);
+    } else if (role.kind === "follower") {
+      if (role.following.hasOtherSync) this.#host.stateLogEnd(role.following);
+      isSettled = role.following.isSettled;
     }
+    this.#isTicking = !isSettled;
+    return isSettled ? "settled" : "restless";
   }
 
   /**
@@ -426,6 +476,7 @@ export class Replica implements LedPartition, FollowedPartition {
         if (this.#isClosed || this.#row === null) return;
         const { logStart } = this.log;
         try {
+          this.leadership?.expireGuards(options);
           await this.log.applyRetention({ highWatermark: this.#highWatermark, ...options });
           if (this.log.logStart > logStart) this.#onRetention();
         } catch (error) {
@@ -446,14 +497,14 @@ export class Replica implements LedPartition, FollowedPartition {
     assert(to > this.#highWatermark, "the high watermark only rises");
     assert(to <= this.log.logEnd, "nothing beyond the log is committed");
     this.#highWatermark = to;
-    this.#commitWaiters.passed(to);
-    const { leadership } = this;
-    if (leadership !== null) for (const target of leadership.targets) target.wakeMark();
+    this.log.producers.committed(to);
+    this.#commitWaiters?.passed(to);
+    this.leadership?.pushMark();
     this.#notify();
   }
 
   onProgress(): void {
-    this.#handOver.check();
+    this.#handOver?.check();
     this.#reportIfSynced();
   }
 
@@ -463,6 +514,7 @@ export class Replica implements LedPartition, FollowedPartition {
     const highWatermark = marks.highWatermark < log.logEnd ? marks.highWatermark : log.logEnd;
     if (highWatermark > this.#highWatermark) {
       this.#highWatermark = highWatermark;
+      log.producers.committed(highWatermark);
       isNews = true;
     }
     const logStart = marks.logStart < this.#highWatermark ? marks.logStart : this.#highWatermark;
@@ -491,23 +543,31 @@ export class Replica implements LedPartition, FollowedPartition {
     if (this.#highWatermark < before) await this.#host.checkpoint(this);
   }
 
-  /** Leaves its role and closes the log. Resolves when no work is under way. */
-  close(): Promise<void> {
-    if (!this.#isClosed) {
-      this.#isClosed = true;
-      this.#leaveRole({ isStillLeader: false });
-      this.#role = { kind: "offline" };
-      this.#notify();
-    }
+  /** Leaves its role, and takes no other. */
+  retire(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#leaveRole({ isStillLeader: false });
+    this.#role = { kind: "offline" };
+    this.#notify();
+  }
+
+  /** Leaves its role and closes the log (see there). Resolves when no work is under way. */
+  close(options: { isDoomed?: boolean } = {}): Promise<void> {
+    this.retire();
     return new Promise((resolve) => {
-      this.#queue.run(() => this.log.close());
+      this.#queue.run(() => this.log.close(options));
       this.#queue.run(resolve);
     });
   }
 
-  #onAckable(): void {
+  onLogFailure(error: unknown): void {
+    this.#host.onStorageFailure(error);
+  }
+
+  onAckable(): void {
     const { log } = this;
-    this.#writeWaiters.passed(log.ackableEnd);
+    this.#writeWaiters?.passed(log.ackableEnd);
     if (this.#role.kind === "follower") this.#host.stateLogEnd(this.#role.following);
     this.leadership?.advance();
     if (log.unwrittenBytes < UNWRITTEN_BYTES_MAX / 2) this.#hold.open("unwritten");

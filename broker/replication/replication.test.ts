@@ -114,6 +114,17 @@ describe("a leader and its followers", () => {
     ).toEqual([1, 2, 3]);
   });
 
+  test("a follower of a partition that was quiet for long has the whole lag time for the next record", async () => {
+    await started([1, 2, 3], 2);
+    await cluster.clock.advance(60_000);
+    cluster.log(3).isStalled = true;
+    cluster.produce(1, "a");
+    await cluster.clock.advance(29_000);
+    expect(cluster.proposals()).toEqual([]);
+    await cluster.clock.advance(2000);
+    expect(cluster.proposals()[0]?.isr.map((one) => one.broker)).toEqual([1, 2]);
+  });
+
   test("a proposal is sent again until it is answered, and refused only by its newest sending", async () => {
     await started([1, 2], 1);
     await cluster.kill(2);

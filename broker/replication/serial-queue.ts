@@ -1,11 +1,16 @@
+interface QueueOwner {
+  /** A task has failed. */
+  onStorageFailure(error: unknown): void;
+}
+
 /** Runs tasks one after the other. A task that has nothing to wait for runs at once when none is before it. */
 export class SerialQueue {
-  readonly #onError: (error: unknown) => void;
+  readonly #owner: QueueOwner;
   readonly #tasks: (() => void | Promise<void>)[] = [];
   #isBusy = false;
 
-  constructor(onError: (error: unknown) => void) {
-    this.#onError = onError;
+  constructor(owner: QueueOwner) {
+    this.#owner = owner;
   }
 
   /** Asked from within a task: nothing waits behind it. */
@@ -21,14 +26,14 @@ export class SerialQueue {
   #next(): void {
     for (;;) {
       const task = this.#tasks.shift();
-      if (task === undefined) return;
+      if (task === undefined) break;
       this.#isBusy = true;
       const running = this.#start(task);
       if (running !== undefined) {
         running.then(
           () => this.#resume(),
           (error: unknown) => {
-            this.#onError(error);
+            this.#owner.onStorageFailure(error);
             this.#resume();
           },
         );
@@ -36,13 +41,15 @@ export class SerialQueue {
       }
       this.#isBusy = false;
     }
+    // Frees the room that the array has grown to: a broker has a queue for each partition.
+    this.#tasks.length = 0;
   }
 
   #start(task: () => void | Promise<void>): void | Promise<void> {
     try {
       return task();
     } catch (error) {
-      this.#onError(error);
+      this.#owner.onStorageFailure(error);
     }
   }
 

@@ -95,6 +95,12 @@ describe("a follower that opens", () => {
     expect([other.start, other.epochs]).toEqual([10, []]);
   });
 
+  test("starts anew also where its log ends just at the leader's start, by records of its own", () => {
+    const follower = new Model(new Array(10).fill(1));
+    converge(new Model([3, 3], 10), 3, follower);
+    expect([follower.start, follower.epochs]).toEqual([10, []]);
+  });
+
   test("with an empty log beyond the leader's end starts anew", () => {
     const follower = new Model([], 30);
     converge(new Model([3, 3], 10), 3, follower);

@@ -11,7 +11,7 @@ import type { ReadKeys } from "./oauth/issuer-keys.ts";
 import { jwtIn } from "./oauth/jwt.ts";
 import { OauthLogin } from "./oauth/oauth-login.ts";
 import { type IssuerRules, TokenIssuer } from "./oauth/token-issuer.ts";
-import { Passwords, PlainLogin } from "./plain.ts";
+import { type Claim, Passwords, PlainLogin } from "./plain.ts";
 import { SaslSession } from "./sasl-session.ts";
 import { ScramLogin } from "./scram.ts";
 
@@ -94,9 +94,14 @@ export class Authentication implements Credentials {
     return verifierAt(this.#options.security()?.users.get(user)?.verifiers[mechanism], this.#ports.clock.now());
   }
 
-  /** Null when the name or the password is wrong. */
-  checkPassword(user: string, password: string): Promise<ProvenByPassword | null> {
-    return this.#passwords.check(user, password);
+  /** Null when the name or the password is wrong. "crowded": too many clients from there wait already. */
+  checkPassword(claim: Claim): Promise<ProvenByPassword | null | "crowded"> {
+    return this.#passwords.check(claim);
+  }
+
+  /** Whether that is a user with a password. */
+  knows(user: string): boolean {
+    return this.#passwords.knows(user);
   }
 
   /** Whether a token of any listener's issuer is accepted. */
@@ -123,14 +128,14 @@ export class Authentication implements Credentials {
     return "endMs" in proven ? this.#ports.clock.monotonic() < proven.endMs : isCurrent(this, proven);
   }
 
-  /** A client comes in by that listener; null where nobody has to log in. */
-  sessionOn(listener: string): SaslSession | null {
+  /** A client comes from `host` by that listener; null where nobody has to log in. */
+  sessionOn(listener: string, host: string): SaslSession | null {
     const logins = this.#options.logins.get(listener);
     if (logins === undefined || logins.mechanisms.length === 0) return null;
     return new SaslSession({
       mechanisms: logins.mechanisms,
       clock: this.#ports.clock,
-      newLogin: (mechanism) => this.#newLogin(mechanism, listener),
+      newLogin: (mechanism) => this.#newLogin(mechanism, { listener, host }),
       isCurrent: (proven) => this.isCurrent(proven),
       lifetimeMs: this.#options.lifetimeMs,
     });
@@ -153,8 +158,8 @@ export class Authentication implements Credentials {
     return issuers.flatMap((rules) => this.#issuers.get(JSON.stringify(rules)) ?? []);
   }
 
-  #newLogin(mechanism: SaslMechanism, listener: string): Login {
-    if (mechanism === "PLAIN") return new PlainLogin(this.#passwords);
+  #newLogin(mechanism: SaslMechanism, { listener, host }: { listener: string; host: string }): Login {
+    if (mechanism === "PLAIN") return new PlainLogin(this.#passwords, host);
     if (mechanism === "OAUTHBEARER") return new OauthLogin((token) => this.checkToken(token, listener));
     return new ScramLogin(mechanism, { credentials: this, nonce: this.#ports.random.id() });
   }

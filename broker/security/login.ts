@@ -28,6 +28,8 @@ export interface Failed {
 export type LoginStep =
   | { readonly kind: "next"; readonly token: Uint8Array }
   | { readonly kind: "done"; readonly token: Uint8Array; readonly proven: Proven }
+  /** Nobody has looked at it: the client may try again. */
+  | { readonly kind: "crowded" }
   | Failed;
 
 /** One login under way, by one mechanism. */
@@ -38,6 +40,7 @@ export interface Login {
 
 /** Also of users who do not exist: a log is read by more people than may know who does. */
 export const WRONG_PASSWORD: Failed = { kind: "failed", why: "wrong name or password" };
+export const CROWDED: LoginStep = { kind: "crowded" };
 export const MALFORMED: Failed = { kind: "failed", why: "the message is none of this mechanism" };
 /** A client names itself, and another user as whom it wants to act. */
 export const SOMEBODY_ELSE: Failed = { kind: "failed", why: "nobody may act as another user" };

@@ -1,3 +1,4 @@
+import { createHook } from "node:async_hooks";
 import { beforeEach, expect, test } from "@jest/globals";
 import type { ScramMechanism, Verifier } from "#contract/users.ts";
 import { saltedPasswordOf, verifierFrom } from "#contract/verifier.ts";
@@ -13,10 +14,11 @@ beforeEach(() => {
   users.set(keyOf("alice", "SCRAM-SHA-256"), verifierOf("SCRAM-SHA-256", "secret"));
   users.set(keyOf("bob", "SCRAM-SHA-512"), verifierOf("SCRAM-SHA-512", "secret"));
   const credentials = { verifierOf: (...of: Parameters<typeof keyOf>) => users.get(keyOf(...of)), decoyKey: "decoys" };
-  passwords = new Passwords(credentials, { key: "key" });
+  passwords = new Passwords(credentials, { key: "key", waitingMax: 20 });
 });
 
-const logIn = async (message: string) => (await new PlainLogin(passwords).take(Buffer.from(message))).kind;
+const logIn = async (message: string, host = "10.0.0.1") =>
+  (await new PlainLogin(passwords, host).take(Buffer.from(message))).kind;
 
 test("a password is checked against whichever verifier the user has, as often as it comes", async () => {
   for (const user of ["alice", "bob", "alice"]) expect(await logIn(`\0${user}\0secret`)).toBe("done");
@@ -50,4 +52,33 @@ test("a password that was right is so only until the user has another", async ()
   users.set(keyOf("alice", "SCRAM-SHA-256"), verifierOf("SCRAM-SHA-256", "new"));
   expect(await logIn("\0alice\0secret")).toBe("failed");
   expect(await logIn("\0alice\0new")).toBe("done");
+});
+
+test("whoever tries many passwords holds up clients of other addresses by one of them", async () => {
+  let refused = 0;
+  const guesses = Array.from({ length: 20 }, async (_, count) => {
+    expect(await logIn(`\0alice\0guess ${count}`)).toBe("failed");
+    refused++;
+  });
+  expect(await logIn("\0alice\0secret", "10.0.0.2")).toBe("done");
+  expect(refused).toBeLessThanOrEqual(2);
+  await Promise.all(guesses);
+});
+
+test("of too many who log in at once from one network, the last are sent away unseen", async () => {
+  const hosts = ["2001:db8::1", "2001:db8:0:0:9::2"];
+  const logins = Array.from({ length: 22 }, (_, count) => logIn(`\0alice\0guess ${count}`, hosts[count % 2]));
+  expect(await logins.at(-1)).toBe("crowded");
+  expect(await logIn("\0alice\0secret", "2001:db8:0:1::1")).toBe("done");
+  // What was right lately needs no turn.
+  expect(await logIn("\0alice\0secret", hosts[0])).toBe("done");
+  expect(new Set(await Promise.all(logins.slice(0, -1)))).toEqual(new Set(["failed"]));
+});
+
+test("clients that come at once with the same password cost one hash", async () => {
+  let hashes = 0;
+  const hook = createHook({ init: (_, type) => void (hashes += Number(type === "PBKDF2REQUEST")) }).enable();
+  const logins = await Promise.all(Array.from({ length: 10 }, () => logIn("\0alice\0secret")));
+  hook.disable();
+  expect([new Set(logins), hashes]).toEqual([new Set(["done"]), 1]);
 });

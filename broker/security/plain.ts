@@ -1,10 +1,12 @@
 import { pbkdf2 } from "node:crypto";
 import { promisify } from "node:util";
-import { Turnstile } from "#base/turnstile.ts";
+import { FairTurnstile } from "#base/fair-turnstile.ts";
 import { type ScramMechanism, scramMechanismNames, scramMechanisms, type Verifier } from "#contract/users.ts";
 import { verifierFrom } from "#contract/verifier.ts";
 import { type Credentials, decoyVerifier, hmac, isSameSecret, validVerifiers } from "./credentials.ts";
+import { networkOf } from "./host.ts";
 import {
+  CROWDED,
   type Login,
   type LoginStep,
   MALFORMED,
@@ -17,8 +19,15 @@ const saltedPasswordOf = promisify(pbkdf2);
 
 /** Passwords that were right lately: clients that all come back at once cost one hash each. */
 const REMEMBERED_MAX = 10_000;
-/** Of the threads that hash passwords and write to disks, no more than this one is taken from the disks. */
-const HASHED_AT_ONCE = 1;
+/** Passwords of one network that may wait. Those behind them would wait for seconds. */
+const WAITING_MAX = 1000;
+
+/** What a client says of itself, and its address. */
+export interface Claim {
+  readonly user: string;
+  readonly password: string;
+  readonly host: string;
+}
 
 /** Checks passwords that come as they are against the verifiers of SCRAM, as it would be done for RFC 4616. */
 export class Passwords {
@@ -26,26 +35,41 @@ export class Passwords {
   /** Of this process only: what is remembered is of no use elsewhere. */
   readonly #key: string;
   readonly #remembered = new Set<string>();
-  readonly #turns = new Turnstile(HASHED_AT_ONCE);
+  /**
+   * Of the threads that hash passwords and write to disks, no more than one is taken from the disks. Clients from
+   * elsewhere have their turn however many passwords somebody tries.
+   */
+  readonly #turns: FairTurnstile;
 
-  constructor(credentials: Credentials, { key }: { key: string }) {
+  constructor(credentials: Credentials, { key, waitingMax = WAITING_MAX }: { key: string; waitingMax?: number }) {
     this.#credentials = credentials;
     this.#key = key;
+    this.#turns = new FairTurnstile(waitingMax);
   }
 
-  /** Null when the password is wrong, or nobody has the name; both take equally long. */
-  async check(user: string, password: string): Promise<ProvenByPassword | null> {
+  /**
+   * Null when the password is wrong, or nobody has the name; both take equally long. "crowded": it was not looked at,
+   * because too many clients from there wait already.
+   */
+  async check({ user, password, host }: Claim): Promise<ProvenByPassword | null | "crowded"> {
     const known = this.#verifierOf(user);
     const mechanism = known?.mechanism ?? "SCRAM-SHA-256";
     const verifier = known?.verifier ?? decoyVerifier(this.#credentials.decoyKey, user, mechanism);
     const memoryOf = ({ storedKey }: Verifier): string =>
       hmac("sha256", this.#key, `${storedKey} ${password}`).toString("base64");
-    const right =
-      validVerifiers(verifier).find((one) => this.#remembered.has(memoryOf(one))) ??
-      (await this.#turns.pass(() => verifierFitting(password, { mechanism, verifier })));
-    if (right === undefined || known === null) return null;
-    this.#remember(memoryOf(right));
-    return { user, mechanism, verifier: right };
+    const remembered = (): Verifier | undefined =>
+      validVerifiers(verifier).find((one) => this.#remembered.has(memoryOf(one)));
+    const hashed = async (): Promise<Verifier | undefined> => {
+      // Others may have shown the same password while this one waited.
+      const shown = remembered();
+      if (shown !== undefined) return shown;
+      const right = await verifierFitting(password, { mechanism, verifier });
+      if (right !== undefined && known !== null) this.#remember(memoryOf(right));
+      return right;
+    };
+    const right = remembered() ?? (await this.#turns.pass(networkOf(host), hashed));
+    if (right === null) return "crowded";
+    return right === undefined || known === null ? null : { user, mechanism, verifier: right };
   }
 
   knows(user: string): boolean {
@@ -82,16 +106,20 @@ async function verifierFitting(
 /** The server's side of one login by PLAIN: everything comes in one message. Source: RFC 4616. */
 export class PlainLogin implements Login {
   readonly #passwords: Passwords;
+  readonly #host: string;
 
-  constructor(passwords: Passwords) {
+  /** @param host  the client's address. */
+  constructor(passwords: Passwords, host: string) {
     this.#passwords = passwords;
+    this.#host = host;
   }
 
   async take(token: Uint8Array): Promise<LoginStep> {
     const [actsAs, user = "", password = "", ...others] = Buffer.from(token).toString("utf8").split("\0");
     if (user === "" || password === "" || others.length > 0) return MALFORMED;
     if (actsAs !== "" && actsAs !== user) return SOMEBODY_ELSE;
-    const proven = await this.#passwords.check(user, password);
+    const proven = await this.#passwords.check({ user, password, host: this.#host });
+    if (proven === "crowded") return CROWDED;
     if (proven !== null) return { kind: "done", token: new Uint8Array(0), proven };
     return this.#passwords.knows(user) ? { ...WRONG_PASSWORD, user } : WRONG_PASSWORD;
   }

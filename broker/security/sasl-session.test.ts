@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "@jest/globals";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { Verifier } from "#contract/users.ts";
-import { type Login, type LoginStep, WRONG_PASSWORD } from "./login.ts";
+import { CROWDED, type Login, type LoginStep, WRONG_PASSWORD } from "./login.ts";
 import { SaslSession } from "./sasl-session.ts";
 
 const [PRODUCE, HANDSHAKE, API_VERSIONS, AUTHENTICATE] = [0, 17, 18, 36];
@@ -29,11 +29,12 @@ beforeEach(() => {
   });
 });
 
-/** Whoever is a user is in; "…" goes on. */
+/** Whoever is a user is in; "…" goes on; for "late" there is no place. */
 const nameIsEnough: Login = {
   take(token): LoginStep {
     const user = Buffer.from(token).toString();
     if (user === "…") return { kind: "next", token: NOTHING };
+    if (user === "late") return CROWDED;
     const found = verifiers.get(user);
     if (found === undefined) return WRONG_PASSWORD;
     return { kind: "done", token: NOTHING, proven: { user, mechanism: "SCRAM-SHA-256", verifier: found } };
@@ -93,6 +94,11 @@ describe("a connection that is logged in", () => {
   });
 });
 
+test("a client whose login nobody could look at gets no answer: it would take one as final", async () => {
+  expect([await logIn("late"), session.principal]).toEqual([null, null]);
+  expect(session.refusal).toBe("too many clients of its address log in at once");
+});
+
 describe("a connection with a lifetime", () => {
   beforeEach(async () => {
     lifetimeMs = 5000;
@@ -103,7 +109,7 @@ describe("a connection with a lifetime", () => {
     await clock.advance(4000);
     session.handshake("SCRAM-SHA-256");
     expect([session.admits(PRODUCE), session.principal]).toEqual([true, "User:alice"]);
-    expect((await authenticate("alice")).lifetimeMs).toBe(5000);
+    expect((await authenticate("alice"))?.lifetimeMs).toBe(5000);
     await clock.advance(4000);
     expect(session.admits(PRODUCE)).toBe(true);
   });
@@ -111,7 +117,7 @@ describe("a connection with a lifetime", () => {
   test("may only log in once its time is over", async () => {
     await clock.advance(5000);
     expect([session.admits(PRODUCE), session.admits(HANDSHAKE)]).toEqual([false, true]);
-    expect((await logIn("alice")).errorCode).toBe(0);
+    expect((await logIn("alice"))?.errorCode).toBe(0);
     expect(session.admits(PRODUCE)).toBe(true);
   });
 

@@ -116,8 +116,8 @@ export class SaslSession {
     return answer(kafkaErrors.NONE, null, { isLast: false });
   }
 
-  /** One message of the login that the last handshake began. */
-  async authenticate(token: Uint8Array): Promise<AuthenticateAnswer> {
+  /** One message of the login that the last handshake began. Null: the client gets no answer, and may come again. */
+  async authenticate(token: Uint8Array): Promise<AuthenticateAnswer | null> {
     const login = this.#login;
     if (login === null) {
       const refusal = answer(kafkaErrors.ILLEGAL_SASL_STATE, "this connection is logged in", { isLast: false });
@@ -128,10 +128,15 @@ export class SaslSession {
       return { ...answer(kafkaErrors.NONE, null, { isLast: false }), token: step.token, lifetimeMs: 0 };
     }
     this.#login = null;
+    if (step.kind === "crowded") {
+      // Clients take an answer with an error as final.
+      this.#refusal = "too many clients of its address log in at once";
+      return null;
+    }
     return this.#end(step);
   }
 
-  #end(step: Exclude<LoginStep, { kind: "next" }>): AuthenticateAnswer {
+  #end(step: Exclude<LoginStep, { kind: "next" | "crowded" }>): AuthenticateAnswer {
     const isSomebodyElse = step.kind === "done" && this.#proven !== null && this.#proven.user !== step.proven.user;
     if (step.kind === "failed" || isSomebodyElse) {
       this.#refusal = step.kind === "failed" ? step.why : "the connection is another user's";

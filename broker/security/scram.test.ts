@@ -58,6 +58,11 @@ describe("a user", () => {
     expect(logIn(client, { extensions: ",y=2" }).kind).toBe("done");
   });
 
+  test("may say its own nonce twice, as librdkafka did until 2.6.1", () => {
+    const client = new ScramClient(SHA256, { user: "alice", password: "secret" });
+    expect(logIn(client, { before: "client" }).kind).toBe("done");
+  });
+
   test("may name itself as whom it acts, and nobody else", () => {
     const actingAs = (name: string) =>
       new ScramClient(SHA256, { user: "alice", password: "secret", header: `n,a=${name},` });

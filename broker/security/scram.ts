@@ -59,7 +59,9 @@ export class ScramLogin implements Login {
 
   #final(message: string, { user, verifier, isKnown, header, nonce, messages }: Asked): LoginStep {
     const [, withoutProof = "", binding, repeated, proof = ""] = CLIENT_FINAL.exec(message) ?? [];
-    const isSameExchange = repeated === nonce && binding === Buffer.from(header).toString("base64");
+    // librdkafka before 2.6.1 says its own nonce once more in front of both. Kafka 3 lets it in, Kafka 4 does not. The
+    // proof is of all that is said, so that nobody gains anything by it.
+    const isSameExchange = repeated?.endsWith(nonce) === true && binding === Buffer.from(header).toString("base64");
     const { hash } = scramMechanisms[this.#mechanism];
     const all = `${messages},${withoutProof}`;
     const shown = Buffer.from(proof, "base64");

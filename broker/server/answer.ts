@@ -12,6 +12,7 @@ export interface AnswerOwner {
   readonly listener: string;
   readonly remoteHost: string;
   readonly session: SaslSession | null;
+  readonly atDisconnect: Set<() => void>;
   /** By whose rights requests are begun now; null where nobody's count. */
   readonly client: Client | null;
   /** Null when no quota concerns the client that sends such a request. */
@@ -78,6 +79,10 @@ export class Answer implements Call<unknown> {
     this.requestBytes = request.requestBytes;
     this.startedAtMs = request.startedAtMs;
     this.#owner = owner;
+  }
+
+  get atDisconnect(): Set<() => void> {
+    return this.#owner.atDisconnect;
   }
 
   holdBack(ms: number): void {

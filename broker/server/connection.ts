@@ -86,13 +86,15 @@ export class Connection implements AnswerOwner {
   readonly remoteHost: string;
   /** Null where clients need not log in. */
   readonly session: SaslSession | null;
+  #atDisconnect: Set<() => void> | null = null;
   /** Who it is without a login. */
   readonly #certified: string;
   readonly #loginLimit: Deadline | null = null;
   #client: Client | null = null;
   /** What the client uses of its quotas; null before the first request while there are any. */
   #meter: Meter | null = null;
-  readonly #mute: Mute;
+  /** Null until the client is held back for the first time. */
+  #mute: Mute | null = null;
   readonly #shared: ConnectionShared;
   readonly #inbox: Inbox;
   readonly #answers = new AnswerQueue();
@@ -116,8 +118,6 @@ export class Connection implements AnswerOwner {
     this.host = hostOf(stream.remote);
     this.remoteHost = `/${this.host}`;
     this.#shared = shared;
-    const { deadlines, quotas } = shared.broker;
-    this.#mute = new Mute({ clock: shared.clock, deadlines, quotas }, () => this.#work());
     const { requestBytesMax } = shared.limits;
     this.#inbox = new Inbox(client.session === null ? requestBytesMax : LOGIN_BYTES_MAX);
     if (client.session !== null) {
@@ -126,6 +126,11 @@ export class Connection implements AnswerOwner {
     stream.onData = (chunk) => this.#receive(chunk);
     stream.onDrain = () => this.#drained();
     stream.onClose = () => this.#gone();
+  }
+
+  get atDisconnect(): Set<() => void> {
+    this.#atDisconnect ??= new Set();
+    return this.#atDisconnect;
   }
 
   /** Whose requests are begun now. */
@@ -159,7 +164,9 @@ export class Connection implements AnswerOwner {
 
   /** Reads nothing from the client for so long. */
   holdBack(ms: number): void {
-    if (this.#stage !== "open" || this.listener === NO_LISTENER) return;
+    if (ms <= 0 || this.#stage !== "open" || this.listener === NO_LISTENER) return;
+    const { deadlines, quotas } = this.#shared.broker;
+    this.#mute ??= new Mute({ clock: this.#shared.clock, deadlines, quotas }, () => this.#work());
     this.#mute.begin(ms);
     if (this.#mute.isOn) this.#pause();
   }
@@ -234,7 +241,7 @@ export class Connection implements AnswerOwner {
     const { length, requestBytes, readyBytes } = this.#answers;
     return (
       this.#isHandlerRunning ||
-      this.#mute.isOn ||
+      this.#mute?.isOn === true ||
       length >= limits.inFlightMax ||
       (length > 0 && requestBytes >= limits.inFlightBytesMax) ||
       readyBytes + this.#stream.pendingBytes > limits.outputBytesMax
@@ -310,7 +317,8 @@ export class Connection implements AnswerOwner {
   }
 
   #run(handler: Handler, body: unknown, answer: Answer): void {
-    answer.onSaid = this.#shared.broker.audit.watch(handler.api, body, this);
+    // What brokers ask of each other is no change by a client.
+    if (this.listener !== NO_LISTENER) answer.onSaid = this.#shared.broker.audit.watch(handler.api, body, this);
     const { toll } = answer;
     if (toll !== null && handler.api.key === PRODUCE_KEY) toll.produced(answer.requestBytes);
     let running: void | Promise<void>;
@@ -433,9 +441,11 @@ export class Connection implements AnswerOwner {
     this.#stage = "gone";
     this.#loginLimit?.cancel();
     this.#isNoStranger();
-    this.#mute.cancel();
+    this.#mute?.cancel();
     this.#inbox.clear();
     this.#answers.abandonAll();
+    for (const end of [...(this.#atDisconnect ?? [])]) end();
+    this.#atDisconnect?.clear();
     this.#shared.onClosed(this);
   }
 }

@@ -87,7 +87,7 @@ export class KafkaServer {
       this.#shared.metrics.refusals.add(1);
       return stream.destroy();
     }
-    const session = this.#authentication?.sessionOn(listener) ?? null;
+    const session = this.#authentication?.sessionOn(listener, hostOf(stream.remote)) ?? null;
     const knowsUsers = session === null || this.#authentication?.isReady === true;
     if (!knowsUsers || this.#broker.access?.isReady === false) {
       this.#shared.metrics.refusals.add(1);

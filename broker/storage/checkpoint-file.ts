@@ -10,7 +10,7 @@ const LINE = /^(\S+) (\d+) (\d+)$/;
 export class CheckpointFile {
   readonly #disk: Disk;
   readonly #path: string;
-  #written: string | null = null;
+  #hasContent = false;
 
   constructor(disk: Disk, path: string) {
     this.#disk = disk;
@@ -19,7 +19,7 @@ export class CheckpointFile {
 
   /** Whether the file is there and was understood, or written. */
   get hasContent(): boolean {
-    return this.#written !== null;
+    return this.#hasContent;
   }
 
   /** Empty when missing or damaged: then everything is read again. */
@@ -35,19 +35,18 @@ export class CheckpointFile {
       if (value === undefined || !Number.isSafeInteger(Number(value))) return new Map();
       offsets.set(`${topic}-${partition}`, offset(Number(value)));
     }
-    this.#written = text;
+    this.#hasContent = true;
     return offsets;
   }
 
-  /** Replaces the content, if it changes. */
-  async write(offsets: ReadonlyMap<string, Offset>): Promise<void> {
-    const lines = [...offsets].map(([folder, value]) => {
+  /** Replaces the content. */
+  async write(offsets: Iterable<readonly [folder: string, value: Offset]>): Promise<void> {
+    const lines = Array.from(offsets, ([folder, value]) => {
       const dash = folder.lastIndexOf("-");
-      return `${folder.slice(0, dash)} ${folder.slice(dash + 1)} ${value}`;
+      return `${folder.slice(0, dash)} ${folder.slice(dash + 1)} ${value}\n`;
     });
-    const text = ["0", String(lines.length), ...lines.sort(), ""].join("\n");
-    if (text === this.#written) return;
+    const text = `0\n${lines.length}\n${lines.join("")}`;
     await replaceFile(this.#disk, this.#path, new TextEncoder().encode(text));
-    this.#written = text;
+    this.#hasContent = true;
   }
 }

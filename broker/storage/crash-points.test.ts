@@ -44,7 +44,7 @@ class Life {
     await this.fixture.open({ checkpoint: this.promised.checkpoint, isCleanStart });
     this.#epoch++;
     this.fixture.log.startEpoch(this.#epoch as LeaderEpoch);
-    this.fixture.log.onAckable = () => this.#observe();
+    this.fixture.onAckable = () => this.#observe();
     this.#observe();
   }
 

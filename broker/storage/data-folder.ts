@@ -6,13 +6,15 @@ import {
   type PartitionIndex,
   type StorageId,
   type TopicId,
-  FIRST_OFFSET,
 } from "#base/ids.ts";
 import { type Logger, silent } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
-import { type Disk, replaceFile } from "#ports/disk.ts";
-import { CheckpointFile } from "./checkpoint-file.ts";
+import { SharedRun } from "#base/shared-run.ts";
+import { type Disk, replaceFile, undisturbed } from "#ports/disk.ts";
+import { Checkpoints, type PartitionCheckpoint } from "./checkpoints.ts";
+import { CLOSED_LOGS_NAME, ClosedLogs, type SummarizedLog } from "./closed-logs.ts";
 import { DAMAGE_NAME, METADATA_NAME } from "./file-names.ts";
+import type { LogSummary } from "./log-summary.ts";
 import { decodePartitionMetadata } from "./partition-metadata.ts";
 
 const META_NAME = "meta.properties";
@@ -34,15 +36,8 @@ export interface PartitionFolder {
   readonly topicId: TopicId | null;
   /** Why the system does not let this process look; null when it does. */
   readonly refusal: TidemarkError | null;
-}
-
-/** What the broker's checkpoint files say of a partition. */
-export interface PartitionCheckpoint {
-  readonly recoveryPoint: Offset;
-  readonly logStart: Offset;
-  readonly highWatermark: Offset;
-  /** Below, the log is compacted. */
-  readonly cleanedEnd: Offset;
+  /** What the last clean stop left of its log, where that still holds. */
+  readonly summary: LogSummary | undefined;
 }
 
 export const folderOf = (topic: string, partition: number): string => `${topic}-${partition}`;
@@ -66,22 +61,14 @@ export class DataFolder {
   readonly #logger: Logger;
   readonly #brokerId: BrokerId;
   readonly #meta: { clusterId: string; storageId: StorageId };
-  readonly #recoveryPoints: CheckpointFile;
-  readonly #logStarts: CheckpointFile;
-  readonly #highWatermarks: CheckpointFile;
-  /** Of the partitions only that were ever compacted, as in Kafka. */
-  readonly #cleanedEnds: CheckpointFile;
-  readonly #checkpoints = new Map<string, PartitionCheckpoint>();
+  readonly #checkpoints: Checkpoints;
+  readonly #sync = new SharedRun(() => this.#disk.syncFolder(""));
   #cleanStopOf: Incarnation | null = null;
   #hasIoErrorMark = false;
   #isIoErrorMarkThere = false;
   #damaged: string[] = [];
   /** Folders whose log neither this process nor the one before it opened: a clean stop says nothing about them. */
   readonly #notOpened = new Set<string>();
-  /** Checkpoints are written by one at a time. */
-  #turn: Promise<void> = Promise.resolve();
-  /** The next write of the checkpoints, which has not begun: it takes what is known when it begins. */
-  #nextSave: Promise<void> | null = null;
 
   /**
    * Opens the folder, which belongs to this process alone, or makes it. With `clusterId` "" it takes any cluster's.
@@ -115,10 +102,7 @@ export class DataFolder {
     this.#logger = logger;
     this.#brokerId = owner.brokerId;
     this.#meta = owner.meta;
-    this.#recoveryPoints = new CheckpointFile(disk, "recovery-point-offset-checkpoint");
-    this.#logStarts = new CheckpointFile(disk, "log-start-offset-checkpoint");
-    this.#highWatermarks = new CheckpointFile(disk, "replication-offset-checkpoint");
-    this.#cleanedEnds = new CheckpointFile(disk, "cleaner-offset-checkpoint");
+    this.#checkpoints = new Checkpoints(disk);
   }
 
   /** "" until the folder belongs to a cluster. */
@@ -151,24 +135,7 @@ export class DataFolder {
     for (const folder of linesOf(notOpened)) this.#notOpened.add(folder);
     const names = await this.#disk.list("");
     for (const name of names) if (name.endsWith(DELETE_SUFFIX)) await this.#removeDoomed(name);
-    await this.#loadCheckpoints(new Set(names));
-  }
-
-  async #loadCheckpoints(names: ReadonlySet<string>): Promise<void> {
-    const recoveryPoints = await this.#recoveryPoints.read();
-    const logStarts = await this.#logStarts.read();
-    const highWatermarks = await this.#highWatermarks.read();
-    const cleanedEnds = await this.#cleanedEnds.read();
-    const none = FIRST_OFFSET;
-    for (const folder of new Set([...recoveryPoints.keys(), ...logStarts.keys(), ...highWatermarks.keys()])) {
-      if (!names.has(folder)) continue;
-      this.#checkpoints.set(folder, {
-        recoveryPoint: recoveryPoints.get(folder) ?? none,
-        logStart: logStarts.get(folder) ?? none,
-        highWatermark: highWatermarks.get(folder) ?? none,
-        cleanedEnd: cleanedEnds.get(folder) ?? none,
-      });
-    }
+    await this.#checkpoints.load(new Set(names));
   }
 
   /**
@@ -177,8 +144,9 @@ export class DataFolder {
    */
   async begin(): Promise<void> {
     await this.#disk.remove(CLEAN_STOP_NAME);
+    await this.#disk.remove(CLOSED_LOGS_NAME);
     await this.#disk.syncFolder("");
-    await this.#saveCheckpoints();
+    await this.#checkpoints.save();
   }
 
   /**
@@ -204,13 +172,18 @@ export class DataFolder {
     for (const folder of damaged) await this.#disk.remove(`${folder}/${DAMAGE_NAME}`);
   }
 
-  /** Everything is synced, checkpoints included, and nothing will be written any more. */
-  async markCleanStop(incarnation: Incarnation): Promise<void> {
-    await this.#turn;
+  /** Everything is synced, checkpoints included, and nothing will be written any more. `logs` are closed. */
+  async markCleanStop(incarnation: Incarnation, logs: Iterable<SummarizedLog> = []): Promise<void> {
+    await this.#checkpoints.idle();
     const notOpened = [...this.#notOpened].map((folder) => `${folder}\n`).join("");
     if (notOpened === "") await this.#disk.remove(NOT_OPENED_NAME);
     else await replaceFile(this.#disk, NOT_OPENED_NAME, new TextEncoder().encode(notOpened));
     await replaceFile(this.#disk, CLEAN_STOP_NAME, new TextEncoder().encode(`${incarnation}\n`));
+    const closedLogs = new ClosedLogs(this.#disk);
+    await undisturbed(this.#disk, async () => {
+      for (const log of logs) await closedLogs.add(log);
+    });
+    await closedLogs.save(incarnation);
   }
 
   /** The disk failed: the page cache may hold records that the disk does not. */
@@ -220,16 +193,31 @@ export class DataFolder {
 
   /** Resolves when nothing is being written any more. */
   async close(): Promise<void> {
-    await this.#turn;
+    await this.#checkpoints.idle();
   }
 
   /** All folders of partitions, sorted by name; those set aside are left out. */
   async partitions(): Promise<PartitionFolder[]> {
     const found: PartitionFolder[] = [];
+    const closedLogs = new ClosedLogs(this.#disk);
+    if (this.#cleanStopOf !== null) await closedLogs.load(this.#cleanStopOf);
     for (const folder of await this.#disk.list("")) {
       const [, topic, digits] = FOLDER.exec(folder) ?? [];
       if (topic === undefined || folder.endsWith(STRAY_SUFFIX)) continue;
-      found.push({ folder, topic, partition: Number(digits) as PartitionIndex, ...(await this.#ownerOf(folder)) });
+      const closed = await closedLogs.get(folder);
+      const { topicId, refusal } =
+        closed === null ? await this.#ownerOf(folder) : { topicId: closed.topicId, refusal: null };
+      const last = found.at(-1);
+      // The partitions of a topic share their strings.
+      const of = last?.topic === topic && last.topicId === topicId ? last : { topic, topicId };
+      found.push({
+        folder,
+        topic: of.topic,
+        partition: Number(digits) as PartitionIndex,
+        topicId: of.topicId,
+        refusal,
+        summary: closed?.summary,
+      });
     }
     return found;
   }
@@ -271,7 +259,7 @@ export class DataFolder {
    */
   lowerMarks(folder: string, logEnd: Offset): void {
     const known = this.#checkpoints.get(folder);
-    if (known === undefined) return;
+    if (known === undefined || Math.max(known.highWatermark, known.logStart, known.cleanedEnd) <= logEnd) return;
     const least = (mark: Offset): Offset => (mark < logEnd ? mark : logEnd);
     const { highWatermark, logStart, cleanedEnd } = known;
     const lowered = { highWatermark: least(highWatermark), logStart: least(logStart), cleanedEnd: least(cleanedEnd) };
@@ -279,26 +267,9 @@ export class DataFolder {
   }
 
   /** Writes the checkpoints of the partitions named; what was last said of others stays. */
-  async writeCheckpoints(checkpoints: ReadonlyMap<string, PartitionCheckpoint>): Promise<void> {
+  async writeCheckpoints(checkpoints: Iterable<readonly [folder: string, PartitionCheckpoint]>): Promise<void> {
     for (const [folder, checkpoint] of checkpoints) this.#checkpoints.set(folder, checkpoint);
-    await this.#saveCheckpoints();
-  }
-
-  #saveCheckpoints(): Promise<void> {
-    if (this.#nextSave !== null) return this.#nextSave;
-    const turn = this.#turn.then(async () => {
-      this.#nextSave = null;
-      const pick = (key: keyof PartitionCheckpoint): Map<string, Offset> =>
-        new Map([...this.#checkpoints].map(([folder, checkpoint]) => [folder, checkpoint[key]]));
-      await this.#recoveryPoints.write(pick("recoveryPoint"));
-      await this.#logStarts.write(pick("logStart"));
-      await this.#highWatermarks.write(pick("highWatermark"));
-      const cleaned = [...pick("cleanedEnd")].filter(([, end]) => end > 0);
-      if (cleaned.length > 0 || this.#cleanedEnds.hasContent) await this.#cleanedEnds.write(new Map(cleaned));
-    });
-    this.#nextSave = turn;
-    this.#turn = turn.catch(() => undefined); // the caller is told
-    return turn;
+    await this.#checkpoints.save();
   }
 
   /** Removes a partition's folder for good: its log is closed. The name is free at once. */
@@ -326,18 +297,20 @@ export class DataFolder {
   }
 
   async #freeName(folder: string, { topicId, suffix }: { topicId: TopicId | null; suffix: string }): Promise<string> {
-    const names = new Set(await this.#disk.list(""));
     const id = `.${topicId ?? "unknown"}`;
     let name = besideName(folder, id + suffix);
-    for (let number = 2; names.has(name); number++) name = besideName(folder, `${id}.${number}${suffix}`);
+    // A rename takes the place of an empty folder.
+    for (let number = 2; (await this.#disk.list(name)).length > 0; number++) {
+      name = besideName(folder, `${id}.${number}${suffix}`);
+    }
     return name;
   }
 
   async #rename(folder: string, to: string): Promise<void> {
     await this.#disk.rename(folder, to);
-    await this.#disk.syncFolder("");
+    await this.#sync.run();
     this.#checkpoints.delete(folder);
-    await this.#saveCheckpoints();
+    await this.#checkpoints.save();
   }
 
   async #writeMeta(): Promise<void> {

@@ -2,13 +2,26 @@ import { type Offset, offset } from "#base/ids.ts";
 
 const DIGITS = 20;
 
+const digitsOf = (at: Offset): string => String(at).padStart(DIGITS, "0");
+
 /** File names of a partition folder, as Kafka's: 20 digits of the first offset, then what the file is. */
-export const logName = (base: Offset): string => `${String(base).padStart(DIGITS, "0")}.log`;
-export const indexName = (base: Offset): string => `${String(base).padStart(DIGITS, "0")}.index`;
-export const timeIndexName = (base: Offset): string => `${String(base).padStart(DIGITS, "0")}.timeindex`;
+export const logName = (base: Offset): string => `${digitsOf(base)}.log`;
+export const indexName = (base: Offset): string => `${digitsOf(base)}.index`;
+export const timeIndexName = (base: Offset): string => `${digitsOf(base)}.timeindex`;
+export const abortedIndexName = (base: Offset): string => `${digitsOf(base)}.txnindex`;
+/** What one segment has beside its records. */
+export const indexNames = (base: Offset): string[] => [indexName(base), timeIndexName(base), abortedIndexName(base)];
 /** Of everything that one segment is made of, its records first. */
-export const segmentNames = (base: Offset): string[] => [logName(base), indexName(base), timeIndexName(base)];
-export const snapshotName = (at: Offset): string => `${String(at).padStart(DIGITS, "0")}.snapshot`;
+export const segmentNames = (base: Offset): string[] => [logName(base), ...indexNames(base)];
+export const snapshotName = (at: Offset): string => `${digitsOf(at)}.snapshot`;
+
+/** Paths of the files that every segment has. `suffix` stands behind their names. */
+export function segmentPaths(folder: string, base: Offset, suffix: string) {
+  // `join` makes one flat string for the three to share. A template would keep each of its parts alive.
+  const stem = [folder, digitsOf(base)].join("/");
+  return { log: `${stem}.log${suffix}`, index: `${stem}.index${suffix}`, timeIndex: `${stem}.timeindex${suffix}` };
+}
+
 export const EPOCHS_NAME = "leader-epoch-checkpoint";
 export const METADATA_NAME = "partition.metadata";
 /** Says that the log was cut below a recovery point that the broker's checkpoint may still show. */
@@ -25,7 +38,10 @@ export const DELETED_SUFFIX = ".deleted";
 export const TEMPORARY_SUFFIX = ".tmp";
 
 /** The offset a file is named by, or null when it is not a `suffix` file. */
-export function offsetOfName(name: string, suffix: ".log" | ".index" | ".timeindex" | ".snapshot"): Offset | null {
+export function offsetOfName(
+  name: string,
+  suffix: ".log" | ".index" | ".timeindex" | ".txnindex" | ".snapshot",
+): Offset | null {
   if (name.length !== DIGITS + suffix.length || !name.endsWith(suffix)) return null;
   const digits = name.slice(0, DIGITS);
   if (!/^[0-9]+$/.test(digits)) return null;

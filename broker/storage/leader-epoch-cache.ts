@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { type LeaderEpoch, leaderEpoch, NO_EPOCH, type Offset, offset, NO_OFFSET } from "#base/ids.ts";
+import { NO_ITEMS } from "#base/nothing.ts";
 
 /** The end of an epoch as OffsetForLeaderEpoch answers it; (−1, −1) when unknown. */
 export interface EpochEnd {
@@ -9,6 +10,7 @@ export interface EpochEnd {
 
 export const UNKNOWN_EPOCH_END: EpochEnd = { epoch: NO_EPOCH, endOffset: NO_OFFSET };
 
+const utf8 = new TextDecoder();
 const LINE = /^(\d+) (\d+)$/;
 
 /**
@@ -16,27 +18,45 @@ const LINE = /^(\d+) (\d+)$/;
  * `leader-epoch-checkpoint`. Source: KIP-101, KIP-279.
  */
 export class LeaderEpochCache {
-  readonly #epochs: LeaderEpoch[] = [];
-  readonly #starts: Offset[] = [];
+  /** Replaced at each change: an array that is pushed to keeps room for sixteen more. */
+  #epochs: readonly LeaderEpoch[] = NO_ITEMS;
+  #starts: readonly Offset[] = NO_ITEMS;
 
   /** Reads Kafka's checkpoint format; null when the content is none. */
   static decode(content: Uint8Array): LeaderEpochCache | null {
-    const [version, count, ...lines] = new TextDecoder().decode(content).trimEnd().split("\n");
+    const [version, count, ...lines] = utf8.decode(content).trimEnd().split("\n");
     if (version !== "0" || Number(count) !== lines.length) return null;
     const cache = new LeaderEpochCache();
     for (const line of lines) {
       const [, epoch, start] = LINE.exec(line) ?? [];
       if (epoch === undefined || start === undefined) return null;
       if (Number(epoch) <= cache.latest || Number(start) < (cache.#starts.at(-1) ?? 0)) return null;
-      cache.#epochs.push(leaderEpoch(Number(epoch)));
-      cache.#starts.push(offset(Number(start)));
+      cache.#add(leaderEpoch(Number(epoch)), offset(Number(start)));
     }
     return cache;
+  }
+
+  entries(): [epoch: LeaderEpoch, start: Offset][] {
+    return this.#epochs.map((epoch, at) => [epoch, this.#starts[at]!]);
   }
 
   encode(): Uint8Array {
     const lines = this.#epochs.map((epoch, at) => `${epoch} ${this.#starts[at]}`);
     return new TextEncoder().encode(["0", String(lines.length), ...lines, ""].join("\n"));
+  }
+
+  /** The cache as it is now, to compare with later. */
+  copy(): LeaderEpochCache {
+    const copy = new LeaderEpochCache();
+    copy.#epochs = this.#epochs;
+    copy.#starts = this.#starts;
+    return copy;
+  }
+
+  equals(other: LeaderEpochCache): boolean {
+    const isSame = (epoch: LeaderEpoch, at: number): boolean =>
+      epoch === other.#epochs[at] && this.#starts[at] === other.#starts[at];
+    return this.size === other.size && this.#epochs.every(isSame);
   }
 
   /** The newest epoch known, also one without a record; −1 when none. */
@@ -53,12 +73,21 @@ export class LeaderEpochCache {
     if (epoch <= this.latest) return false;
     assert(start >= (this.#starts.at(-1) ?? 0), `epoch ${epoch} begins at ${start}, not below the epoch before it`);
     // An epoch in which nothing was written names no record: the newer one takes its place.
-    while (this.#starts.at(-1) === start) {
-      this.#epochs.pop();
-      this.#starts.pop();
-    }
-    this.#epochs.push(epoch);
-    this.#starts.push(start);
+    this.truncateFromEnd(start);
+    this.#add(epoch, start);
+    return true;
+  }
+
+  #add(epoch: LeaderEpoch, start: Offset): void {
+    this.#epochs = this.#epochs.toSpliced(this.#epochs.length, 0, epoch);
+    this.#starts = this.#starts.toSpliced(this.#starts.length, 0, start);
+  }
+
+  /** Keeps the entries in `[from, to)`. True when there were others. */
+  #keep({ from = 0, to = this.size }): boolean {
+    if (to - from === this.size) return false;
+    this.#epochs = this.#epochs.slice(from, to);
+    this.#starts = this.#starts.slice(from, to);
     return true;
   }
 
@@ -91,25 +120,17 @@ export class LeaderEpochCache {
 
   /** Forgets epochs that begin at or above `end`. True when the cache changed. */
   truncateFromEnd(end: Offset): boolean {
-    const before = this.#epochs.length;
-    while (this.#starts.length > 0 && this.#starts.at(-1)! >= end) {
-      this.#starts.pop();
-      this.#epochs.pop();
-    }
-    return this.#epochs.length !== before;
+    return this.#keep({ to: this.#starts.findLastIndex((start) => start < end) + 1 });
   }
 
   /** Forgets epochs that end at or below `start`. The one that `start` lies in, or the last, stays. */
   truncateFromStart(start: Offset): boolean {
     let drop = 0;
     while (drop + 1 < this.#starts.length && this.#starts[drop + 1]! <= start) drop++;
-    this.#epochs.splice(0, drop);
-    this.#starts.splice(0, drop);
-    return drop > 0;
+    return this.#keep({ from: drop });
   }
 
   clear(): void {
-    this.#epochs.length = 0;
-    this.#starts.length = 0;
+    this.#keep({ to: 0 });
   }
 }

@@ -1,23 +1,24 @@
 import { TidemarkError } from "#base/errors.ts";
 import { type Offset, offset, type TopicId } from "#base/ids.ts";
-import { replaceFile } from "#ports/disk.ts";
+import { DONE } from "#base/nothing.ts";
+import { replaceFile, swapFile } from "#ports/disk.ts";
 import {
   CLEANED_SUFFIX,
   CUT_NAME,
   DAMAGE_NAME,
   DELETED_SUFFIX,
   EPOCHS_NAME,
-  indexName,
+  indexNames,
   logName,
   METADATA_NAME,
   segmentNames,
   snapshotName,
   SUPERSEDED_NAME,
   SWAP_SUFFIX,
-  timeIndexName,
 } from "./file-names.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { decodePartitionMetadata, encodePartitionMetadata } from "./partition-metadata.ts";
+import type { KnownProducers } from "./producers/producer-rebuild.ts";
 import { decodeSnapshot } from "./producers/producer-snapshot.ts";
 import type { ProducerStates } from "./producers/producer-state.ts";
 import { Segment } from "./segment.ts";
@@ -31,7 +32,9 @@ export class LogFolder {
   /** Whether the topic id is known to be durable: a folder with a segment got there only after that. */
   #isPrepared = false;
   #areEntriesDirty = true;
-  #entriesSync: Promise<void> = Promise.resolve();
+  #entriesSync: Promise<void> = DONE;
+  /** See SharedStorage.noteFolder. */
+  #noted = 0;
 
   constructor(shared: SharedStorage, options: { path: string; topicId: TopicId }) {
     this.shared = shared;
@@ -39,12 +42,13 @@ export class LogFolder {
     this.#topicId = options.topicId;
   }
 
-  /** Names of the files. Makes the folder, with its topic id, when it is missing; refuses one of another topic. */
-  async open(): Promise<string[]> {
-    const { disk } = this.shared;
-    const names = await disk.list(this.path);
-    const content = names.includes(METADATA_NAME) ? await disk.readFile(this.#at(METADATA_NAME)) : null;
-    const found = content === null ? null : decodePartitionMetadata(content);
+  /**
+   * Names of the files. Makes the folder, with its topic id, when it is missing; refuses one of another topic.
+   * `isIdKnown`: the caller has just read the topic id in this folder.
+   */
+  async open({ isIdKnown = false } = {}): Promise<string[]> {
+    const names = await this.list();
+    const found = isIdKnown ? this.#topicId : await this.#storedId(names);
     if (found !== null && found !== this.#topicId) {
       throw new TidemarkError("LOG_CORRUPT", `${this.path} holds topic id ${found}, not ${this.#topicId}`);
     }
@@ -52,9 +56,20 @@ export class LogFolder {
     if (found === null && holdsRecords) {
       throw new TidemarkError("LOG_CORRUPT", `${this.#at(METADATA_NAME)} is unreadable: whose records are these?`);
     }
-    this.#isPrepared = holdsRecords;
     if (found === null) await this.#create();
+    this.found({ holdsRecords });
     return names;
+  }
+
+  /** In the place of `open`, for a folder that is known to be there with its topic id. */
+  found({ holdsRecords }: { holdsRecords: boolean }): void {
+    this.#isPrepared = holdsRecords;
+    this.#noted = this.shared.noteFolder();
+  }
+
+  async #storedId(names: readonly string[]): Promise<TopicId | null> {
+    const content = names.includes(METADATA_NAME) ? await this.shared.disk.readFile(this.#at(METADATA_NAME)) : null;
+    return content === null ? null : decodePartitionMetadata(content);
   }
 
   async #create(): Promise<void> {
@@ -65,7 +80,7 @@ export class LogFolder {
     try {
       const content = encodePartitionMetadata(this.#topicId);
       await file.write([content], 0);
-      await file.truncate(content.length);
+      if (file.sizeBytes > content.length) await file.truncate(content.length);
     } finally {
       await file.close();
     }
@@ -88,7 +103,7 @@ export class LogFolder {
   async prepare(segment: Segment): Promise<void> {
     if (!this.#isPrepared) {
       const { disk } = this.shared;
-      const file = await disk.open(this.#at(METADATA_NAME));
+      const file = await disk.open(this.#at(METADATA_NAME), { create: true });
       if (file === null) throw new TidemarkError("DISK_FAILED", `${this.#at(METADATA_NAME)} has gone`);
       try {
         // Written again: the disk may have lost it since, without an error.
@@ -97,8 +112,8 @@ export class LogFolder {
       } finally {
         await file.close();
       }
-      await disk.syncFolder(this.path);
-      await disk.syncFolder("");
+      this.#areEntriesDirty = true;
+      await this.shared.syncFolderName(this.#noted);
       this.#isPrepared = true;
     }
     // No segment is begun before those in front of it can be found again: a power cut never leaves a hole.
@@ -133,9 +148,9 @@ export class LogFolder {
       await disk.remove(segment.path);
       await disk.syncFolder(this.path);
     }
-    for (const name of [indexName(segment.baseOffset), timeIndexName(segment.baseOffset)]) {
-      await files.forget(this.#at(name));
-      await disk.remove(this.#at(name));
+    for (const { path } of segment.indexFiles) {
+      await files.forget(path);
+      await disk.remove(path);
     }
   }
 
@@ -171,25 +186,32 @@ export class LogFolder {
     await this.renameDurably(log + CLEANED_SUFFIX, log + SWAP_SUFFIX);
     for (const source of sources) {
       this.#forgetIndexes(source);
-      const { path, offsetIndex, timeIndex } = source;
-      for (const doomed of [path, offsetIndex.file.path, timeIndex.file.path]) {
-        await this.shared.files.forget(doomed);
-        await this.shared.disk.remove(doomed);
+      for (const { path } of [source, ...source.indexFiles]) {
+        await this.shared.files.forget(path);
+        await this.shared.disk.remove(path);
       }
     }
     // Or a power cut could leave the old indexes beside the new records.
     await this.shared.disk.syncFolder(this.path);
     const present = new Set(await this.list());
-    for (const name of [indexName(baseOffset), timeIndexName(baseOffset)]) {
+    for (const name of indexNames(baseOffset)) {
       if (present.has(name + CLEANED_SUFFIX))
         await this.shared.disk.rename(this.#at(name + CLEANED_SUFFIX), this.#at(name));
     }
     await this.renameDurably(log + SWAP_SUFFIX, log);
   }
 
-  #forgetIndexes({ offsetIndex, timeIndex }: Segment): void {
-    this.shared.indexes.forget(offsetIndex.file);
-    this.shared.indexes.forget(timeIndex.file);
+  #forgetIndexes(segment: Segment): void {
+    for (const file of segment.indexFiles) this.shared.indexes.forget(file);
+  }
+
+  /** Closes the files of `segments`. */
+  async closeFiles(segments: readonly Segment[]): Promise<void> {
+    for (const segment of segments) {
+      this.#forgetIndexes(segment);
+      await this.shared.files.forget(segment.path);
+      for (const { path } of segment.indexFiles) await this.shared.files.forget(path);
+    }
   }
 
   /** Removes the `.cleaned` files of a segment that is not wanted any more. */
@@ -225,8 +247,28 @@ export class LogFolder {
     return content === null ? null : decodeSnapshot(content, nowMs);
   }
 
+  /**
+   * The newest readable one of the states at `snapshots`, which rise, from `from` to `to`. A transaction that was open
+   * then may have ended below `supersededEnd` with a marker that compaction has removed: such a state would keep it
+   * open for ever, and is passed over.
+   */
+  async newestSnapshot(
+    snapshots: readonly Offset[],
+    range: { readonly from: Offset; readonly to?: Offset; readonly supersededEnd?: Offset; readonly nowMs: number },
+  ): Promise<KnownProducers | null> {
+    const { from, to = Number.MAX_SAFE_INTEGER, supersededEnd = 0, nowMs } = range;
+    for (const upTo of snapshots.toReversed()) {
+      if (upTo < from || upTo > to) continue;
+      const states = await this.readSnapshot(upTo, nowMs);
+      if (states !== null && (upTo >= supersededEnd || !states.hasOpenTransaction)) return { states, upTo };
+    }
+    return null;
+  }
+
   async writeEpochs(epochs: LeaderEpochCache): Promise<void> {
-    await replaceFile(this.shared.disk, this.#at(EPOCHS_NAME), epochs.encode());
+    await swapFile(this.shared.disk, this.#at(EPOCHS_NAME), epochs.encode());
+    this.#areEntriesDirty = true;
+    await this.syncEntries();
   }
 
   /** Null when missing or damaged. */
@@ -286,7 +328,7 @@ export class LogFolder {
     if (file === null) throw new TidemarkError("DISK_FAILED", `${this.#at(name)} cannot be written`);
     try {
       await file.write([content], 0);
-      await file.truncate(content.length);
+      if (file.sizeBytes > content.length) await file.truncate(content.length);
       await file.sync();
     } finally {
       await file.close();

@@ -1,4 +1,5 @@
-import type { Offset } from "#base/ids.ts";
+import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import { checkAborted } from "./aborted-check.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogFolder } from "./log-folder.ts";
 import { syncSegment } from "./log-syncer.ts";
@@ -19,8 +20,13 @@ export class LogPersistence {
   #snapshots: readonly Offset[];
   /** Until all below is synced again, the folder says that the broker's checkpoint is wrong. */
   #cutUntil: Offset | null;
-  /** Whether the epochs are other than what their file says. */
+  /** Whether the epochs of records are other than what their file says. */
   areEpochsDirty: boolean;
+  /**
+   * The file may differ in epochs that begin at the log's end. It is written with the next records: recovery forgets
+   * epochs without a record anyway, and every restart begins one in every log.
+   */
+  #hasOtherLastEpoch = true;
 
   constructor(
     folder: LogFolder,
@@ -35,9 +41,13 @@ export class LogPersistence {
     this.#folder = folder;
     this.#epochs = loaded.epochs;
     this.#recoveryPoint = loaded.recoveryPoint;
-    this.#snapshots = loaded.snapshots;
+    this.#snapshots = loaded.snapshots.slice();
     this.#cutUntil = loaded.cutUntil;
     this.areEpochsDirty = loaded.areEpochsDirty;
+  }
+
+  get snapshots(): readonly Offset[] {
+    return this.#snapshots;
   }
 
   get recoveryPoint(): Offset {
@@ -68,7 +78,7 @@ export class LogPersistence {
       await this.#folder.writeSnapshot(target, what.snapshot);
       this.#snapshots = [...this.#snapshots, target];
     }
-    if (this.areEpochsDirty) await this.writeEpochs();
+    if (this.areEpochsDirty || this.#hasOtherLastEpoch) await this.writeEpochs();
     await this.#folder.syncEntries();
     if (!isAhead) return;
     this.#recoveryPoint = target;
@@ -77,8 +87,17 @@ export class LogPersistence {
     await this.#dropSnapshots((at) => at < target && !bases.has(at));
   }
 
+  assignEpoch(epoch: LeaderEpoch, start: Offset): void {
+    if (this.#epochs.assign(epoch, start)) this.#hasOtherLastEpoch = true;
+  }
+
+  forgetEmptyEpochs(logEnd: Offset): void {
+    if (this.#epochs.truncateFromEnd(logEnd)) this.#hasOtherLastEpoch = true;
+  }
+
   async writeEpochs(): Promise<void> {
     this.areEpochsDirty = false;
+    this.#hasOtherLastEpoch = false;
     await this.#folder.writeEpochs(this.#epochs);
   }
 
@@ -104,22 +123,18 @@ export class LogPersistence {
   async rebuildProducers(
     current: KnownProducers,
     segments: readonly Segment[],
-    nowMs: number,
+    at: { readonly nowMs: number; readonly supersededEnd: Offset },
   ): Promise<ProducerStates> {
     const logStart = segments[0]!.baseOffset;
-    const snapshot = await this.newestSnapshot(logStart, nowMs);
+    const snapshot = await this.#folder.newestSnapshot(this.#snapshots, { from: logStart, ...at });
     const known = producersAfterCut({ current, snapshot, logStart });
-    await replayProducers(this.#folder.shared, { segments, known, nowMs });
+    await replayProducers(this.#folder.shared, { segments, known, nowMs: at.nowMs });
     return known.states;
   }
 
-  /** The newest readable producer state that lies within a log beginning at `logStart`. */
-  async newestSnapshot(logStart: Offset, nowMs: number): Promise<KnownProducers | null> {
-    for (const upTo of this.#snapshots.toReversed()) {
-      const states = upTo < logStart ? null : await this.#folder.readSnapshot(upTo, nowMs);
-      if (states !== null) return { states, upTo };
-    }
-    return null;
+  /** See {@link checkAborted}. */
+  async checkAborted(segments: readonly Segment[]): Promise<void> {
+    await checkAborted(this.#folder, { segments, snapshots: this.#snapshots, end: segments.at(-1)!.endOffset });
   }
 
   async dropSnapshotsAbove(end: Offset): Promise<void> {
@@ -136,7 +151,7 @@ export class LogPersistence {
 
   async #dropSnapshots(mustGo: (at: Offset) => boolean): Promise<void> {
     const doomed = this.#snapshots.filter(mustGo);
-    this.#snapshots = this.#snapshots.filter((at) => !mustGo(at));
+    this.#snapshots = this.#snapshots.filter((at) => !mustGo(at)).slice();
     for (const at of doomed) await this.#folder.removeSnapshot(at);
   }
 }

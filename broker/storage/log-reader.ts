@@ -1,6 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { type LeaderEpoch, type Offset, type TimestampMs, higherOffset, plusRecords } from "#base/ids.ts";
+import { NO_ITEMS } from "#base/nothing.ts";
 import {
   baseOffsetOf,
   batchEnd,
@@ -18,6 +19,7 @@ import type { LogConfig } from "./log-config.ts";
 import { noTimestamp, type Segment } from "./segment.ts";
 import { READ_BLOCK_BYTES, type SharedStorage } from "./shared-storage.ts";
 import type { TimeEntry } from "./time-index.ts";
+import { VerifiedRange } from "./verified-range.ts";
 
 const READ_BYTES_MIN = 64 * 1024;
 const READ_BYTES_MAX = READ_BLOCK_BYTES;
@@ -25,8 +27,10 @@ const READ_BYTES_MAX = READ_BLOCK_BYTES;
 const KEEP_BLOCK_PART = 4;
 const HINTS_MAX = 8;
 
-export interface LogReaderOptions {
-  readonly config: () => LogConfig;
+interface ReadLog {
+  readonly folder: { readonly shared: SharedStorage };
+  readonly segments: readonly Segment[];
+  readonly config: LogConfig;
   readonly clock: Clock;
 }
 
@@ -53,18 +57,20 @@ interface Hint {
 
 /** Reads one log's files. What it is asked for must be written; a log cut meanwhile makes its answers worthless. */
 export class LogReader {
-  readonly #shared: SharedStorage;
-  readonly #options: LogReaderOptions;
-  #hints: Hint[] = [];
+  readonly #log: ReadLog;
+  #hints: readonly Hint[] = NO_ITEMS;
 
-  constructor(shared: SharedStorage, options: LogReaderOptions) {
-    this.#shared = shared;
-    this.#options = options;
+  constructor(log: ReadLog) {
+    this.#log = log;
+  }
+
+  get #shared(): SharedStorage {
+    return this.#log.folder.shared;
   }
 
   /** Forgets what it knows of positions: the log was cut. */
   reset(): void {
-    this.#hints = [];
+    this.#hints = NO_ITEMS;
   }
 
   /** Whole batches from the one that holds `from` on, at least one, of one segment. Throws LOG_CORRUPT. */
@@ -72,13 +78,14 @@ export class LogReader {
     const hint = this.#hints.find((one) => one.offset === from && one.segment === segment);
     let position = hint?.position ?? (await this.#positionBefore(segment, from));
     const { writtenBytes } = segment;
-    const nowMs = this.#options.clock.monotonic();
+    const nowMs = this.#log.clock.monotonic();
     return await this.#shared.files.useExisting(segment.path, async (file) => {
       let needBytes = firstReadBytes(limits.maxBytes, hint?.batchBytes ?? 0);
       while (position < writtenBytes) {
         const block = this.#block(Math.min(needBytes, writtenBytes - position));
-        const length = await file.read(block, position);
         const place = { segment, position, nowMs };
+        const at = { position, behindBytes: this.#behindBytes(place) };
+        const length = await (file.readBacklog?.(block, at) ?? file.read(block, position));
         const found = takeBatches(block.subarray(0, length), from, { ...limits, place });
         if (found.kind === "bad") throw corrupt(segment, position + found.at);
         if (found.kind === "batches") {
@@ -97,6 +104,16 @@ export class LogReader {
     });
   }
 
+  /** See DiskFile.readBacklog. */
+  #behindBytes({ segment, position, nowMs }: TakeLimits["place"]): number {
+    if (segment.verifiedAtWrite?.holds(position, position, nowMs) !== true) return Number.POSITIVE_INFINITY;
+    const { segments } = this.#log;
+    let bytes = -position;
+    for (let at = segments.lastIndexOf(segment); at >= 0 && at < segments.length; at++)
+      bytes += segments[at]!.sizeBytes;
+    return bytes;
+  }
+
   /** Of the pool where most of its block is used. */
   #block(sizeBytes: number): Uint8Array {
     if (sizeBytes * KEEP_BLOCK_PART < READ_BLOCK_BYTES || sizeBytes > READ_BLOCK_BYTES)
@@ -105,9 +122,7 @@ export class LogReader {
   }
 
   #remember(used: Hint | undefined, next: Hint): void {
-    this.#hints = this.#hints.filter((one) => one !== used);
-    this.#hints.push(next);
-    if (this.#hints.length > HINTS_MAX) this.#hints.shift();
+    this.#hints = [...this.#hints.filter((one) => one !== used), next].slice(-HINTS_MAX);
   }
 
   /** Position of a batch at or before the one that holds `target`. */
@@ -146,8 +161,8 @@ export class LogReader {
     // A closed segment's time index has an entry, unless its records have no times: that is soon seen again.
     const isMissing = segment.timeIndex.file.count === 0 || (offsets.count === 0 && segment.sizeBytes > READ_BYTES_MAX);
     if (offsets.isAll && areTimesSane && !isMissing) return;
-    await segment.clearIndexes();
-    const { indexIntervalBytes } = this.#options.config();
+    segment.clearIndexes();
+    const { indexIntervalBytes } = this.#log.config;
     await this.#shared.files.useExisting(segment.path, (file) =>
       scanBatches(file, { from: 0, to: segment.writtenBytes }, (bytes, at, { position, sizeBytes }) => {
         const lastOffset = lastOffsetOf(bytes, at);
@@ -170,7 +185,7 @@ export class LogReader {
 
   /** When the segment's file was written last, milliseconds since 1970. */
   async modifiedMs(segment: Segment): Promise<number> {
-    if (!segment.isOnDisk) return this.#options.clock.now();
+    if (!segment.isOnDisk) return this.#log.clock.now();
     return await this.#shared.files.useExisting(segment.path, (file) => file.modifiedMs());
   }
 
@@ -193,6 +208,22 @@ export class LogReader {
       await file.read(header, 0);
       return newestTimestampOf(header, 0);
     });
+  }
+
+  /** Looks up the time of the segment's first batch, unless an append has told it meanwhile. */
+  async learnFirstTimestamp(segment: Segment): Promise<void> {
+    const timestampMs = await this.firstTimestamp(segment);
+    segment.firstTimestampMs ??= timestampMs;
+  }
+
+  /** Cuts a segment and its indexes at a batch that begins at `end`. */
+  async cutSegment(segment: Segment, end: { position: number; offset: Offset }): Promise<void> {
+    await this.#shared.files.useExisting(segment.path, (file) => file.truncate(end.position));
+    await segment.offsetIndex.truncateTo(end.offset);
+    const last = await segment.timeIndex.truncateTo(end.offset);
+    await segment.aborted?.truncateTo(end.offset);
+    segment.cutBack({ sizeBytes: end.position, endOffset: end.offset });
+    segment.maxTimestamp = await this.maxTimestampAfterCut(segment, last);
   }
 
   /** Greatest timestamp in what is left of a cut segment, given the last time index entry that is left. */
@@ -327,12 +358,12 @@ function isIntact(
   { at, end }: { at: number; end: number },
   { segment, position, nowMs }: TakeLimits["place"],
 ): boolean {
-  const { written, read } = segment.verified;
   const [from, to] = [position + at, position + end];
-  if (written.holds(from, to, nowMs) || read.holds(from, to, nowMs)) return true;
-  const isValid = hasValidCrc(block, at);
-  if (isValid) read.extend(from, to, nowMs);
-  return isValid;
+  if (segment.verifiedAtWrite?.holds(from, to, nowMs) || segment.verifiedAtRead?.holds(from, to, nowMs)) return true;
+  if (!hasValidCrc(block, at)) return false;
+  segment.verifiedAtRead ??= new VerifiedRange();
+  segment.verifiedAtRead.extend(from, to, nowMs);
+  return true;
 }
 
 function sizeOfNext(block: Uint8Array, at: number): number {

@@ -2,13 +2,18 @@ import type { Clock } from "#base/clock.ts";
 import { NO_EPOCH, type Offset, offset, plusRecords, FIRST_OFFSET, higherOffset, lowerOffset } from "#base/ids.ts";
 import { baseOffsetOf, hasValidCrc, lastOffsetOf, leaderEpochOf, newestTimestampOf } from "../wire/record-batch.ts";
 import { type ScanEnd, scanBatches } from "./batch-scan.ts";
+import { checkAborted } from "./aborted-check.ts";
 import {
+  abortedIndexName,
   CUT_NAME,
   DAMAGE_NAME,
   DELETED_SUFFIX,
+  EPOCHS_NAME,
+  indexName,
   offsetOfName,
   SUPERSEDED_NAME,
   TEMPORARY_SUFFIX,
+  timeIndexName,
 } from "./file-names.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogConfig } from "./log-config.ts";
@@ -30,11 +35,11 @@ export interface Checkpoint {
 }
 
 export interface RecoveryOptions {
-  readonly folder: LogFolder;
   readonly clock: Clock;
   readonly config: LogConfig;
   readonly checkpoint: Checkpoint | null;
   readonly isCleanStart: boolean;
+  readonly isIdKnown?: boolean;
 }
 
 /** What recovery found and did. */
@@ -54,7 +59,7 @@ export interface LoadedLog {
   readonly epochs: LeaderEpochCache;
   readonly producers: ProducerStates;
   /** Offsets of the snapshot files, rising. */
-  readonly snapshots: Offset[];
+  readonly snapshots: readonly Offset[];
   readonly logStart: Offset;
   readonly recoveryPoint: Offset;
   /** Whether `epochs` are other than what the folder's checkpoint says. */
@@ -71,8 +76,8 @@ export interface LoadedLog {
  * Brings a log back: everything below the recovery point is trusted, everything above is read and verified, and at the
  * first batch that is not what it should be the log ends. Only then is anything appended.
  */
-export async function recoverLog(options: RecoveryOptions): Promise<LoadedLog> {
-  return await new LogRecovery(options).run();
+export async function recoverLog(folder: LogFolder, options: RecoveryOptions): Promise<LoadedLog> {
+  return await new LogRecovery(folder, options).run();
 }
 
 class LogRecovery {
@@ -93,20 +98,22 @@ class LogRecovery {
   #isDamaged = false;
   #isDamageMarked = false;
 
-  constructor(options: RecoveryOptions) {
+  constructor(folder: LogFolder, options: RecoveryOptions) {
     this.#options = options;
-    this.#folder = options.folder;
+    this.#folder = folder;
   }
 
   async run(): Promise<LoadedLog> {
-    await this.#loadFiles(await finishSwaps(this.#folder, await this.#folder.open()));
+    const names = await finishSwaps(this.#folder, await this.#folder.open(this.#options));
+    await this.#loadFiles(names);
     const isClean = this.#isCleanlyStopped();
     if (!isClean && this.#hasCutFile) this.#cut = await this.#folder.readCut();
     const trusted = this.#trustedEnd();
-    const epochs = await this.#folder.readEpochs();
-    const stored = epochs?.encode() ?? new LeaderEpochCache().encode();
+    const epochs = names.includes(EPOCHS_NAME) ? await this.#folder.readEpochs() : null;
     if (epochs !== null) this.#epochs = epochs;
+    const stored = this.#epochs.copy();
     this.#known = await this.#newestSnapshot(trusted);
+    await this.#cutAborted();
     const isEmpty = this.#segments.every((segment) => segment.isEmpty);
     const isReady = isClean && (epochs !== null || isEmpty) && (await this.#openActive(trusted));
     if (!isReady) await this.#scanFrom(epochs === null ? this.#segments[0]!.baseOffset : trusted);
@@ -119,19 +126,33 @@ class LogRecovery {
     if (logEnd < promised) await this.#noteDamage();
     const recoveryPoint = lowerOffset(trusted, logEnd);
     const cutUntil = await this.#rememberCut(recoveryPoint, { isClean });
+    const producers = await this.#producers(recoveryPoint);
+    await this.#putFilesAway();
     return {
       cutUntil,
       cleanedEnd: this.#cleanedEnd(recoveryPoint),
       supersededEnd: this.#supersededEnd,
-      areEpochsDirty: Buffer.compare(stored, this.#epochs.encode()) !== 0,
+      areEpochsDirty: !stored.equals(this.#epochs),
       segments: this.#segments,
       epochs: this.#epochs,
-      producers: await this.#producers(recoveryPoint),
+      producers,
       snapshots: this.#snapshots,
       logStart,
       recoveryPoint,
       recovery: { cutBytes: this.#cutBytes, isDamaged: this.#isDamaged, scannedBytes: this.#scannedBytes },
     };
+  }
+
+  /** Most logs of a broker are not used soon after its start. */
+  async #putFilesAway(): Promise<void> {
+    const { files, indexes } = this.#folder.shared;
+    for (const segment of this.#segments) {
+      await files.putAway(segment.path);
+      for (const file of segment.indexFiles) {
+        indexes.forget(file);
+        await files.putAway(file.path);
+      }
+    }
   }
 
   #isCleanlyStopped(): boolean {
@@ -147,11 +168,12 @@ class LogRecovery {
     this.#isDamageMarked = present.has(DAMAGE_NAME);
     this.#isDamaged = this.#isDamageMarked;
     for (const name of names) {
-      const indexOf = offsetOfName(name, ".index") ?? offsetOfName(name, ".timeindex");
+      const indexOf =
+        offsetOfName(name, ".index") ?? offsetOfName(name, ".timeindex") ?? offsetOfName(name, ".txnindex");
       const isOrphan = indexOf !== null && !present.has(`${name.slice(0, name.indexOf("."))}.log`);
       if (isOrphan || name.endsWith(DELETED_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX)) await this.#folder.remove(name);
       const base = offsetOfName(name, ".log");
-      if (base !== null) this.#segments.push(await this.#segmentAt(base));
+      if (base !== null) this.#segments.push(await this.#segmentAt(base, present));
       const snapshot = offsetOfName(name, ".snapshot");
       if (snapshot !== null) this.#snapshots.push(snapshot);
     }
@@ -161,23 +183,22 @@ class LogRecovery {
       segment.endOffset = this.#segments[index + 1]?.baseOffset ?? segment.endOffset;
     });
     if (this.#segments.length === 0) {
-      this.#segments.push(this.#newSegment(this.#options.checkpoint?.logStart ?? offset(0), { isNew: true }));
+      const first = this.#options.checkpoint?.logStart ?? offset(0);
+      this.#segments.push(this.#folder.newSegment(first, this.#options.clock.now()));
     }
+    const { baseOffset, offsetIndex, timeIndex } = this.#segments.at(-1)!;
+    if (!present.has(indexName(baseOffset))) offsetIndex.file.noteMissing();
+    if (!present.has(timeIndexName(baseOffset))) timeIndex.file.noteMissing();
   }
 
-  #newSegment(baseOffset: Offset, { isNew }: { isNew: boolean }): Segment {
+  async #segmentAt(baseOffset: Offset, names: ReadonlySet<string>): Promise<Segment> {
     const { shared, path: folder } = this.#folder;
-    return new Segment(shared, { folder, baseOffset, endOffset: baseOffset, isNew, nowMs: this.#options.clock.now() });
-  }
-
-  async #segmentAt(base: Offset): Promise<Segment> {
-    const { files } = this.#folder.shared;
-    const segment = this.#newSegment(base, { isNew: false });
+    const { files } = shared;
+    const hasAborted = names.has(abortedIndexName(baseOffset));
+    const nowMs = this.#options.clock.now();
+    const segment = new Segment(shared, { folder, baseOffset, endOffset: baseOffset, isNew: false, nowMs, hasAborted });
     const sizeBytes = await files.useExisting(segment.path, async (file) => file.sizeBytes);
-    await files.forget(segment.path);
-    segment.sizeBytes = sizeBytes;
-    segment.writtenBytes = sizeBytes;
-    segment.syncedBytes = sizeBytes;
+    segment.found(sizeBytes);
     return segment;
   }
 
@@ -199,8 +220,6 @@ class LogRecovery {
     const newest = await active.timeIndex.loadLast();
     if (newest === null && !active.isEmpty) return false;
     active.maxTimestamp = newest ?? noTimestamp(active.baseOffset);
-    await this.#folder.shared.files.forget(active.offsetIndex.file.path);
-    await this.#folder.shared.files.forget(active.timeIndex.file.path);
     return true;
   }
 
@@ -244,7 +263,9 @@ class LogRecovery {
       if (!continues || lastOffset < baseOffset || epoch < this.#epochs.latest || !hasValidCrc(bytes, at)) return false;
       if (epoch > NO_EPOCH) this.#epochs.assign(epoch, baseOffset);
       segment.note({ lastOffset, maxTimestampMs: newestTimestampOf(bytes, at), sizeBytes }, this.#interval);
-      if (lastOffset >= this.#known.upTo) this.#known.states.update(bytes, at, { lastOffset, nowMs });
+      const isKnown = lastOffset < this.#known.upTo;
+      const aborted = isKnown ? null : this.#known.states.update(bytes, at, { lastOffset, nowMs });
+      if (aborted !== null) segment.noteAborted(aborted);
       return true;
     };
     const { files } = this.#folder.shared;
@@ -254,7 +275,7 @@ class LogRecovery {
     this.#scannedBytes += end.readBytes;
     segment.writtenBytes = segment.sizeBytes;
     segment.syncedBytes = Math.min(from.position, segment.sizeBytes);
-    await segment.persistIndexes();
+    if (segment.mustPersistIndexes) await segment.persistIndexes();
     return { ...end, kind: end.kind === "stopped" ? "bad" : end.kind };
   }
 
@@ -264,10 +285,10 @@ class LogRecovery {
 
   /** Takes a segment back to its last index entry at or below `trusted`; `isExact` when `endOffset` is then known. */
   async #rewind(segment: Segment, trusted: Offset): Promise<{ position: number; isExact: boolean }> {
-    const sane = segment.isOnDisk && trusted > segment.baseOffset ? await this.#areIndexesSane(segment) : false;
+    const sane = segment.isOnDisk && trusted > segment.baseOffset ? await this.#areIndexesOfUse(segment) : false;
     const entry = sane ? await segment.offsetIndex.truncateTo(trusted) : null;
     if (entry === null) {
-      await segment.clearIndexes();
+      segment.clearIndexes();
       segment.cutBack({ sizeBytes: 0, endOffset: segment.baseOffset });
       this.#epochs.truncateFromEnd(segment.baseOffset);
       return { position: 0, isExact: true };
@@ -280,9 +301,9 @@ class LogRecovery {
     return { position: entry.position, isExact: false };
   }
 
-  async #areIndexesSane(segment: Segment): Promise<boolean> {
+  async #areIndexesOfUse(segment: Segment): Promise<boolean> {
     const offsets = await segment.offsetIndex.countSane(segment.sizeBytes);
-    return offsets.isAll && (await segment.timeIndex.isSane(offset(Number.MAX_SAFE_INTEGER)));
+    return offsets.count > 0 && offsets.isAll && (await segment.timeIndex.isSane(offset(Number.MAX_SAFE_INTEGER)));
   }
 
   async #cutSegment(segment: Segment, end: ScanEnd): Promise<void> {
@@ -346,12 +367,25 @@ class LogRecovery {
   /** Producer state as of the newest snapshot that lies in the log and not above `trusted`. */
   async #newestSnapshot(trusted: Offset): Promise<KnownProducers> {
     const logStart = this.#segments[0]!.baseOffset;
-    for (const upTo of this.#snapshots.toReversed()) {
-      if (upTo > trusted || upTo < logStart) continue;
-      const states = await this.#folder.readSnapshot(upTo, this.#options.clock.now());
-      if (states !== null) return { states, upTo };
+    const range = { from: logStart, to: trusted, supersededEnd: this.#supersededEnd, nowMs: this.#options.clock.now() };
+    const found = await this.#folder.newestSnapshot(this.#snapshots, range);
+    return found ?? { states: new ProducerStates(), upTo: logStart };
+  }
+
+  /**
+   * Takes the indexes of aborted transactions back to where producer state is known: what was synced before that is
+   * true, and the replay brings the rest again.
+   */
+  async #cutAborted(): Promise<void> {
+    const { upTo } = this.#known;
+    for (const [index, segment] of this.#segments.entries()) {
+      const isActive = index === this.#segments.length - 1;
+      if (segment.aborted === null || (segment.endOffset < upTo && !isActive)) continue;
+      const log = { segments: this.#segments.slice(0, index + 1), snapshots: this.#snapshots, end: upTo };
+      await segment.aborted.whenChecked(() => checkAborted(this.#folder, log));
+      await segment.aborted.truncateTo(upTo);
+      segment.aborted.file.doubt();
     }
-    return { states: new ProducerStates(), upTo: logStart };
   }
 
   /** Reads producer state on, up to the place where verification begins and does so itself. */
@@ -361,6 +395,7 @@ class LogRecovery {
       known: this.#known,
       nowMs: this.#options.clock.now(),
       endPosition: position,
+      onAborted: (where, aborted) => where.noteAborted(aborted),
     });
     this.#scannedBytes += replay.readBytes;
   }
@@ -373,7 +408,10 @@ class LogRecovery {
     }
     const active = this.#segments.at(-1)!;
     const isBeyondEnd = this.#known.upTo > active.endOffset;
-    if (isBeyondEnd) this.#known = await this.#newestSnapshot(recoveryPoint);
+    if (isBeyondEnd) {
+      this.#known = await this.#newestSnapshot(recoveryPoint);
+      await this.#cutAborted();
+    }
     if (isBeyondEnd || !this.#hasScanned) await this.#replayTo(active, active.writtenBytes);
     return this.#known.states;
   }

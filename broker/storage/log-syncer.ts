@@ -11,26 +11,26 @@ export async function syncSegment(shared: SharedStorage, segment: Segment): Prom
   segment.syncedBytes = Math.max(segment.syncedBytes, Math.min(writtenBytes, segment.writtenBytes));
 }
 
-export interface LogSyncerOptions {
+export interface SyncedLog {
   readonly folder: LogFolder;
   /** The segments as they are now, oldest first. */
-  readonly segments: () => readonly Segment[];
-  readonly writtenEnd: () => Offset;
+  readonly segments: readonly Segment[];
+  readonly ends: { readonly writtenEnd: Offset };
   /** Everything below `endOffset` is synced. */
-  readonly onSynced: (endOffset: Offset) => void;
-  readonly onFailed: (error: unknown) => void;
+  onSynced(endOffset: Offset): void;
+  fail(error: unknown): void;
 }
 
 /** Group commit of syncs: one at a time; what is written meanwhile goes into the next. */
 export class LogSyncer {
-  readonly #options: LogSyncerOptions;
+  readonly #log: SyncedLog;
   #isRunning = false;
   #hasFailed = false;
   #isAskedAgain = false;
   #waiters: (() => void)[] = [];
 
-  constructor(options: LogSyncerOptions) {
-    this.#options = options;
+  constructor(log: SyncedLog) {
+    this.#log = log;
   }
 
   /** Syncs, soon, what is written by now. */
@@ -54,7 +54,7 @@ export class LogSyncer {
       }
     } catch (error) {
       this.#hasFailed = true;
-      this.#options.onFailed(error);
+      this.#log.fail(error);
     }
     this.#isRunning = false;
     const waiters = this.#waiters;
@@ -63,12 +63,12 @@ export class LogSyncer {
   }
 
   async #syncOnce(): Promise<void> {
-    const { folder } = this.#options;
-    const target = this.#options.writtenEnd();
-    for (const segment of [...this.#options.segments()]) {
+    const { folder } = this.#log;
+    const target = this.#log.ends.writtenEnd;
+    for (const segment of [...this.#log.segments]) {
       if (segment.baseOffset < target && segment.isOnDisk) await syncSegment(folder.shared, segment);
     }
     await folder.syncEntries();
-    this.#options.onSynced(target);
+    this.#log.onSynced(target);
   }
 }

@@ -3,7 +3,7 @@ import { settle } from "#base/testing/fake-clock.ts";
 import { LogTurns } from "./log-turns.ts";
 
 test("a cut waits for a look under way, and the look, which saw what is gone, is repeated", async () => {
-  const turns = new LogTurns(() => null);
+  const turns = new LogTurns({ failure: null });
   const { promise: isReleased, resolve: release } = Promise.withResolvers<void>();
   const events: string[] = [];
   const read = turns.stable(async () => {

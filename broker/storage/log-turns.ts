@@ -1,9 +1,10 @@
 import { assert } from "#base/assert.ts";
+import { DONE } from "#base/nothing.ts";
 
 /** Work on one log's files that must not overlap (flushes, cuts, retention, swaps), and reads that notice it. */
 export class LogTurns {
-  readonly #failure: () => unknown;
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #log: { readonly failure: unknown };
+  #turn: Promise<unknown> = DONE;
   /** +1 whenever records or their places change: what a reader found before is then worthless. */
   #generation = 0;
   /** +1 whenever segments at the start were removed: a read that failed may have looked for one of them. */
@@ -12,11 +13,11 @@ export class LogTurns {
   #isSwapping = false;
   /** Looks under way, and the swap that waits for the last of them. */
   #looks = 0;
-  #onUnlooked: () => void = () => undefined;
+  #onUnlooked: (() => void) | null = null;
 
   /** `failure`: what has broken the log, null while nothing has. */
-  constructor(failure: () => unknown) {
-    this.#failure = failure;
+  constructor(log: { readonly failure: unknown }) {
+    this.#log = log;
   }
 
   /** Records at the end are being removed: nothing may be appended. */
@@ -24,14 +25,24 @@ export class LogTurns {
     return this.#isCutting;
   }
 
+  /** Another number whenever `stable` would look again. */
+  get version(): number {
+    return this.#generation + this.#removals;
+  }
+
   /** Runs `work` when all that was asked before is done. Rejects when the log has failed. */
   run<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#turn.then(async () => {
-      if (this.#failure() !== null) throw this.#failure();
+      if (this.#log.failure !== null) throw this.#log.failure;
       return await work();
     });
     this.#turn = result.catch(() => undefined); // the caller is told
     return result;
+  }
+
+  /** Resolves when all that was asked before is done. */
+  async idle(): Promise<void> {
+    await this.#turn;
   }
 
   /** Runs `work`, which removes records, once `idle` has resolved, its turn has come, and nobody looks at the files. */
@@ -90,7 +101,7 @@ export class LogTurns {
     try {
       return await look();
     } finally {
-      if (--this.#looks === 0) this.#onUnlooked();
+      if (--this.#looks === 0) this.#onUnlooked?.();
     }
   }
 }

@@ -45,6 +45,16 @@ describe("open files", () => {
     }
   });
 
+  test("of producers stay open while a consumer reads through more segments than there is room for", async () => {
+    const { files, write } = world(80);
+    const named = (prefix: string, length: number) => Array.from({ length }, (_, index) => prefix + index);
+    for (const path of named("old", 200)) await write(path);
+    await files.closeAll();
+    for (const path of named("active", 50)) await write(path);
+    for (const path of named("old", 200)) await files.useExisting(path, (file) => file.read(new Uint8Array(1), 0));
+    expect(named("active", 50).filter((path) => files.held(path) === null)).toEqual([]);
+  });
+
   test("are synced before they are closed for others; a failure is told at once, and to who comes back", async () => {
     const { disk, files, write } = world(1);
     const failures: unknown[] = [];

@@ -13,6 +13,8 @@ interface OpenFile {
   /** Set once opened. */
   file: DiskFile | null;
   users: number;
+  /** It was used since the last `closeUnused` began. */
+  isRecent: boolean;
   /** Forgotten while in use: the last user closes it. */
   isForgotten: boolean;
 }
@@ -21,7 +23,7 @@ interface OpenFile {
 export const missing: unique symbol = Symbol("missing");
 
 /**
- * Files by path. They stay open as long as there is room. A file is synced before it is closed to make room: the system
+ * Files by path. They stay open while they are used and there is room. A file is synced before it is closed: the system
  * reports a failed write-back only to processes that have the file open, so the error would be lost.
  */
 export class OpenFiles {
@@ -31,7 +33,9 @@ export class OpenFiles {
   readonly #room: FileRoom;
   /** In order of use, oldest first. */
   readonly #open = new Map<string, OpenFile>();
-  /** Being synced and closed to make room. */
+  /** Those of them that were opened to be read, and not written since. */
+  readonly #onlyRead = new Set<OpenFile>();
+  /** Being synced and closed. */
   readonly #closing = new Map<string, Promise<void>>();
   /** Failures to sync a file before it was closed, by path: the next use of the file gets the error. */
   readonly #failures = new Map<string, unknown>();
@@ -77,7 +81,7 @@ export class OpenFiles {
       entry.file = file;
       return file === null ? missing : await work(file);
     } finally {
-      if (entry.file === null && this.#open.get(path) === entry) this.#open.delete(path);
+      if (entry.file === null && this.#open.get(path) === entry) this.#drop(entry);
       await this.#release(entry);
     }
   }
@@ -90,24 +94,42 @@ export class OpenFiles {
     return result;
   }
 
-  /** The file if it is open: for work of this very turn. */
+  /** The file if it is open: for a write of this very turn. */
   held(path: string): DiskFile | null {
     const entry = this.#open.get(path);
     if (entry === undefined || entry.file === null) return null;
     this.#open.delete(path);
     this.#open.set(path, entry);
+    this.#onlyRead.delete(entry);
+    entry.isRecent = true;
     return entry.file;
   }
 
   /** Closes the file, now or when its last user is done. Before a removal or renaming, or when nothing is unsynced. */
   async forget(path: string): Promise<void> {
-    await this.#closing.get(path);
+    if (this.#closing.has(path)) await this.#closing.get(path);
     this.#failures.delete(path);
     const entry = this.#open.get(path);
     if (entry === undefined) return;
-    this.#open.delete(path);
+    this.#drop(entry);
     entry.isForgotten = true;
     if (entry.users === 0) await this.#close(entry);
+  }
+
+  /** Closes the file if it is open and has nothing to sync. */
+  async putAway(path: string): Promise<void> {
+    if (this.#open.get(path)?.file?.isUnsynced === false) await this.forget(path);
+  }
+
+  /**
+   * Closes the files that nobody has used since the last call. One at a time: clients' work on the disk comes first.
+   */
+  async closeUnused(): Promise<void> {
+    const unused = [...this.#open.values()].filter(({ isRecent }) => !isRecent);
+    for (const entry of this.#open.values()) entry.isRecent = false;
+    for (const entry of unused) {
+      if (!entry.isRecent && isIdle(entry) && this.#open.get(entry.path) === entry) await this.#retire(entry);
+    }
   }
 
   async closeAll(): Promise<void> {
@@ -116,18 +138,26 @@ export class OpenFiles {
 
   #acquire(path: string, options: { create: boolean }): OpenFile {
     let entry = this.#open.get(path);
+    const isOnlyRead = (entry === undefined || this.#onlyRead.delete(entry)) && !options.create;
     if (entry === undefined) {
-      entry = { path, opened: this.#openFile(path, options), file: null, users: 0, isForgotten: false };
+      entry = { path, opened: this.#openFile(path, options), file: null, users: 0, isRecent: true, isForgotten: false };
     } else {
       this.#open.delete(path);
     }
     this.#open.set(path, entry);
+    if (isOnlyRead) this.#onlyRead.add(entry);
     entry.users++;
+    entry.isRecent = true;
     return entry;
   }
 
+  #drop(entry: OpenFile): void {
+    this.#open.delete(entry.path);
+    this.#onlyRead.delete(entry);
+  }
+
   async #openFile(path: string, options: { create: boolean }): Promise<DiskFile | null> {
-    await this.#closing.get(path);
+    if (this.#closing.has(path)) await this.#closing.get(path);
     if (this.#failures.has(path)) throw this.#failures.get(path);
     await this.#take();
     let file: DiskFile | null = null;
@@ -182,15 +212,23 @@ export class OpenFiles {
     while (this.#taken + this.#waiting.length - this.#closing.size > keptMax) {
       const idle = this.#idle();
       if (idle === null) return;
-      this.#open.delete(idle.path);
-      this.#closing.set(idle.path, this.#syncAndClose(idle));
+      void this.#retire(idle);
     }
   }
 
+  #retire(idle: OpenFile & { file: DiskFile }): Promise<void> {
+    this.#drop(idle);
+    const closed = this.#syncAndClose(idle);
+    this.#closing.set(idle.path, closed);
+    return closed;
+  }
+
   /**
-   * An idle file to close: one of the least recently used that has nothing to sync, or else the least recently used.
+   * An idle file to close. First one that was only read: a consumer of old segments must not close the files of
+   * producers. Then one of the least recently used that has nothing to sync, or else the least recently used.
    */
   #idle(): (OpenFile & { file: DiskFile }) | null {
+    for (const entry of this.#onlyRead) if (isIdle(entry)) return entry;
     let oldest: (OpenFile & { file: DiskFile }) | null = null;
     let lookedAt = 0;
     for (const entry of this.#open.values()) {

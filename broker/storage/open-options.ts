@@ -4,6 +4,7 @@ import type { Logger } from "#base/logging.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { LogConfig } from "./log-config.ts";
 import type { Checkpoint } from "./log-recovery.ts";
+import type { LogSummary } from "./log-summary.ts";
 import type { SharedStorage } from "./shared-storage.ts";
 
 /** What a partition's log is opened with. */
@@ -12,6 +13,8 @@ export interface OpenOptions {
   /** Folder of the partition below the data folder: `<topic>-<partition>`. Made when missing. */
   readonly folder: string;
   readonly topicId: TopicId;
+  /** The caller has just read `topicId` in the folder. */
+  readonly isIdKnown?: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly config: LogConfig;
@@ -19,6 +22,8 @@ export interface OpenOptions {
   readonly checkpoint: Checkpoint | null;
   /** The clean-stop marker of the last incarnation was there: nothing is scanned. */
   readonly isCleanStart: boolean;
+  /** What the last clean stop left of this log, whose folder is unchanged since: then no file is read. */
+  readonly summary?: LogSummary | undefined;
   /** Bounds shared by all logs of a broker; a private one when left out. */
   readonly shared?: SharedStorage;
   /** Memory for this log's newest batches once written. */

@@ -13,7 +13,7 @@ describe("appending", () => {
     const fixture = new LogFixture();
     const log = await fixture.open();
     let ackable = 0;
-    log.onAckable = () => (ackable = log.ackableEnd);
+    log.listen({ onAckable: () => (ackable = log.ackableEnd) });
     expect(fixture.append(["a", "b"])).toBe(1);
     expect(fixture.append(["c"])).toBe(2);
     expect([log.logEnd, log.writtenEnd, ackable]).toEqual([3, 0, 0]);

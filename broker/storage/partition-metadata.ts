@@ -1,5 +1,7 @@
 import { type TopicId, topicId } from "#base/ids.ts";
 
+const utf8 = new TextDecoder();
+
 /**
  * `partition.metadata`: which topic a folder's data belongs to. Kafka's format: "version: 0", "topic_id: " and the id
  * as URL-safe base64 of its 16 bytes.
@@ -10,6 +12,6 @@ export function encodePartitionMetadata(id: TopicId): Uint8Array {
 
 /** Null when the content is none. */
 export function decodePartitionMetadata(content: Uint8Array): TopicId | null {
-  const [, encoded] = /^version: 0\ntopic_id: ([\w-]{22})\n?$/.exec(new TextDecoder().decode(content)) ?? [];
+  const [, encoded] = /^version: 0\ntopic_id: ([\w-]{22})\n?$/.exec(utf8.decode(content)) ?? [];
   return encoded === undefined ? null : topicId(Buffer.from(encoded, "base64url").toString("hex"));
 }

@@ -1,12 +1,17 @@
 import { type Offset, type TimestampMs, plusRecords } from "#base/ids.ts";
 import { murmur2 } from "#base/murmur2.ts";
-import { indexName, logName, timeIndexName } from "./file-names.ts";
+import { AbortedIndex } from "./aborted-index.ts";
+import { abortedIndexName, logName, segmentPaths } from "./file-names.ts";
+import type { IndexFile } from "./index-file.ts";
 import { OffsetIndex, OFFSET_ENTRY_BYTES } from "./offset-index.ts";
+import type { AbortedTransaction } from "./producers/producer-state.ts";
 import type { SharedStorage } from "./shared-storage.ts";
 import { TIME_ENTRY_BYTES, type TimeEntry, TimeIndex } from "./time-index.ts";
-import { VerifiedRange } from "./verified-range.ts";
+import type { VerifiedRange } from "./verified-range.ts";
 
 const INT32_MAX = 2 ** 31 - 1;
+/** Index entries that may wait in memory before they are written: about 2 MB of log. */
+const PENDING_ENTRIES_MAX = 512;
 
 /** A batch's header as the segment needs it. */
 export interface BatchPlace {
@@ -24,7 +29,7 @@ export interface RollLimits {
 }
 
 /**
- * A stretch of the log in one `.log` file with its two indexes. It knows what was appended, which may be more than what
+ * A stretch of the log in one `.log` file with its indexes. It knows what was appended, which may be more than what
  * the file holds: the writer moves `writtenBytes`, the syncer `syncedBytes`.
  */
 export class Segment {
@@ -32,6 +37,8 @@ export class Segment {
   readonly path: string;
   readonly offsetIndex: OffsetIndex;
   readonly timeIndex: TimeIndex;
+  /** Null while no transaction was aborted in this segment. */
+  aborted: AbortedIndex | null = null;
   /** Offset after the last record appended. */
   endOffset: Offset;
   sizeBytes = 0;
@@ -47,10 +54,12 @@ export class Segment {
   firstTimestampMs: number | null = null;
   readonly #createdMs: number;
   #jitter: number | null = null;
-  /** What was checked before it was written, and what was checked when it was read. */
-  readonly verified = { written: new VerifiedRange(), read: new VerifiedRange() };
+  /** What was checked before it was written, and what was checked when it was read; null: nothing. */
+  verifiedAtWrite: VerifiedRange | null = null;
+  verifiedAtRead: VerifiedRange | null = null;
   /** Verification of a closed segment's indexes, begun at their first use. */
   checking: Promise<void> | null = null;
+  readonly #shared: SharedStorage;
   #bytesSinceEntry = 0;
 
   constructor(
@@ -63,17 +72,29 @@ export class Segment {
       nowMs: number;
       /** Behind the files' names, of a segment that is not the log's yet. */
       suffix?: string;
+      /** There is an index of aborted transactions already. */
+      hasAborted?: boolean;
     },
   ) {
     const { folder, baseOffset, isNew, suffix = "" } = options;
+    this.#shared = shared;
     this.baseOffset = baseOffset;
     this.endOffset = options.endOffset;
-    this.path = `${folder}/${logName(baseOffset)}${suffix}`;
-    this.offsetIndex = new OffsetIndex(shared, `${folder}/${indexName(baseOffset)}${suffix}`, { baseOffset, isNew });
-    this.timeIndex = new TimeIndex(shared, `${folder}/${timeIndexName(baseOffset)}${suffix}`, { baseOffset, isNew });
+    const paths = segmentPaths(folder, baseOffset, suffix);
+    this.path = paths.log;
+    this.offsetIndex = new OffsetIndex(shared, paths.index, { baseOffset, isNew });
+    this.timeIndex = new TimeIndex(shared, paths.timeIndex, { baseOffset, isNew });
+    if (options.hasAborted === true) this.aborted = this.#abortedIndex({ isNew: false });
     this.isOnDisk = !isNew;
     this.maxTimestamp = isNew ? noTimestamp(baseOffset) : null;
     this.#createdMs = options.nowMs;
+  }
+
+  /** The file was there already, with so many bytes. */
+  found(sizeBytes: number): void {
+    this.sizeBytes = sizeBytes;
+    this.writtenBytes = sizeBytes;
+    this.syncedBytes = sizeBytes;
   }
 
   get isEmpty(): boolean {
@@ -82,7 +103,7 @@ export class Segment {
 
   /** Whether something was written, or cut, since the last sync. */
   get isUnsynced(): boolean {
-    return this.syncedBytes < this.writtenBytes;
+    return this.isOnDisk && this.syncedBytes < this.writtenBytes;
   }
 
   /**
@@ -141,12 +162,23 @@ export class Segment {
     this.#bytesSinceEntry += batch.sizeBytes;
   }
 
-  /** Empties both indexes, to be rebuilt. */
-  async clearIndexes(): Promise<void> {
+  #abortedIndex(options: { isNew: boolean }): AbortedIndex {
+    const path = this.path.replace(logName(this.baseOffset), abortedIndexName(this.baseOffset));
+    return new AbortedIndex(this.#shared, path, options);
+  }
+
+  /** Notes a transaction whose marker was appended here. */
+  noteAborted(aborted: AbortedTransaction): void {
+    this.aborted ??= this.#abortedIndex({ isNew: true });
+    this.aborted.append(aborted);
+  }
+
+  /** Empties the indexes of offsets and times, to be rebuilt. */
+  clearIndexes(): void {
     this.maxTimestamp = noTimestamp(this.baseOffset);
     this.#bytesSinceEntry = 0;
-    await this.offsetIndex.truncateTo(this.baseOffset);
-    await this.timeIndex.truncateTo(this.baseOffset);
+    this.offsetIndex.file.clear();
+    this.timeIndex.clear();
   }
 
   /** Goes back to `sizeBytes` bytes that end at `endOffset`; the caller cuts file and indexes. */
@@ -155,8 +187,8 @@ export class Segment {
     this.writtenBytes = Math.min(this.writtenBytes, to.sizeBytes);
     // The cut itself is not synced: until it is, a power cut may bring the old bytes back.
     this.syncedBytes = Math.min(this.syncedBytes, to.sizeBytes - 1);
-    this.verified.written.cutTo(to.sizeBytes);
-    this.verified.read.cutTo(to.sizeBytes);
+    this.verifiedAtWrite?.cutTo(to.sizeBytes);
+    this.verifiedAtRead?.cutTo(to.sizeBytes);
     this.endOffset = to.endOffset;
     this.#bytesSinceEntry = 0;
     if (to.sizeBytes === 0) this.firstTimestampMs = null;
@@ -165,20 +197,29 @@ export class Segment {
   /** Puts the greatest timestamp into the time index, as the last entry of a segment that is left or closed. */
   seal(): void {
     if (this.maxTimestamp !== null && this.maxTimestamp.timestampMs >= 0) this.timeIndex.maybeAppend(this.maxTimestamp);
+    for (const file of this.indexFiles) file.isGrowing = false;
+  }
+
+  get indexFiles(): readonly IndexFile[] {
+    const { offsetIndex, timeIndex, aborted } = this;
+    return aborted === null ? [offsetIndex.file, timeIndex.file] : [offsetIndex.file, timeIndex.file, aborted.file];
+  }
+
+  /** Too many entries wait in memory. */
+  get mustPersistIndexes(): boolean {
+    return this.offsetIndex.file.pendingCount >= PENDING_ENTRIES_MAX;
   }
 
   async persistIndexes(): Promise<void> {
-    await this.offsetIndex.file.persist();
-    await this.timeIndex.file.persist();
+    for (const file of this.indexFiles) await file.persist();
   }
 
   get areIndexesUnsynced(): boolean {
-    return this.offsetIndex.file.isUnsynced || this.timeIndex.file.isUnsynced;
+    return this.indexFiles.some((file) => file.isUnsynced);
   }
 
   async syncIndexes(): Promise<void> {
-    await this.offsetIndex.file.sync();
-    await this.timeIndex.file.sync();
+    for (const file of this.indexFiles) await file.sync();
   }
 }
 

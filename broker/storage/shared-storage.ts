@@ -1,8 +1,11 @@
 import { MemoryPool } from "#base/memory-pool.ts";
+import { SharedRun } from "#base/shared-run.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
 import { BriefDisk } from "./brief-disk.ts";
+import { IndexCache } from "./index-cache.ts";
 import { OpenFiles } from "./open-files.ts";
+import { TailBudget } from "./tail-budget.ts";
 
 const FILES_MAX = 1024;
 const TAIL_BYTES_MAX = 48 * 1024 * 1024;
@@ -20,6 +23,9 @@ export class SharedStorage {
   readonly indexes: IndexCache;
   /** Blocks for reads from segments. The caller that sends the records gives the block back (`writeAndGiveBack`). */
   readonly blocks = new MemoryPool(READ_BLOCK_BYTES, READ_BLOCKS_KEPT);
+  readonly #rootSync = new SharedRun(() => this.disk.syncFolder(""));
+  #foldersNoted = 0;
+  #foldersSynced = 0;
 
   constructor(
     disk: Disk,
@@ -31,87 +37,21 @@ export class SharedStorage {
     this.indexes = new IndexCache(limits.indexBytesMax ?? INDEX_BYTES_MAX);
   }
 
+  /** The data folder has a partition's folder whose name may not be synced. Returns a number for `syncFolderName`. */
+  noteFolder(): number {
+    return ++this.#foldersNoted;
+  }
+
+  /** Makes that folder findable after a power cut. One sync serves all folders that were there before it. */
+  async syncFolderName(noted: number): Promise<void> {
+    if (noted <= this.#foldersSynced) return;
+    const covered = this.#foldersNoted;
+    await this.#rootSync.run();
+    this.#foldersSynced = Math.max(this.#foldersSynced, covered);
+  }
+
   /** Closes every file. Nobody may be using one. */
   async close(): Promise<void> {
     await this.files.closeAll();
-  }
-}
-
-/** Memory that can be given back: a stretch of a log's tail. */
-export interface Droppable {
-  readonly capacityBytes: number;
-  /** Gives the memory back; false when it is still needed (its write has not returned). */
-  drop(): boolean;
-}
-
-/** Bounds what the tails of all logs hold together; the oldest stretch goes first. */
-export class TailBudget {
-  readonly #bytesMax: number;
-  readonly #held = new Set<Droppable>();
-  #bytes = 0;
-
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
-  }
-
-  get heldBytes(): number {
-    return this.#bytes;
-  }
-
-  hold(stretch: Droppable): void {
-    this.#held.add(stretch);
-    this.#bytes += stretch.capacityBytes;
-    if (this.#bytes > this.#bytesMax) this.#trim();
-  }
-
-  release(stretch: Droppable): void {
-    if (this.#held.delete(stretch)) this.#bytes -= stretch.capacityBytes;
-  }
-
-  #trim(): void {
-    for (const stretch of this.#held) {
-      if (this.#bytes <= this.#bytesMax) return;
-      stretch.drop(); // calls release
-    }
-  }
-}
-
-/**
- * Contents of index files; beyond `bytesMax` the least recently used go. The key is the reading object, not the path: a
- * read of a removed file may end when another file has its path.
- */
-export class IndexCache {
-  readonly #bytesMax: number;
-  readonly #contents = new Map<object, Uint8Array>();
-  #bytes = 0;
-
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
-  }
-
-  get(index: object): Uint8Array | undefined {
-    const content = this.#contents.get(index);
-    if (content !== undefined) {
-      this.#contents.delete(index);
-      this.#contents.set(index, content);
-    }
-    return content;
-  }
-
-  put(index: object, content: Uint8Array): void {
-    this.forget(index);
-    this.#contents.set(index, content);
-    this.#bytes += content.length;
-    for (const oldest of this.#contents.keys()) {
-      if (this.#bytes <= this.#bytesMax || oldest === index) return;
-      this.forget(oldest);
-    }
-  }
-
-  forget(index: object): void {
-    const content = this.#contents.get(index);
-    if (content === undefined) return;
-    this.#contents.delete(index);
-    this.#bytes -= content.length;
   }
 }

@@ -1,20 +1,20 @@
 import { assert } from "#base/assert.ts";
 import { type Offset, plusRecords } from "#base/ids.ts";
+import { NO_BYTES } from "#base/nothing.ts";
 import { lastOffsetOf, sizeBytesOf } from "../wire/record-batch.ts";
 import type { Segment } from "./segment.ts";
-import type { Droppable, TailBudget } from "./shared-storage.ts";
+import type { Droppable, TailBudget } from "./tail-budget.ts";
 
 /** Default for a log. */
 export const TAIL_BYTES_MAX = 4 * 1024 * 1024;
 
-const CHUNK_BYTES_FIRST = 4096;
+const CHUNK_BYTES_FIRST = 256;
 const CHUNK_BYTES_MAX = 128 * 1024;
-/** A leader's batch from here on keeps its own memory, unless it would pin much more than itself. */
+/** A leader's batch from here on stays in the memory that it came in. */
 const ADOPT_BYTES_MIN = 16 * 1024;
 /** The same of what a follower was sent, which always stands in memory of its own. */
 const ADOPT_RUN_BYTES_MIN = 4 * 1024;
 const MARK_BYTES = 4096;
-const NO_BYTES = new Uint8Array(0);
 
 /** What the writer hands to the disk in one call: bytes of one segment. */
 export interface TailWrite {
@@ -38,8 +38,8 @@ class Chunk implements Droppable {
   readonly capacityBytes: number;
   readonly #tail: Tail;
   /** Some batch boundaries, rising, so that a search walks few headers. */
-  readonly #markOffsets: number[] = [];
-  readonly #markPositions: number[] = [];
+  readonly #markOffsets: number[];
+  readonly #markPositions = [0];
 
   constructor(tail: Tail, options: { bytes: Uint8Array; segment: Segment; position: number; baseOffset: Offset }) {
     this.#tail = tail;
@@ -49,6 +49,7 @@ class Chunk implements Droppable {
     this.position = options.position;
     this.baseOffset = options.baseOffset;
     this.endOffset = options.baseOffset;
+    this.#markOffsets = [options.baseOffset];
   }
 
   get isWritten(): boolean {
@@ -57,8 +58,7 @@ class Chunk implements Droppable {
 
   /** Notes the batch that starts at `length`. */
   note(sizeBytes: number, lastOffset: Offset): void {
-    const last = this.#markPositions.at(-1);
-    if (last === undefined || this.length - last >= MARK_BYTES) {
+    if (this.length - this.#markPositions.at(-1)! >= MARK_BYTES) {
       this.#markOffsets.push(this.endOffset);
       this.#markPositions.push(this.length);
     }
@@ -85,8 +85,8 @@ class Chunk implements Droppable {
     return at;
   }
 
-  drop(): boolean {
-    return this.#tail.dropThrough(this);
+  drop(): void {
+    this.#tail.dropThrough(this);
   }
 }
 
@@ -97,7 +97,7 @@ class Chunk implements Droppable {
  */
 export class Tail {
   readonly #budget: TailBudget;
-  readonly #chunks: Chunk[] = [];
+  #chunks: Chunk[] = [];
   #bytesMax: number;
   #heldBytes = 0;
   #unwrittenBytes = 0;
@@ -115,6 +115,11 @@ export class Tail {
     return this.#unwrittenBytes;
   }
 
+  /** The first offset that is in memory; null when none is. */
+  get startOffset(): Offset | null {
+    return this.#chunks[0]?.baseOffset ?? null;
+  }
+
   /** What is kept beyond this is dropped once written. */
   setBytesMax(bytesMax: number): void {
     this.#bytesMax = bytesMax;
@@ -123,7 +128,7 @@ export class Tail {
 
   /** Adds one batch, which the tail may keep as it is from 16 KiB on. `segment.sizeBytes` is where it goes. */
   addOne(batch: Uint8Array, place: { segment: Segment; baseOffset: Offset; lastOffset: Offset }): void {
-    this.#take(batch, { ...place, adoptBytesMin: ADOPT_BYTES_MIN }).note(batch.length, place.lastOffset);
+    this.#take(batch, place, ADOPT_BYTES_MIN).note(batch.length, place.lastOffset);
   }
 
   /** Adds batches in one piece of memory, which the tail may keep: `ends` and `lastOffsets` have one entry a batch. */
@@ -131,7 +136,8 @@ export class Tail {
     bytes: Uint8Array,
     place: { segment: Segment; baseOffset: Offset; ends: readonly number[]; lastOffsets: readonly Offset[] },
   ): void {
-    const chunk = this.#take(bytes, { ...place, adoptBytesMin: ADOPT_RUN_BYTES_MIN });
+    // A tail that keeps nothing beyond its write gains nothing by a copy.
+    const chunk = this.#take(bytes, place, this.#bytesMax === 0 ? 0 : ADOPT_RUN_BYTES_MIN);
     let start = 0;
     for (const [index, end] of place.ends.entries()) {
       chunk.note(end - start, place.lastOffsets[index]!);
@@ -141,12 +147,9 @@ export class Tail {
   }
 
   /** The chunk that holds `bytes` from its `length` on: a common one, or one of their own. */
-  #take(bytes: Uint8Array, place: { segment: Segment; baseOffset: Offset; adoptBytesMin: number }): Chunk {
+  #take(bytes: Uint8Array, place: { segment: Segment; baseOffset: Offset }, adoptBytesMin: number): Chunk {
     this.#unwrittenBytes += bytes.length;
-    const isOwnMemory = bytes.length * 2 >= bytes.buffer.byteLength;
-    if (bytes.length >= CHUNK_BYTES_MAX || (bytes.length >= place.adoptBytesMin && isOwnMemory)) {
-      return this.#push(bytes, { ...place, isOpen: false });
-    }
+    if (bytes.length >= adoptBytesMin) return this.#push(bytes, place, { isOpen: false });
     const chunk = this.#chunkFor(bytes.length, place);
     chunk.bytes.set(bytes, chunk.length);
     return chunk;
@@ -159,14 +162,14 @@ export class Tail {
       this.#nextChunkBytes = Math.min(CHUNK_BYTES_MAX, last.bytes.length * 2);
     }
     const capacityBytes = Math.max(this.#nextChunkBytes, sizeBytes);
-    return this.#push(Buffer.allocUnsafeSlow(capacityBytes), { ...place, isOpen: true });
+    return this.#push(this.#budget.allocate(capacityBytes), place, { isOpen: true });
   }
 
-  #push(bytes: Uint8Array, place: { segment: Segment; baseOffset: Offset; isOpen: boolean }): Chunk {
+  #push(bytes: Uint8Array, place: { segment: Segment; baseOffset: Offset }, { isOpen }: { isOpen: boolean }): Chunk {
     const { segment, baseOffset } = place;
     const chunk = new Chunk(this, { bytes, segment, position: segment.sizeBytes, baseOffset });
     this.#chunks.push(chunk);
-    this.#isOpen = place.isOpen;
+    this.#isOpen = isOpen;
     this.#heldBytes += chunk.capacityBytes;
     this.#trim();
     this.#budget.hold(chunk);
@@ -242,12 +245,9 @@ export class Tail {
     }
   }
 
-  /** Drops the oldest chunks up to and including `chunk`; false when it is still to be written. */
-  dropThrough(chunk: Chunk): boolean {
-    while (this.#chunks.includes(chunk)) {
-      if (!this.#dropFirst()) return false;
-    }
-    return true;
+  /** Drops the oldest chunks up to and including `chunk`, as far as they are written. */
+  dropThrough(chunk: Chunk): void {
+    while (chunk.bytes !== NO_BYTES) if (!this.#dropFirst()) return;
   }
 
   #dropFirst(): boolean {
@@ -255,7 +255,7 @@ export class Tail {
     if (!first.isWritten || first.length === 0) return false;
     this.#chunks.shift();
     if (this.#chunks.length === 0) this.#isOpen = false;
-    // Dropped before it was filled, as after every write of a follower: the next one need not be as large.
+    // Dropped before it was filled, as when thousands of logs share the budget: the next one need not be as large.
     const isMostlyEmpty = this.#chunks.length === 0 && first.length * 2 < first.capacityBytes;
     if (isMostlyEmpty) this.#nextChunkBytes = Math.max(CHUNK_BYTES_FIRST, this.#nextChunkBytes / 2);
     if (this.#cursor > 0) this.#cursor--;
@@ -274,11 +274,19 @@ export class Tail {
     for (; index >= 0; index--) assert(this.#dropFirst(), "what another file takes the place of is written");
   }
 
+  /** Gives back the memory of all that is written. */
+  dropWritten(): void {
+    if (this.#chunks.length === 0) return;
+    while (this.#chunks.length > 0) if (!this.#dropFirst()) return;
+    this.#chunks = [];
+    this.#nextChunkBytes = CHUNK_BYTES_FIRST;
+  }
+
   /** Forgets everything; nothing may be waiting to be written. */
   clear(): void {
     assert(this.#unwrittenBytes === 0, "a tail is cleared only when written");
-    while (this.#chunks.length > 0) assert(this.#dropFirst(), "a written chunk can be dropped");
-    this.#nextChunkBytes = CHUNK_BYTES_FIRST;
+    this.dropWritten();
+    assert(this.#chunks.length === 0, "a written chunk can be dropped");
   }
 }
 

@@ -57,13 +57,24 @@ export class TimeIndex {
     return entry;
   }
 
+  /** The same where it is known what the file holds. */
+  found({ count, lastMs }: { count: number; lastMs: TimestampMs }): void {
+    this.file.found(count);
+    this.#lastMs = lastMs;
+  }
+
+  clear(): void {
+    this.file.clear();
+    this.#lastMs = -1;
+  }
+
   /** Drops entries at or above `end`. Resolves to the last one kept, null when none. */
   async truncateTo(end: Offset): Promise<TimeEntry | null> {
     await this.file.persist();
     const content = await this.file.load();
     let keep = content.length / TIME_ENTRY_BYTES;
     while (keep > 0 && this.#entryAt(content, keep - 1).offset >= end) keep--;
-    await this.file.truncate(keep);
+    this.file.truncate(keep);
     const last = keep > 0 ? this.#entryAt(content, keep - 1) : null;
     this.#lastMs = last === null ? -1 : last.timestampMs;
     return last;

@@ -3,10 +3,25 @@ import type { FoundOffset, HostedReplica } from "../handlers/replicas.ts";
 import { CommitWaiters } from "../replication/commit-waiters.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
 import type { ReplicaListener, ReplicaRole } from "../replication/replica.ts";
-import type { AppendResult, ReadOptions, ReadResult } from "../replication/replica-answers.ts";
+import type {
+  AppendOptions,
+  AppendResult,
+  ReadOptions,
+  ReadResult,
+  VerificationGuard,
+} from "../replication/replica-answers.ts";
 import type { DeletionDone } from "../replication/record-deletion.ts";
 import { ProducerStates } from "../storage/producers/producer-state.ts";
-import { lastOffsetDeltaOf, maxTimestampOf, stampPosition } from "../wire/record-batch.ts";
+import { endMarker, type TransactionEnd } from "../wire/end-marker.ts";
+import {
+  isControl,
+  isTransactional,
+  lastOffsetDeltaOf,
+  maxTimestampOf,
+  producerEpochOf,
+  producerIdOf,
+  stampPosition,
+} from "../wire/record-batch.ts";
 
 interface Kept {
   readonly bytes: Uint8Array;
@@ -74,11 +89,15 @@ export class FakeReplica implements HostedReplica {
   /** Reads come as from a disk; null: from memory. */
   disk: { fails: boolean } | null = null;
   isHeld = false;
+  /** What becomes of a check whether another broker led before. */
+  leaderCheck = 0;
   /** What leaders know of their followers. */
   followers: { broker: BrokerId; logEnd: Offset }[] = [];
   readonly epochEnds = new Map<number, { epoch: LeaderEpoch; endOffset: Offset }>();
   readonly kept: Kept[] = [];
   readonly #parked: (() => void)[] = [];
+  /** For the first batch of a transaction, by producer id. */
+  readonly #guards = new Map<number, VerificationGuard>();
   readonly #listeners = new Set<ReplicaListener>();
   readonly #waiters: CommitWaiters;
 
@@ -100,14 +119,22 @@ export class FakeReplica implements HostedReplica {
 
   readonly log: HostedReplica["log"] = new FakeLog(this);
 
+  /** Tests of readers that want committed records only have real replicas. */
+  get lastStableOffset(): Offset {
+    return this.highWatermark;
+  }
+
   errorForEpoch(named: LeaderEpoch): number {
     if (named < 0 || named === this.leaderEpoch) return 0;
     return named < this.leaderEpoch ? 74 : 75;
   }
 
-  append(batch: Uint8Array): AppendResult {
+  append(batch: Uint8Array, options: Partial<AppendOptions> = {}): AppendResult {
     if (this.isHeld) return { kind: "held" };
     if (this.refusal !== 0) return { kind: "refused", errorCode: this.refusal };
+    const opens = isTransactional(batch, 0) && !isControl(batch, 0) && !this.#hasOpen(producerIdOf(batch, 0));
+    const unverified = opens ? this.#verify(batch, options.guard) : null;
+    if (unverified !== null) return unverified;
     const { logStart, duplicate } = this;
     this.duplicate = null;
     if (duplicate !== null) return { kind: "duplicate", ...duplicate, logAppendTimeMs: -1, logStart };
@@ -119,8 +146,34 @@ export class FakeReplica implements HostedReplica {
     return { kind: "appended", baseOffset, lastOffset: (nextOffset - 1) as Offset, logAppendTimeMs: -1, logStart };
   }
 
+  appendEnd(end: TransactionEnd, { nowMs }: { nowMs: number }): AppendResult {
+    const result = this.append(endMarker(end, nowMs));
+    if (result.kind === "appended") this.#guards.delete(end.producerId);
+    return result;
+  }
+
+  /** Whether the last batch of a producer belongs to a transaction that has no end. */
+  #hasOpen(producerId: number): boolean {
+    const last = this.kept.findLast(({ bytes }) => producerIdOf(bytes, 0) === producerId);
+    return last !== undefined && !isControl(last.bytes, 0);
+  }
+
+  #verify(batch: Uint8Array, guard: VerificationGuard | undefined): AppendResult | null {
+    const producerId = producerIdOf(batch, 0);
+    const standing = this.#guards.get(producerId);
+    if (guard !== undefined && guard !== standing) return { kind: "refused", errorCode: 48 };
+    if (guard !== undefined) {
+      this.#guards.delete(producerId);
+      return null;
+    }
+    const fresh = standing ?? { producerId, producerEpoch: producerEpochOf(batch, 0) };
+    this.#guards.set(producerId, fresh);
+    return { kind: "unverified", guard: fresh };
+  }
+
   whenReleased(retry: () => void): void {
-    this.#parked.push(retry);
+    if (this.isHeld) this.#parked.push(retry);
+    else retry();
   }
 
   release(): void {
@@ -135,6 +188,10 @@ export class FakeReplica implements HostedReplica {
 
   whenWritten(_lastOffset: Offset, _options: { timeoutMs: number }, done: (errorCode: number) => void): void {
     done(0);
+  }
+
+  checkLeader(_options: { timeoutMs: number }, done: (errorCode: number) => void): void {
+    done(this.leaderCheck);
   }
 
   /** Moves the high watermark, to the log's end if nothing else is said. */
@@ -164,8 +221,9 @@ export class FakeReplica implements HostedReplica {
   }
 
   #readNow(from: Offset, { maxBytes }: ReadOptions): ReadResult {
-    const { highWatermark, logStart } = this;
-    if (from < logStart || from > this.logEnd) return { kind: "refused", errorCode: 1, highWatermark, logStart };
+    const { highWatermark, lastStableOffset, logStart } = this;
+    const ends = { highWatermark, lastStableOffset, logStart };
+    if (from < logStart || from > this.logEnd) return { kind: "refused", errorCode: 1, ...ends };
     const chunks: Uint8Array[] = [];
     let bytes = 0;
     for (const kept of this.kept) {
@@ -174,7 +232,7 @@ export class FakeReplica implements HostedReplica {
       chunks.push(kept.bytes);
       bytes += kept.bytes.length;
     }
-    return { kind: "records", chunks, highWatermark, logStart };
+    return { kind: "records", chunks, aborted: [], ...ends };
   }
 
   /** Answers at once, as if there were no other replica. */

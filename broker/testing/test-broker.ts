@@ -12,6 +12,7 @@ import type {
 import type { Logger } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import type { Random } from "#base/random.ts";
+import { type Able, CONSUMER_GROUPS, SHARE_GROUPS, TRANSACTIONS } from "#contract/abilities.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { BrokerRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { MetadataImage } from "../control/metadata-image.ts";
@@ -19,12 +20,14 @@ import { BrokerContext } from "../handlers/context.ts";
 import { EffectiveConfig } from "../handlers/effective-config.ts";
 import type { Handler } from "../handlers/handler.ts";
 import type { Replicas } from "../handlers/replicas.ts";
+import type { ShareStateStore } from "../shares/share-state-store.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { Deadlines } from "../replication/deadlines.ts";
 import type { ConnectionLimits } from "../server/connection.ts";
 import { AccessControl, type AuthorizationRules } from "../security/access-control.ts";
 import { Authentication, type ListenerLogins } from "../security/authentication.ts";
 import { KafkaServer } from "../server/kafka-server.ts";
+import type { AskBroker } from "../wire/question.ts";
 import { FakeReplica } from "./fake-replica.ts";
 import { TestClient } from "./test-client.ts";
 
@@ -60,6 +63,23 @@ export interface TopicSpec {
   readonly row?: Partial<PartitionRow>;
 }
 
+/** What every broker serves, those that the test adds too. */
+interface Abilities {
+  readonly servesTransactions?: boolean;
+  /** Groups of KIP-848. */
+  readonly servesConsumerGroups?: boolean;
+  readonly servesShareGroups?: boolean;
+}
+
+function able({ servesTransactions, servesConsumerGroups, servesShareGroups }: Abilities): Able {
+  const abilities = [
+    ...(servesTransactions === true ? [TRANSACTIONS] : []),
+    ...(servesConsumerGroups === true ? [CONSUMER_GROUPS] : []),
+    ...(servesShareGroups === true ? [SHARE_GROUPS] : []),
+  ];
+  return abilities.length === 0 ? {} : { abilities };
+}
+
 interface Line {
   readonly level: string;
   readonly message: string;
@@ -85,7 +105,11 @@ export class TestBroker {
     errorCode: 41,
     errorMessage: "no controller can be reached; try again",
   });
+  /** What becomes of requests to brokers, this one too. */
+  ask: AskBroker = async () => ({ kind: "unsent" });
   readonly #replicas = new Map<string, FakeReplica>();
+  /** What every broker can do of which it does not say so itself. */
+  readonly #able: Able;
   #sequence = 0;
 
   #ids = 0;
@@ -102,9 +126,12 @@ export class TestBroker {
       logins?: Partial<ListenerLogins>;
       /** Stand in for partitions that the test moves. */
       replicas?: Replicas;
-    } = {},
+      /** Where share groups keep their state; left out: at coordinators that the test plays. */
+      shareStore?: ShareStateStore;
+    } & Abilities = {},
   ) {
     const { clock, image } = this;
+    this.#able = able(options);
     const logger = this.#logger();
     this.context = new BrokerContext({
       brokerId: 1 as BrokerId,
@@ -126,7 +153,9 @@ export class TestBroker {
           return this.admin(request);
         },
       },
+      ask: (broker, question) => this.ask(broker, question),
       keepsFirstUser: true,
+      ...(options.shareStore === undefined ? {} : { shareStore: options.shareStore }),
       config: new EffectiveConfig(1 as BrokerId, image, options.config ?? {}),
       access:
         options.authorization === undefined
@@ -161,7 +190,8 @@ export class TestBroker {
 
   apply(rows: Partial<MetadataRows>): void {
     const version = { controllerEpoch: 1 as ControllerEpoch, sequence: ++this.#sequence };
-    this.image.applyDelta({ ...NO_ROWS, ...rows }, version);
+    const brokers = (rows.brokers ?? []).map((row) => ({ ...this.#able, ...row }));
+    this.image.applyDelta({ ...NO_ROWS, ...rows, brokers }, version);
   }
 
   /** Puts a topic into the metadata, and its partitions onto this broker if it is one of the replicas. */

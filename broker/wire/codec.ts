@@ -167,19 +167,24 @@ function emitReadTags(at: Emitter, { tagged, locals }: TagReading, out: string[]
   out.push(`const ${tag} = r.uvarint(), ${end} = r.tagEnd();`, `switch (${tag}) {`);
   for (const [name, field] of tagged) {
     out.push(`case ${field.tag}: {`);
-    const value = emitRead(at, field, out);
+    const value = emitRead(at, field, out, inTag);
     out.push(`${locals.get(name)} = ${value};`, `r.closeTag(${end});`, "break; }");
   }
   out.push(`default: r.at = ${end};`, "} }");
 }
 
+/** In a tag, a struct that may be null begins with a varint of 0 or 1; elsewhere with a byte of −1 or 1. */
+type NullForm = { readonly isPresent: string; readonly writeNull: string };
+const inTag: NullForm = { isPresent: "r.uvarint() > 0", writeNull: "w.int8(0);" };
+const inPlace: NullForm = { isPresent: "r.isPresent()", writeNull: "w.int8(-1);" };
+
 /** Emits the code that reads one field. Returns the expression that holds its value. */
-function emitRead(at: Emitter, field: AnyField, out: string[]): string {
+function emitRead(at: Emitter, field: AnyField, out: string[], { isPresent } = inPlace): string {
   if (field.kind === "array") return emitReadArray(at, field, out);
   if (field.kind !== "struct") return `r.${scalarMethod(field, at)}()`;
   if (!isNullable(field, at.version)) return emitReadStruct(at, field.shape!, out);
   const local = at.fresh();
-  out.push(`let ${local} = null;`, "if (r.isPresent()) {");
+  out.push(`let ${local} = null;`, `if (${isPresent}) {`);
   const value = emitReadStruct(at, field.shape!, out);
   out.push(`${local} = ${value};`, "}");
   return local;
@@ -203,6 +208,8 @@ interface Source {
   readonly value: string;
   /** What errors call it: `.topics[].name`. */
   readonly path: string;
+  /** Writes that a struct is null, where that is not as usual. */
+  readonly writeNull?: string;
 }
 
 function emitWriteStruct(at: Emitter, shape: Shape, from: Source, out: string[]): void {
@@ -250,7 +257,7 @@ function emitWriteTags(
   for (const { field, member, isWritten } of members) {
     const opened = at.fresh();
     out.push(`if (${isWritten}) {`, `const ${opened} = w.openTag(${field.tag});`);
-    emitWrite(at, field, member, out);
+    emitWrite(at, field, { ...member, ...inTag }, out);
     out.push(`w.closeTag(${opened});`, "}");
   }
 }
@@ -265,7 +272,7 @@ function emitWrite(at: Emitter, field: AnyField, from: Source, out: string[]): v
     return;
   }
   if (!isNullable(field, at.version)) return emitWriteStruct(at, field.shape!, from, out);
-  out.push(`if (${isNull}) w.int8(-1);`, "else {", "w.int8(1);");
+  out.push(`if (${isNull}) ${from.writeNull ?? inPlace.writeNull}`, "else {", "w.int8(1);");
   emitWriteStruct(at, field.shape!, from, out);
   out.push("}");
 }

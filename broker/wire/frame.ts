@@ -60,6 +60,7 @@ export function encodeResponse<Q extends Shape, S extends Shape>(
   body: Draft<S>,
 ): Uint8Array[] {
   const writer = new Writer();
+  writer.cutsStrings = true;
   writer.int32(0);
   writer.int32(correlationId);
   if (hasTaggedResponseHeader(api, version)) writer.int8(0);

@@ -117,6 +117,14 @@ describe("strings", () => {
     ).toBe(true);
     expect(isRefused(() => hex("000561").string())).toBe(true);
   });
+
+  test("bytes that are no UTF-8 grow; what could not be written again is refused", () => {
+    const garbage = (length: number): string =>
+      Buffer.from([length >> 8, length, ...Buffer.alloc(length, 255)]).toString("hex");
+    const longest = hex(garbage(10_922)).string();
+    expect(new Reader(written((writer) => writer.string(longest))).string()).toBe(longest);
+    expect(isRefused(() => hex(garbage(10_923)).string())).toBe(true);
+  });
 });
 
 describe("arrays", () => {

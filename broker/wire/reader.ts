@@ -227,12 +227,21 @@ export class Reader {
     if (length < 0 || length > MAX_STRING_BYTES) throw new MalformedError(`string of length ${length}`);
     if (length > this.end - at) this.truncated(length);
     this.at = at + length;
-    if (length > SHORT_STRING_BYTES) return bytes.toString("utf8", at, at + length);
+    if (length > SHORT_STRING_BYTES) return this.longText(at, length);
     let value = "";
     for (let i = at; i < at + length; i++) {
       const code = bytes[i]!;
       if (code > 127) return bytes.toString("utf8", at, at + length);
       value += String.fromCharCode(code);
+    }
+    return value;
+  }
+
+  /** Each byte that is no UTF-8 becomes a character of three bytes. What is read here must fit when it is written. */
+  private longText(at: number, length: number): string {
+    const value = this.bytes.toString("utf8", at, at + length);
+    if (length > MAX_STRING_BYTES / 3 && Buffer.byteLength(value) > MAX_STRING_BYTES) {
+      throw new MalformedError(`string of ${length} bytes that are no UTF-8`);
     }
     return value;
   }

@@ -4,6 +4,7 @@ import {
   baseOffsetOf,
   deleteHorizonOf,
   hasValidCrc,
+  isTransactional,
   lastOffsetOf,
   lastSequenceOf,
   leaderEpochOf,
@@ -105,8 +106,9 @@ test("under LogAppendTime the time of the append stays that of all", () => {
   expect([...recordsOf(left)].map(({ timestamp }) => timestamp)).toEqual([777_777, 777_777, 777_777]);
 });
 
-test("a batch without its records keeps its place and its producer", () => {
-  const header = withoutRecords(batchOf({ compression: "zstd", producer }), 0);
+test("a batch without its records keeps its place and its producer, and is of no transaction any more", () => {
+  const header = withoutRecords(batchOf({ compression: "zstd", producer, isTransactional: true }), 0);
+  expect(isTransactional(header, 0)).toBe(false);
   expect(header).toHaveLength(61);
   expect(hasValidCrc(header, 0)).toBe(true);
   expect([baseOffsetOf(header, 0), lastOffsetOf(header, 0), recordsCountOf(header, 0)]).toEqual([100, 103, 0]);

@@ -133,14 +133,19 @@ export function filterBatch(bytes: Uint8Array, at: number, rules: FilterRules): 
   };
 }
 
-/** The batch without its records. Its header still names the producer's last sequence. */
+const LOST_WITH_RECORDS = attributeBits.compression | attributeBits.transactional | attributeBits.deleteHorizon;
+
+/**
+ * The batch without its records. Its header still names the producer's last sequence. It is of no transaction any more:
+ * whoever reads the log anew would take one for open whose marker may be gone.
+ */
 export const withoutRecords = (bytes: Uint8Array, at: number): Uint8Array =>
   withBody(bytes, at, {
     body: new Uint8Array(0),
     recordsCount: 0,
     baseTimestamp: -1,
     maxTimestamp: -1,
-    attributes: attributesOf(bytes, at) & ~(attributeBits.compression | attributeBits.deleteHorizon),
+    attributes: attributesOf(bytes, at) & ~LOST_WITH_RECORDS,
   });
 
 interface Kept {

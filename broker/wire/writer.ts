@@ -35,6 +35,13 @@ export class Writer {
   private at = 0;
   private splices: Splice[] | undefined;
   private splicedBytes = 0;
+  /**
+   * A string that is too long is cut off, where that would otherwise be a bug. For responses: error messages quote what
+   * clients have sent.
+   */
+  cutsStrings = false;
+  /** Copies all bytes, also long ones. For records: a tagged field can hold no views. */
+  copiesBytes = false;
 
   constructor(capacityBytes: number = FIRST_CAPACITY_BYTES) {
     this.bytes = Buffer.allocUnsafe(capacityBytes);
@@ -213,7 +220,7 @@ export class Writer {
       for (const part of value) this.view(part);
       return;
     }
-    if (value.length < VIEW_BYTES_MIN) return this.raw(value);
+    if (value.length < VIEW_BYTES_MIN || this.copiesBytes) return this.raw(value);
     this.splices ??= [];
     this.splices.push({ at: this.at, view: value });
     this.splicedBytes += value.length;
@@ -233,6 +240,11 @@ export class Writer {
       }
     }
     if (!isShort || length < value.length) length = this.bytes.write(value, at, "utf8");
+    if (length > MAX_STRING_BYTES && this.cutsStrings) {
+      length = MAX_STRING_BYTES;
+      // Not within a character.
+      while ((this.bytes[at + length]! & 0xc0) === 0x80) length--;
+    }
     assert(length <= MAX_STRING_BYTES, "a string takes at most 32,767 bytes");
     this.at = at + length;
     return length;

@@ -85,6 +85,58 @@ const traffic = [
   }),
 ];
 
+const transactions = [
+  graph({
+    title: "Transactional ids",
+    description: "By the state of their transactions. Prepare…: ended, and some partition has yet to hear of it.",
+    lines: [{ query: `sum by (state) (tidemark_transactional_ids${c})`, legend: "{{state}}" }],
+  }),
+  graph({
+    title: "Open transactions",
+    description: "Not complete yet; and those that were aborted because they took too long.",
+    lines: [
+      { query: `sum(tidemark_transactions_open${c})`, legend: "open" },
+      { query: `sum(increase(tidemark_transactions_timed_out_total${c}[$__rate_interval]))`, legend: "timed out" },
+    ],
+  }),
+  graph({
+    title: "Oldest open transaction",
+    description: "Since it began. Its time-out ends it.",
+    unit: "s",
+    lines: [{ query: `max(tidemark_transaction_oldest_seconds${c})`, legend: "age" }],
+  }),
+  graph({
+    title: "Coordinators that are loading",
+    description: "Partitions of __transaction_state that a new leader still reads. Their producers wait.",
+    lines: [{ query: `sum by (pod) (tidemark_transaction_partitions_loading${c})`, legend: "{{pod}}" }],
+  }),
+  graph({
+    title: "Consumers held up by a transaction",
+    description: "With isolation.level=read_committed, and for how long. Runbook: tidemark-transaction-hangs.",
+    unit: "s",
+    lines: [{ query: `max by (pod) (tidemark_stable_offset_standstill_seconds${c})`, legend: "{{pod}}" }],
+  }),
+];
+
+const shareGroups = [
+  graph({
+    title: "Records for share groups",
+    description: "Each second. A record is given up when it has failed as often as its group allows.",
+    lines: ["delivered", "redelivered", "given_up"].map((what) => ({
+      query: `sum(rate(tidemark_share_${what}_records_total${c}[$__rate_interval]))`,
+      legend: what.replace("_", " "),
+    })),
+  }),
+  graph({
+    title: "Members of share groups",
+    description: "Their sessions with brokers, and the records that they have yet to acknowledge.",
+    lines: [
+      { query: `sum(tidemark_share_sessions${c})`, legend: "sessions" },
+      { query: `sum(tidemark_share_locked_records${c})`, legend: "records held" },
+    ],
+  }),
+];
+
 const replication = [
   graph({
     title: "ISR changes",
@@ -125,5 +177,7 @@ export const cluster = board(
     { title: "Now", panels: now },
     { title: "Traffic", panels: traffic },
     { title: "Replication", panels: replication },
+    { title: "Transactions", panels: transactions },
+    { title: "Share groups", panels: shareGroups },
   ],
 );

@@ -111,6 +111,23 @@ const resources = [
     lines: [{ query: `sum by (pod) (process_resident_memory_bytes${operator})`, legend: "{{pod}}" }],
   }),
   graph({
+    title: "Memory in use, of its limit",
+    description: "Of each operator, and of the heap of a controller with its own thread (0 without one).",
+    unit: "percentunit",
+    lines: [
+      { query: "max by (pod) (tidemark_operator_memory_used_ratio)", legend: "{{pod}}" },
+      {
+        query: `max(tidemark_controller_heap_bytes${c} / tidemark_controller_heap_limit_bytes${c}) or vector(0)`,
+        legend: "controller",
+      },
+    ],
+  }),
+  graph({
+    title: "Controllers given up",
+    description: "Since this operator took over, by the reason.",
+    lines: [{ query: `sum by (reason) (tidemark_controller_restarts_total${c})`, legend: "{{reason}}" }],
+  }),
+  graph({
     title: "Event loop's delay of operators, p99",
     description: "How late timers fire.",
     unit: "s",

@@ -23,7 +23,7 @@ const pause = (delayMs: number): Promise<void> => new Promise((resolve) => setTi
 
 /** What this cluster has no series for: its controller is no operator, it has no TLS, and nothing went wrong in it. */
 const elsewhere =
-  /^(?:tidemark_controller_|tidemark_certificate_|leader_election_|controller_runtime_|workqueue_|tidemark_watch_)/;
+  /^(?:tidemark_(?:controller|certificate|operator|watch)_|leader_election_|controller_runtime_|workqueue_)/;
 const beforeOurs = /^[^]*?\b(?=tidemark_(?:controller|certificate)_)/;
 
 const tidemark = (...args: readonly string[]): ChildProcess => {

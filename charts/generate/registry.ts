@@ -8,18 +8,22 @@ import { silent } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import { NO_QUOTAS } from "#contract/quotas.ts";
 import { addFetchSessionMetrics } from "../../broker/handlers/fetch-sessions.ts";
+import { addShareMetrics, ShareCounts } from "../../broker/shares/share-counts.ts";
 import { handlers } from "../../broker/handlers/table.ts";
 import { ApiMetrics } from "../../broker/http/api/api-metrics.ts";
 import { addCleanerMetrics } from "../../broker/http/cleaner-metrics.ts";
 import { addGroupMetrics } from "../../broker/http/group-metrics.ts";
+import { addTransactionMetrics } from "../../broker/http/transaction-metrics.ts";
 import { addPageMetrics } from "../../broker/http/pages.ts";
 import { addReplicaMetrics, type MeasuredReplica } from "../../broker/http/replica-metrics.ts";
+import { addStandstillMetrics } from "../../broker/http/standstill-metrics.ts";
 import { DiskSpace } from "../../broker/quotas/disk-space.ts";
 import { ClientQuotas } from "../../broker/quotas/client-quotas.ts";
 import { CleanerFigures } from "../../broker/replication/log-cleaner.ts";
 import { TopicTraffic } from "../../broker/replication/topic-traffic.ts";
 import { ServerMetrics } from "../../broker/server/server-metrics.ts";
-import { addControllerMetrics, type MeasuredCluster } from "../../controller/metrics.ts";
+import { addControllerMetrics, type MeasuredCluster } from "../../operator/cluster-metrics.ts";
+import { blankOverview } from "../../operator/inspection/inspector.ts";
 import { OperatorMetrics } from "../../operator/metrics.ts";
 
 /** One family of metrics as a process of ours shows it. */
@@ -47,10 +51,13 @@ function brokerMetrics(): Metrics {
     leadership: { slowestEnd: 1 },
   } as unknown as MeasuredReplica;
   addFetchSessionMetrics(metrics, { size: 1, partitionCount: 1, evictions: 0 });
+  addShareMetrics(metrics, { size: 1, table: { lockCount: 1, counts: new ShareCounts() } });
   addReplicaMetrics(metrics, { replicas: () => [replica], traffics: () => [["orders", new TopicTraffic()]] });
+  addStandstillMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
   new ApiMetrics(metrics, { readers: () => 1 }).answered("GET", "/topics", 200);
   addCleanerMetrics(metrics, new CleanerFigures());
   addGroupMetrics(metrics, () => [{ group: "shop", topic: "orders", records: 1 }]);
+  addTransactionMetrics(metrics, { partitions: [], timedOutCount: 0, nowMs: () => 0 });
   const quotas = new ClientQuotas(nodeClock, () => NO_QUOTAS);
   quotas.note("producer_byte_rate", 1);
   quotas.addMetrics(metrics);
@@ -72,23 +79,26 @@ function brokerMetrics(): Metrics {
 /** The metrics that an operator with one cluster shows of it. */
 function clusterMetrics(): Metrics {
   const metrics = new Metrics();
-  const status = {
-    condition: "active",
-    version: { controllerEpoch: 1, sequence: 0 },
-    uncleanElections: 0,
-    brokers: [],
-    topics: [],
-    partitions: [],
-    deletions: [],
+  const cluster: MeasuredCluster = {
+    cluster: { namespace: "shop", name: "log" },
+    lastOverview: blankOverview("active"),
+    heap: { usedBytes: 0, limitBytes: 0 },
+    restarts: { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 },
   };
-  addControllerMetrics(metrics, () => [{ namespace: "shop", name: "log", status } as unknown as MeasuredCluster]);
+  addControllerMetrics(metrics, () => [cluster]);
   return metrics;
 }
 
 /** What the operator tells of itself. */
 function operatorRegistry(): Registry {
   const registry = processMetrics();
-  const nothing = { isLeader: () => true, clusters: () => [], watchStalenessMs: () => [], queueDepths: () => [] };
+  const nothing = {
+    isLeader: () => true,
+    clusters: async () => [],
+    memoryShare: () => 0,
+    watchStalenessMs: () => [],
+    queueDepths: () => [],
+  };
   new OperatorMetrics(nothing, { registry, controllers: [] });
   return registry;
 }

@@ -98,6 +98,41 @@ const missing = (wanted: readonly string[], found: readonly string[], what: stri
 
 const crdsOf = (objects: readonly Rendered[]): Rendered[] => ofKind(objects, "CustomResourceDefinition");
 
+/** Request, limit and heap of the operator: "160Mi 320Mi 208". */
+function memoryOf(objects: readonly Rendered[]): string {
+  const { resources, command } = podsOf(ofKind(objects, "Deployment"))[0]!.spec.containers[0];
+  const heap = /old-space-size=(\d+)/.exec(command.join())?.[1];
+  return `${resources.requests?.memory} ${resources.limits?.memory} ${heap}`;
+}
+
+const LARGE = "capacity.partitions=100000,capacity.topics=10000";
+
+const scaleChecks: readonly Check[] = [
+  {
+    promise: "the operator's memory follows its capacity, and is never less than its resources say",
+    values: [],
+    breaks: ({ render }) =>
+      Object.entries({
+        "capacity=null,flowSchema=null": "160Mi 320Mi 208",
+        "capacity.clusters=10": "175Mi 320Mi 208",
+        [LARGE]: "601Mi 601Mi 489",
+        [`${LARGE},resources.limits.memory=1Gi`]: "601Mi 1Gi 912",
+      }).flatMap(([values, wanted]) => missing([wanted], [memoryOf(render([values]))], `the memory with ${values}`)),
+  },
+  {
+    promise: "Lease and metadata get FlowSchemas only when that is asked for",
+    values: ["flowSchema.enabled=true"],
+    breaks: ({ objects, render }) => [
+      ...ofKind(render([]), "FlowSchema").map(({ metadata }) => `${metadata.name} is there by default`),
+      ...missing(
+        ["leader-election", ...ofKind(objects, "PriorityLevelConfiguration").map(({ metadata }) => metadata.name)],
+        ofKind(objects, "FlowSchema").map((one) => one["spec"].priorityLevelConfiguration.name),
+        "the list of priority levels in use",
+      ),
+    ],
+  },
+];
+
 const rbacChecks: readonly Check[] = [
   {
     promise: "no rule has a wildcard, and nobody may run programs in pods",
@@ -334,4 +369,4 @@ const releaseChecks: readonly Check[] = [
   },
 ];
 
-export const checks: readonly Check[] = [...rbacChecks, ...podChecks, ...releaseChecks];
+export const checks: readonly Check[] = [...rbacChecks, ...scaleChecks, ...podChecks, ...releaseChecks];

@@ -62,6 +62,14 @@ export const cases: readonly Case[] = [
     labels: { ...cluster, group: "shop", topic: "orders" },
   },
   {
+    alert: "TidemarkTransactionHangs",
+    series: { [`tidemark_stable_offset_standstill_seconds{${broker}}`]: "1000+60x10 0x10" },
+    waitsAtMinute: 4,
+    firesAtMinute: 6,
+    clearAtMinute: 13,
+    labels: { ...cluster, pod: "log-broker-0" },
+  },
+  {
     alert: "TidemarkBrokerLost",
     series: { [`tidemark_controller_brokers{${controller},state="fenced"}`]: "1x8 0x10" },
     waitsAtMinute: 4,

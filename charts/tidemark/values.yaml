@@ -53,13 +53,27 @@ serviceAccount:
   # Its annotations.
   annotations: {}
 
-# Of each operator pod. Node's heap is the memory limit less 112 Mi. The limit is enough for 10,000 partitions.
+# Of each operator pod. The memory is enough for 10,000 partitions and 1,000 Topics; for more, set capacity.
 resources:
   requests:
     cpu: 50m
     memory: 160Mi
   limits:
     memory: 320Mi
+
+capacity:
+  # Clusters that the operator is to serve. Where capacity needs more memory than resources gives, it gets that.
+  clusters: 0
+  # Partitions of all Clusters together.
+  partitions: 0
+  # Topic and User resources of all Clusters together.
+  topics: 0
+
+flowSchema:
+  # Keep a busy API server from holding up the Lease and the Clusters' metadata. Installing it needs cluster-wide rights.
+  enabled: false
+  # Share of the API server's concurrency that metadata can count on; Kubernetes' own levels have 245 together.
+  shares: 20
 
 podDisruptionBudget:
   # Keep a drain from stopping all operator pods at once.

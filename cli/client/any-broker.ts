@@ -40,24 +40,38 @@ export const askAnyBy = <A extends unknown[], R>(admin: Admin, api: API<A, R>, a
   retried(admin, `api ${api.key}`, (connection, done) => (api as Request<A, R>)(connection, ...args, done));
 
 /** Like `askAny`, where an answer may say of each of its parts whether it was refused: that is an answer, too. */
-export async function askAnyInParts<A extends unknown[], R>(admin: Admin, name: string, args: A): Promise<R> {
+export const askAnyInParts = <A extends unknown[], R>(admin: Admin, name: string, args: A): Promise<R> =>
+  inParts(retried(admin, name, newest<A, R>(admin, name, args), (error) => answerIn<R>(error) !== null));
+
+/** Sends one request to one broker, once. */
+export const askBroker = <A extends unknown[], R>(admin: Admin, at: Broker, name: string, args: A): Promise<R> =>
+  once(admin, at, newest<A, R>(admin, name, args));
+
+/** The same, where an answer may say of each of its parts whether it was refused. */
+export const askBrokerInParts = <A extends unknown[], R>(admin: Admin, at: Broker, name: string, args: A): Promise<R> =>
+  inParts(askBroker<A, R>(admin, at, name, args));
+
+/** The same for an API that the library does not know at all. */
+export const askBrokerBy = <A extends unknown[], R>(admin: Admin, at: Broker, api: API<A, R>, args: A): Promise<R> =>
+  once(admin, at, (connection, done) => (api as Request<A, R>)(connection, ...args, done));
+
+const once = <R>(admin: Admin, at: Broker, send: Send<R>): Promise<R> =>
+  new Promise((resolve, reject) =>
+    admin[kGetConnection](at, (error, connection) => {
+      if (error) return reject(error);
+      send(connection!, (failure, result) => (failure ? reject(failure) : resolve(result!)));
+    }),
+  );
+
+async function inParts<R>(asked: Promise<R>): Promise<R> {
   try {
-    return await retried(admin, name, newest<A, R>(admin, name, args), (error) => answerIn<R>(error) !== null);
+    return await asked;
   } catch (error) {
     const answer = answerIn<R>(error);
     if (answer === null) throw error;
     return answer;
   }
 }
-
-/** Sends one request to one broker, once. */
-export const askBroker = <A extends unknown[], R>(admin: Admin, at: Broker, name: string, args: A): Promise<R> =>
-  new Promise((resolve, reject) =>
-    admin[kGetConnection](at, (error, connection) => {
-      if (error) return reject(error);
-      newest<A, R>(admin, name, args)(connection!, (failure, result) => (failure ? reject(failure) : resolve(result!)));
-    }),
-  );
 
 function retried<R>(admin: Admin, name: string, send: Send<R>, isFinal: (error: Error) => boolean = () => false) {
   return new Promise<R>((resolve, reject) => {
@@ -122,5 +136,47 @@ export const electPreferred = createAPI<[timeoutMs: number, topics: ElectionTopi
       })),
     }));
     return { errorCode, results };
+  },
+);
+
+/** What a partition is to forget. */
+export interface AbortedHere {
+  readonly topic: string;
+  readonly partition: number;
+  readonly producerId: bigint;
+  readonly producerEpoch: number;
+  readonly coordinatorEpoch: number;
+}
+
+/** WriteTxnMarkers, version 1: aborts a transaction in one partition. Returns Kafka's error code. */
+export const abortInPartition = createAPI<[open: AbortedHere], number>(
+  27,
+  1,
+  (open: AbortedHere) =>
+    Writer.create()
+      .appendArray([open], (marker, { topic, partition, producerId, producerEpoch, coordinatorEpoch }) => {
+        marker
+          .appendInt64(producerId)
+          .appendInt16(producerEpoch)
+          .appendBoolean(false)
+          .appendArray([topic], (w, name) => {
+            w.appendString(name).appendArray([partition], (one, index) => one.appendInt32(index), true, false);
+          })
+          // Of a producer that no coordinator has ever written about.
+          .appendInt32(Math.max(0, coordinatorEpoch));
+      })
+      .appendTaggedFields(),
+  (_correlationId, _key, _version, reader: Reader) => {
+    const codes = reader.readArray((marker) => {
+      marker.readInt64();
+      return marker.readArray((ofTopic) => {
+        ofTopic.readString();
+        return ofTopic.readArray((one) => {
+          one.readInt32();
+          return one.readInt16();
+        });
+      });
+    });
+    return codes.flat(2)[0] ?? 0;
   },
 );

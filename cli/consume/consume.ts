@@ -22,6 +22,7 @@ export interface ConsumeOptions extends ClientOptions {
   readonly count?: number;
   readonly follow?: boolean;
   readonly untilEnd?: boolean;
+  readonly uncommitted?: boolean;
   readonly format: string;
   readonly json?: boolean;
   readonly keyEncoding?: Encoding;
@@ -104,7 +105,7 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   const format = formatter(options.json === true ? "json" : options.format, encodings);
   const printer = new Printer(format, options.max ?? options.count ?? Number.POSITIVE_INFINITY);
   const access = await brokerAccess(options);
-  const client = await clientOf(access, options.group);
+  const client = await clientOf(access, options);
   const stop = { isAsked: false };
   onSignals(stop);
   const reading = new Reading(client, { topic, from: access.name, start, printer, stop }, options);
@@ -131,19 +132,24 @@ function onSignals(stop: { isAsked: boolean }): void {
   }
 }
 
-async function clientOf({ brokers, dial, security }: BrokerAccess, group: string | undefined): Promise<ReadingClient> {
-  const { Consumer } = await import("@platformatic/kafka");
+async function clientOf(
+  { brokers, dial, security }: BrokerAccess,
+  { group, uncommitted = false }: ConsumeOptions,
+): Promise<ReadingClient> {
+  const { Consumer, FetchIsolationLevels } = await import("@platformatic/kafka");
   const client: ReadingClient = new Consumer({
     clientId: "tidemark-consume",
     groupId: group ?? "tidemark-consume",
     bootstrapBrokers: [...brokers],
     ...security,
+    isolationLevel: uncommitted ? FetchIsolationLevels.READ_UNCOMMITTED : FetchIsolationLevels.READ_COMMITTED,
     retries: 0,
     connectTimeout: 3000,
     timeout: 15_000,
     requestTimeout: group === undefined ? ANSWER_MS_MAX : ANSWER_MS_MAX_OF_GROUPS,
   });
   reroute(client.connections, dial);
+  if (!uncommitted) (await import("./aborted-batches.ts")).leaveOutAborted(client);
   return client;
 }
 

@@ -21,8 +21,8 @@ export interface ResetOptions extends GroupOptions {
 export async function listGroups(options: GroupOptions): Promise<void> {
   endWithReader();
   const groups = await GroupAdmin.with(options, (admin) => admin.list());
-  const rows = groups.map(({ id, state, protocolType }) => [id, state, protocolType || "-"]);
-  print(options.output, { json: groups, rows: [["GROUP", "STATE", "TYPE"], ...rows] });
+  const rows = groups.map(({ id, state, protocolType, kind }) => [id, state, protocolType || "-", kind]);
+  print(options.output, { json: groups, rows: [["GROUP", "STATE", "TYPE", "KIND"], ...rows] });
 }
 
 /** One partition that a group reads or has committed for. */
@@ -37,7 +37,8 @@ interface PartitionView extends TopicPartition {
 export async function showGroup(id: string, options: GroupOptions): Promise<void> {
   endWithReader();
   await GroupAdmin.with(options, async (admin) => {
-    const [group, committed] = [await admin.describe(id), await admin.committed(id)];
+    const group = await admin.describe(id);
+    const committed = await admin.committed(id, group?.kind ?? "classic");
     if (group === null && committed.length === 0) throw noSuchGroup(id);
     const places = placesOf(group, committed);
     const bounds = await admin.bounds(places);
@@ -45,19 +46,22 @@ export async function showGroup(id: string, options: GroupOptions): Promise<void
       const offset = committed.find((one) => topicPartitionKey(one) === topicPartitionKey(place))?.offset;
       const end = bounds.get(topicPartitionKey(place))?.end;
       const lag = offset === undefined || end === undefined ? null : end > offset ? end - offset : 0n;
-      const owner = group?.members.find(({ partitions: owned }) =>
+      // Several members of a share group may read a partition.
+      const owners = (group?.members ?? []).filter(({ partitions: owned }) =>
         owned.some((one) => topicPartitionKey(one) === topicPartitionKey(place)),
       );
+      const member = owners.length === 0 ? null : owners.map((owner) => owner.id).join();
       const text = (value: bigint | null | undefined): string | null => value?.toString() ?? null;
-      return { ...place, committed: text(offset), end: text(end), lag: text(lag), member: owner?.id ?? null };
+      return { ...place, committed: text(offset), end: text(end), lag: text(lag), member };
     });
-    const json = { group: id, state: group?.state ?? "Empty", members: group?.members ?? [], partitions };
+    const { kind = "classic", state = "Empty", members = [] } = group ?? {};
+    const json = { group: id, state, kind, members, partitions };
     const rows = partitions.map(({ topic, partition, committed: at, end, lag, member }) =>
       [topic, String(partition), at, end, lag, member].map((cell) => cell ?? "-"),
     );
     if (options.output === "table") {
-      const count = group?.members.length ?? 0;
-      process.stdout.write(`group ${id}: ${json.state}, ${count} ${count === 1 ? "member" : "members"}\n`);
+      const count = members.length;
+      process.stdout.write(`group ${id}: ${state}, ${count} ${count === 1 ? "member" : "members"}\n`);
     }
     print(options.output, {
       json,
@@ -87,7 +91,8 @@ export async function resetGroup(id: string, options: ResetOptions): Promise<voi
     }
     const all = Array.from({ length: count }, (_, partition) => ({ topic: options.topic, partition }));
     const places = all.filter(({ partition }) => options.partition === undefined || partition === options.partition);
-    const before = new Map((await admin.committed(id)).map((one) => [topicPartitionKey(one), one.offset]));
+    const kind = group?.kind ?? "classic";
+    const before = new Map((await admin.committed(id, kind)).map((one) => [topicPartitionKey(one), one.offset]));
     const bounds = await admin.bounds(places);
     const atTime = target.kind === "time" ? await admin.at(places, target.timestampMs) : new Map<string, bigint>();
     const after = places.map((place) => {
@@ -98,7 +103,7 @@ export async function resetGroup(id: string, options: ResetOptions): Promise<voi
         offset: target.offset({ beginning, end, committed, atTime: atTime.get(topicPartitionKey(place)) ?? end }),
       };
     });
-    if (options.dryRun !== true) await admin.commit(id, after);
+    if (options.dryRun !== true) await admin.commit(id, kind, after);
     const changes = after.map(({ topic, partition, offset }) => ({
       topic,
       partition,

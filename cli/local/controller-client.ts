@@ -1,16 +1,21 @@
 import type { Credentials } from "#adapters/tls/credentials.ts";
+import { TidemarkError } from "#base/errors.ts";
 import type { AdminRequest, AdminResponse, Reassignment } from "#contract/control.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { askJson } from "./json-request.ts";
 
-/** What the controller answers to GET /v1/status, as far as it is used here. */
-export interface ControllerStatus {
+/** What the controller answers to GET /v1/standing, as far as it is used here. */
+export interface ControllerStanding {
   readonly clusterId: string;
   /** `starting`, `active`, `storeUnreachable`, `blocked` or `ended`. */
   readonly condition: string;
   /** One line for people; null when all is well. */
   readonly reason: string | null;
   readonly brokers: readonly BrokerStatus[];
+}
+
+/** GET /v1/status has this besides: tens of megabytes in a large cluster. */
+export interface ControllerStatus extends ControllerStanding {
   readonly topics: readonly TopicRow[];
   readonly partitions: readonly PartitionStatus[];
   readonly reassignments: readonly Reassignment[];
@@ -22,6 +27,8 @@ export interface BrokerStatus {
   readonly isFenced: boolean;
   readonly isShuttingDown: boolean;
   readonly isDraining: boolean;
+  /** Absent: the Cluster has no `brokersPerNode`. */
+  readonly node?: string;
   /** Absent: the broker's disk has enough space. */
   readonly diskShortage?: string;
 }
@@ -31,7 +38,8 @@ export interface PartitionStatus extends PartitionRow {
   readonly waitingFor?: readonly number[];
 }
 
-const STATUS_TIMEOUT_MS = 2000;
+const STANDING_TIMEOUT_MS = 2000;
+const STATUS_TIMEOUT_MS = 5000;
 const ADMIN_TIMEOUT_MS = 15_000;
 
 /** Where a controller is, and what a request to it needs. */
@@ -49,6 +57,14 @@ export async function controllerStatus({ url, ...shown }: ControllerAt): Promise
   return answer?.status === 200 ? (answer.body as ControllerStatus) : null;
 }
 
+/** Null when no controller answers there. */
+export async function controllerStanding({ url, ...shown }: ControllerAt): Promise<ControllerStanding | null> {
+  const answer = await askJson(`${url}/v1/standing`, { timeoutMs: STANDING_TIMEOUT_MS, ...shown });
+  // `tidemark up` may have taken over the controller of an earlier release.
+  if (answer?.status === 404) return controllerStatus({ url, ...shown });
+  return answer?.status === 200 ? (answer.body as ControllerStanding) : null;
+}
+
 /** An administrative request to a controller; null when none answers. */
 export async function controllerAdmin(
   { url, ...shown }: ControllerAt,
@@ -56,6 +72,19 @@ export async function controllerAdmin(
 ): Promise<AdminResponse | null> {
   const answer = await askJson(`${url}/v1/admin`, { timeoutMs: ADMIN_TIMEOUT_MS, ...shown, body: request });
   return answer?.status === 200 ? (answer.body as AdminResponse) : null;
+}
+
+/**
+ * The same, for a request that has to be decided.
+ * @throws TidemarkError PEER_UNREACHABLE, REFUSED
+ */
+export async function askController(controller: ControllerAt, request: AdminRequest): Promise<AdminResponse> {
+  const response = await controllerAdmin(controller, request);
+  if (response === null)
+    throw new TidemarkError("PEER_UNREACHABLE", "the controller does not answer; look into its log");
+  if (response.kind === "failed")
+    throw new TidemarkError("REFUSED", `the controller refused: ${response.errorMessage ?? response.errorCode}`);
+  return response;
 }
 
 /** The incarnation that the process at `url` answers with; null when none does, or it does not know it yet. */

@@ -19,7 +19,7 @@ describe("a record as a line of JSON", () => {
         ["tag", "b"],
       ].map((header) => header.map((text) => Buffer.from(text))),
       partition: 3,
-      timestampMs: 1_700_000_000_000n,
+      timestampMs: 1_700_000_000_000,
     });
     const nothing = { key: null, value: null, headers: [], partition: null, timestampMs: null };
     expect(read({})).toEqual(nothing);
@@ -48,7 +48,7 @@ describe("a record as a line of JSON", () => {
       value,
       headers,
       partition,
-      timestampMs,
+      timestampMs: Number(timestampMs),
     });
   });
 

@@ -29,7 +29,7 @@ export function recordOfJson(line: Buffer, { key, value }: Encodings): NewRecord
     value: bytesOf(fields, "value", value),
     headers: headersBase64 === undefined ? headersIn(headersOf(headers ?? {})) : exactHeaders(headersBase64),
     partition: partition ?? null,
-    timestampMs: timestampMs === undefined ? null : BigInt(timestampMs),
+    timestampMs: timestampMs ?? null,
   };
 }
 

@@ -1,4 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
+import { NO_ITEMS } from "#base/nothing.ts";
 import type { Encoding } from "../consume/record-format.ts";
 import { assignment } from "../terminal/key-values.ts";
 import { recordOfJson } from "./json-record.ts";
@@ -35,28 +36,35 @@ export function lineReader(options: RecordOptions): LineReader {
     .map(assignment)
     .map(([name, value]): Header => [Buffer.from(name), Buffer.from(value)]);
   const separator = (options.keySeparator ?? "").replaceAll(/\\[t0]/g, (typed) => escapes[typed] ?? typed);
+  const separatorBytes = Buffer.from(separator);
   const read = isJson
     ? (line: Buffer) => recordOfJson(line, { key: keyEncoding ?? "utf8", value: valueEncoding ?? "utf8" })
-    : (line: Buffer) => recordOfLine(withoutReturn(line), separator);
+    : (line: Buffer) => recordOfLine(withoutReturn(line), separatorBytes);
   // Files of JSON often end with an empty line, or have some between their parts.
   return (line) => (isJson && isBlank(line) ? null : withDefaults(read(line), headers, partition));
 }
 
 /** Lines of Windows end in two bytes; the first of them belongs to the end, too. */
-const withoutReturn = (line: Buffer): Buffer => (line.at(-1) === CARRIAGE_RETURN ? line.subarray(0, -1) : line);
+const withoutReturn = (line: Buffer): Buffer =>
+  line[line.length - 1] === CARRIAGE_RETURN ? line.subarray(0, -1) : line;
 
 const BLANKS: readonly number[] = [...Buffer.from(" \t\r")];
 const isBlank = (line: Buffer): boolean => line.every((byte) => BLANKS.includes(byte));
 
-function recordOfLine(line: Buffer, separator: string): NewRecord {
-  const plain = { headers: [], partition: null, timestampMs: null };
-  if (separator === "") return { key: null, value: line, ...plain };
+function recordOfLine(line: Buffer, separator: Buffer): NewRecord {
+  if (separator.length === 0) return { key: null, value: line, headers: NO_ITEMS, partition: null, timestampMs: null };
   const at = line.indexOf(separator);
   if (at < 0) {
-    const says = `the line has no key separator ${JSON.stringify(separator)}; every line needs one`;
+    const says = `the line has no key separator ${JSON.stringify(String(separator))}; every line needs one`;
     throw new TidemarkError("BAD_INPUT", says);
   }
-  return { key: line.subarray(0, at), value: line.subarray(at + Buffer.byteLength(separator)), ...plain };
+  return {
+    key: line.subarray(0, at),
+    value: line.subarray(at + separator.length),
+    headers: NO_ITEMS,
+    partition: null,
+    timestampMs: null,
+  };
 }
 
 /** What a record says itself goes before what was said for all. */

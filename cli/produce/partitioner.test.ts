@@ -24,10 +24,26 @@ test("a key decides as it does in Java's clients, and its records keep their ord
   );
 });
 
-test("records without a key take turns over the partitions that have a leader", () => {
-  const records = ["a", "b", "c", "d"].map((value) => record(value));
-  expect(valuesOf(new Partitioner(0).split(records, [1, -1, 0]))).toEqual({ 0: ["b", "d"], 2: ["a", "c"] });
-  expect(valuesOf(new Partitioner(0).split(records, [-1, -1]))).toEqual({ 0: ["b", "d"], 1: ["a", "c"] });
+test("records without a key stay together, and each lot goes to the next partition that has a leader", () => {
+  const choice = new Partitioner(0);
+  const lots = ["ab", "cd", "ef"].map((lot) => [...lot].map((value) => record(value)));
+  expect(lots.map((lot) => valuesOf(choice.split(lot, [1, -1, 0])))).toEqual([
+    { 2: ["a", "b"] },
+    { 0: ["c", "d"] },
+    { 2: ["e", "f"] },
+  ]);
+  expect(valuesOf(new Partitioner(0).split(lots.flat(), [-1, -1]))).toEqual({ 1: [..."abcdef"] });
+});
+
+test("many records without a key fill a batch of 16 KiB in one partition before the next one gets some", () => {
+  const records = Array.from({ length: 64 }, () => record("v".repeat(1024 - 16)));
+  const groups = new Partitioner(0).split(records, Array(1000).fill(0));
+  expect([...groups].map(([partition, { length }]) => [partition, length])).toEqual([
+    [1, 16],
+    [2, 16],
+    [3, 16],
+    [4, 16],
+  ]);
 });
 
 test("a partition that was asked for is kept, also one that does not exist", () => {

@@ -119,7 +119,7 @@ class Feed {
     let count = 0;
     const add = (line: Buffer): void => {
       count++;
-      const record = this.#recordOf(line, `${name}:${count}`);
+      const record = this.#recordOf(line, name, count);
       if (record !== null) this.#sender.add(record);
     };
     try {
@@ -136,11 +136,11 @@ class Feed {
     if (!this.wasInterrupted) for (const line of lines.end()) add(line);
   }
 
-  #recordOf(line: Buffer, place: string): NewRecord | null {
+  #recordOf(line: Buffer, name: string, lineNumber: number): NewRecord | null {
     try {
       return this.#read(line);
     } catch (cause) {
-      throw new TidemarkError("BAD_INPUT", `${place}: ${lineFor(cause)}`, { cause });
+      throw new TidemarkError("BAD_INPUT", `${name}:${lineNumber}: ${lineFor(cause)}`, { cause });
     }
   }
 

@@ -1,12 +1,19 @@
-import { type NewRecord, sizeOf } from "./new-record.ts";
+import { type NewRecord, sentSizeOf, sizeOf } from "./new-record.ts";
 import type { Partitioner } from "./partitioner.ts";
 import type { TopicProducer } from "./topic-producer.ts";
 
+/** Of one partition. Topics may refuse larger batches. */
 const BATCH_RECORDS_MAX = 2000;
 const BATCH_BYTES_MAX = 512 * 1024;
-/** What may wait for the send under way before reading stops. */
-const WAITING_RECORDS_MAX = 3 * BATCH_RECORDS_MAX;
-const WAITING_BYTES_MAX = 8 * BATCH_BYTES_MAX;
+/** What is sent at the same time to all partitions. It begins with what slow networks carry before a time-out. */
+const ROUND_RECORDS_MAX = 60_000;
+const ROUND_BYTES_FIRST = 512 * 1024;
+const ROUND_BYTES_MAX = 16 * ROUND_BYTES_FIRST;
+/** Rounds grow while they are answered sooner than this, and shrink when they take over twice as long. */
+const ROUND_MS = 1000;
+/** What may wait for the round under way before reading stops. */
+const WAITING_RECORDS_MAX = ROUND_RECORDS_MAX;
+const WAITING_BYTES_MAX = ROUND_BYTES_MAX;
 
 export interface Sending {
   readonly producer: Pick<TopicProducer, "leaders" | "send">;
@@ -15,12 +22,15 @@ export interface Sending {
 
 const bytesOf = (records: readonly NewRecord[]): number => records.reduce((sum, one) => sum + sizeOf(one), 0);
 
-/** Sends records in their order, a request a partition at a time, as large as what has come meanwhile. */
+/** Sends records in rounds, as large as what has come meanwhile. Each partition gets its own in order, by the batch. */
 export class RecordSender {
   readonly #sending: Sending;
   readonly #waiting: NewRecord[] = [];
   #waitingBytes = 0;
+  #roundBytes = ROUND_BYTES_FIRST;
   #running: Promise<void> | null = null;
+  /** Called when a round has taken records out of those that wait. */
+  #onTaken: () => void = () => undefined;
   fault: Error | null = null;
   /** Records that were given to us. */
   taken = 0;
@@ -44,9 +54,11 @@ export class RecordSender {
     this.#running ??= this.#run();
   }
 
-  /** Resolves when there is room again. */
+  /** Resolves when there is room again: the next round is read while the brokers write this one. */
   async room(): Promise<void> {
-    while (this.isFull && this.fault === null && this.#running !== null) await this.#running;
+    while (this.isFull && this.fault === null && this.#running !== null) {
+      await Promise.race([this.#running, new Promise<void>((resolve) => (this.#onTaken = resolve))]);
+    }
   }
 
   async drained(): Promise<void> {
@@ -68,10 +80,13 @@ export class RecordSender {
     const { producer, choice } = this.#sending;
     const leaders = await producer.leaders();
     const taken = this.#take();
+    const isCut = this.#waiting.length > 0;
+    const startedAtMs = performance.now();
     const stray = taken.findIndex(({ partition }) => partition !== null && partition >= leaders.length);
     const records = stray < 0 ? taken : taken.slice(0, stray);
     await Promise.all([...choice.split(records, leaders)].map(([partition, group]) => this.#send(partition, group)));
     if (this.fault !== null) return;
+    if (isCut) this.#roundBytes = nextRoundBytes(this.#roundBytes, performance.now() - startedAtMs);
     this.safe += records.length;
     if (stray < 0) return;
     throw new Error(`it has partitions 0 to ${leaders.length - 1}, not ${taken[stray]?.partition}`);
@@ -79,24 +94,47 @@ export class RecordSender {
 
   async #send(partition: number, records: readonly NewRecord[]): Promise<void> {
     try {
-      await this.#sending.producer.send(partition, records);
-      this.acked += records.length;
-      this.ackedBytes += bytesOf(records);
+      for (const batch of batchesOf(records)) {
+        if (this.fault !== null) return;
+        await this.#sending.producer.send(partition, batch);
+        this.acked += batch.length;
+        this.ackedBytes += bytesOf(batch);
+      }
     } catch (error) {
       this.fault ??= Error.isError(error) ? error : new Error(String(error));
     }
   }
 
   #take(): NewRecord[] {
-    let bytes = 0;
-    let count = 0;
-    for (const record of this.#waiting) {
-      bytes += sizeOf(record) + 64;
-      if (count > 0 && (bytes > BATCH_BYTES_MAX || count >= BATCH_RECORDS_MAX)) break;
-      count++;
-    }
+    const count = countWithin(this.#waiting, 0, { records: ROUND_RECORDS_MAX, bytes: this.#roundBytes });
     const taken = this.#waiting.splice(0, count);
     this.#waitingBytes -= bytesOf(taken);
+    this.#onTaken();
     return taken;
   }
+}
+
+function* batchesOf(records: readonly NewRecord[]): Generator<readonly NewRecord[]> {
+  for (let from = 0; from < records.length; ) {
+    const count = countWithin(records, from, { records: BATCH_RECORDS_MAX, bytes: BATCH_BYTES_MAX });
+    yield records.slice(from, from + count);
+    from += count;
+  }
+}
+
+/** How many records from there on keep to the limits; at least one. */
+function countWithin(records: readonly NewRecord[], from: number, most: { records: number; bytes: number }): number {
+  const end = Math.min(records.length, from + most.records);
+  let bytes = 0;
+  let at = from;
+  for (; at < end; at++) {
+    bytes += sentSizeOf(records[at]!);
+    if (at > from && bytes > most.bytes) break;
+  }
+  return at - from;
+}
+
+function nextRoundBytes(roundBytes: number, tookMs: number): number {
+  if (tookMs < ROUND_MS) return Math.min(ROUND_BYTES_MAX, roundBytes * 2);
+  return tookMs > 2 * ROUND_MS ? Math.max(ROUND_BYTES_FIRST, roundBytes / 2) : roundBytes;
 }

@@ -1,12 +1,14 @@
-import { type Broker, kGetApi, kGetConnection, type MessageRecord, NumericMap, Producer } from "@platformatic/kafka";
+import { type Broker, kGetApi, kGetConnection, Producer } from "@platformatic/kafka";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import type { RecordBatchWriter } from "../../broker/wire/record-batch-writer.ts";
 import type { BrokerAccess } from "../client/access.ts";
 import { reasons, throwIfBug, refusalIn } from "../client/client-errors.ts";
 import { reroute } from "../client/dial.ts";
 import { Patience } from "../client/patience.ts";
 import type { CodecName } from "../terminal/command-options.ts";
-import { closeInTime } from "./close-in-time.ts";
 import type { NewRecord } from "./new-record.ts";
+import { sendProduce, writeBatches } from "./produce-request.ts";
+import { type Part, SharedRequests } from "./shared-requests.ts";
 
 export interface TopicProducerOptions {
   readonly topic: string;
@@ -41,14 +43,10 @@ interface Identity {
 /** Sequences begin anew behind the largest number of 32 bits. */
 const SEQUENCES = 2 ** 31;
 
-type Produce = (
-  connection: unknown,
-  acks: Acks,
-  timeoutMs: number,
-  records: MessageRecord[],
-  options: object,
-  done: (error: Error | null) => void,
-) => void;
+interface Leaders {
+  readonly partitions: readonly { readonly leader: number }[];
+  readonly brokers: ReadonlyMap<number, Broker>;
+}
 
 /**
  * Writes to one topic, also while leaders change or brokers are frozen. A batch without an answer is sent again to the
@@ -60,6 +58,9 @@ export class TopicProducer {
   #identity: Promise<Identity> | null = null;
   /** Of the next record, by partition. */
   readonly #sequences = new Map<number, number>();
+  readonly #requests = new SharedRequests();
+  /** As they were looked up last. */
+  #leaders: Leaders | null = null;
   #hasToldWait = false;
 
   private constructor(client: Producer<Buffer, Buffer, Buffer, Buffer>, options: TopicProducerOptions) {
@@ -92,45 +93,48 @@ export class TopicProducer {
 
   /** Leaders by partition, −1 without one. Has the topic made, if brokers do so. @throws TidemarkError */
   leaders(): Promise<readonly number[]> {
-    return this.#patiently(async () => (await this.#metadata({ isFresh: false })).leaders, { unknownMs: UNKNOWN_MS });
+    const attempt = async (): Promise<readonly number[]> =>
+      (await this.#metadata({ isFresh: false })).partitions.map(({ leader }) => leader);
+    return this.#patiently(attempt, { unknownMs: UNKNOWN_MS });
   }
 
   /** Resolves once they are acknowledged. @throws TidemarkError that says why they are not. */
   async send(partition: number, records: readonly NewRecord[]): Promise<void> {
-    const messages = records.map((record) => messageOf(record, this.#options.topic, partition));
-    for (const part of closeInTime(messages)) await this.#sendBatch(partition, part);
+    for (const written of writeBatches(records, Date.now())) await this.#sendBatch(partition, written);
   }
 
-  async #sendBatch(partition: number, messages: MessageRecord[]): Promise<void> {
+  async #sendBatch(partition: number, written: RecordBatchWriter): Promise<void> {
     const sequence = this.#sequences.get(partition) ?? 0;
     const identity = this.#options.acks === -1 ? await this.#identified() : null;
-    const sequences = new NumericMap([[`${this.#options.topic}:${partition}`, sequence]]);
-    const as = identity === null ? {} : { ...identity, sequences };
+    const producer = identity && {
+      id: Number(identity.producerId),
+      epoch: identity.producerEpoch,
+      baseSequence: sequence,
+    };
+    const batch = written.batch({ compression: this.#options.compression, ...(producer && { producer }) });
     // The leader of a new topic may have yet to hear of it, and would drop what wants no answer.
     const isFirst = !this.#sequences.has(partition);
     const acks = this.#options.acks === 0 && isFirst ? 1 : this.#options.acks;
     let isFresh = false;
     await this.#patiently(
       async () => {
-        const { leaders, brokers } = await this.#metadata({ isFresh });
+        const { partitions, brokers } = (isFresh ? null : this.#leaders) ?? (await this.#metadata({ isFresh }));
         isFresh = true;
-        const leader = brokers.get(leaders[partition] ?? -1);
+        const leader = brokers.get(partitions[partition]?.leader ?? -1);
         if (leader === undefined) throw new Error(`partition ${partition} has no leader`);
-        await this.#produce(leader, messages, { acks, as });
+        const receiver = `${leader.host}:${leader.port} ${acks}`;
+        await this.#requests.write(receiver, { partition, batch }, (parts) => this.#produce(leader, parts, acks));
       },
       { unknownMs: DELIVERY_MS },
     );
-    this.#sequences.set(partition, (sequence + messages.length) % SEQUENCES);
+    this.#sequences.set(partition, (sequence + written.count) % SEQUENCES);
   }
 
   async close(): Promise<void> {
     await this.#client.close(true).catch(() => {});
   }
 
-  async #metadata({ isFresh }: { isFresh: boolean }): Promise<{
-    leaders: readonly number[];
-    brokers: ReadonlyMap<number, Broker>;
-  }> {
+  async #metadata({ isFresh }: { isFresh: boolean }): Promise<Leaders> {
     const { topic } = this.#options;
     const { topics, brokers } = await this.#client.metadata({
       topics: [topic],
@@ -141,7 +145,8 @@ export class TopicProducer {
     // Of a topic that does not exist brokers say so: this one the library passes over.
     if (found === undefined)
       throw new TidemarkError("BAD_INPUT", "it is for brokers only; this command cannot write it");
-    return { leaders: found.partitions.map(({ leader }) => leader), brokers };
+    this.#leaders = { partitions: found.partitions, brokers };
+    return this.#leaders;
   }
 
   #identified(): Promise<Identity> {
@@ -149,15 +154,15 @@ export class TopicProducer {
     return this.#identity;
   }
 
-  #produce(leader: Broker, messages: MessageRecord[], { acks, as }: { acks: Acks; as: object }): Promise<void> {
-    const { compression } = this.#options;
+  #produce(leader: Broker, parts: readonly Part[], acks: Acks): Promise<void> {
+    const { topic } = this.#options;
     return new Promise((resolve, reject) => {
       const done = (error: Error | null | undefined): void => (error ? reject(error) : resolve());
       this.#client[kGetConnection](leader, (failure, connection) => {
         if (failure) return done(failure);
         this.#client[kGetApi]("Produce", (error, api) => {
           if (error) return done(error);
-          (api as unknown as Produce)(connection, acks, ACKS_MS_MAX, messages, { compression, ...as }, done);
+          sendProduce(connection!, { versionMax: api!.version, topic, acks, timeoutMs: ACKS_MS_MAX, parts }, done);
         });
       });
     });
@@ -200,17 +205,3 @@ export class TopicProducer {
 }
 
 const isUnknownTopic = (error: unknown): boolean => reasons(error).some((one) => one.startsWith("Unknown topic"));
-
-function messageOf(record: NewRecord, topic: string, partition: number): MessageRecord & { timestamp: bigint } {
-  const { key, value, headers, timestampMs } = record;
-  return {
-    // The library's types know no null; its encoder writes one.
-    key: key as Buffer,
-    value: value as Buffer,
-    // A view of its own for each name: the same object would be one key, and the last value all that is left.
-    headers: new Map(headers.map(([name, of]) => [name.subarray(), of as Buffer])),
-    topic,
-    partition,
-    timestamp: timestampMs ?? BigInt(Date.now()),
-  };
-}

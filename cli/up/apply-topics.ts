@@ -1,19 +1,22 @@
 import { TidemarkError } from "#base/errors.ts";
-import type { AdminRequest, AdminResponse, ConfigChange } from "#contract/control.ts";
-import { isReservedTopic, OFFSETS_TOPIC, reservedTopicProblem } from "#contract/internal-topics.ts";
+import type { ConfigChange } from "#contract/control.ts";
+import { isCoordinatorTopic, isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
+import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { type Topic, topicNameOf } from "../../operator/resources/topic.ts";
-import {
-  type ControllerAt,
-  type ControllerStatus,
-  controllerAdmin,
-  controllerStatus,
-} from "../local/controller-client.ts";
+import { type ControllerAt, askController, controllerStatus } from "../local/controller-client.ts";
 
 /** What was done for one resource, in a few words for people. */
 export interface Applied {
   /** "topic orders". */
   readonly what: string;
   readonly did: string;
+}
+
+interface Present {
+  /** By name. */
+  readonly topics: ReadonlyMap<string, TopicRow>;
+  /** By topic id. */
+  readonly firstPartitions: ReadonlyMap<string, PartitionRow>;
 }
 
 /**
@@ -24,21 +27,25 @@ export async function applyTopics(controller: ControllerAt, topics: readonly Top
   if (topics.length === 0) return [];
   const status = await controllerStatus(controller);
   if (status === null) throw new TidemarkError("PEER_UNREACHABLE", "the controller does not answer; look into its log");
+  const present: Present = {
+    topics: new Map(status.topics.map((row) => [row.name, row])),
+    firstPartitions: new Map(status.partitions.flatMap((row) => (row.partition === 0 ? [[row.topicId, row]] : []))),
+  };
   const applied: Applied[] = [];
   for (const topic of topics)
-    applied.push({ what: `topic ${topicNameOf(topic)}`, did: await applyTopic(controller, topic, status) });
+    applied.push({ what: `topic ${topicNameOf(topic)}`, did: await applyTopic(controller, topic, present) });
   return applied;
 }
 
-async function applyTopic(controller: ControllerAt, topic: Topic, status: ControllerStatus): Promise<string> {
+async function applyTopic(controller: ControllerAt, topic: Topic, present: Present): Promise<string> {
   const name = topicNameOf(topic);
-  const row = status.topics.find((one) => one.name === name);
+  const row = present.topics.get(name);
   // Nobody's cluster is to stay down for a topic that brokers make by themselves.
-  if (name === OFFSETS_TOPIC || (row === undefined && isReservedTopic(name)))
+  if (isCoordinatorTopic(name) || (row === undefined && isReservedTopic(name)))
     return `left out: ${reservedTopicProblem(name)}`;
   if (row === undefined) return create(controller, topic);
   const factor = topic.spec.replicationFactor;
-  const partition = status.partitions.find((one) => one.topicId === row.topicId);
+  const partition = present.firstPartitions.get(row.topicId);
   const has = partition === undefined ? null : partition.replicas.length - partition.removing.length;
   if (factor !== undefined && has !== null && has !== factor) {
     const says = `has replication factor ${has}; it cannot be changed to ${factor} on a running topic`;
@@ -77,7 +84,7 @@ async function create(controller: ControllerAt, topic: Topic): Promise<string> {
     assignments: null,
     config: topic.spec.config ?? {},
   };
-  const response = await ask(controller, { kind: "createTopics", topics: [wanted], validateOnly: false });
+  const response = await askController(controller, { kind: "createTopics", topics: [wanted], validateOnly: false });
   const answer = response.kind === "createTopics" ? response.topics[0] : undefined;
   expectDone(name, answer);
   return `created, ${answer?.partitionCount} partitions × ${answer?.replicationFactor}`;
@@ -85,7 +92,7 @@ async function create(controller: ControllerAt, topic: Topic): Promise<string> {
 
 async function grow(controller: ControllerAt, options: { name: string; totalCount: number }): Promise<void> {
   const topics = [{ ...options, assignments: null }];
-  const response = await ask(controller, { kind: "createPartitions", topics, validateOnly: false });
+  const response = await askController(controller, { kind: "createPartitions", topics, validateOnly: false });
   expectDone(options.name, response.kind === "createPartitions" ? response.topics[0] : undefined);
 }
 
@@ -94,17 +101,8 @@ async function setConfig(
   options: { name: string; changes: readonly ConfigChange[] },
 ): Promise<void> {
   const resources = [{ kind: "topic" as const, ...options }];
-  const response = await ask(controller, { kind: "alterConfigs", resources, validateOnly: false });
+  const response = await askController(controller, { kind: "alterConfigs", resources, validateOnly: false });
   expectDone(options.name, response.kind === "alterConfigs" ? response.resources[0] : undefined);
-}
-
-async function ask(controller: ControllerAt, request: AdminRequest): Promise<AdminResponse> {
-  const response = await controllerAdmin(controller, request);
-  if (response === null)
-    throw new TidemarkError("PEER_UNREACHABLE", "the controller does not answer; look into its log");
-  if (response.kind === "failed")
-    throw new TidemarkError("REFUSED", `the controller refused: ${response.errorMessage ?? response.errorCode}`);
-  return response;
 }
 
 function expectDone(name: string, outcome: { errorCode: number; errorMessage: string | null } | undefined): void {

@@ -18,11 +18,12 @@ import {
   TOKEN_FILE,
   writeIdentity,
 } from "../local/cluster-file.ts";
-import { type ControllerAt, controllerStatus, incarnationAt } from "../local/controller-client.ts";
+import { type ControllerAt, controllerStanding, incarnationAt } from "../local/controller-client.ts";
 import { boundLog, makeFolder, readText, removeFile, writeJson, writeSecretFile } from "../local/files.ts";
 import { lockDataFolder } from "../local/folder-lock.ts";
 import { isAlive, runsWith } from "../local/process-table.ts";
 import { credentialsIn } from "../local/tls-files.ts";
+import { applyNodes } from "./apply-nodes.ts";
 import { type Applied, applyTopics } from "./apply-topics.ts";
 import { clusterConfig } from "./cluster-config.ts";
 import { PLACE_FILE, placeOf } from "./folder-place.ts";
@@ -176,13 +177,11 @@ export class LocalCluster {
     await Promise.race([fault, this.#whenRegistered()]);
     this.#forgetRecovery();
     const users = await Promise.race([fault, this.#renewAccess()]);
-    const topics = await Promise.race([
-      fault,
-      applyTopics(this.#controllerAt(), this.#options.resources?.topics ?? []),
-    ]);
+    const nodes = await Promise.race([fault, applyNodes(this.#controllerAt(), resources?.cluster?.spec)]);
+    const topics = await Promise.race([fault, applyTopics(this.#controllerAt(), resources?.topics ?? [])]);
     this.#startFault = null;
     const api = this.#ports.api.map((port) => `${this.#access.scheme}://${LOCAL_HOST}:${port}`);
-    return { bootstrap: this.bootstrap, api, clientConfig, applied: [...topics, ...users] };
+    return { bootstrap: this.bootstrap, api, clientConfig, applied: [...nodes, ...topics, ...users] };
   }
 
   #renewAccess(): Promise<readonly Applied[]> {
@@ -522,7 +521,7 @@ export class LocalCluster {
   async #whenRegistered(): Promise<void> {
     let heardMs = this.#clock.monotonic();
     while (!this.#isStopping) {
-      const status = await controllerStatus(this.#controllerAt());
+      const status = await controllerStanding(this.#controllerAt());
       if (status?.condition === "blocked") throw this.#blocked(status.reason);
       // After a restart the controller first knows the broker's earlier process, which may not count as lost yet.
       const up = new Set(status?.brokers.filter(({ isFenced }) => !isFenced).map(({ incarnation }) => incarnation));
@@ -549,7 +548,7 @@ export class LocalCluster {
       processes: () => this.#members,
       answers: async ({ url }) => (await incarnationAt(url, ANSWER_MS_MAX)) !== null,
       lost: async () => {
-        const status = await controllerStatus(this.#controllerAt());
+        const status = await controllerStanding(this.#controllerAt());
         return new Set(status?.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id));
       },
       lookMsMax: 2 * LOOK_AGAIN_MS + ANSWER_MS_MAX,

@@ -14,7 +14,7 @@ import {
   type User,
   usernameOf,
 } from "../../operator/resources/user.ts";
-import { aclsOf } from "../../operator/resources/user-acls.ts";
+import { aclsOf, ownIdsOf } from "../../operator/resources/user-acls.ts";
 import { localClientAccess } from "../local/client-file.ts";
 import { type ControllerAt, controllerAdmin } from "../local/controller-client.ts";
 import { makeFolder, readText, removeFile, writeSecretFile } from "../local/files.ts";
@@ -94,7 +94,7 @@ function managedUser(user: User, { password, clusterId }: { password: string; cl
   const owner = { namespace: "", name: user.metadata.name, uid: "", deletionPolicy: "Retain" } as const;
   const overlapMs = (user.spec.passwordOverlapSeconds ?? OVERLAP_SECONDS) * 1000;
   const quotas = quotasIn(user.spec);
-  const wanted = { name, owner, verifiers, acls: aclsOf(user.spec, name), overlapMs };
+  const wanted = { name, owner, verifiers, acls: [...aclsOf(user.spec, name), ...ownIdsOf(user, name)], overlapMs };
   return quotas === undefined ? wanted : { ...wanted, quotas };
 }
 

@@ -5,7 +5,9 @@ import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { TidemarkError } from "#base/errors.ts";
+import type { SecurityLevel } from "../../operator/resources/cluster-security.ts";
 import type { AllConfigRules, Resources } from "../../operator/resources/read.ts";
+import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
 import { readText } from "../local/files.ts";
 import { launchContextOf, watchParent } from "../local/launch-context.ts";
 import { FAILED, lineFor } from "../terminal/exit.ts";
@@ -46,7 +48,14 @@ async function configRules(): Promise<AllConfigRules> {
   };
 }
 
-async function readFiles(names: readonly string[]): Promise<Resources | null> {
+/** What counts for a Cluster that does not say `security`: `--secure`, now or at an earlier start. */
+function levelOf({ secure, temporary, data }: UpOptions): SecurityLevel {
+  const identity = temporary === true ? null : readIdentity(path.resolve(data, IDENTITY_FILE));
+  const wasSecure = identity !== "unreadable" && identity?.isSecure === true;
+  return secure === true || wasSecure ? "Secure" : "Open";
+}
+
+async function readFiles(names: readonly string[], chosen: SecurityLevel): Promise<Resources | null> {
   if (names.length === 0) return null;
   const files = names.map((name) => {
     const text = readText(name);
@@ -54,7 +63,7 @@ async function readFiles(names: readonly string[]): Promise<Resources | null> {
     return { name, text };
   });
   const [{ readResources }, rules] = await Promise.all([import("../../operator/resources/read.ts"), configRules()]);
-  const resources = readResources(files, rules);
+  const resources = readResources(files, rules, chosen);
   if (resources.cluster === null) throw new TidemarkError("BAD_INPUT", `${names.join(", ")}: has no Cluster; add one`);
   return resources;
 }
@@ -64,7 +73,7 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 /** `tidemark up`: runs until it is told to stop. The process ends here. */
 export async function up(options: UpOptions): Promise<never> {
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
-  const resources = await readFiles(options.file);
+  const resources = await readFiles(options.file, levelOf(options));
   const isTemporary = options.temporary === true;
   // The file's ports are for the cluster that lasts: several temporary ones may run beside each other.
   const anyPort = isTemporary ? 0 : null;

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtemp, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, jest, test } from "@jest/globals";
 import { type DiskFile, replaceFile } from "../ports/disk.ts";
 import { hostIdentity } from "./host-identity.ts";
 import { NodeDisk, openFolder } from "./node-disk.ts";
@@ -46,6 +46,15 @@ describe("a file", () => {
     await file.close();
   });
 
+  test("takes nothing at once after a slow write to its disk, while another disk's file does", async () => {
+    const [file, other] = [await create("f"), await new NodeDisk(root).open("g", { create: true })];
+    const now = jest.spyOn(performance, "now").mockReturnValueOnce(0).mockReturnValue(10);
+    const taken = [file, file, other].map((one) => one?.writeNow?.([bytes("a")], 0));
+    now.mockRestore();
+    expect(taken).toEqual([true, false, true]);
+    await Promise.all([file.close(), other?.close()]);
+  });
+
   test("reads what is there and says how much", async () => {
     const file = await create("f");
     await file.write([bytes("0123456789")], 0);
@@ -54,6 +63,11 @@ describe("a file", () => {
     expect(new TextDecoder().decode(target.subarray(0, 4))).toBe("6789");
     expect(await file.read(target, 10)).toBe(0);
     await file.close();
+  });
+
+  test("cannot be created in a folder that is gone", async () => {
+    await expect(disk.open("gone/f", { create: true })).rejects.toMatchObject({ code: "DISK_FAILED" });
+    expect(await disk.open("gone/f")).toBeNull();
   });
 
   test("on a full disk rejects as DISK_FULL, at once and later", async () => {

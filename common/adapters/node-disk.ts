@@ -1,23 +1,37 @@
 import {
   close,
+  closeSync,
   constants,
   fdatasync,
   fstat,
+  fstatSync,
   ftruncate,
+  ftruncateSync,
+  lstatSync,
   open as openFile,
+  openSync,
   read,
+  readdirSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  statSync,
+  unlinkSync,
   writeSync,
   writev,
   writevSync,
 } from "node:fs";
-import { chmod, mkdir, readdir, readFile, rename, rm, statfs } from "node:fs/promises";
+import { chmod, mkdir, readdir, readFile, rename, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { isTidemarkError, TidemarkError } from "../base/errors.ts";
 import type { Disk, DiskFile } from "../ports/disk.ts";
+import { BacklogReads } from "./backlog-reads.ts";
+import { BlockingCalls } from "./blocking-calls.ts";
 import { lockFolder } from "./folder-lock.ts";
 import { freeBlocksOf } from "./free-blocks.ts";
+import { SlowWrites } from "./slow-writes.ts";
 
 const opening = promisify(openFile);
 const stating = promisify(fstat);
@@ -27,13 +41,6 @@ const syncing = promisify(fdatasync);
 
 /** The most chunks that `writev` accepts in one call on every system. */
 const WRITE_PARTS_MAX = 1024;
-/**
- * A write in the calling thread costs a copy into the page cache. Through Node's thread pool it costs several times as
- * much, for waking and switching threads (docs/adr/0006). But when the kernel throttles writers, a write in the calling
- * thread blocks the event loop. So after a write this slow the disk uses the pool for `SLOW_PERIOD_MS`.
- */
-const SLOW_WRITE_MS = 5;
-const SLOW_PERIOD_MS = 1000;
 /** Codes for "too many open files": in this process (EMFILE), in the whole machine (ENFILE). */
 const SHORT = new Set(["EMFILE", "ENFILE"]);
 const SHORTAGE_MS_FIRST = 10;
@@ -50,6 +57,8 @@ const OF_OWNER = 0o600;
 interface DiskOptions {
   /** Files in the folder itself that only the owner may read, such as those with verifiers of passwords. */
   readonly secretFiles?: readonly string[];
+  /** What the page cache can grow to. Left out: the system is asked. */
+  readonly memoryBytes?: number;
   /** See NodeDisk. */
   readonly onShortage?: (code: string) => void;
 }
@@ -71,15 +80,27 @@ export async function openFolder(path: string, options: DiskOptions = {}): Promi
  * calls `onShortage` with the code before each new attempt.
  */
 export class NodeDisk implements Disk {
+  readonly #blocking = new BlockingCalls();
+  readonly #slowWrites = new SlowWrites();
+  readonly #backlog: BacklogReads;
   readonly #root: string;
   readonly #onShortage: (code: string) => void;
   readonly #secretFiles: ReadonlySet<string>;
 
-  constructor(root: string, { secretFiles = [], onShortage = () => undefined }: DiskOptions = {}) {
+  constructor(root: string, { secretFiles = [], onShortage = () => undefined, memoryBytes }: DiskOptions = {}) {
+    this.#backlog = new BacklogReads(memoryBytes);
     this.#root = root;
     this.#onShortage = onShortage;
     // A file that is replaced is written under its temporary name first.
     this.#secretFiles = new Set(secretFiles.flatMap((name) => [name, `${name}.tmp`]));
+  }
+
+  undisturbed<T>(work: () => Promise<T>): Promise<T> {
+    return this.#blocking.during(work);
+  }
+
+  #full(path: string): string {
+    return `${this.#root}/${path}`;
   }
 
   async #patiently<T>(work: () => Promise<T>): Promise<T> {
@@ -96,31 +117,47 @@ export class NodeDisk implements Disk {
   }
 
   async open(path: string, options: { create?: boolean } = {}): Promise<DiskFile | null> {
-    const full = join(this.#root, path);
+    const full = this.#full(path);
     const flags = constants.O_RDWR | (options.create === true ? constants.O_CREAT : 0);
     const mode = this.#secretFiles.has(path) ? OF_OWNER : 0o644;
-    const descriptor = await unlessMissing(
-      path,
-      this.#patiently(() => opening(full, flags, mode)),
-    );
+    // A file that cannot even be created has lost its folder.
+    const settled = options.create === true ? failing : unlessMissing;
+    const descriptor =
+      this.#blocking.attempt(() => openSync(full, flags, mode)) ??
+      (await settled(
+        path,
+        this.#patiently(() => opening(full, flags, mode)),
+      ));
     if (descriptor === null) return null;
-    const { size } = await failing(path, stating(descriptor));
-    return new NodeFile(descriptor, { path: full, sizeBytes: size });
+    try {
+      // The kernel has an open file's size in memory.
+      const sizeBytes = fstatSync(descriptor).size;
+      const ofDisk = { blocking: this.#blocking, backlog: this.#backlog, slowWrites: this.#slowWrites };
+      return new NodeFile(descriptor, { path: full, sizeBytes, ...ofDisk });
+    } catch (error) {
+      throw failure(path, error as NodeJS.ErrnoException);
+    }
   }
 
-  readFile(path: string): Promise<Uint8Array | null> {
-    return unlessMissing(
-      path,
-      this.#patiently(() => readFile(join(this.#root, path))),
-    );
+  async readFile(path: string): Promise<Uint8Array | null> {
+    const full = this.#full(path);
+    return this.#blocking.attempt(() => readFileSync(full)) ?? (await this.#found(path, () => readFile(full)));
   }
 
   async list(path: string): Promise<string[]> {
-    const names = await unlessMissing(
-      path,
-      this.#patiently(() => readdir(join(this.#root, path))),
-    );
+    const full = this.#full(path);
+    const names = this.#blocking.attempt(() => readdirSync(full)) ?? (await this.#found(path, () => readdir(full)));
     return (names ?? []).sort();
+  }
+
+  async changeMark(path: string): Promise<string | null> {
+    const full = this.#full(path);
+    const found = this.#blocking.attempt(() => statSync(full)) ?? (await stat(full).catch(() => null));
+    return found === null ? null : `${Math.floor(found.ctimeMs)}/${found.size}`;
+  }
+
+  #found<T>(path: string, look: () => Promise<T>): Promise<T | null> {
+    return unlessMissing(path, this.#patiently(look));
   }
 
   async space(): Promise<{ freeBytes: number; sizeBytes: number }> {
@@ -129,42 +166,64 @@ export class NodeDisk implements Disk {
   }
 
   async makeFolder(path: string): Promise<void> {
-    await failing(path, mkdir(join(this.#root, path), { recursive: true }));
+    await failing(path, mkdir(this.#full(path), { recursive: true }));
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await failing(from, rename(join(this.#root, from), join(this.#root, to)));
+    if (this.#blocking.did(() => renameSync(this.#full(from), this.#full(to)))) return;
+    await failing(from, rename(this.#full(from), this.#full(to)));
   }
 
   async remove(path: string): Promise<void> {
+    if (this.#blocking.did(() => removeFile(this.#full(path)))) return;
     await failing(
       path,
-      this.#patiently(() => rm(join(this.#root, path), { recursive: true, force: true })),
+      this.#patiently(() => rm(this.#full(path), { recursive: true, force: true })),
     );
   }
 
   async syncFolder(path: string): Promise<void> {
-    const descriptor = await failing(
-      path,
-      this.#patiently(() => opening(join(this.#root, path), constants.O_RDONLY)),
-    );
+    const full = this.#full(path);
+    const descriptor =
+      this.#blocking.attempt(() => openSync(full, constants.O_RDONLY)) ??
+      (await failing(
+        path,
+        this.#patiently(() => opening(full, constants.O_RDONLY)),
+      ));
     try {
       await failing(path, syncing(descriptor));
     } finally {
-      await closing(descriptor);
+      closeSync(descriptor);
     }
   }
 }
 
-let slowUntilMs = 0;
+/** Throws for a folder. Looks first, since the error for a missing file costs more than the look. */
+function removeFile(path: string): void {
+  if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) unlinkSync(path);
+}
+
+interface OpenedFile {
+  readonly path: string;
+  readonly sizeBytes: number;
+  readonly blocking: BlockingCalls;
+  readonly backlog: BacklogReads;
+  readonly slowWrites: SlowWrites;
+}
 
 class NodeFile implements DiskFile {
   readonly #descriptor: number;
   readonly #path: string;
+  readonly #blocking: BlockingCalls;
+  readonly #backlog: BacklogReads;
+  readonly #slowWrites: SlowWrites;
   #sizeBytes: number;
   isUnsynced = false;
 
-  constructor(descriptor: number, { path, sizeBytes }: { path: string; sizeBytes: number }) {
+  constructor(descriptor: number, { path, sizeBytes, blocking, backlog, slowWrites }: OpenedFile) {
+    this.#blocking = blocking;
+    this.#backlog = backlog;
+    this.#slowWrites = slowWrites;
     this.#descriptor = descriptor;
     this.#path = path;
     this.#sizeBytes = sizeBytes;
@@ -175,13 +234,23 @@ class NodeFile implements DiskFile {
   }
 
   async read(target: Uint8Array, position: number): Promise<number> {
-    let filled = 0;
+    let filled = this.#blocking.attempt(() => readSync(this.#descriptor, target, 0, target.length, position)) ?? 0;
     while (filled < target.length) {
       const count = await this.#readSome(target, { filled, position: position + filled });
       if (count === 0) break;
       filled += count;
     }
     return filled;
+  }
+
+  async readBacklog(
+    target: Uint8Array,
+    { position, behindBytes }: { position: number; behindBytes: number },
+  ): Promise<number> {
+    const isDirect = this.#backlog.isDirect({ sizeBytes: target.length, behindBytes, nowMs: performance.now() });
+    if (!isDirect) return await this.read(target, position);
+    const filled = await this.#backlog.read(this.#descriptor, target, position);
+    return filled + (await this.read(target.subarray(filled), position + filled));
   }
 
   #readSome(target: Uint8Array, at: { filled: number; position: number }): Promise<number> {
@@ -194,7 +263,7 @@ class NodeFile implements DiskFile {
 
   writeNow(chunks: readonly Uint8Array[], position: number): boolean {
     const startedAtMs = performance.now();
-    if (startedAtMs < slowUntilMs || chunks.length > WRITE_PARTS_MAX) return false;
+    if (this.#slowWrites.isRecent(startedAtMs) || chunks.length > WRITE_PARTS_MAX) return false;
     let rest = chunks;
     let at = position;
     while (rest.length > 0) {
@@ -204,8 +273,7 @@ class NodeFile implements DiskFile {
     }
     if (at > this.#sizeBytes) this.#sizeBytes = at;
     this.isUnsynced = true;
-    const endedAtMs = performance.now();
-    if (endedAtMs - startedAtMs > SLOW_WRITE_MS) slowUntilMs = endedAtMs + SLOW_PERIOD_MS;
+    this.#slowWrites.note(startedAtMs, performance.now());
     return true;
   }
 
@@ -220,6 +288,7 @@ class NodeFile implements DiskFile {
   }
 
   async write(chunks: readonly Uint8Array[], position: number): Promise<void> {
+    if (this.#blocking.isAllowed && this.writeNow(chunks, position)) return;
     let at = position;
     if (chunks.length <= WRITE_PARTS_MAX) at = await this.#writeAll(chunks, at);
     else {
@@ -260,7 +329,8 @@ class NodeFile implements DiskFile {
   }
 
   async truncate(sizeBytes: number): Promise<void> {
-    await failing(this.#path, truncating(this.#descriptor, sizeBytes));
+    const isDone = this.#blocking.did(() => ftruncateSync(this.#descriptor, sizeBytes));
+    if (!isDone) await failing(this.#path, truncating(this.#descriptor, sizeBytes));
     this.#sizeBytes = sizeBytes;
     this.isUnsynced = true;
   }
@@ -271,7 +341,13 @@ class NodeFile implements DiskFile {
   }
 
   async close(): Promise<void> {
-    await failing(this.#path, closing(this.#descriptor));
+    // A network file system writes back before it closes, and the last close of a removed file frees its blocks.
+    if (this.isUnsynced || !this.#blocking.isAllowed) return await failing(this.#path, closing(this.#descriptor));
+    try {
+      closeSync(this.#descriptor);
+    } catch (error) {
+      throw failure(this.#path, error as NodeJS.ErrnoException);
+    }
   }
 }
 

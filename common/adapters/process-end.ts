@@ -9,14 +9,21 @@ export const reasonOf = (error: unknown): string => {
   return Error.isError(error) ? (error.stack ?? error.message) : String(error);
 };
 
-/** Ends the process after an uncaught exception or rejection: its state cannot be trusted then. */
-export function endOnBugs(logger: Logger, die: (reason: string) => never): void {
+/**
+ * Ends the process after an uncaught exception or rejection: its state cannot be trusted then.
+ * @param isContained  true for a rejection after which only a part of the process was ended.
+ */
+export function endOnBugs(
+  logger: Logger,
+  die: (reason: string) => never,
+  isContained: (error: unknown) => boolean = () => false,
+): void {
   const end = (error: unknown): void => {
     logger.error("a bug; this process ends", { error: reasonOf(error) });
     die(reasonOf(error));
   };
   process.on("uncaughtException", end);
-  process.on("unhandledRejection", end);
+  process.on("unhandledRejection", (error) => isContained(error) || end(error));
 }
 
 /**

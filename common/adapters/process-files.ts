@@ -67,10 +67,12 @@ export class ProcessFiles implements FileRoom {
       return false;
     }
     this.#connections++;
-    socket.once("close", () => this.#connections--);
+    socket.on("close", this.#onClosed);
     this.onLess();
     return true;
   };
+
+  readonly #onClosed = (): void => void this.#connections--;
 
   /** The disk calls this when too many files are open: see NodeDisk. */
   readonly onShortage = (code: string): void => {

@@ -51,12 +51,12 @@ export function reusingSocket(
   handle.reading = false;
   owner._handle = null;
   // The first read happens in a later turn. `deliver` is set by then.
-  const onread = intoOneBuffer((chunk) => deliver(chunk));
+  const onread = intoOneBuffer((chunk) => (deliver === null ? stream.onData(chunk) : deliver(chunk)));
   const socket = new Socket({ handle, onread } as unknown as ConstructorParameters<typeof Socket>[0]);
   if (isEncrypted(accepted)) moveTls(handle, { from: owner, to: socket });
   accepted.destroy();
   const stream = socketStream(socket, features);
-  const deliver = earlyFirst(stream, head);
+  const deliver = head.length === 0 ? null : earlyFirst(stream, head);
   socket.resume();
   return { socket, stream };
 }

@@ -8,7 +8,7 @@ function ignore(): void {}
 const GATHERED_BYTES_MAX = 32 * 1024;
 /** All sockets share this block: a stream fills it and hands it to the kernel in one synchronous step. */
 let gatherBlock: Uint8Array = Buffer.allocUnsafeSlow(GATHERED_BYTES_MAX);
-/** With TLS, Node would copy even large chunks into one write, each time into new memory. */
+/** With TLS, Node would copy the chunks of one write into new memory each time. */
 const ENCRYPTED_BYTES_MAX = 1024 * 1024;
 const encryptBlock: Uint8Array = Buffer.allocUnsafeSlow(ENCRYPTED_BYTES_MAX);
 
@@ -56,6 +56,27 @@ function gather(written: readonly Written[], block: Uint8Array): Uint8Array {
   return block.subarray(0, bytes);
 }
 
+const STREAM = Symbol("stream");
+
+/** A socket that knows its stream. All sockets then share their listeners: closures would cost each 400 bytes. */
+type OwnedSocket = Socket & { [STREAM]: SocketStream };
+
+function onSocketData(this: OwnedSocket, chunk: Uint8Array): void {
+  this[STREAM].onData(chunk);
+}
+
+function onSocketDrain(this: OwnedSocket): void {
+  this[STREAM].onDrain();
+}
+
+function onSocketEnd(this: OwnedSocket): void {
+  this[STREAM].close();
+}
+
+function onSocketClose(this: OwnedSocket): void {
+  this[STREAM].ended();
+}
+
 class SocketStream implements ByteStream {
   readonly remote: string;
   readonly features: ReadonlySet<string>;
@@ -65,6 +86,8 @@ class SocketStream implements ByteStream {
   #corks = 0;
   #written: Written[] = [];
   #writtenBytes = 0;
+  /** TLS only: so much was pending that the writer waits for `onDrain`. */
+  #owesDrain = false;
   onData: (chunk: Uint8Array) => void = ignore;
   onDrain: () => void = ignore;
   onClose: () => void = ignore;
@@ -76,13 +99,14 @@ class SocketStream implements ByteStream {
     this.remote = `${socket.remoteAddress ?? "unknown"}:${socket.remotePort ?? 0}`;
     socket.setNoDelay(true);
     socket.setTimeout(0);
-    socket.on("data", (chunk: Uint8Array) => this.onData(chunk));
-    socket.on("drain", () => this.onDrain());
+    (socket as OwnedSocket)[STREAM] = this;
+    socket.on("data", onSocketData);
+    if (!this.#isEncrypted) socket.on("drain", onSocketDrain);
     socket.on("error", ignore);
     // By default a server's upgraded socket stays half open after the other side has closed. Then only the next write
     // would show that.
-    socket.on("end", () => socket.destroySoon());
-    socket.on("close", () => this.#end());
+    socket.on("end", onSocketEnd);
+    socket.on("close", onSocketClose);
   }
 
   get pendingBytes(): number {
@@ -91,9 +115,10 @@ class SocketStream implements ByteStream {
 
   write(chunk: Uint8Array, onSent?: () => void): void {
     if (!this.#socket.writable) return;
-    if (this.#corks === 0) return this.#hand(chunk, onSent);
+    if (this.#corks === 0 && !this.#isEncrypted) return this.#hand(chunk, onSent);
     this.#written.push({ chunk, onSent });
     this.#writtenBytes += chunk.length;
+    if (this.#corks === 0) this.#encrypt();
   }
 
   #hand(chunk: Uint8Array, onSent: (() => void) | undefined): void {
@@ -106,7 +131,9 @@ class SocketStream implements ByteStream {
   }
 
   uncork(): void {
-    if (--this.#corks === 0) this.#sendWritten();
+    if (--this.#corks > 0) return;
+    if (this.#isEncrypted) this.#encrypt();
+    else this.#sendWritten();
   }
 
   /** Copies small chunks into one write: that costs less than a `writev` with a list of them. */
@@ -116,10 +143,8 @@ class SocketStream implements ByteStream {
     this.#written = [];
     this.#writtenBytes = 0;
     if (!this.#socket.writable) return;
-    if (written.length > 1 && this.#socket.writableLength === 0) {
-      if (bytes <= GATHERED_BYTES_MAX && !this.#isEncrypted) return this.#sendGathered(written);
-      if (bytes <= ENCRYPTED_BYTES_MAX && this.#isEncrypted) return this.#sendEncrypted(written);
-    }
+    const isSmall = written.length > 1 && bytes <= GATHERED_BYTES_MAX;
+    if (isSmall && this.#socket.writableLength === 0 && !this.#isEncrypted) return this.#sendGathered(written);
     this.#socket.cork();
     for (const { chunk, onSent } of written) this.#hand(chunk, onSent);
     this.#socket.uncork();
@@ -133,12 +158,37 @@ class SocketStream implements ByteStream {
   }
 
   /**
-   * The block is free at once, because the bytes are already encrypted into other memory. They still count as pending
-   * until the next turn.
+   * Encrypts what is written in one step. A TLS socket is done with a write only in the next turn. Until then further
+   * chunks wait here: the socket would copy them into new memory. Chunks and block are free at once, because their
+   * bytes are already encrypted into other memory.
    */
-  #sendEncrypted(written: readonly Written[]): void {
-    this.#socket.write(gather(written, encryptBlock));
+  #encrypt(): void {
+    if (this.pendingBytes > this.#socket.writableHighWaterMark) this.#owesDrain = true;
+    if (this.#written.length === 0 || this.#socket.writableLength > 0 || !this.#socket.writable) return;
+    const written = this.#takeWritten(ENCRYPTED_BYTES_MAX);
+    const bytes = written.length === 1 ? written[0]!.chunk : gather(written, encryptBlock);
+    this.#socket.write(bytes, (error) => (error ? undefined : this.#encrypted()));
     for (const { onSent } of written) onSent?.();
+  }
+
+  /** The kernel has taken what was encrypted last. */
+  #encrypted(): void {
+    if (this.#corks === 0) this.#encrypt();
+    if (!this.#owesDrain || this.pendingBytes > 0) return;
+    this.#owesDrain = false;
+    this.onDrain();
+  }
+
+  /** The next chunks, of so many bytes together, or a single one that is larger. */
+  #takeWritten(bytesMax: number): Written[] {
+    let [count, bytes] = [0, 0];
+    for (const { chunk } of this.#written) {
+      if (count > 0 && bytes + chunk.length > bytesMax) break;
+      bytes += chunk.length;
+      count++;
+    }
+    this.#writtenBytes -= bytes;
+    return this.#written.splice(0, count);
   }
 
   pause(): void {
@@ -158,7 +208,7 @@ class SocketStream implements ByteStream {
     this.#socket.destroy();
   }
 
-  #end(): void {
+  ended(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#written = [];

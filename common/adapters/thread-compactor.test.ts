@@ -5,8 +5,9 @@ import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { defaultLogConfig } from "../../broker/storage/log-config.ts";
 import { PartitionLog } from "../../broker/storage/partition-log.ts";
 import { buildBatch } from "../../broker/wire/record-batch-builder.ts";
-import { type Offset, offset, type TopicId } from "../base/ids.ts";
+import { offset, type TopicId } from "../base/ids.ts";
 import { silent } from "../base/logging.ts";
+import type { KeyJob, SourceSegment } from "../ports/compactor.ts";
 import { nodeClock } from "./node-clock.ts";
 import { NodeDisk } from "./node-disk.ts";
 import { ThreadCompactor } from "./thread-compactor.ts";
@@ -43,11 +44,21 @@ afterEach(async () => {
 });
 
 const request = () => ({
-  highWatermark: log.logEnd,
+  lastStableOffset: log.logEnd,
   nowMs: 1,
   keyBytesMax: 1 << 16,
   hashKey: [1, 2, 3, 4] as const,
   bytesPerSecond: Number.MAX_SAFE_INTEGER,
+});
+
+const jobOver = (sources: readonly SourceSegment[]): KeyJob => ({
+  folder: "t-0",
+  sources,
+  from: sources[0]!.baseOffset,
+  keyBytesMax: 1000,
+  hashKey: [1, 2, 3, 4],
+  bytesPerSecond: Number.MAX_SAFE_INTEGER,
+  aborted: new Float64Array(),
 });
 
 test("a log is compacted in a thread of its own, twice in a row", async () => {
@@ -86,8 +97,7 @@ onLinux("the thread stands behind all others of its process when they want a cor
   const compactor = new ThreadCompactor(PROGRAM, folder);
   const before = threadPriorities();
   const sources = [{ baseOffset: offset(0), endOffset: offset(0), sizeBytes: 0 }];
-  const job = { folder: "t-0", sources, from: 0 as Offset, keyBytesMax: 1000, hashKey: [1, 2, 3, 4] as const };
-  await compactor.findKeys({ ...job, bytesPerSecond: Number.MAX_SAFE_INTEGER });
+  await compactor.findKeys(jobOver(sources));
   const changed = [...threadPriorities()].filter(([thread, steps]) => steps !== (before.get(thread) ?? getPriority()));
   compactor.release();
   expect(changed.map(([, steps]) => steps)).toEqual([Math.min(19, getPriority() + 10)]);
@@ -96,8 +106,7 @@ onLinux("the thread stands behind all others of its process when they want a cor
 test("what the thread cannot do is told, and the next job finds another thread", async () => {
   const compactor = new ThreadCompactor(PROGRAM, folder);
   const sources = [{ baseOffset: offset(777), endOffset: offset(778), sizeBytes: 100 }];
-  const job = { folder: "t-0", sources, from: 777 as Offset, keyBytesMax: 1000, hashKey: [1, 2, 3, 4] as const };
-  const asked = compactor.findKeys({ ...job, bytesPerSecond: Number.MAX_SAFE_INTEGER });
+  const asked = compactor.findKeys(jobOver(sources));
   await expect(asked).rejects.toMatchObject({ code: "DISK_FAILED" });
   compactor.release();
   expect(await log.compaction.run(compactor, request())).toMatchObject({ outcome: "done" });

@@ -1,8 +1,8 @@
-import { getPriority, setPriority } from "node:os";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
 import { type ErrorCode, isTidemarkError, TidemarkError } from "../base/errors.ts";
 import type { Compactor, KeyJob, KeyResult, RewriteJob, RewriteResult } from "../ports/compactor.ts";
 import { reasonOf } from "./process-end.ts";
+import { standBehind } from "./thread-priority.ts";
 
 /** Limit for V8's heap in the thread. The buffers of keys and blocks lie outside that heap. */
 const HEAP_MB_MAX = 64;
@@ -75,15 +75,6 @@ export class ThreadCompactor implements Compactor {
 function conclude<T>(answer: Answer, resolve: (result: T) => void, reject: (error: Error) => void): void {
   if (answer.kind === "result") return resolve(answer.result as T);
   reject(new TidemarkError(answer.code, answer.message));
-}
-
-/** Steps of niceness. They leave the thread a tenth of a core that the rest of the broker also wants. */
-const STEPS_BEHIND = 10;
-const STEPS_MAX = 19;
-
-/** Lowers the thread's priority. On other systems than Linux this would lower the priority of the whole process. */
-function standBehind(): void {
-  if (process.platform === "linux") setPriority(Math.min(STEPS_MAX, getPriority() + STEPS_BEHIND));
 }
 
 /** Runs in the thread: does the jobs that {@link ThreadCompactor} sends, with the compactor for its data folder. */

@@ -24,6 +24,17 @@ export interface Clock {
 export const sleep = (clock: Clock, delayMs: number): Promise<void> =>
   new Promise((resolve) => clock.after(delayMs, resolve));
 
+/** Resolves when the event loop has handled what is ready now. Long work waits for it between two slices. */
+export const nextTurn = (clock: Clock): Promise<void> => new Promise((resolve) => clock.soon(resolve));
+
+/** Settles as `work` does, or resolves to null after `limitMs`. The work goes on then. */
+export function within<Result>(clock: Clock, limitMs: number, work: Promise<Result>): Promise<Result | null> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.after(limitMs, () => resolve(null));
+    void work.then(resolve, reject).finally(() => timer.cancel());
+  });
+}
+
 /** Calls `fn` every `periodMs` until it is cancelled. The next period begins when `fn` has returned. */
 export function every(clock: Clock, periodMs: number, fn: () => void): Timer {
   let timer = clock.after(periodMs, tick);

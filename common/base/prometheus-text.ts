@@ -33,8 +33,8 @@ export interface PieceSink {
 }
 
 /** Sends each piece when the socket has taken the one before. */
-export async function sendPieces(sink: PieceSink, pieces: Iterable<string>): Promise<void> {
-  for (const piece of pieces) {
+export async function sendPieces(sink: PieceSink, pieces: Iterable<string> | AsyncIterable<string>): Promise<void> {
+  for await (const piece of pieces) {
     const isSent = await new Promise<boolean>((resolve) => {
       sink.write(piece, (error) => resolve(error === undefined || error === null));
     });

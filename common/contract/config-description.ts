@@ -1,6 +1,7 @@
 import type { ConfigKey, ConfigType } from "./config-key.ts";
-import { brokerConfigKeys, topicConfigKeys } from "./config-keys.ts";
+import { brokerConfigKeys, groupConfigKeys, topicConfigKeys } from "./config-keys.ts";
 import { type BrokerConfigLayers, brokerValue, type ConfigMap, topicValue } from "./config-values.ts";
+import { groupValue } from "./group-limits.ts";
 
 /** Where a value comes from, by Kafka's numbers. */
 export const configSources = {
@@ -9,6 +10,7 @@ export const configSources = {
   dynamicDefaultBroker: 3,
   staticBroker: 4,
   default: 5,
+  group: 8,
 } as const;
 export type ConfigSource = (typeof configSources)[keyof typeof configSources];
 
@@ -31,18 +33,37 @@ export function describeTopicConfig(topic: ConfigMap, layers: BrokerConfigLayers
   const keys = [...topicConfigKeys.values()];
   return keys
     .filter(({ name, defaultValue }) => defaultValue !== null || topic[name] !== undefined)
-    .map((key) => describedOfTopic(key, topic, layers));
+    .map((key) => {
+      const synonyms = [...ownSetting(key, topic, configSources.topic), ...settingsOfBrokers(key, layers)];
+      const source = synonyms[0]?.source ?? configSources.default;
+      const value = topicValue(key.name, topic, layers);
+      return { key, name: key.name, value, source, isReadOnly: false, synonyms };
+    });
 }
 
-function describedOfTopic(key: ConfigKey, topic: ConfigMap, layers: BrokerConfigLayers): DescribedConfig {
-  const own = topic[key.name];
-  const settings: ConfigSetting[] =
-    own === undefined ? [] : [{ name: key.name, value: own, source: configSources.topic }];
-  for (const { key: name } of key.synonyms) settings.push(...brokerSettings(name, layers));
-  const value = topicValue(key.name, topic, layers);
-  const source = settings[0]?.source ?? configSources.default;
-  return { key, name: key.name, value, source, isReadOnly: false, synonyms: settings };
+/** Every key of a group. */
+export function describeGroupConfig(group: ConfigMap, layers: BrokerConfigLayers): DescribedConfig[] {
+  return [...groupConfigKeys.values()].map((key) => {
+    const { name, defaultValue } = key;
+    const ofBrokers = settingsOfBrokers(key, layers);
+    const others = ofBrokers.length > 0 ? ofBrokers : [{ name, value: defaultValue!, source: configSources.default }];
+    const synonyms = [...ownSetting(key, group, configSources.group), ...others];
+    return {
+      key,
+      name,
+      value: groupValue(name, group, layers),
+      source: synonyms[0]!.source,
+      isReadOnly: false,
+      synonyms,
+    };
+  });
 }
+
+const ownSetting = ({ name }: ConfigKey, own: ConfigMap, source: ConfigSource): ConfigSetting[] =>
+  own[name] === undefined ? [] : [{ name, value: own[name], source }];
+
+const settingsOfBrokers = ({ synonyms }: ConfigKey, layers: BrokerConfigLayers): ConfigSetting[] =>
+  synonyms.flatMap(({ key }) => brokerSettings(key, layers));
 
 /** Every key of one broker; or, with `broker` "", the keys that are set dynamically for all brokers. */
 export function describeBrokerConfig(broker: string, layers: BrokerConfigLayers): DescribedConfig[] {

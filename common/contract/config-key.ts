@@ -30,6 +30,8 @@ export interface ConfigKey {
   readonly isOfReplicas?: true;
   /** The key is a list of `ADDRESS:NUMBER`, with commas between them. */
   readonly isOfAddresses?: true;
+  /** The key says where a share group begins to read: see `offsetResetOf`. */
+  readonly isOffsetReset?: true;
   /** The key may be set, but has no effect. `doc` says why that does no harm. */
   readonly isHint?: true;
   readonly update: ConfigUpdate;

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "@jest/globals";
-import { brokerConfigKeys, topicConfigKeys } from "./config-keys.ts";
-import { validateStaticConfig, validateTopicConfig } from "./config-validation.ts";
+import { brokerConfigKeys, groupConfigKeys, topicConfigKeys } from "./config-keys.ts";
+import { validateGroupConfig, validateStaticConfig, validateTopicConfig } from "./config-validation.ts";
 
 describe("the table", () => {
   test("every synonym names a broker key, and the last one has a default", () => {
-    const all = [...topicConfigKeys.values(), ...brokerConfigKeys.values()];
+    const all = [...topicConfigKeys.values(), ...groupConfigKeys.values(), ...brokerConfigKeys.values()];
     expect(all.length).toBeGreaterThan(40);
     for (const { synonyms, name } of all) {
       for (const { key } of synonyms) expect([name, brokerConfigKeys.has(key)]).toEqual([name, true]);
@@ -17,6 +17,7 @@ describe("the table", () => {
     const defaultsOf = (keys: typeof topicConfigKeys): [string, string][] =>
       [...keys.values()].flatMap(({ name, defaultValue }) => (defaultValue === null ? [] : [[name, defaultValue]]));
     expect(validateTopicConfig(Object.fromEntries(defaultsOf(topicConfigKeys)))).toBeNull();
+    expect(validateGroupConfig(Object.fromEntries(defaultsOf(groupConfigKeys)))).toBeNull();
     expect(validateStaticConfig(Object.fromEntries(defaultsOf(brokerConfigKeys)))).toBeNull();
   });
 });

@@ -1,5 +1,7 @@
 import type { ConfigKey, ConfigKeyDraft } from "./config-key.ts";
+import { brokerKeysOfGroups, groupKeys } from "./group-keys.ts";
 import { hintKeys } from "./hint-keys.ts";
+import { transactionKeys } from "./transaction-keys.ts";
 
 /*
  * All configuration keys that exist here. Other keys are refused by name. Topics have all keys of Kafka, brokers some.
@@ -247,6 +249,9 @@ export const topicConfigKeys: ReadonlyMap<string, ConfigKey> = table({
     doc: "Whether a replica that may lack acknowledged records may lead if no other is left.",
   },
 });
+
+/** Keys of single consumer groups (KIP-848) and share groups, by name. */
+export const groupConfigKeys: ReadonlyMap<string, ConfigKey> = table(groupKeys);
 
 /** The broker's key with the default for a topic's key. */
 function defaultOf(topicKey: string): ConfigKeyDraft {
@@ -581,6 +586,8 @@ export const brokerConfigKeys: ReadonlyMap<string, ConfigKey> = table({
     least: 1024,
     doc: "Largest request; a connection that announces a larger one is closed.",
   },
+  ...brokerKeysOfGroups,
+  ...transactionKeys,
   "unclean.leader.election.enable": defaultOf("unclean.leader.election.enable"),
   "unclean.recovery.timeout.ms": {
     type: "long",

@@ -1,8 +1,10 @@
 import type { ConfigKey } from "./config-key.ts";
-import { brokerConfigKeys, topicConfigKeys } from "./config-keys.ts";
+import { brokerConfigKeys, groupConfigKeys, topicConfigKeys } from "./config-keys.ts";
 import { listElements, numbersOfAddresses, saturated } from "./config-text.ts";
 import type { ConfigMap } from "./config-values.ts";
+import { startedLimitProblem } from "./group-limits.ts";
 import { fieldFor } from "./moved-keys.ts";
+import { offsetResetOf } from "./offset-reset.ts";
 
 /** Null, or one line that says which setting of a topic is wrong and why. */
 export const validateTopicConfig = (config: ConfigMap): string | null =>
@@ -28,6 +30,13 @@ export const validateStaticConfig = (config: ConfigMap): string | null =>
   firstProblem(config, (name, value) => {
     const key = brokerConfigKeys.get(name);
     return key === undefined ? unknownBrokerKey(name) : problemOf(key, value);
+  }) ?? startedLimitProblem(config);
+
+/** Null, or one line that says which setting of a group is wrong by itself. The brokers limit some of them further. */
+export const validateGroupConfig = (config: ConfigMap): string | null =>
+  firstProblem(config, (name, value) => {
+    const key = groupConfigKeys.get(name);
+    return key === undefined ? `unknown group config ${name}` : problemOf(key, value);
   });
 
 /** The same for the dynamic configuration of running brokers: of all of them (`broker` is "") or of one. */
@@ -67,6 +76,9 @@ function problemOf(key: ConfigKey, value: string): string | null {
     case "string":
       if (key.isOfAddresses === true && numbersOfAddresses(value) === null) {
         return invalid("it is ADDRESS:NUMBER,ADDRESS:NUMBER,…");
+      }
+      if (key.isOffsetReset === true && offsetResetOf(value) === null) {
+        return invalid("it is latest, earliest or by_duration:PnDTnHnMn.nS");
       }
       return allowed?.includes(value.trim()) === false ? invalid(`it is one of ${allowed.join(", ")}`) : null;
     case "list":
@@ -143,6 +155,9 @@ const canonicalIn =
 
 /** Settings of a topic in the form in which they are stored, so that they can be compared with stored ones. */
 export const canonicalTopicConfig = canonicalIn(topicConfigKeys);
+
+/** The same for settings of groups. */
+export const canonicalGroupConfig = canonicalIn(groupConfigKeys);
 
 /** The same for settings of brokers. */
 export const canonicalBrokerConfig = canonicalIn(brokerConfigKeys);

@@ -21,6 +21,9 @@ export const NO_BROKER_CONFIG: BrokerConfigLayers = { broker: {}, cluster: {}, s
 /** How batches are stored: as the producer has compressed them, or in one form. */
 export type CompressionType = "producer" | "uncompressed" | "gzip" | "snappy" | "lz4" | "zstd";
 
+/** Which ways a group with members may change between the classic protocol and that of KIP-848. */
+export type MigrationPolicy = "bidirectional" | "upgrade" | "downgrade" | "disabled";
+
 /**
  * The configuration in force for a topic. Greater numbers than 2^53−1 are given as 2^53−1. A retention of −1 has no
  * limit.
@@ -54,7 +57,6 @@ export interface TopicConfig {
   readonly segmentIndexBytes: number;
   readonly segmentJitterMs: number;
   readonly segmentMs: number;
-  readonly uncleanLeaderElectionEnable: boolean;
 }
 
 /** The configuration in force for a broker. The defaults of topics are in `TopicConfig`. */
@@ -68,10 +70,17 @@ export interface BrokerConfig {
   readonly defaultReplicationFactor: number;
   readonly fetchMaxBytes: number;
   readonly fetchSessionSlots: number;
+  /** Without duplicates. Members that name none get the first. */
+  readonly groupConsumerAssignors: readonly string[];
+  readonly groupConsumerMaxSize: number;
+  readonly groupConsumerMigrationPolicy: MigrationPolicy;
+  readonly groupCoordinatorRebalanceProtocols: readonly string[];
   readonly groupInitialRebalanceDelayMs: number;
   readonly groupSessionTimeoutMaxMs: number;
   readonly groupMaxSize: number;
   readonly groupSessionTimeoutMinMs: number;
+  readonly groupShareMaxShareSessions: number;
+  readonly groupShareMaxSize: number;
   readonly leaderReplicationThrottledRate: number;
   readonly logCleanerBackoffMs: number;
   readonly logCleanerDedupeBufferBytes: number;
@@ -97,7 +106,21 @@ export interface BrokerConfig {
   readonly replicaSelector: "leader" | "rackAware";
   /** The processes of the cluster accept TLS only from each other. */
   readonly isPlaintextRefused: boolean;
+  readonly sharesTopicMinIsr: number;
+  readonly sharesTopicPartitions: number;
+  readonly sharesTopicReplicationFactor: number;
+  readonly sharesTopicSegmentBytes: number;
+  readonly shareUpdatesPerSnapshot: number;
   readonly socketRequestMaxBytes: number;
+  readonly transactionAbortIntervalMs: number;
+  readonly transactionMaxTimeoutMs: number;
+  readonly transactionalIdCheckIntervalMs: number;
+  readonly transactionalIdExpirationMs: number;
+  readonly transactionalIdsMax: number;
+  readonly transactionsTopicMinIsr: number;
+  readonly transactionsTopicPartitions: number;
+  readonly transactionsTopicReplicationFactor: number;
+  readonly transactionsTopicSegmentBytes: number;
   readonly uncleanLeaderElectionEnable: boolean;
   readonly uncleanRecoveryTimeoutMs: number;
 }
@@ -136,13 +159,13 @@ export function effectiveTopicConfig(topic: ConfigMap, layers: BrokerConfigLayer
     segmentIndexBytes: Math.max(INDEX_BYTES_MIN, number("segment.index.bytes")),
     segmentJitterMs: number("segment.jitter.ms"),
     segmentMs: number("segment.ms"),
-    uncleanLeaderElectionEnable: isTrue(text("unclean.leader.election.enable")),
   };
 }
 
 export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig {
   const number = (name: string): number => saturated(brokerValue(name, layers));
   const boolean = (name: string): boolean => isTrue(brokerValue(name, layers));
+  const list = (name: string): string[] => listElements(brokerValue(name, layers));
   return {
     auditLogEnable: boolean("audit.log.enable"),
     autoCreateTopicsEnable: boolean("auto.create.topics.enable"),
@@ -153,10 +176,17 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     defaultReplicationFactor: number("default.replication.factor"),
     fetchMaxBytes: number("fetch.max.bytes"),
     fetchSessionSlots: number("max.incremental.fetch.session.cache.slots"),
+    groupConsumerAssignors: list("group.consumer.assignors"),
+    groupConsumerMaxSize: number("group.consumer.max.size"),
+    // Validated when it was set.
+    groupConsumerMigrationPolicy: brokerValue("group.consumer.migration.policy", layers) as MigrationPolicy,
+    groupCoordinatorRebalanceProtocols: list("group.coordinator.rebalance.protocols"),
     groupInitialRebalanceDelayMs: number("group.initial.rebalance.delay.ms"),
     groupSessionTimeoutMaxMs: number("group.max.session.timeout.ms"),
     groupMaxSize: number("group.max.size"),
     groupSessionTimeoutMinMs: number("group.min.session.timeout.ms"),
+    groupShareMaxShareSessions: number("group.share.max.share.sessions"),
+    groupShareMaxSize: number("group.share.max.size"),
     leaderReplicationThrottledRate: number("leader.replication.throttled.rate"),
     logCleanerBackoffMs: number("log.cleaner.backoff.ms"),
     logCleanerDedupeBufferBytes: number("log.cleaner.dedupe.buffer.size"),
@@ -179,7 +209,21 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     replicaLagTimeMaxMs: number("replica.lag.time.max.ms"),
     replicaSelector: brokerValue("replica.selector.class", layers).endsWith(".LeaderSelector") ? "leader" : "rackAware",
     isPlaintextRefused: brokerValue("security.inter.broker.protocol", layers) === "SSL",
+    sharesTopicMinIsr: number("share.coordinator.state.topic.min.isr"),
+    sharesTopicPartitions: number("share.coordinator.state.topic.num.partitions"),
+    sharesTopicReplicationFactor: number("share.coordinator.state.topic.replication.factor"),
+    sharesTopicSegmentBytes: number("share.coordinator.state.topic.segment.bytes"),
+    shareUpdatesPerSnapshot: number("share.coordinator.snapshot.update.records.per.snapshot"),
     socketRequestMaxBytes: number("socket.request.max.bytes"),
+    transactionAbortIntervalMs: number("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
+    transactionMaxTimeoutMs: number("transaction.max.timeout.ms"),
+    transactionalIdCheckIntervalMs: number("transaction.remove.expired.transaction.cleanup.interval.ms"),
+    transactionalIdExpirationMs: number("transactional.id.expiration.ms"),
+    transactionalIdsMax: number("transactional.id.slots"),
+    transactionsTopicMinIsr: number("transaction.state.log.min.isr"),
+    transactionsTopicPartitions: number("transaction.state.log.num.partitions"),
+    transactionsTopicReplicationFactor: number("transaction.state.log.replication.factor"),
+    transactionsTopicSegmentBytes: number("transaction.state.log.segment.bytes"),
     uncleanLeaderElectionEnable: boolean("unclean.leader.election.enable"),
     uncleanRecoveryTimeoutMs: number("unclean.recovery.timeout.ms"),
   };

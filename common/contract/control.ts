@@ -10,6 +10,7 @@ import type {
   StorageId,
   TopicId,
 } from "../base/ids.ts";
+import type { Able } from "./abilities.ts";
 import type { DiskShortage, Endpoint, MetadataRows, MetadataVersion, ProcessAddress, TopicOwner } from "./rows.ts";
 import type { AclFilter, AclRow } from "./acls.ts";
 import type { ManagedUser } from "./managed-user.ts";
@@ -23,7 +24,7 @@ export const CONTRACT_VERSION = 1;
 export const CONTROL_PATH = "/v1/control";
 /** A controller ends the stream of a broker that sends a longer line. */
 export const CONTROL_LINE_BYTES_MAX = 64 * 1024 * 1024;
-/** A controller that takes over sends a `ControllerAnnouncement` by POST. The broker then connects to it at once. */
+/** A new controller sends a `ControllerAnnouncement` by POST. The broker names its incarnation, and dials. */
 export const ANNOUNCE_PATH = "/v1/controller";
 /** GET answers `{"incarnation":"…"}`. Needs no token. */
 export const INCARNATION_PATH = "/v1/incarnation";
@@ -41,7 +42,7 @@ export interface PartitionName {
 }
 
 /** The first message of a broker on a new control stream. */
-export interface Registration {
+export interface Registration extends Able {
   readonly type: "register";
   readonly contractVersion: number;
   /** "" when the data folder is new. */
@@ -69,6 +70,8 @@ export interface Registration {
   readonly damaged: readonly PartitionName[];
   /** The newest metadata that this broker has received, which it keeps on disk; null when it has none. */
   readonly metadataVersion: MetadataVersion | null;
+  /** `Registered.writer` of that metadata. Absent: the broker needs a snapshot. */
+  readonly metadataWriter?: string | undefined;
 }
 
 /** Keeps the broker's session alive. `applied` is the version of its metadata. */
@@ -195,7 +198,22 @@ export interface Registered {
   readonly brokerEpoch: BrokerEpoch;
   readonly sessionTimeoutMs: number;
   readonly version: MetadataVersion;
+  /** The controller's incarnation. With it, a version names one content even after a store was set back. */
+  readonly writer?: string;
+  /**
+   * `snapshot` has only the topics and partitions that have changed since this version: that of the `Snapshot` before
+   * this message, or else the broker's own. Users and rules, quotas, and settings of groups are each absent unless one
+   * of them has changed. Everything else is complete.
+   */
+  readonly since?: MetadataVersion;
   readonly snapshot: MetadataRows;
+}
+
+/** All rows of a recent version. The broker acts on none of them before `Registered` has brought them up to date. */
+export interface Snapshot {
+  readonly type: "snapshot";
+  readonly version: MetadataVersion;
+  readonly rows: MetadataRows;
 }
 
 /** The controller refuses a registration. `reason` is one line for the broker's log. */
@@ -215,7 +233,7 @@ export interface Refused {
 
 /**
  * The rows that one commit has changed. Its sequence is the last one plus 1. Otherwise the broker connects anew, to get
- * a snapshot.
+ * what it lacks.
  */
 export interface Delta {
   readonly type: "delta";
@@ -281,6 +299,7 @@ export interface AdminAnswer {
 }
 
 export type ToBroker =
+  | Snapshot
   | Registered
   | Refused
   | Delta
@@ -321,8 +340,8 @@ export interface ConfigChange {
 }
 
 export interface ConfigResource {
-  readonly kind: "topic" | "broker";
-  /** A topic's name, a broker's id, or "" for all brokers. */
+  readonly kind: "topic" | "broker" | "group";
+  /** A topic's name, a broker's id, "" for all brokers, or a group's id. */
   readonly name: string;
 }
 
@@ -387,14 +406,15 @@ export type AdminRequest =
   /** Moves all replicas off a broker, a few partitions at a time. To be repeated until none is left. */
   | { readonly kind: "drainBroker"; readonly broker: BrokerId; readonly isDraining: boolean }
   /**
-   * Moves replicas to brokers that have fewer, a few partitions at a time. To be repeated until none is left to move.
+   * Takes replicas apart that share a node, and moves replicas to brokers that have fewer, a few partitions at a time.
+   * To be repeated until none is left to move.
    */
   | { readonly kind: "rebalance" }
   /** Changes the number of a topic's replicas, a few partitions at a time. To be repeated until none is left. */
   | { readonly kind: "setReplicationFactor"; readonly topic: string; readonly replicationFactor: number }
   /** Removes a broker that has no session and no replicas. */
   | { readonly kind: "removeBroker"; readonly broker: BrokerId }
-  /** Sets the racks of brokers that do not know their own. */
+  /** Sets the racks and nodes of brokers that do not know their own. */
   | { readonly kind: "setRacks"; readonly racks: readonly BrokerRack[] }
   | { readonly kind: "alterUsers"; readonly changes: readonly VerifierChange[] }
   | { readonly kind: "createAcls"; readonly acls: readonly AclRow[] }
@@ -409,6 +429,8 @@ export interface BrokerRack {
   readonly broker: BrokerId;
   /** Null: the broker counts as a rack of its own. */
   readonly rack: string | null;
+  /** Absent: the broker counts as alone on its node. */
+  readonly node?: string;
 }
 
 /** A partition that is being reassigned. */
@@ -469,5 +491,8 @@ export type AdminResponse =
   | ({ readonly kind: "manageUser"; readonly isNew: boolean; readonly hasChanged: boolean } & Outcome)
   | ({ readonly kind: "removeManagedUser" } & Outcome)
   | { readonly kind: "alterQuotas"; readonly changes: readonly Outcome[] }
-  /** The controller cannot decide now: it is not active, or cannot reach its store. The error code is retriable. */
-  | ({ readonly kind: "failed" } & Outcome);
+  /**
+   * The controller cannot decide now: it is not active, or cannot reach its store. The error code is retriable.
+   * `isMoving`: it has done nothing of the request, and the next controller is about to start.
+   */
+  | ({ readonly kind: "failed"; readonly isMoving?: boolean } & Outcome);

@@ -2,6 +2,12 @@
 export const SECURITY_FEATURE = "security";
 /** Of a controller: it decides on quotas (`alterQuotas`). */
 export const QUOTAS_FEATURE = "quotas";
+/** Of a follower: it says whether it still follows (`check` on replication streams). */
+export const LEADER_CHECK_FEATURE = "leader-check";
+/** Of a controller: it decides on settings of groups (`alterConfigs`). */
+export const GROUP_CONFIGS_FEATURE = "group-configs";
+/** Of both sides of a control stream: rows come in pieces, and a returning broker gets only what has changed. */
+export const PIECES_FEATURE = "pieces";
 
 /**
  * The kinds of messages and frames that this process understands beyond those of the first release. A process of the
@@ -9,7 +15,13 @@ export const QUOTAS_FEATURE = "quotas";
  * opened, and use only those that the other one has (`ByteStream.features`). A new field needs no feature:
  * docs/adr/0021.
  */
-export const FEATURES: readonly string[] = [SECURITY_FEATURE, QUOTAS_FEATURE];
+export const FEATURES: readonly string[] = [
+  SECURITY_FEATURE,
+  QUOTAS_FEATURE,
+  GROUP_CONFIGS_FEATURE,
+  LEADER_CHECK_FEATURE,
+  PIECES_FEATURE,
+];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */
 export const FEATURES_HEADER = "tidemark-features";

@@ -21,7 +21,7 @@ export const hintKeys: Readonly<Record<string, ConfigKeyDraft>> = {
     type: "boolean",
     defaultValue: "false",
     isHint: true,
-    doc: "Without effect: there are no share groups that could write into the topic.",
+    doc: "Without effect: share groups write into no other topic.",
   },
   "local.retention.bytes": {
     type: "long",

@@ -4,8 +4,13 @@ import type { NewTopic } from "./control.ts";
 /** The topic in which coordinators store groups and committed offsets. */
 export const OFFSETS_TOPIC = "__consumer_offsets";
 
-/** Kafka's internal topics. The last two never exist here: Kafka stores transactions and share groups in them. */
-const internalTopics: ReadonlySet<string> = new Set([OFFSETS_TOPIC, "__transaction_state", "__share_group_state"]);
+/** The topic in which coordinators store transactions. */
+export const TRANSACTIONS_TOPIC = "__transaction_state";
+
+/** The topic in which coordinators store what share groups have done with records. */
+export const SHARES_TOPIC = "__share_group_state";
+
+const internalTopics: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARES_TOPIC]);
 
 /** Only brokers write to internal topics. Clients may read them. */
 export const isInternalTopic = (name: string): boolean => internalTopics.has(name);
@@ -13,26 +18,46 @@ export const isInternalTopic = (name: string): boolean => internalTopics.has(nam
 /** Reserved names cannot be given to new topics. Kafka stores its metadata under the last of them. */
 export const isReservedTopic = (name: string): boolean => isInternalTopic(name) || name === "__cluster_metadata";
 
-/** The error message for creating a topic with a reserved name. */
-export const reservedTopicProblem = (name: string): string =>
-  name === OFFSETS_TOPIC
-    ? `${name} is made by brokers when the first group is looked for; there is nothing to do`
-    : `${name} is a name that Kafka keeps for itself; take another`;
-
-/** The error message for a change of `__consumer_offsets` that would lose committed offsets. */
-export const keptTopicProblem = (done: string): string =>
-  `${OFFSETS_TOPIC} cannot be ${done}: every group would lose its committed offsets`;
-
 /**
- * Settings of `__consumer_offsets` that cannot be changed. Only its coordinators may delete records, after they have
- * written the current ones again (docs/adr/0014). Retention or compaction would delete committed offsets.
+ * Settings of coordinators' topics that cannot be changed. Only the coordinators may delete records, after they have
+ * written the current ones again (docs/adr/0014). Retention or compaction would delete their state.
  */
-const offsetsConfig: ConfigMap = { "cleanup.policy": "delete", "retention.bytes": "-1", "retention.ms": "-1" };
+const keptConfig: ConfigMap = { "cleanup.policy": "delete", "retention.bytes": "-1", "retention.ms": "-1" };
+
+const fixedConfigs: ReadonlyMap<string, ConfigMap> = new Map([
+  [OFFSETS_TOPIC, keptConfig],
+  // A transaction that was lost with its end would hold back the readers of its partitions.
+  [TRANSACTIONS_TOPIC, { ...keptConfig, "unclean.leader.election.enable": "false" }],
+  // Records that were acknowledged would come again.
+  [SHARES_TOPIC, { ...keptConfig, "unclean.leader.election.enable": "false" }],
+]);
+
+/** Coordinators keep their state in this topic. Brokers have it made when it is first needed; nobody deletes it. */
+export const isCoordinatorTopic = (name: string): boolean => fixedConfigs.has(name);
+
+/** What is looked for when a coordinators' topic is made, and what would be lost with it. */
+const told: ReadonlyMap<string, { readonly first: string; readonly lost: string }> = new Map([
+  [OFFSETS_TOPIC, { first: "the first group", lost: "every group would lose its committed offsets" }],
+  [TRANSACTIONS_TOPIC, { first: "the first transaction", lost: "open transactions would never end" }],
+  [SHARES_TOPIC, { first: "the first share group", lost: "share groups would begin anew" }],
+]);
+
+/** The error message for creating a topic with a reserved name. */
+export function reservedTopicProblem(name: string): string {
+  const first = told.get(name)?.first;
+  return first === undefined
+    ? `${name} is a name that Kafka keeps for itself; take another`
+    : `${name} is made by brokers when ${first} is looked for; there is nothing to do`;
+}
+
+/** The error message for a change of a coordinators' topic that would lose their state. */
+export const keptTopicProblem = (name: string, done: string): string =>
+  `${name} cannot be ${done}: ${told.get(name)?.lost}`;
 
 const NOTHING: ConfigMap = {};
 
 /** The settings of a topic that cannot be changed. */
-export const fixedConfigOf = (topic: string): ConfigMap => (topic === OFFSETS_TOPIC ? offsetsConfig : NOTHING);
+export const fixedConfigOf = (topic: string): ConfigMap => fixedConfigs.get(topic) ?? NOTHING;
 
 /** A topic's settings, with the fixed ones in place. Returns `config` itself when nothing differs. */
 export function withFixedConfig(topic: string, config: ConfigMap): ConfigMap {
@@ -41,11 +66,56 @@ export function withFixedConfig(topic: string, config: ConfigMap): ConfigMap {
   return isAsFixed ? config : { ...config, ...fixed };
 }
 
-/** The request that creates `__consumer_offsets`. */
-export const newOffsetsTopic = (config: BrokerConfig): NewTopic => ({
+/** The request that creates a coordinators' topic. */
+export function newCoordinatorTopic(name: string, config: BrokerConfig): NewTopic {
+  switch (name) {
+    case TRANSACTIONS_TOPIC:
+      return newStateTopic(name, {
+        partitionCount: config.transactionsTopicPartitions,
+        replicationFactor: config.transactionsTopicReplicationFactor,
+        minIsr: config.transactionsTopicMinIsr,
+        segmentBytes: config.transactionsTopicSegmentBytes,
+      });
+    case SHARES_TOPIC:
+      return newStateTopic(name, {
+        partitionCount: config.sharesTopicPartitions,
+        replicationFactor: config.sharesTopicReplicationFactor,
+        minIsr: config.sharesTopicMinIsr,
+        segmentBytes: config.sharesTopicSegmentBytes,
+      });
+    default:
+      return newOffsetsTopic(config);
+  }
+}
+
+const newOffsetsTopic = (config: BrokerConfig): NewTopic => ({
   name: OFFSETS_TOPIC,
   partitionCount: config.offsetsTopicPartitions,
   replicationFactor: config.offsetsTopicReplicationFactor,
   assignments: null,
-  config: { ...offsetsConfig, "segment.bytes": String(config.offsetsTopicSegmentBytes) },
+  config: { ...fixedConfigOf(OFFSETS_TOPIC), "segment.bytes": String(config.offsetsTopicSegmentBytes) },
 });
+
+function newStateTopic(
+  name: string,
+  of: {
+    readonly partitionCount: number;
+    readonly replicationFactor: number;
+    readonly minIsr: number;
+    readonly segmentBytes: number;
+  },
+): NewTopic {
+  const { partitionCount, replicationFactor, minIsr, segmentBytes } = of;
+  return {
+    name,
+    partitionCount,
+    replicationFactor,
+    assignments: null,
+    config: {
+      ...fixedConfigOf(name),
+      // Of one or two brokers one has to do, or the coordinators would stop with the first that does.
+      "min.insync.replicas": String(replicationFactor < 3 ? 1 : minIsr),
+      "segment.bytes": String(segmentBytes),
+    },
+  };
+}

@@ -6,6 +6,9 @@
  *   idles, and allocates their kind in the old generation for good.
  * - Buffers count for one limit with the heap, and may grow by half before a collection. By default V8 collects the
  *   whole heap whenever it has grown by a quarter, and after each 64 MiB of new buffers: several times a second.
+ * - A broker that has become idle collects by itself. By default V8 would move only 12 MB of objects together then,
+ *   and the heap of thousands of partitions would stay half empty.
+ * - One thread compiles. Each further one would keep 2.5 MB.
  */
 export const NODE_FLAGS: readonly string[] = [
   "--single-threaded-gc",
@@ -14,6 +17,10 @@ export const NODE_FLAGS: readonly string[] = [
   "--heap-growing-percent=300",
   "--external-memory-accounted-in-global-limit",
   "--external-memory-max-growing-factor=1.5",
+  "--v8-pool-size=1",
+  "--expose-gc",
+  "--compaction-max-evacuated-bytes-mb-for-reduce-memory=64",
+  "--compaction-target-fragmentation-percent-for-reduce-memory=10",
   "--disable-warning=ExperimentalWarning",
 ];
 
@@ -21,6 +28,8 @@ export const NODE_FLAGS: readonly string[] = [
 const sinceMajor: Readonly<Record<string, number>> = {
   "--external-memory-accounted-in-global-limit": 24,
   "--external-memory-max-growing-factor=1.5": 26,
+  "--compaction-max-evacuated-bytes-mb-for-reduce-memory=64": 26,
+  "--compaction-target-fragmentation-percent-for-reduce-memory=10": 26,
 };
 
 /** The flags of {@link NODE_FLAGS} that a version of Node knows. `version`: "22.22.0". */

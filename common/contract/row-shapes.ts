@@ -12,6 +12,7 @@ import {
   whole,
 } from "../base/shape.ts";
 import { operations, patternTypes, permissions, resourceTypes } from "./acls.ts";
+import { groupConfigRowShape } from "./group-settings.ts";
 import { quotaRowShape } from "./quotas.ts";
 import { scramMechanismNames } from "./users.ts";
 
@@ -45,6 +46,7 @@ export const brokerRow = object({
   isFenced: flag,
   isShuttingDown: flag,
   diskShortage: optional(diskShortage),
+  abilities: optional(list(text)),
 });
 
 export const topicRow = object({
@@ -101,9 +103,11 @@ export const metadataRows = object({
   brokers: list(brokerRow),
   removedBrokers: optional(brokerIds),
   topics: list(topicRow),
+  goneTopics: optional(list(topicId)),
   partitions: list(partitionRow),
   deletions: list(deletionRow),
   brokerConfigs: list(object({ broker: text, config: textMap })),
   security: optional(securityRows),
   quotas: optional(list(quotaRowShape)),
+  groupConfigs: optional(list(groupConfigRowShape)),
 });

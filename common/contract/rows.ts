@@ -8,7 +8,9 @@ import type {
   PartitionIndex,
   TopicId,
 } from "../base/ids.ts";
+import type { Able } from "./abilities.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
+import type { GroupConfigRow } from "./group-settings.ts";
 import type { QuotaRow } from "./quotas.ts";
 import type { SecurityRows } from "./security.ts";
 
@@ -89,7 +91,7 @@ export interface ProcessAddress {
 export type DiskShortage = "slowed" | "refused";
 
 /** A broker, as all processes of the cluster see it. */
-export interface BrokerRow {
+export interface BrokerRow extends Able {
   readonly id: BrokerId;
   readonly incarnation: Incarnation;
   readonly epoch: BrokerEpoch;
@@ -133,6 +135,8 @@ export interface MetadataRows {
   /** Brokers that were removed from the cluster, before the changes in `brokers`. A snapshot has none. */
   readonly removedBrokers?: readonly BrokerId[];
   readonly topics: readonly TopicRow[];
+  /** Only with `Registered.since`: topics that a snapshot would not mention any more. */
+  readonly goneTopics?: readonly TopicId[];
   readonly partitions: readonly PartitionRow[];
   readonly deletions: readonly DeletionRow[];
   readonly brokerConfigs: readonly BrokerConfigRow[];
@@ -143,4 +147,6 @@ export interface MetadataRows {
   readonly security?: SecurityRows;
   /** Absent in a delta: they are as they were. Absent in a snapshot: the controller knows no quotas. */
   readonly quotas?: readonly QuotaRow[];
+  /** Absent in a delta: they are as they were. Absent in a snapshot: the controller knows no settings of groups. */
+  readonly groupConfigs?: readonly GroupConfigRow[];
 }

@@ -20,6 +20,11 @@ export interface KeyJob {
   readonly keyBytesMax: number;
   /** Secret, so that producers cannot choose keys whose hashes collide. */
   readonly hashKey: SipKey;
+  /**
+   * Aborted transactions with a record in the log's closed segments: of each the producer id, the first offset and the
+   * offset of its marker; sorted by producer id, then by offset. Their records take the place of none, and go.
+   */
+  readonly aborted: Float64Array;
   /** Bytes per second that may be read and written. */
   readonly bytesPerSecond: number;
 }
@@ -41,9 +46,10 @@ export interface RewriteJob {
   readonly deleteRetentionMs: number;
   readonly indexIntervalBytes: number;
   /**
-   * For each producer id, the last offset of the oldest batch that the partition remembers. The producer may send any
-   * batch from there on again, so these batches keep their headers: replicas that copy the log need them to find
-   * duplicates.
+   * For each producer id that the partition knows, the last offset of the oldest batch that it remembers, or −1. The
+   * producer may send any batch from there on again, so these batches keep their headers: replicas that copy the log
+   * need them to find duplicates. The producer's newest marker stays, too: it tells them the epochs of producer and
+   * coordinator.
    */
   readonly rememberedOfProducers: ReadonlyMap<number, Offset>;
 }

@@ -9,6 +9,11 @@ export interface DiskFile {
   readonly isUnsynced: boolean;
   /** Fills `target` from `position` on. Resolves to the number of bytes, which is less only at the end of the file. */
   read(target: Uint8Array, position: number): Promise<number>;
+  /**
+   * The same for records that `behindBytes` of newer ones follow; Infinity for those that were written long ago. A disk
+   * that has this method keeps such reads from pushing the newest records out of the page cache.
+   */
+  readBacklog?(target: Uint8Array, at: { position: number; behindBytes: number }): Promise<number>;
   /** Writes all of `chunks`, in order, from `position` on (one `writev`). */
   write(chunks: readonly Uint8Array[], position: number): Promise<void>;
   /**
@@ -39,6 +44,11 @@ export interface Disk {
   readFile(path: string): Promise<Uint8Array | null>;
   /** Names in a folder, sorted; empty when the folder is missing. */
   list(path: string): Promise<string[]>;
+  /**
+   * A text that is another one after a file was written, after a folder's entries have changed, and in a copy of
+   * either. Null when the path cannot be looked at. Disks that cannot tell do not have this method.
+   */
+  changeMark?(path: string): Promise<string | null>;
   makeFolder(path: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
   /** Removes a file or a whole folder, if it exists. */
@@ -47,20 +57,36 @@ export interface Disk {
   space?(): Promise<{ readonly freeBytes: number; readonly sizeBytes: number }>;
   /** Makes creations, renames and removals in this folder survive a power cut. */
   syncFolder(path: string): Promise<void>;
+  /**
+   * Runs `work`, during which the process serves nobody. The disk may then block the event loop, where that is faster.
+   */
+  undisturbed?<T>(work: () => Promise<T>): Promise<T>;
 }
 
-/** Replaces a small file. After a crash it has either the old or the new content. */
-export async function replaceFile(disk: Disk, path: string, content: Uint8Array): Promise<void> {
+/** See {@link Disk.undisturbed}. */
+export const undisturbed = <T>(disk: Disk, work: () => Promise<T>): Promise<T> => disk.undisturbed?.(work) ?? work();
+
+/** Replaces a file, a large one piece by piece. After a crash it has either the old or the new content. */
+export async function replaceFile(disk: Disk, path: string, content: Uint8Array | Iterable<Uint8Array>): Promise<void> {
+  await swapFile(disk, path, content);
+  await disk.syncFolder(path.includes("/") ? path.slice(0, path.lastIndexOf("/")) : "");
+}
+
+/** The same for a caller that syncs the folder itself. Until then a power cut may bring the old content back. */
+export async function swapFile(disk: Disk, path: string, content: Uint8Array | Iterable<Uint8Array>): Promise<void> {
   const temporary = `${path}.tmp`;
   await disk.remove(temporary);
   const file = await disk.open(temporary, { create: true });
   if (file === null) throw new Error("open with create never answers null");
   try {
-    await file.write([content], 0);
+    let position = 0;
+    for (const piece of "byteLength" in content ? [content] : content) {
+      await file.write([piece], position);
+      position += piece.length;
+    }
     await file.sync();
   } finally {
     await file.close();
   }
   await disk.rename(temporary, path);
-  await disk.syncFolder(path.includes("/") ? path.slice(0, path.lastIndexOf("/")) : "");
 }

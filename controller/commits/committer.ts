@@ -24,10 +24,11 @@ const isTakeover = ({ expected, version }: StoreWrite): boolean => expected.cont
  * store is read. While the store cannot be reached, nothing is decided and nothing is given up.
  */
 export class Committer {
+  /** This controller's incarnation. */
+  readonly writer: string;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #store: MetadataStore;
-  readonly #writer: string;
   #isStopped = false;
   #isUnsettled = false;
 
@@ -35,7 +36,7 @@ export class Committer {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#store = ports.store;
-    this.#writer = options.writer;
+    this.writer = options.writer;
   }
 
   /** The outcome of the last write is still unknown: the store cannot be reached. */
@@ -68,7 +69,7 @@ export class Committer {
     version: MetadataVersion;
     changes: readonly Change[];
   }): Promise<Settled> {
-    const write: StoreWrite = { ...commit, writer: this.#writer };
+    const write: StoreWrite = { ...commit, writer: this.writer };
     const retry = this.#retries();
     try {
       while (!this.#isStopped) {
@@ -94,9 +95,10 @@ export class Committer {
   async #look(write: StoreWrite): Promise<Settled | null> {
     const newest = await this.#untilReached(() => this.#store.newest());
     if (newest === null) return "stopped";
-    if (isSameVersion(newest.version, write.version) && newest.writer === this.#writer) return "committed";
+    if (isSameVersion(newest.version, write.version) && newest.writer === this.writer) return "committed";
     if (this.#isAnothers(newest, write.version)) return "deposed";
-    if (isSameVersion(newest.version, write.expected)) return null;
+    // The predecessor may have stored the same version in another way: a takeover has to read it again.
+    if (isSameVersion(newest.version, write.expected)) return isTakeover(write) ? "overtaken" : null;
     if (isTakeover(write) && isNewer(newest.version, write.expected)) return "overtaken";
     const { controllerEpoch, sequence } = newest.version;
     throw new TidemarkError(
@@ -110,7 +112,7 @@ export class Committer {
     if (newest.version.controllerEpoch !== mine.controllerEpoch) {
       return newest.version.controllerEpoch > mine.controllerEpoch;
     }
-    return newest.writer !== this.#writer;
+    return newest.writer !== this.writer;
   }
 
   async #untilReached<T>(access: () => Promise<T>): Promise<T | null> {

@@ -1,9 +1,9 @@
 import { assert } from "#base/assert.ts";
-import { type Clock, sleep, type Timer } from "#base/clock.ts";
+import { type Clock, nextTurn, sleep, type Timer } from "#base/clock.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { apply, applyAll, draftOf } from "../machine/apply.ts";
-import type { Change } from "../machine/changes.ts";
+import { type Change, SINGLE_KINDS } from "../machine/changes.ts";
 import { decide } from "../machine/decide.ts";
 import type { Answer } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
@@ -27,6 +27,8 @@ export interface QueueHandlers {
 
 /** Events that share one write, at most. */
 const BATCH_MAX = 1000;
+/** After deciding for so long the queue lets the event loop read heartbeats. */
+const SLICE_MS = 20;
 /**
  * An event that must not be lost is decided again after this, while the store refuses it. The wait doubles each time.
  */
@@ -57,6 +59,12 @@ const ASKED: ReadonlySet<Event["kind"]> = new Set([
   "configsAlterRequested",
   "uncleanElectionRequested",
   "producerIdsRequested",
+  "usersAlterRequested",
+  "aclsCreateRequested",
+  "aclsDeleteRequested",
+  "userManageRequested",
+  "managedUserRemovalRequested",
+  "quotasAlterRequested",
 ]);
 
 /** The outcome of a write. `closed`: this controller decides nothing more. */
@@ -105,6 +113,12 @@ export class DecisionQueue {
   /** Takes over the configuration that brokers are started with. It is not committed; every controller is given it. */
   configure(staticConfig: ConfigMap): void {
     this.#state = { ...this.#state, staticConfig };
+    this.review();
+  }
+
+  /** Has every row looked at for what no longer fits. One look, after all events so far, serves all who ask. */
+  review(): void {
+    this.#tasks = this.#tasks.filter(({ event }) => event.kind !== "circumstancesChanged");
     this.submit({ kind: "circumstancesChanged" });
   }
 
@@ -132,7 +146,10 @@ export class DecisionQueue {
 
   async #run(): Promise<void> {
     try {
-      while (this.#tasks.length > 0) await this.#step();
+      while (this.#tasks.length > 0) {
+        await this.#step();
+        if (this.#tasks.length > 0) await nextTurn(this.#clock);
+      }
     } catch (error) {
       this.close();
       this.#handlers.onFatal(error);
@@ -146,7 +163,9 @@ export class DecisionQueue {
     const draft = draftOf(this.#state);
     const changes: Change[] = [];
     const answered: { task: Task; answer: Answer }[] = [];
-    while (answered.length < this.#together) {
+    const endMs = this.#clock.monotonic() + SLICE_MS;
+    let isFull = false;
+    while (!isFull && answered.length < this.#together) {
       const task = this.#tasks[answered.length];
       if (task === undefined) break;
       const { commits, answer } = decide(draft, task.event);
@@ -156,9 +175,11 @@ export class DecisionQueue {
         this.#tasks.shift();
         return await this.#commitEach(commits, { task, answer });
       }
-      applyAll(draft, commits[0] ?? []);
-      changes.push(...(commits[0] ?? []));
+      const [own = []] = commits;
+      applyAll(draft, own);
+      for (const change of own) changes.push(change);
       answered.push({ task, answer });
+      isFull = own.some(({ kind }) => SINGLE_KINDS.includes(kind)) || this.#clock.monotonic() >= endMs;
     }
     this.#tasks.splice(0, answered.length);
     let written: Written = changes.length === 0 ? "committed" : "closed";

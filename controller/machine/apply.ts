@@ -1,13 +1,16 @@
 import type { BrokerId, TopicId } from "#base/ids.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { DeletionRow, MetadataRows, MetadataVersion, PartitionRow, TopicRow } from "#contract/rows.ts";
+import { type GroupConfigs, withGroupConfigRows } from "#contract/group-settings.ts";
 import { type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import { type Security, withSecurityRows } from "#contract/security.ts";
 import type { Change } from "./changes.ts";
 import type { History } from "./history.ts";
-import { type BrokerRecord, brokerRowOf, type State, wholeRecord, wholeRow } from "./state.ts";
+import { HoldingsDraft } from "./holdings.ts";
+import { LayeredMap } from "./layered-map.ts";
+import { type BrokerRecord, brokerRowOf, collisionKey, type State, wholeRecord, wholeRow } from "./state.ts";
 
-/** A changeable copy of the state. Many changes can be applied to it for the cost of one copy. */
+/** A changeable copy of the state. It shares with the state what it does not change. */
 export interface Draft extends State {
   clusterId: string;
   version: MetadataVersion;
@@ -16,39 +19,46 @@ export interface Draft extends State {
   history: History;
   security: Security;
   quotas: Quotas;
+  groupConfigs: GroupConfigs;
   readonly brokers: Map<BrokerId, BrokerRecord>;
-  readonly topics: Map<TopicId, TopicRow>;
-  readonly topicIds: Map<string, TopicId>;
-  readonly partitions: Map<TopicId, readonly PartitionRow[]>;
-  readonly deletions: Map<TopicId, DeletionRow>;
+  readonly topics: LayeredMap<TopicId, TopicRow>;
+  readonly topicIds: LayeredMap<string, TopicId>;
+  readonly takenNames: LayeredMap<string, string>;
+  readonly partitions: LayeredMap<TopicId, readonly PartitionRow[]>;
+  readonly holdings: HoldingsDraft;
+  readonly deletions: LayeredMap<TopicId, DeletionRow>;
   readonly brokerConfigs: Map<string, ConfigMap>;
+  /** Topics whose list of rows this draft has copied already, so that it can change the list in place. */
+  readonly owned: Set<TopicId>;
 }
 
+/** A draft of a draft is valid until the first one is changed again. */
 export const draftOf = (state: State): Draft => ({
   ...state,
   brokers: new Map(state.brokers),
-  topics: new Map(state.topics),
-  topicIds: new Map(state.topicIds),
-  partitions: new Map(state.partitions),
-  deletions: new Map(state.deletions),
+  topics: new LayeredMap(state.topics),
+  topicIds: new LayeredMap(state.topicIds),
+  takenNames: new LayeredMap(state.takenNames),
+  partitions: new LayeredMap(state.partitions),
+  holdings: new HoldingsDraft(state.holdings),
+  deletions: new LayeredMap(state.deletions),
   brokerConfigs: new Map(state.brokerConfigs),
+  owned: new Set(),
 });
 
 /** The state after one commit. The controller applies commits with it, and every store that reads them back. */
 export function apply(state: State, changes: readonly Change[], version: MetadataVersion): State {
   const draft = draftOf(state);
   applyAll(draft, changes);
-  draft.version = version;
-  return draft;
+  const { owned: _, ...after } = draft;
+  return { ...after, version };
 }
 
 export function applyAll(draft: Draft, changes: readonly Change[]): void {
-  const owned = new Set<TopicId>();
-  for (const change of changes) applyOne(draft, change, owned);
+  for (const change of changes) applyOne(draft, change);
 }
 
-/** `owned`: topics whose rows were copied already, so that they can be changed in place. */
-function applyOne(draft: Draft, change: Change, owned: Set<TopicId>): void {
+function applyOne(draft: Draft, change: Change): void {
   switch (change.kind) {
     case "cluster":
       draft.clusterId = change.clusterId;
@@ -64,21 +74,24 @@ function applyOne(draft: Draft, change: Change, owned: Set<TopicId>): void {
       draft.brokerConfigs.delete(String(change.id));
       return;
     case "partition":
-      return applyPartition(draft, wholeRow(change.row), owned);
+      return applyPartition(draft, wholeRow(change.row));
     case "topic":
       draft.topics.set(change.row.topicId, change.row);
       draft.topicIds.set(change.row.name, change.row.topicId);
+      draft.takenNames.set(collisionKey(change.row.name), change.row.name);
       return;
     case "topicDeleted":
       draft.topics.delete(change.row.topicId);
-      if (draft.topicIds.get(change.row.name) === change.row.topicId) draft.topicIds.delete(change.row.name);
-      draft.partitions.delete(change.row.topicId);
+      if (draft.topicIds.get(change.row.name) === change.row.topicId) {
+        draft.topicIds.delete(change.row.name);
+        draft.takenNames.delete(collisionKey(change.row.name));
+      }
+      removePartitions(draft, change.row.topicId);
       return applyDeletion(draft, change.row);
     case "deletion":
       return applyDeletion(draft, change.row);
     case "rowsSwept":
-      draft.partitions.delete(change.topicId);
-      return;
+      return removePartitions(draft, change.topicId);
     case "brokerConfig":
       draft.brokerConfigs.set(change.row.broker, change.row.config);
       return;
@@ -94,17 +107,30 @@ function applyOne(draft: Draft, change: Change, owned: Set<TopicId>): void {
     case "quotas":
       draft.quotas = withQuotaRows(draft.quotas, change.rows);
       return;
+    case "groupConfigs":
+      draft.groupConfigs = withGroupConfigRows(draft.groupConfigs, change.rows);
+      return;
   }
 }
 
-function applyPartition(draft: Draft, row: PartitionRow, owned: Set<TopicId>): void {
+function applyPartition(draft: Draft, row: PartitionRow): void {
+  const { owned, holdings } = draft;
   let rows = draft.partitions.get(row.topicId) as PartitionRow[] | undefined;
   if (rows === undefined || !owned.has(row.topicId)) {
     rows = rows === undefined ? [] : [...rows];
     draft.partitions.set(row.topicId, rows);
     owned.add(row.topicId);
   }
+  const before = rows[row.partition];
+  if (before !== undefined) holdings.count(before, -1);
+  holdings.count(row, 1);
   rows[row.partition] = row;
+}
+
+function removePartitions(draft: Draft, topicId: TopicId): void {
+  // What is left of a damaged store has gaps.
+  for (const row of draft.partitions.get(topicId) ?? []) if (row !== undefined) draft.holdings.count(row, -1);
+  draft.partitions.delete(topicId);
 }
 
 function applyDeletion(draft: Draft, row: DeletionRow): void {
@@ -122,6 +148,7 @@ export function rowsOf(changes: readonly Change[]): MetadataRows {
   const brokerConfigs = new Map<string, ConfigMap>();
   const security = changes.find((change) => change.kind === "security");
   const quotas = changes.find((change) => change.kind === "quotas");
+  const groupConfigs = changes.find((change) => change.kind === "groupConfigs");
   for (const change of changes) {
     if (change.kind === "broker") brokers.set(change.broker.id, change.broker);
     else if (change.kind === "brokerRemoved") {
@@ -142,5 +169,6 @@ export function rowsOf(changes: readonly Change[]): MetadataRows {
     brokerConfigs: [...brokerConfigs].map(([broker, config]) => ({ broker, config })),
     ...(security === undefined ? {} : { security: security.rows }),
     ...(quotas === undefined ? {} : { quotas: quotas.rows }),
+    ...(groupConfigs === undefined ? {} : { groupConfigs: groupConfigs.rows }),
   };
 }

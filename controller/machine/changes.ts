@@ -1,5 +1,6 @@
 import type { BrokerId, TopicId } from "#base/ids.ts";
 import type { BrokerConfigRow, DeletionRow, PartitionRow, TopicRow } from "#contract/rows.ts";
+import type { GroupConfigRow } from "#contract/group-settings.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
 import type { SecurityRows } from "#contract/security.ts";
 import type { History } from "./history.ts";
@@ -28,7 +29,9 @@ export type Change =
   | { readonly kind: "brokerConfig"; readonly row: BrokerConfigRow }
   | { readonly kind: "nextBrokerEpoch"; readonly value: number }
   | { readonly kind: "nextProducerId"; readonly value: number }
-  /** Once at most in one commit. */
   | { readonly kind: "security"; readonly rows: SecurityRows }
-  /** Once at most in one commit. */
-  | { readonly kind: "quotas"; readonly rows: readonly QuotaRow[] };
+  | { readonly kind: "quotas"; readonly rows: readonly QuotaRow[] }
+  | { readonly kind: "groupConfigs"; readonly rows: readonly GroupConfigRow[] };
+
+/** Kinds of which a commit has one change at most: a delta has room for one of each. */
+export const SINGLE_KINDS: readonly Change["kind"][] = ["security", "quotas", "groupConfigs"];

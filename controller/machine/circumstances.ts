@@ -1,7 +1,9 @@
 import type { BrokerId } from "#base/ids.ts";
+import { isTrue } from "#contract/config-text.ts";
+import { topicValue } from "#contract/config-values.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { Circumstances } from "./partition-election.ts";
-import { isAlive, isLeaving, type State, topicConfigOf } from "./state.ts";
+import { isAlive, isLeaving, type State, topicLayers } from "./state.ts";
 
 /** What an election of a topic's partitions has to know; `dead` count as dead though the registry has them alive. */
 export function circumstancesOf(state: State, topic: TopicRow, dead: ReadonlySet<BrokerId> = new Set()): Circumstances {
@@ -11,7 +13,7 @@ export function circumstancesOf(state: State, topic: TopicRow, dead: ReadonlySet
     isLeaving: (broker) => isLeaving(state, broker),
     // Computed when asked: hardly any election gets that far.
     get isUncleanAllowed(): boolean {
-      isUncleanAllowed ??= topicConfigOf(state, topic).uncleanLeaderElectionEnable;
+      isUncleanAllowed ??= isTrue(topicValue("unclean.leader.election.enable", topic.config, topicLayers(state)));
       return isUncleanAllowed;
     },
   };

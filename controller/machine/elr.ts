@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { NOBODY } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 
 /** Who may lead a partition, now or once it is back. */
@@ -16,8 +17,6 @@ export interface IsrChange {
   /** Brokers that came back with an empty disk, or left the cluster. */
   readonly gone?: readonly BrokerId[];
 }
-
-const NOBODY: readonly BrokerId[] = [];
 
 /**
  * The eligible leader replicas after a change of the ISR. While the ISR is smaller than minIsr, the high watermark

@@ -1,16 +1,14 @@
 import { assert } from "#base/assert.ts";
 import { type BrokerId, NO_BROKER, type TopicId } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { Change } from "./changes.ts";
-import { allPartitions, type BrokerRecord, partitionOf, type State } from "./state.ts";
+import { type Change, SINGLE_KINDS } from "./changes.ts";
+import { partitionsWhere, type BrokerRecord, partitionOf, type State } from "./state.ts";
 
 /** States what must hold between the state and the changes about to be committed to it. A break ends the process. */
 export function checkInvariants(before: State, changes: readonly Change[]): void {
-  assert(
-    changes.filter(({ kind }) => kind === "security").length <= 1,
-    "brokers are told one change of users and rules",
-  );
-  assert(changes.filter(({ kind }) => kind === "quotas").length <= 1, "brokers are told one change of quotas");
+  for (const single of SINGLE_KINDS) {
+    assert(changes.filter(({ kind }) => kind === single).length <= 1, `brokers are told one change of ${single}`);
+  }
   const rows = new Map<string, PartitionRow>();
   const deleted = new Set<TopicId>();
   for (const change of changes) {
@@ -95,7 +93,9 @@ function checkRemoval(
   id: BrokerId,
   earlier: { rows: ReadonlyMap<string, PartitionRow>; deleted: ReadonlySet<TopicId> },
 ): void {
-  const known = [...allPartitions(before)].map(({ row }) => earlier.rows.get(nameOf(row)) ?? row);
+  const known = partitionsWhere(before, ({ replicas }) => replicas.includes(id)).map(
+    ({ row }) => earlier.rows.get(nameOf(row)) ?? row,
+  );
   for (const row of [...known, ...earlier.rows.values()]) {
     if (earlier.deleted.has(row.topicId)) continue;
     assert(!row.replicas.includes(id), `broker ${id}: nothing is left on it, ${nameOf(row)} is`);

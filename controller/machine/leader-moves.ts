@@ -1,7 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Move } from "./decision.ts";
-import { allPartitions, hasLeader, isAvailable, type State } from "./state.ts";
+import { partitionsWhere, hasLeader, isAvailable, type State } from "./state.ts";
 
 const moveOf = (row: PartitionRow, target: BrokerId): Move => ({
   topicId: row.topicId,
@@ -14,8 +14,7 @@ const moveOf = (row: PartitionRow, target: BrokerId): Move => ({
 /** Where everything goes that a broker leads and somebody else in the ISR can lead. */
 export function movesAwayFrom(state: State, broker: BrokerId): Move[] {
   const moves: Move[] = [];
-  for (const { row } of allPartitions(state)) {
-    if (row.leader !== broker) continue;
+  for (const { row } of partitionsWhere(state, ({ leader }) => leader === broker)) {
     const target = row.replicas.find(
       (replica) => replica !== broker && row.isr.includes(replica) && isAvailable(state, replica),
     );
@@ -40,7 +39,7 @@ export function preferredStanding(state: State, row: PartitionRow): PreferredSta
 /** Leaderships to give back to preferred leaders. */
 export function movesToPreferred(state: State): Move[] {
   const moves: Move[] = [];
-  for (const { row } of allPartitions(state)) {
+  for (const { row } of partitionsWhere(state, ({ leader, replicas }) => leader !== replicas[0])) {
     const standing = preferredStanding(state, row);
     if (standing.kind === "couldLead") moves.push(standing.move);
   }

@@ -1,9 +1,10 @@
+import { topicValue } from "#contract/config-values.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
-import { type State, topicConfigOf } from "./state.ts";
+import { type State, topicLayers } from "./state.ts";
 
 /** `min.insync.replicas` as it is in force for a topic. */
 export const minInsyncReplicasOf = (state: State, topic: TopicRow): number =>
-  topicConfigOf(state, topic).minInsyncReplicas;
+  Number(topicValue("min.insync.replicas", topic.config, topicLayers(state)));
 
 /**
  * min(min.insync.replicas, size of the target assignment): what stands in the row. While a partition is reassigned the

@@ -1,7 +1,22 @@
+import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, leaderEpoch, NO_BROKER, partitionEpoch, partitionIndex } from "#base/ids.ts";
+import { compactRow } from "#contract/packed-partitions.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { minInsyncReplicasOf, minIsrOf } from "./min-isr.ts";
 import { hasLeader, isAlive, isAvailable, type State } from "./state.ts";
+
+/** Every broker holds the rows of all partitions, and the controller has to read them all when it takes over. */
+export const CLUSTER_PARTITIONS_MAX = 200_000;
+
+/** Null, or why the cluster cannot have so many more partitions. */
+export function roomProblem(state: State, added: number): { errorCode: number; errorMessage: string } | null {
+  const { partitionCount } = state.holdings;
+  if (partitionCount + added <= CLUSTER_PARTITIONS_MAX) return null;
+  const errorMessage =
+    `A cluster has at most ${CLUSTER_PARTITIONS_MAX} partitions. This one has ${partitionCount}, and ${added} more ` +
+    "were asked for; delete topics, or use another cluster.";
+  return { errorCode: kafkaErrors.POLICY_VIOLATION, errorMessage };
+}
 
 /**
  * The first row of a partition. Nothing is committed yet, so every replica that is alive is in sync. If none is, all
@@ -31,7 +46,7 @@ export function newPartition(
     minIsr: minIsrOf(minInsyncReplicasOf(state, topic), { replicas, adding: [], removing: [] }),
     synced: false,
   };
-  return hasLeader(row) ? row : { ...row, elr: replicas };
+  return compactRow(hasLeader(row) ? row : { ...row, elr: replicas });
 }
 
 /** null, or what is wrong with placing partitions by hand. Every list names registered brokers, each once. */

@@ -1,4 +1,5 @@
 import { type BrokerId, type LeaderEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
+import { compactRow, isSameList } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type Membership, settleMembership } from "./elr.ts";
 
@@ -28,11 +29,8 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     isSameList(next.isr, row.isr) &&
     isSameList(next.elr, row.elr) &&
     isSameList(next.lost, row.lost);
-  return isSame ? row : { ...next, partitionEpoch: partitionEpoch(row.partitionEpoch + 1) };
+  return isSame ? row : compactRow({ ...next, partitionEpoch: partitionEpoch(row.partitionEpoch + 1) });
 }
-
-const isSameList = (a: readonly BrokerId[], b: readonly BrokerId[]): boolean =>
-  a.length === b.length && a.every((broker, index) => broker === b[index]);
 
 /**
  * The one arithmetic of a partition: what follows for its row from a new membership and from who is alive. The leader

@@ -1,4 +1,6 @@
 import { brokerEpoch, type ControllerEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
+import type { GroupConfigRow } from "#contract/group-settings.ts";
+import { NOBODY } from "#contract/packed-partitions.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
 import type { BrokerRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { SecurityRows } from "#contract/security.ts";
@@ -41,6 +43,8 @@ export function recoveredChanges(
     }
     const quotas = kept.quotas === undefined ? [] : [...withoutValues(state), ...kept.quotas];
     if (quotas.length > 0) changes.push({ kind: "quotas", rows: quotas });
+    const groups = kept.groupConfigs === undefined ? [] : [...withoutSettings(state), ...kept.groupConfigs];
+    if (groups.length > 0) changes.push({ kind: "groupConfigs", rows: groups });
   }
   return changes;
 }
@@ -50,12 +54,12 @@ const recoveredRow = (row: PartitionRow): PartitionRow => ({
   leader: NO_BROKER,
   leaderEpoch: leaderEpoch(row.leaderEpoch + EPOCHS_AHEAD),
   partitionEpoch: partitionEpoch(row.partitionEpoch + EPOCHS_AHEAD),
-  isr: [],
-  elr: [],
+  isr: NOBODY,
+  elr: NOBODY,
   lost: row.replicas,
   synced: false,
   // What was removed once may have been given back since: nothing is deleted on the word of an old store.
-  removed: [],
+  removed: NOBODY,
 });
 
 /** Removes what the store has and the newest metadata lacks. No broker is told, so no data is deleted. */
@@ -86,6 +90,10 @@ const inPlaceOf = ({ security: { users, acls } }: State, kept: SecurityRows): Se
 /** Takes every quota away that the store has. */
 const withoutValues = ({ quotas }: State): QuotaRow[] =>
   [...quotas.values()].map(({ entity }) => ({ entity, values: {} }));
+
+/** Takes the settings of every group away that the store has. */
+const withoutSettings = ({ groupConfigs }: State): GroupConfigRow[] =>
+  [...groupConfigs.keys()].map((group) => ({ group, config: {} }));
 
 /** Fenced until they register; the identity of a disk is known only when the store had the same process. */
 function brokersOf(state: State, kept: MetadataRows): Change[] {

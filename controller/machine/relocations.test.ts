@@ -1,6 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
 import { drainPlan, drainProblem, rebalancePlan } from "./relocations.ts";
+import { allPartitions } from "./state.ts";
 import { Scenario } from "./testing/scenario.ts";
 
 function scenarioOf(...lines: string[]): Scenario {
@@ -66,5 +67,42 @@ describe("levelling brokers", () => {
     );
     for (const { target } of rebalancePlan(state).relocations) expect(target).toEqual([1, 3]);
     expect(rebalancePlan(state).relocations.length).toBe(1);
+  });
+});
+
+describe("several brokers on each node", () => {
+  const six = [1, 2, 3, 4, 5, 6].map((broker) => `register ${broker}`);
+  const inOneRack = [...six, "racks 1=a/x 2=a/x 3=a/y 4=a/y 5=a/z 6=a/z"];
+  const targetsOf = (...lines: string[]) =>
+    rebalancePlan(scenarioOf(...lines).state).relocations.map(({ target }) => target);
+
+  test("new partitions have each replica on another node, also after a restart, and brokers are filled evenly", () => {
+    const { state } = scenarioOf(...inOneRack, "register 2 life=b", "create t rf=3 partitions=12");
+    const placed = [...allPartitions(state)].map(({ row }) => row.replicas);
+    const nodes = placed.map((replicas) => new Set(replicas.map((id) => state.brokers.get(id)?.node)));
+    expect(nodes).toEqual(placed.map(() => new Set(["x", "y", "z"])));
+    expect(rebalancePlan(state).relocations).toEqual([]);
+  });
+
+  test("replicas on one node are taken apart, and the preferred leader stays", () => {
+    expect(targetsOf(...inOneRack, "create t on=1,2,3")).toEqual([[1, 5, 3]]);
+  });
+
+  test("three on one node are taken apart in one reassignment", () => {
+    expect(targetsOf(...inOneRack, "racks 3=a/x", "create t on=1,2,3")).toEqual([[1, 5, 4]]);
+  });
+
+  test("replicas in one rack are taken apart too, but only where nodes are known", () => {
+    expect(targetsOf(...inOneRack, "racks 5=b/z 6=b/z", "create t on=1,3")).toEqual([[1, 5]]);
+    expect(targetsOf(...inOneRack, "racks 1=a 2=a 3=a 4=a 5=b 6=b", "create t on=1,3")).toEqual([]);
+  });
+
+  test("nothing moves while no other node has a broker that lives", () => {
+    expect(targetsOf(...inOneRack, "create t on=1,2,3", "lost 5", "lost 6")).toEqual([]);
+  });
+
+  test("a drain prefers a full broker to one on the node of another replica", () => {
+    const { state } = scenarioOf(...inOneRack, "create t on=1,3,5", "create u on=6/6", "drain 5");
+    expect(drainPlan(state).relocations.map(({ target }) => target)).toEqual([[1, 3, 6]]);
   });
 });

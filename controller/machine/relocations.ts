@@ -1,18 +1,22 @@
 import type { BrokerId } from "#base/ids.ts";
+import { crowding, misplacedReplica } from "#contract/failure-domains.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "./changes.ts";
 import { minInsyncReplicasOf } from "./min-isr.ts";
 import { type Seat, seatsOf } from "./placement.ts";
 import { isReassigning, retargeted, targetOf } from "./reassignment.ts";
-import { allPartitions, type State } from "./state.ts";
+import { allPartitions, partitionsWhere, type State } from "./state.ts";
 
 /** Moves in one plan that levels brokers. The next plan is made once these are done. */
 const LEVELLED_MAX = 1000;
 
-/** A partition that is to go elsewhere. */
-export interface Relocation {
+interface Partition {
   readonly topic: TopicRow;
   readonly row: PartitionRow;
+}
+
+/** A partition that is to go elsewhere. */
+export interface Relocation extends Partition {
   readonly target: readonly BrokerId[];
 }
 
@@ -30,7 +34,7 @@ export function begin(
   plan: RelocationPlan,
   countMax: number,
 ): { changes: Change[]; underWay: number; remaining: number } {
-  const underWay = [...allPartitions(state)].filter(({ row }) => isReassigning(row)).length;
+  const underWay = partitionsWhere(state, isReassigning).length;
   const changes: Change[] = [];
   for (const { topic, row, target } of plan.relocations) {
     // One that is on its way already takes no further place.
@@ -67,9 +71,10 @@ export function drainPlan(state: State): RelocationPlan {
   const places = new Places(state);
   const relocations: Relocation[] = [];
   let unplaced = 0;
-  for (const { topic, row } of allPartitions(state)) {
+  const leaves = (broker: BrokerId): boolean => isDraining(state, broker);
+  for (const { topic, row } of partitionsWhere(state, ({ replicas }) => replicas.some(leaves))) {
     let target: readonly BrokerId[] | null = targetOf(row);
-    for (const leaving of target.filter((broker) => isDraining(state, broker))) {
+    for (const leaving of target.filter(leaves)) {
       target = target === null ? null : places.replaced(target, leaving);
     }
     if (target === null) unplaced++;
@@ -79,18 +84,25 @@ export function drainPlan(state: State): RelocationPlan {
 }
 
 /**
- * Moves that give brokers which hold less their share: from the fullest to the emptiest, as long as two differ by more
- * than one replica, and never onto fewer racks. Each replica moves at most once.
+ * First the moves that take replicas apart which share a node or a rack without need. Then those that give brokers
+ * which hold less their share: from the fullest to the emptiest, as long as two differ by more than one replica, and
+ * never onto fewer nodes or racks. Each partition moves at most once.
  */
 export function rebalancePlan(state: State): RelocationPlan {
   const places = new Places(state);
-  const movable = [...allPartitions(state)].filter(({ row }) => !isReassigning(row));
   const relocations: Relocation[] = [];
-  const taken = new Set<PartitionRow>();
+  const hasNodes = [...state.brokers.values()].some(({ node }) => node !== undefined);
+  if (!hasNodes && places.isLevel) return NO_PLAN;
+  const movable = new Map([...state.brokers.keys()].map((broker) => [broker, [] as Partition[]]));
+  for (const partition of partitionsWhere(state, (row) => !isReassigning(row))) {
+    if (relocations.length === LEVELLED_MAX) break;
+    const target = hasNodes ? places.separated(partition.row.replicas) : null;
+    if (target !== null) relocations.push({ ...partition, target });
+    else for (const broker of partition.row.replicas) movable.get(broker)?.push(partition);
+  }
   while (relocations.length < LEVELLED_MAX) {
-    const next = places.levelling(movable.filter(({ row }) => !taken.has(row)));
+    const next = places.levelling(movable);
     if (next === null) break;
-    taken.add(next.row);
     relocations.push(next);
   }
   return { relocations, unplaced: 0 };
@@ -120,9 +132,19 @@ export function resizePlan(state: State, topic: TopicRow, replicationFactor: num
 /** Brokers that replicas can be put on, with what they hold while a plan is made. */
 class Places {
   readonly #seats: Map<BrokerId, Seat>;
+  readonly #available: readonly Seat[];
+  /** Pairs of donor and receiver between which no replica can move. */
+  readonly #exhausted = new Set<string>();
+  readonly #chosen = new Set<Partition>();
 
   constructor(state: State) {
     this.#seats = new Map(seatsOf(state).map((seat) => [seat.id, seat]));
+    this.#available = [...this.#seats.values()].filter((seat) => seat.isAvailable);
+  }
+
+  get isLevel(): boolean {
+    const counts = this.#available.map(({ replicas }) => replicas);
+    return Math.max(...counts) - Math.min(...counts) <= 1;
   }
 
   /** The assignment with another broker in the place of `leaving`; null when there is none now. */
@@ -149,8 +171,7 @@ class Places {
   reduced(target: readonly BrokerId[], { leader, isr }: PartitionRow): BrokerId[] {
     const cost = (broker: BrokerId): number[] => {
       const seat = this.#seats.get(broker);
-      const racks = this.#racksOf(target.filter((other) => other !== broker));
-      const crowded = seat === undefined ? 0 : crowding(racks, seat);
+      const crowded = seat === undefined ? 0 : crowding(seat, this.#seatsOf(target, broker));
       const isUseful = seat?.isAvailable === true && isr.includes(broker);
       return [broker === leader ? 1 : 0, isUseful ? 1 : 0, -crowded, -(seat?.replicas ?? 0)];
     };
@@ -164,48 +185,62 @@ class Places {
     others: readonly BrokerId[],
     { without, isFirst }: { without: readonly BrokerId[]; isFirst: boolean },
   ): Seat | null {
-    const free = [...this.#seats.values()].filter((seat) => seat.isAvailable && !without.includes(seat.id));
-    const racks = this.#racksOf(others);
-    const rank = (seat: Seat): number[] => [crowding(racks, seat), isFirst ? seat.leaders : 0, seat.replicas, seat.id];
-    return free.toSorted((a, b) => compare(rank(a), rank(b)))[0] ?? null;
+    const free = this.#available.filter((seat) => !without.includes(seat.id));
+    const beside = this.#seatsOf(others);
+    const rank = (seat: Seat): number[] => [crowding(seat, beside), isFirst ? seat.leaders : 0, seat.replicas, seat.id];
+    return free.length === 0 ? null : free.reduce((a, b) => (compare(rank(a), rank(b)) <= 0 ? a : b));
   }
 
-  /** One move that makes the brokers more alike; null when there is none. */
-  levelling(movable: readonly { topic: TopicRow; row: PartitionRow }[]): Relocation | null {
-    const seats = [...this.#seats.values()].filter((seat) => seat.isAvailable);
-    const byFill = seats.sort((a, b) => a.replicas - b.replicas || a.id - b.id);
+  /** The assignment on more nodes or racks; null when it is on as many as it can be now. */
+  separated(replicas: readonly BrokerId[]): BrokerId[] | null {
+    const misplaced = misplacedReplica(this.#seatsOf(replicas), this.#available);
+    const target = misplaced === null ? null : this.replaced(replicas, misplaced.id);
+    return target === null ? null : (this.separated(target) ?? target);
+  }
+
+  /** One move that makes the brokers more alike; null when there is none. Each partition is chosen once. */
+  levelling(movable: ReadonlyMap<BrokerId, readonly Partition[]>): Relocation | null {
+    const byFill = this.#available.toSorted((a, b) => a.replicas - b.replicas || a.id - b.id);
     for (const receiver of byFill) {
       for (const donor of byFill.toReversed()) {
         if (donor.replicas - receiver.replicas <= 1) break;
-        const found = this.#transfer(movable, { donor, receiver });
-        if (found !== null) return found;
+        const chosen = this.#transferable(movable.get(donor.id) ?? [], { donor, receiver });
+        if (chosen === null) continue;
+        const { replicas } = chosen.row;
+        this.#chosen.add(chosen);
+        this.#moved({ from: donor.id, to: receiver.id, isFirst: replicas[0] === donor.id });
+        return { ...chosen, target: replicas.map((broker) => (broker === donor.id ? receiver.id : broker)) };
       }
     }
     return null;
   }
 
-  #transfer(
-    movable: readonly { topic: TopicRow; row: PartitionRow }[],
-    { donor, receiver }: { donor: Seat; receiver: Seat },
-  ): Relocation | null {
+  #transferable(held: Iterable<Partition>, { donor, receiver }: { donor: Seat; receiver: Seat }): Partition | null {
+    const pair = `${donor.id} ${receiver.id}`;
+    if (this.#exhausted.has(pair)) return null;
     // A preferred leadership goes along where the receiver has too few of them, and only there.
     const wantsFirst = donor.leaders - receiver.leaders > 1;
-    const possible = movable.filter(({ row }) => this.#isPossible(row.replicas, { donor, receiver }));
-    const chosen = possible.find(({ row }) => (row.replicas[0] === donor.id) === wantsFirst) ?? possible[0];
-    if (chosen === undefined) return null;
-    const { topic, row } = chosen;
-    this.#moved({ from: donor.id, to: receiver.id, isFirst: row.replicas[0] === donor.id });
-    return { topic, row, target: row.replicas.map((broker) => (broker === donor.id ? receiver.id : broker)) };
+    let secondBest: Partition | null = null;
+    for (const partition of held) {
+      const { replicas } = partition.row;
+      const isWanted = (replicas[0] === donor.id) === wantsFirst;
+      if ((!isWanted && secondBest !== null) || replicas.includes(receiver.id) || this.#chosen.has(partition)) continue;
+      const others = this.#seatsOf(replicas, donor.id);
+      if (crowding(receiver, others) > crowding(donor, others)) continue;
+      if (isWanted) return partition;
+      secondBest = partition;
+    }
+    if (secondBest === null) this.#exhausted.add(pair);
+    return secondBest;
   }
 
-  #isPossible(replicas: readonly BrokerId[], { donor, receiver }: { donor: Seat; receiver: Seat }): boolean {
-    if (!replicas.includes(donor.id) || replicas.includes(receiver.id)) return false;
-    const racks = this.#racksOf(replicas.filter((broker) => broker !== donor.id));
-    return crowding(racks, receiver) <= crowding(racks, donor);
-  }
-
-  #racksOf(brokers: readonly BrokerId[]): (string | null)[] {
-    return brokers.map((broker) => this.#seats.get(broker)?.rack ?? null);
+  #seatsOf(brokers: readonly BrokerId[], except?: BrokerId): Seat[] {
+    const seats: Seat[] = [];
+    for (const broker of brokers) {
+      const seat = this.#seats.get(broker);
+      if (seat !== undefined && broker !== except) seats.push(seat);
+    }
+    return seats;
   }
 
   #moved({ from, to, isFirst }: { from: BrokerId; to: BrokerId; isFirst: boolean }): void {
@@ -217,10 +252,6 @@ class Places {
     if (receiver !== undefined) receiver.leaders++;
   }
 }
-
-/** How many of the other replicas are on a broker's rack already. Brokers without a rack are each their own. */
-const crowding = (racks: readonly (string | null)[], { rack }: Seat): number =>
-  rack === null ? 0 : racks.filter((other) => other === rack).length;
 
 /** By the first number that differs. */
 function compare(a: readonly number[], b: readonly number[]): number {

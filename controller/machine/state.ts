@@ -23,9 +23,17 @@ import type {
   PartitionRow,
   TopicRow,
 } from "#contract/rows.ts";
+import {
+  type GroupConfigRow,
+  type GroupConfigs,
+  NO_GROUP_CONFIGS,
+  withGroupConfigRows,
+} from "#contract/group-settings.ts";
+import { NOBODY } from "#contract/packed-partitions.ts";
 import { NO_QUOTAS, type QuotaRow, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import { NO_SECURITY, type Security, type SecurityRows, securityRowsOf, withSecurityRows } from "#contract/security.ts";
 import type { History } from "./history.ts";
+import { type Holdings, HoldingsDraft } from "./holdings.ts";
 
 /** Of a broker whose entry was rebuilt from what other brokers knew of it. */
 export const UNKNOWN_STORAGE = "" as StorageId;
@@ -38,6 +46,8 @@ export interface BrokerRecord extends BrokerRow {
   readonly mountId: string;
   /** Gets no new replicas, and what it has is moved to others. */
   readonly isDraining: boolean;
+  /** The machine that it runs on. Known only where the Cluster has `brokersPerNode`. */
+  readonly node?: string;
 }
 
 /** Everything that is stored, as plain values: the content of a snapshot. */
@@ -55,6 +65,8 @@ export interface StoredState {
   readonly security?: SecurityRows;
   /** Absent while there are none. */
   readonly quotas?: readonly QuotaRow[];
+  /** Absent while there are none. */
+  readonly groupConfigs?: readonly GroupConfigRow[];
 }
 
 /** What the controller knows of the cluster: committed, and nothing else. Values are replaced, never changed. */
@@ -68,13 +80,17 @@ export interface State {
   readonly brokers: ReadonlyMap<BrokerId, BrokerRecord>;
   readonly topics: ReadonlyMap<TopicId, TopicRow>;
   readonly topicIds: ReadonlyMap<string, TopicId>;
+  /** Names of topics, by `collisionKey`. */
+  readonly takenNames: ReadonlyMap<string, string>;
   /** By topic id, then by partition. */
   readonly partitions: ReadonlyMap<TopicId, readonly PartitionRow[]>;
+  readonly holdings: Holdings;
   readonly deletions: ReadonlyMap<TopicId, DeletionRow>;
   readonly brokerConfigs: ReadonlyMap<string, ConfigMap>;
   readonly history: History;
   readonly security: Security;
   readonly quotas: Quotas;
+  readonly groupConfigs: GroupConfigs;
 }
 
 export const EMPTY_STORED_STATE: StoredState = {
@@ -91,10 +107,15 @@ export const EMPTY_STORED_STATE: StoredState = {
 
 export const FIRST_VERSION: MetadataVersion = { controllerEpoch: controllerEpoch(0), sequence: 0 };
 
+/** Names that differ only in '.' and '_' are one name in metrics. */
+export const collisionKey = (name: string): string => name.replaceAll(".", "_");
+
 export function stateOf(stored: StoredState, version: MetadataVersion, staticConfig: ConfigMap): State {
   const partitions = new Map<TopicId, PartitionRow[]>();
+  const holdings = new HoldingsDraft();
   for (const one of stored.partitions) {
     const row = wholeRow(one);
+    holdings.count(row, 1);
     const rows = partitions.get(row.topicId);
     if (rows === undefined) partitions.set(row.topicId, [row]);
     else rows.push(row);
@@ -109,20 +130,21 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
     brokers: new Map(stored.brokers.map((broker) => [broker.id, wholeRecord(broker)])),
     topics: new Map(stored.topics.map((topic) => [topic.topicId, topic])),
     topicIds: new Map(stored.topics.map((topic) => [topic.name, topic.topicId])),
+    takenNames: new Map(stored.topics.map(({ name }) => [collisionKey(name), name])),
     partitions,
+    holdings,
     deletions: new Map(stored.deletions.map((row) => [row.topicId, row])),
     brokerConfigs: new Map(stored.brokerConfigs.map(({ broker, config }) => [broker, config])),
     history: stored.history,
     security: stored.security === undefined ? NO_SECURITY : withSecurityRows(NO_SECURITY, stored.security),
     quotas: withQuotaRows(NO_QUOTAS, stored.quotas ?? []),
+    groupConfigs: withGroupConfigRows(NO_GROUP_CONFIGS, stored.groupConfigs ?? []),
   };
 }
 
 /** A row as it is read from a store: one written before there was reassignment names nobody as removed. */
-export const wholeRow = (row: Omit<PartitionRow, "removed"> & Partial<PartitionRow>): PartitionRow => ({
-  ...row,
-  removed: row.removed ?? [],
-});
+export const wholeRow = (row: Omit<PartitionRow, "removed"> & Partial<PartitionRow>): PartitionRow =>
+  row.removed === undefined ? { ...row, removed: NOBODY } : (row as PartitionRow);
 
 export const wholeRecord = (record: Omit<BrokerRecord, "isDraining"> & Partial<BrokerRecord>): BrokerRecord => ({
   ...record,
@@ -142,6 +164,7 @@ export function storedOf(state: State): StoredState {
     history: state.history,
     ...(hasSecurity(state) ? { security: securityRowsOf(state.security) } : {}),
     ...(state.quotas.size > 0 ? { quotas: [...state.quotas.values()] } : {}),
+    ...(state.groupConfigs.size > 0 ? { groupConfigs: [...state.groupConfigs.values()] } : {}),
   };
 }
 
@@ -160,17 +183,27 @@ export const brokerRowOf = (record: BrokerRecord): BrokerRow => ({
   isFenced: record.isFenced,
   isShuttingDown: record.isShuttingDown,
   ...(record.diskShortage === undefined ? {} : { diskShortage: record.diskShortage }),
+  ...(record.abilities === undefined ? {} : { abilities: record.abilities }),
+});
+
+/** What brokers are told besides topics and partitions. Of three kinds of rows there may be many. */
+export const rowsBesideTopics = (
+  state: State,
+  isWanted: (kind: "security" | "quotas" | "groupConfigs") => boolean,
+): Omit<MetadataRows, "topics" | "partitions"> => ({
+  brokers: [...state.brokers.values()].map(brokerRowOf),
+  deletions: [...state.deletions.values()],
+  brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
+  ...(isWanted("security") ? { security: securityRowsOf(state.security) } : {}),
+  ...(isWanted("quotas") ? { quotas: [...state.quotas.values()] } : {}),
+  ...(isWanted("groupConfigs") ? { groupConfigs: [...state.groupConfigs.values()] } : {}),
 });
 
 /** Everything that brokers are told, as one snapshot. */
 export const snapshotRows = (state: State): MetadataRows => ({
-  brokers: [...state.brokers.values()].map(brokerRowOf),
+  ...rowsBesideTopics(state, () => true),
   topics: [...state.topics.values()],
   partitions: [...state.topics.keys()].flatMap((topicId) => state.partitions.get(topicId) ?? []),
-  deletions: [...state.deletions.values()],
-  brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
-  security: securityRowsOf(state.security),
-  quotas: [...state.quotas.values()],
 });
 
 export const partitionOf = (state: State, name: { topicId: TopicId; partition: PartitionIndex }): PartitionRow | null =>
@@ -186,6 +219,18 @@ export function* allPartitions(state: State): Generator<{ topic: TopicRow; row: 
   for (const topic of state.topics.values()) {
     for (const row of state.partitions.get(topic.topicId) ?? []) yield { topic, row };
   }
+}
+
+/** Those of `allPartitions` that are wanted. It makes no object for the others: 100,000 take a few milliseconds. */
+export function partitionsWhere(
+  state: State,
+  isWanted: (row: PartitionRow) => boolean,
+): { topic: TopicRow; row: PartitionRow }[] {
+  const found: { topic: TopicRow; row: PartitionRow }[] = [];
+  for (const topic of state.topics.values()) {
+    for (const row of state.partitions.get(topic.topicId) ?? []) if (isWanted(row)) found.push({ topic, row });
+  }
+  return found;
 }
 
 /** Has a session, as far as is known. */

@@ -1,5 +1,7 @@
+import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { Change } from "./changes.ts";
 import { hasSecurity, type State } from "./state.ts";
+import { hasTransactions } from "./transactions.ts";
 
 /** Formats of stored changes and snapshots. There is a new one when an earlier release would misread what is stored. */
 export const CHANGES_VERSION = 1;
@@ -7,14 +9,24 @@ export const CHANGES_VERSION = 1;
 const WITH_SECURITY = 2;
 /** With quotas: on Kubernetes, a release that does not know their rows takes them for deleted topics. */
 const WITH_QUOTAS = 3;
+/** With transactions: an earlier release would let brokers join that take aborted data for committed. */
+const WITH_TRANSACTIONS = 4;
+/** With settings of groups: on Kubernetes, an earlier release takes their rows for deleted topics. */
+const WITH_GROUP_CONFIGS = 5;
+/** On Kubernetes, while the newest commits stand in a journal. */
+export const WITH_JOURNAL = 6;
 
 export interface StoredKinds {
   readonly hasSecurity: boolean;
   readonly hasQuotas: boolean;
+  readonly hasTransactions: boolean;
+  readonly hasGroupConfigs: boolean;
 }
 
 /** What is stored has the oldest format that says all of it, so that an earlier release reads what it can. */
 export function formatWith(kinds: StoredKinds): number {
+  if (kinds.hasGroupConfigs) return WITH_GROUP_CONFIGS;
+  if (kinds.hasTransactions) return WITH_TRANSACTIONS;
   if (kinds.hasQuotas) return WITH_QUOTAS;
   return kinds.hasSecurity ? WITH_SECURITY : CHANGES_VERSION;
 }
@@ -23,9 +35,16 @@ export const formatOfChanges = (changes: readonly Change[]): number =>
   formatWith({
     hasSecurity: changes.some(({ kind }) => kind === "security"),
     hasQuotas: changes.some(({ kind }) => kind === "quotas"),
+    hasTransactions: changes.some((change) => change.kind === "topic" && change.row.name === TRANSACTIONS_TOPIC),
+    hasGroupConfigs: changes.some(({ kind }) => kind === "groupConfigs"),
   });
 
 export const formatOfState = (state: State): number =>
-  formatWith({ hasSecurity: hasSecurity(state), hasQuotas: state.quotas.size > 0 });
+  formatWith({
+    hasSecurity: hasSecurity(state),
+    hasQuotas: state.quotas.size > 0,
+    hasTransactions: hasTransactions(state),
+    hasGroupConfigs: state.groupConfigs.size > 0,
+  });
 
-export const isKnownFormat = (format: number): boolean => format >= CHANGES_VERSION && format <= WITH_QUOTAS;
+export const isKnownFormat = (format: number): boolean => format >= CHANGES_VERSION && format <= WITH_GROUP_CONFIGS;

@@ -7,7 +7,9 @@ import type { HandOvers } from "./hand-overs.ts";
 import { RestingPartitions } from "./resting-partitions.ts";
 
 const PERIOD_MS = 5000;
-const MOVES_MAX = 20;
+/** Moves in one period: so many, or this share of all partitions, so that a large cluster keeps up with a roll. */
+const MOVES_MIN = 20;
+const MOVED_SHARE = 0.01;
 /** Time until the next attempt after a failed hand-over. */
 const REST_MS = 60_000;
 
@@ -47,7 +49,7 @@ export class PreferredLeaders {
     const moves = movesToPreferred(state)
       .filter((move) => !this.#resting.has(move))
       .filter((move) => this.#links.hasSession(move.leader) && this.#links.hasSession(move.target))
-      .slice(0, MOVES_MAX);
+      .slice(0, Math.max(MOVES_MIN, state.holdings.partitionCount * MOVED_SHARE));
     if (moves.length === 0) return;
     this.#isRunning = true;
     const moved = await this.#links.handOvers.run(moves);

@@ -193,3 +193,19 @@ test("new brokers get their share when asked for, and no more is moved than that
   const targets = moving.flatMap(({ replicas, removing }) => replicas.filter((broker) => !removing.includes(broker)));
   for (const id of ids(1, 2, 3, 4)) expect(targets.filter((broker) => broker === id).length).toBe(2);
 });
+
+test("a large cluster plans its levelling at each tick, however often it is asked", async () => {
+  const cluster = new TestCluster();
+  await cluster.start(3);
+  await cluster.createTopic(
+    "t",
+    Array.from({ length: 10_001 }, () => [1, 2]),
+  );
+  const first = await cluster.admin({ kind: "rebalance" });
+  const moving = () => cluster.controller.view().reassignments();
+  const partitions = moving().map(({ topic, partition }) => ({ topic, partition, replicas: null }));
+  await cluster.admin({ kind: "alterReassignments", partitions, mayChangeReplicationFactor: true });
+  expect([await cluster.admin({ kind: "rebalance" }), moving()]).toEqual([first, []]);
+  await cluster.pass(500);
+  expect(moving()).toHaveLength(10);
+});

@@ -7,13 +7,15 @@ import type { Change } from "../machine/changes.ts";
 import type { Answer, Move } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 import { isReassigning, isTargetInSync, originalOf, targetOf } from "../machine/reassignment.ts";
-import { allPartitions, isAvailable, partitionOf, type State, topicByName } from "../machine/state.ts";
+import { partitionsWhere, isAvailable, partitionOf, type State, topicByName } from "../machine/state.ts";
 import type { HandOvers } from "./hand-overs.ts";
 import { RestingPartitions } from "./resting-partitions.ts";
 
 const TICK_MS = 500;
 /** Partitions that drains, levelling and changed replication factors move at the same time. */
 export const COPIES_MAX = 10;
+/** A plan reads all rows. In a cluster with more than so many, one is made for each tick and not after each move. */
+const EAGER_PARTITIONS_MAX = 10_000;
 /** Time until the next attempt after a failed hand-over. */
 const REST_MS = 3000;
 
@@ -43,6 +45,8 @@ export class Reassigner {
   #isHandingOver = false;
   #isCalling = false;
   #isRebalancing = false;
+  /** What the last plan of the running levelling has said. */
+  #levelling: Answer | null = null;
   #timer: Timer | null = null;
 
   constructor(ports: { clock: Clock; logger: Logger }, links: ReassignerLinks) {
@@ -53,7 +57,7 @@ export class Reassigner {
   }
 
   start(): void {
-    for (const { row } of allPartitions(this.#links.state())) this.#look(row);
+    for (const { row } of partitionsWhere(this.#links.state(), isReassigning)) this.#look(row);
     this.#timer = every(this.#clock, TICK_MS, () => this.wake());
   }
 
@@ -99,6 +103,7 @@ export class Reassigner {
 
   /** Begins to level brokers. The answer says how much of that is left. */
   rebalance(): Promise<Answer | null> {
+    if (this.#levelling !== null && !this.#isEager()) return Promise.resolve(this.#levelling);
     this.#isRebalancing = true;
     return new Promise((done) => this.#submitCall(done));
   }
@@ -126,7 +131,11 @@ export class Reassigner {
       return;
     }
     this.#progress.delete(key);
-    if (this.#open.delete(key)) this.#call();
+    if (this.#open.delete(key) && this.#isEager()) this.#call();
+  }
+
+  #isEager(): boolean {
+    return this.#links.state().holdings.partitionCount <= EAGER_PARTITIONS_MAX;
   }
 
   #missing(row: PartitionRow): number | null {
@@ -194,6 +203,7 @@ export class Reassigner {
       if (answer?.kind === "copies") {
         if (answer.begun > 0) this.#logger.info("began to move partitions", { partitions: answer.begun });
         if (answer.remaining === 0) this.#isRebalancing = false;
+        this.#levelling = isRebalancing && this.#isRebalancing ? answer : null;
       }
       done(answer);
     });

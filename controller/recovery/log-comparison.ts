@@ -5,25 +5,28 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
 import type { Event, PartitionEnds, ReplicaEnd } from "../machine/events.ts";
 import { needsComparison, waitsFor } from "../machine/offline-partitions.ts";
-import { allPartitions, clusterConfigOf, isAlive, partitionOf, type State } from "../machine/state.ts";
+import { clusterConfigOf, isAlive, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
 import type { SessionHolder } from "../sessions/session.ts";
 
 const TICK_MS = 250;
 /** A question without an answer is repeated after this. */
 const ASK_AGAIN_MS = 2000;
 
+/** Comparisons that one tick looks at. After a recovery every partition has one. */
+const TICK_COMPARISONS_MAX = 5000;
+
 interface Comparison {
   readonly name: PartitionName;
   readonly sinceMs: number;
-  readonly ends: Map<BrokerId, ReplicaEnd>;
-  readonly askedAtMs: Map<BrokerId, number>;
+  /** One for each broker that has answered. */
+  ends: readonly ReplicaEnd[];
+  /** When all that had a session and had not answered were asked last. */
+  askedAtMs: number | null;
   isSubmitted: boolean;
 }
 
 export interface ComparisonLinks {
   readonly state: () => State;
-  /** The session of a broker; null without one. */
-  holder(broker: BrokerId): SessionHolder | null;
   send(broker: BrokerId, message: QueryLogEnds): void;
   submit(event: Event, done: () => void): void;
 }
@@ -36,6 +39,8 @@ export class LogComparison {
   readonly #clock: Clock;
   readonly #links: ComparisonLinks;
   readonly #open = new Map<string, Comparison>();
+  /** Where the next tick goes on. */
+  #turn = this.#open.values();
   #ticker: Timer | null = null;
   #query = 0;
 
@@ -45,8 +50,8 @@ export class LogComparison {
   }
 
   start(): void {
-    for (const { row } of allPartitions(this.#links.state())) this.#look(row);
-    this.#ticker = every(this.#clock, TICK_MS, () => this.#advance());
+    for (const { row } of partitionsWhere(this.#links.state(), needsComparison)) this.#look(row);
+    this.#ticker = every(this.#clock, TICK_MS, () => this.#advance(this.#nextInTurn()));
   }
 
   stop(): void {
@@ -56,7 +61,7 @@ export class LogComparison {
 
   /** What was reported so far, for an election that a person demands. */
   known(): PartitionEnds[] {
-    return [...this.#open.values()].map(({ name, ends }) => ({ ...name, ends: [...ends.values()] }));
+    return [...this.#open.values()].map(({ name, ends }) => ({ ...name, ends }));
   }
 
   onCommitted(changes: readonly Change[]): void {
@@ -65,16 +70,33 @@ export class LogComparison {
 
   /** A broker registered: it is asked at once. */
   onRegistered(broker: BrokerId): void {
-    for (const { askedAtMs } of this.#open.values()) askedAtMs.delete(broker);
-    this.#advance();
+    if (this.#open.size === 0) return;
+    const open = partitionsWhere(this.#links.state(), (row) => row.replicas.includes(broker) && needsComparison(row));
+    const partitions = open.map(({ row: { topicId, partition } }) => ({ topicId, partition }));
+    if (partitions.length > 0) this.#ask(broker, partitions);
   }
 
-  onLogEnds(holder: SessionHolder, message: LogEnds): void {
+  onLogEnds({ broker, epoch: brokerEpoch }: SessionHolder, message: LogEnds): void {
+    const answered: Comparison[] = [];
     for (const { topicId, partition, lastEpoch, logEnd } of message.ends) {
       const comparison = this.#open.get(partitionKey({ topicId, partition }));
-      comparison?.ends.set(holder.broker, { broker: holder.broker, brokerEpoch: holder.epoch, lastEpoch, logEnd });
+      if (comparison === undefined) continue;
+      const others = comparison.ends.filter((end) => end.broker !== broker);
+      comparison.ends = others.concat({ broker, brokerEpoch, lastEpoch, logEnd });
+      answered.push(comparison);
     }
-    this.#advance();
+    this.#advance(answered);
+  }
+
+  *#nextInTurn(): Generator<Comparison> {
+    for (let left = Math.min(this.#open.size, TICK_COMPARISONS_MAX); left > 0 && this.#open.size > 0; ) {
+      const next = this.#turn.next();
+      if (next.done === true) this.#turn = this.#open.values();
+      else {
+        left--;
+        yield next.value;
+      }
+    }
   }
 
   #look(row: PartitionRow): void {
@@ -86,58 +108,50 @@ export class LogComparison {
     if (this.#open.has(key)) return;
     const name: PartitionName = { topicId: row.topicId, partition: row.partition };
     const sinceMs = this.#clock.monotonic();
-    this.#open.set(key, { name, sinceMs, ends: new Map(), askedAtMs: new Map(), isSubmitted: false });
+    this.#open.set(key, { name, sinceMs, ends: [], askedAtMs: null, isSubmitted: false });
   }
 
-  #advance(): void {
+  #advance(comparisons: Iterable<Comparison>): void {
     if (this.#open.size === 0) return;
     const state = this.#links.state();
-    const questions = new Map<BrokerId, PartitionName[]>();
+    const nowMs = this.#clock.monotonic();
+    const questions = new Map([...state.brokers.keys()].map((broker) => [broker, [] as PartitionName[]]));
     const timeoutMs = clusterConfigOf(state).uncleanRecoveryTimeoutMs;
-    for (const [key, comparison] of this.#open) {
+    for (const comparison of comparisons) {
       const row = partitionOf(state, comparison.name);
       if (row === null || !needsComparison(row)) {
-        this.#open.delete(key);
+        this.#open.delete(partitionKey(comparison.name));
         continue;
       }
       const missing = this.#missing(state, row, comparison);
-      for (const broker of missing) this.#ask(broker, comparison, questions);
-      const isTimedOut = timeoutMs >= 0 && this.#clock.monotonic() - comparison.sinceMs >= timeoutMs;
+      if (comparison.askedAtMs === null || nowMs - comparison.askedAtMs >= ASK_AGAIN_MS) {
+        comparison.askedAtMs = nowMs;
+        for (const broker of missing) questions.get(broker)?.push(comparison.name);
+      }
+      const isTimedOut = timeoutMs >= 0 && nowMs - comparison.sinceMs >= timeoutMs;
       const isComplete = missing.length === 0 && waitsFor(state, row).length === 0;
-      if ((isComplete || isTimedOut) && comparison.ends.size > 0) this.#submit(comparison, isTimedOut);
+      if ((isComplete || isTimedOut) && comparison.ends.length > 0) this.#submit(comparison, isTimedOut);
     }
-    for (const [broker, partitions] of questions) {
-      this.#links.send(broker, { type: "queryLogEnds", query: ++this.#query, partitions });
-    }
+    for (const [broker, partitions] of questions) if (partitions.length > 0) this.#ask(broker, partitions);
   }
 
   /** Live replicas whose current process has not answered yet. */
-  #missing(state: State, row: PartitionRow, comparison: Comparison): BrokerId[] {
+  #missing(state: State, row: PartitionRow, { ends }: Comparison): BrokerId[] {
     return row.replicas.filter((broker) => {
       if (!isAlive(state, broker)) return false;
-      return comparison.ends.get(broker)?.brokerEpoch !== state.brokers.get(broker)?.epoch;
+      return ends.find((end) => end.broker === broker)?.brokerEpoch !== state.brokers.get(broker)?.epoch;
     });
   }
 
-  #ask(broker: BrokerId, comparison: Comparison, questions: Map<BrokerId, PartitionName[]>): void {
-    const holder = this.#links.holder(broker);
-    if (holder === null) {
-      comparison.askedAtMs.delete(broker);
-      return;
-    }
-    const nowMs = this.#clock.monotonic();
-    const askedAtMs = comparison.askedAtMs.get(broker);
-    if (askedAtMs !== undefined && nowMs - askedAtMs < ASK_AGAIN_MS) return;
-    comparison.askedAtMs.set(broker, nowMs);
-    const asked = questions.get(broker);
-    if (asked === undefined) questions.set(broker, [comparison.name]);
-    else asked.push(comparison.name);
+  /** A broker without a session is asked when it registers. */
+  #ask(broker: BrokerId, partitions: readonly PartitionName[]): void {
+    this.#links.send(broker, { type: "queryLogEnds", query: ++this.#query, partitions });
   }
 
   #submit(comparison: Comparison, isTimedOut: boolean): void {
     if (comparison.isSubmitted) return;
     comparison.isSubmitted = true;
-    const partition: PartitionEnds = { ...comparison.name, ends: [...comparison.ends.values()] };
+    const partition: PartitionEnds = { ...comparison.name, ends: comparison.ends };
     this.#links.submit({ kind: "logEndsReported", partition, isTimedOut }, () => {
       comparison.isSubmitted = false;
     });

@@ -148,7 +148,7 @@ test("a controller that was blocked recovers when it is told to", async () => {
   await redial(cluster);
   expect(cluster.controller.status().condition).toBe("active");
   expect(cluster.metadata.state.topics.size).toBe(2);
-  expect(cluster.broker(1).registered?.snapshot.topics.length).toBe(2);
+  expect(cluster.broker(1).received.findLast((message) => message.type === "snapshot")?.rows.topics.length).toBe(2);
 });
 
 test("brokers that are all new are not waited for, and another cluster's is refused", async () => {
@@ -173,4 +173,17 @@ test("a second recovery hands out producer ids of its own, though the store was 
   for (const id of [1, 2, 3]) await twice.join(witness(id, again));
   await twice.pass(50);
   expect(twice.metadata.state.nextProducerId).toBeGreaterThan(state.nextProducerId + 1e9);
+});
+
+test("of brokers with the same metadata one is asked for it, and the next if that one stays silent", async () => {
+  const { cluster: lost, told } = await lostCluster();
+  const cluster = await recovering(lost.clock);
+  await cluster.join(Object.assign(witness(1, told), { kept: null }));
+  for (const id of [2, 3]) await cluster.join(witness(id, told));
+  const asked = () => cluster.brokers.map(({ received }) => received.some(({ type }) => type === "queryMetadata"));
+  expect(asked()).toEqual([true, false, false]);
+  await cluster.pass(10_050);
+  expect(asked()).toEqual([true, true, false]);
+  await redial(cluster);
+  expect(cluster.metadata.state.topics.size).toBe(2);
 });

@@ -8,7 +8,7 @@ import {
   type Registration,
   type ToController,
 } from "#contract/control.ts";
-import { isNewer } from "#contract/rows.ts";
+import { isNewer, type MetadataVersion } from "#contract/rows.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { isForeign } from "../machine/history.ts";
 import type { State } from "../machine/state.ts";
@@ -18,6 +18,9 @@ import { Session } from "../sessions/session.ts";
 const PATIENCE_MS = 60_000;
 /** The same when neither the store nor a broker names any broker: the cluster seems to be new. */
 const PATIENCE_OF_NEW_MS = 5000;
+
+/** A broker that has not sent its metadata by then is disconnected, and the next one is asked. */
+const REPORT_MS = 10_000;
 
 /** What the brokers kept of the metadata. */
 export interface Recovery {
@@ -38,7 +41,10 @@ export class MetadataRecovery {
   readonly #ports: { readonly clock: Clock; readonly logger: Logger };
   readonly #state: State;
   readonly #sessions = new Set<Session>();
-  readonly #asked = new Map<Session, Registration>();
+  /** Brokers that may have newer metadata than the newest so far. */
+  readonly #waiting = new Map<Session, Registration>();
+  /** One at a time: most have the same, and each copy may have a hundred thousand rows. */
+  #asked: { readonly session: Session; readonly timer: Timer } | null = null;
   readonly #heard = new Set<BrokerId>();
   readonly #over = Promise.withResolvers<Recovery | null>();
   #clusterId: string;
@@ -70,7 +76,8 @@ export class MetadataRecovery {
       onMessage: (from, message) => this.#onMessage(from, message),
       onClose: (from) => {
         this.#sessions.delete(from);
-        this.#asked.delete(from);
+        this.#waiting.delete(from);
+        this.#goOn(from);
       },
     });
     this.#sessions.add(session);
@@ -82,13 +89,13 @@ export class MetadataRecovery {
 
   #onMessage(session: Session, message: ToController): void {
     if (message.type === "register") return this.#onRegistration(session, message);
-    const registration = this.#asked.get(session);
+    const registration = this.#asked?.session === session ? this.#waiting.get(session) : undefined;
     if (message.type !== "metadataReport" || registration === undefined) return session.break("it was not asked");
-    this.#asked.delete(session);
+    this.#waiting.delete(session);
     const { version, rows } = message;
-    if (isForeign(version, this.#state) && isNewer(version, this.#kept?.version ?? null))
-      this.#kept = { version, rows };
+    if (this.#isNews(version)) this.#kept = { version, rows };
     this.#onHeard(registration);
+    this.#goOn(session);
   }
 
   #onRegistration(session: Session, registration: Registration): void {
@@ -100,11 +107,30 @@ export class MetadataRecovery {
     if (this.#clusterId === "") this.#clusterId = registration.clusterId;
     const told = registration.metadataVersion;
     if (told !== null) this.#toldEpochMax = Math.max(this.#toldEpochMax, told.controllerEpoch);
-    if (told === null || !isForeign(told, this.#state) || !isNewer(told, this.#kept?.version ?? null)) {
-      return this.#onHeard(registration);
+    this.#waiting.set(session, registration);
+    this.#goOn(null);
+  }
+
+  #isNews(version: MetadataVersion | null): boolean {
+    return version !== null && isForeign(version, this.#state) && isNewer(version, this.#kept?.version ?? null);
+  }
+
+  /** Asks the next broker that has news. @param finished  has reported, or has gone. */
+  #goOn(finished: Session | null): void {
+    if (this.#asked?.session === finished) {
+      this.#asked.timer.cancel();
+      this.#asked = null;
     }
-    this.#asked.set(session, registration);
-    session.send({ type: "queryMetadata" });
+    for (const [session, registration] of this.#waiting) {
+      if (this.#isOver) return;
+      if (!this.#isNews(registration.metadataVersion)) {
+        this.#waiting.delete(session);
+        this.#onHeard(registration);
+      } else if (this.#asked === null) {
+        this.#asked = { session, timer: this.#ports.clock.after(REPORT_MS, () => session.break("it did not report")) };
+        session.send({ type: "queryMetadata" });
+      }
+    }
   }
 
   #refusalOf({ contractVersion, clusterId, brokerId }: Registration): Pick<Refused, "code" | "reason"> | null {
@@ -120,7 +146,7 @@ export class MetadataRecovery {
     const isNews = !this.#heard.has(brokerId);
     this.#heard.add(brokerId);
     const isNew = this.#kept === null && this.#state.brokers.size === 0;
-    if (!isNew && this.#asked.size === 0 && this.missing().length === 0) return this.#end(this.#found());
+    if (!isNew && this.#waiting.size === 0 && this.missing().length === 0) return this.#end(this.#found());
     // Waiting brokers reconnect again and again. Only a broker's first report restarts the wait.
     if (isNews) this.#beginPatience();
   }
@@ -143,6 +169,7 @@ export class MetadataRecovery {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#patience?.cancel();
+    this.#asked?.timer.cancel();
     this.#over.resolve(found);
     // The brokers reconnect, and then register.
     for (const session of [...this.#sessions]) session.break("the metadata is recovered");

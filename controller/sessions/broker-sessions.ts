@@ -5,6 +5,7 @@ import type {
   AdminRequest,
   AdminResponse,
   CopyProgress,
+  Delta,
   IsrProposal,
   Refused,
   Registration,
@@ -14,17 +15,20 @@ import type {
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
+import type { Change } from "../machine/changes.ts";
 import type { Answer } from "../machine/decision.ts";
 import { isForeign } from "../machine/history.ts";
 import { movesAwayFrom } from "../machine/leader-moves.ts";
-import { type BrokerRecord, snapshotRows } from "../machine/state.ts";
+import type { BrokerRecord } from "../machine/state.ts";
 import type { HandOvers } from "../moves/hand-overs.ts";
 import type { LogComparison } from "../recovery/log-comparison.ts";
 import type { FailureDetector } from "./failure-detector.ts";
+import type { MetadataFeed } from "./metadata-feed.ts";
 import { Session, type SessionHolder } from "./session.ts";
 
 export interface BrokerSessionsOptions {
   readonly queue: DecisionQueue;
+  readonly feed: MetadataFeed;
   readonly detector: FailureDetector;
   readonly handOvers: HandOvers;
   readonly comparison: LogComparison;
@@ -72,6 +76,16 @@ export class BrokerSessions {
     for (const session of this.#sessions.values()) session.sendLine(line);
   }
 
+  /** Tells every broker of a commit. */
+  publish(delta: Delta, changes: readonly Change[]): void {
+    this.#options.feed.publish(delta, changes, this.#sessions.values());
+  }
+
+  /** Brokers that have a session, or wait for the answer to their registration. */
+  present(): Set<BrokerId> {
+    return new Set([...this.#open].flatMap(({ registration }) => registration?.brokerId ?? []));
+  }
+
   /** Ends a broker's session: it may register again. */
   end(broker: BrokerId, reason: string): void {
     const session = this.#sessions.get(broker);
@@ -81,6 +95,7 @@ export class BrokerSessions {
   }
 
   stop(): void {
+    this.#options.feed.stop();
     this.#sessions.clear();
     for (const session of this.#open) session.break("the controller ends");
     this.#open.clear();
@@ -90,10 +105,14 @@ export class BrokerSessions {
     const session = new Session(stream, {
       onMessage: (from, message) => this.#onMessage(from, message),
       onClose: (from, reason) => this.#onClose(from, reason),
+      // A broker sends no heartbeats before it has its whole snapshot.
+      onProgress: ({ holder }) => {
+        if (holder !== null) this.#options.detector.heard(holder);
+      },
     });
     this.#open.add(session);
     this.#clock.after(REGISTER_TIMEOUT_MS, () => {
-      if (!session.hasAskedToRegister) session.break("it did not register");
+      if (session.registration === null) session.break("it did not register");
     });
   }
 
@@ -117,13 +136,14 @@ export class BrokerSessions {
 
   #onMessage(session: Session, message: ToController): void {
     if (message.type === "register") {
-      if (session.hasAskedToRegister) return session.break("it registered twice");
-      session.hasAskedToRegister = true;
+      if (session.registration !== null) return session.break("it registered twice");
+      session.registration = message;
+      this.#options.detector.heard({ broker: message.brokerId, incarnation: message.incarnation });
       void this.#register(session, message);
       return;
     }
     if (session.holder === null) return session.break("it is not registered");
-    this.#options.detector.heard(session.holder.broker);
+    this.#options.detector.heard(session.holder);
     this.#act(session, session.holder, message);
   }
 
@@ -190,8 +210,12 @@ export class BrokerSessions {
     if (refusal !== null) return this.#refuse(session, refusal);
     // Hand-overs of its last session are void: the broker gave them up when that session ended.
     this.#options.handOvers.onSessionLost(registration.brokerId);
-    this.#options.queue.submit({ kind: "brokerRegistered", registration }, (answer) => {
+    const { queue } = this.#options;
+    const before = queue.state.brokers.get(registration.brokerId);
+    queue.submit({ kind: "brokerRegistered", registration }, (answer) => {
       this.#onRegistered(session, registration, answer);
+      // After a takeover all brokers register as they were, and nothing follows from that.
+      if (queue.state.brokers.get(registration.brokerId) !== before) queue.review();
     });
   }
 
@@ -205,7 +229,7 @@ export class BrokerSessions {
     }
     if (answer.kind === "registrationRefused") return this.#refuse(session, answer);
     if (answer.kind !== "registered") return;
-    const { queue, detector, comparison, sessionTimeoutMs } = this.#options;
+    const { queue, feed, detector, comparison, sessionTimeoutMs } = this.#options;
     const { brokerId: broker, incarnation, http } = registration;
     const record = queue.state.brokers.get(broker);
     if (record?.incarnation !== incarnation || record.isFenced) {
@@ -216,18 +240,17 @@ export class BrokerSessions {
     this.#sessions.set(broker, session);
     detector.connected({ broker, incarnation, http });
     const { state } = queue;
-    session.send({
+    const registered = {
       type: "registered",
       clusterId: state.clusterId,
       controllerEpoch: state.version.controllerEpoch,
       brokerEpoch: answer.brokerEpoch,
       sessionTimeoutMs,
       version: state.version,
-      snapshot: snapshotRows(state),
-    });
+    } as const;
+    feed.welcome(session, registered, { state, told: registration });
     this.#logger.info("broker registered", { broker, incarnation, brokerEpoch: answer.brokerEpoch });
     comparison.onRegistered(broker);
-    queue.submit({ kind: "circumstancesChanged" });
   }
 
   #refuse(session: Session, { code, reason }: { code: Refused["code"]; reason: string }): void {

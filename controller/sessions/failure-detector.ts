@@ -1,11 +1,22 @@
 import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
 import type { BrokerId, Incarnation } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { Patience } from "#base/patience.ts";
 import type { Address, Network } from "#ports/network.ts";
-import { expiryOf, isRefusalTrusted, type ProbeVerdict, verdictOf, type Watched } from "./suspicion.ts";
+import {
+  expiryOf,
+  isSilenceTrusted,
+  isRefusalTrusted,
+  type ProbeVerdict,
+  verdictOf,
+  type Watched,
+} from "./suspicion.ts";
 
 type Entry = { -readonly [K in keyof Watched]: Watched[K] } & {
   readonly http: Address;
+  readonly patience: Patience;
+  /** Until then an answer to a probe counts as a heartbeat. */
+  excusedUntilMs: number;
   isProbing: boolean;
   /** It was reported as lost; the commit is under way. */
   isCondemned: boolean;
@@ -18,9 +29,15 @@ export interface LostBroker {
 }
 
 const TICK_MS = 250;
-/** A tick this late means that this process was paused, and has yet to read what brokers sent in that time. */
+/** A tick that is later means that this process was busy or paused, and has yet to read what brokers sent. */
+const LATE_MS = 50;
+/** After a pause this long, probes that were under way say nothing. */
 const STANDSTILL_MS = 1000;
+/** After a takeover all brokers dial. One that answers probes has so many more session time-outs to register. */
+const EXCUSED_TIMEOUTS = 3;
 const PROBE_TIMEOUT_MS = 300;
+/** A probe may have to wait for the TLS handshakes of the others that are under way. */
+const HANDSHAKE_MS = 10;
 const SECOND_PROBE_MS = 50;
 /** Probes that follow a broken stream quickly, whatever the answers. */
 const QUICK_PROBES = 3;
@@ -41,6 +58,7 @@ export class FailureDetector {
   #ticker: Timer | null = null;
   #tickedAtMs = 0;
   #isJudging = false;
+  #probeCount = 0;
 
   constructor(
     ports: { clock: Clock; network: Network; logger: Logger },
@@ -69,7 +87,15 @@ export class FailureDetector {
     const nowMs = this.#clock.monotonic();
     const entry = this.#watch(process, nowMs);
     entry.brokenAtMs = nowMs;
-    void this.#probeWhileBroken(entry);
+    entry.excusedUntilMs = nowMs + EXCUSED_TIMEOUTS * this.#sessionTimeoutMs;
+  }
+
+  /** It was told of this controller. Unless the same process has answered, probes find out what has become of it. */
+  announced(told: { broker: BrokerId; incarnation: Incarnation; hasAnswered: boolean }): void {
+    const entry = this.#entries.get(told.broker);
+    if (entry?.incarnation !== told.incarnation || !this.#isBroken(entry)) return;
+    if (told.hasAnswered) this.#onAnswer(entry);
+    else void this.#probeWhileBroken(entry);
   }
 
   /** It registered on a stream. */
@@ -77,9 +103,9 @@ export class FailureDetector {
     this.#watch(process, this.#clock.monotonic());
   }
 
-  heard(broker: BrokerId): void {
+  heard({ broker, incarnation }: { broker: BrokerId; incarnation: Incarnation }): void {
     const entry = this.#entries.get(broker);
-    if (entry !== undefined) entry.heardAtMs = this.#clock.monotonic();
+    if (entry?.incarnation === incarnation) entry.heardAtMs = this.#clock.monotonic();
   }
 
   /** Its stream broke. */
@@ -115,8 +141,16 @@ export class FailureDetector {
   }
 
   /** Asks the process that the registry names whether it lives. */
-  async standing(process: { incarnation: Incarnation; http: Address }): Promise<ProbeVerdict> {
-    const result = await this.#network.probe(process.http, { timeoutMs: PROBE_TIMEOUT_MS });
+  async standing(
+    process: { incarnation: Incarnation; http: Address },
+    patience = new Patience(this.#clock),
+  ): Promise<ProbeVerdict> {
+    this.#probeCount++;
+    // Those that begin in the same turn count, too.
+    await Promise.resolve();
+    const timeoutMs = PROBE_TIMEOUT_MS + HANDSHAKE_MS * (this.#probeCount - 1);
+    const result = await patience.attempt(timeoutMs, (limit) => this.#network.probe(process.http, limit));
+    this.#probeCount--;
     return verdictOf(result, process.incarnation);
   }
 
@@ -126,14 +160,21 @@ export class FailureDetector {
       broker,
       incarnation,
       http,
+      patience: new Patience(this.#clock),
       heardAtMs: nowMs,
       brokenAtMs: null,
       hasAnswered: false,
+      excusedUntilMs: nowMs,
       isProbing: false,
       isCondemned: false,
     };
     this.#entries.set(broker, entry);
     return entry;
+  }
+
+  #onAnswer(entry: Entry): void {
+    entry.hasAnswered = true;
+    if (this.#clock.monotonic() < entry.excusedUntilMs) this.heard(entry);
   }
 
   #isBroken(entry: Entry): boolean {
@@ -147,9 +188,10 @@ export class FailureDetector {
     // A process that was just killed may still take the first connection and drop it: that is no refusal yet.
     let probes = 0;
     while (this.#isBroken(entry)) {
-      const verdict = await this.standing(entry);
+      const verdict = await this.standing(entry, entry.patience);
       if (!this.#isBroken(entry)) break;
-      entry.hasAnswered = verdict === "alive";
+      if (verdict === "alive") this.#onAnswer(entry);
+      else entry.hasAnswered = false;
       refusals = verdict === "refused" ? refusals + 1 : 0;
       if (verdict === "dead") return this.#condemn([entry], "another process answers at its address");
       if (refusals >= 2 && isRefusalTrusted(entry, [...this.#entries.values()])) {
@@ -157,7 +199,10 @@ export class FailureDetector {
       }
       probes++;
       const isSoon = refusals === 1 || (verdict !== "alive" && probes <= QUICK_PROBES);
-      await sleep(this.#clock, isSoon ? SECOND_PROBE_MS : FURTHER_PROBES_MS);
+      // Probes of many living brokers must leave time for their registrations.
+      const spacedMs = Math.min(2 * HANDSHAKE_MS * this.#entries.size, this.#sessionTimeoutMs / 3);
+      const restMs = Math.max(FURTHER_PROBES_MS, entry.hasAnswered ? spacedMs : 0);
+      await sleep(this.#clock, isSoon ? SECOND_PROBE_MS : restMs);
     }
     entry.isProbing = false;
   }
@@ -173,15 +218,18 @@ export class FailureDetector {
     this.#tickedAtMs = nowMs;
     if (passedMs >= STANDSTILL_MS) {
       this.#logger.warn("the controller stood still; sessions are extended", { forMs: passedMs });
-      for (const entry of this.#entries.values()) entry.heardAtMs += passedMs;
-      return;
+    }
+    if (passedMs > TICK_MS + LATE_MS) {
+      for (const entry of this.#entries.values())
+        entry.heardAtMs = Math.min(nowMs, entry.heardAtMs + passedMs - TICK_MS);
     }
     if (!this.#isJudging && this.#expiry().expired.length > 0) void this.#judge();
   }
 
   #expiry(): { expired: Entry[]; doubtful: Entry[] } {
     const all = [...this.#entries.values()].filter((entry) => !entry.isCondemned);
-    const at = { nowMs: this.#clock.monotonic(), sessionTimeoutMs: this.#sessionTimeoutMs };
+    // This process may have stood still since the last tick.
+    const at = { nowMs: this.#tickedAtMs, sessionTimeoutMs: this.#sessionTimeoutMs };
     return expiryOf(all, at) as { expired: Entry[]; doubtful: Entry[] };
   }
 
@@ -190,13 +238,19 @@ export class FailureDetector {
    */
   async #judge(): Promise<void> {
     this.#isJudging = true;
-    const { doubtful } = this.#expiry();
-    const verdicts = await Promise.all(doubtful.map((entry) => this.standing(entry)));
+    const before = this.#expiry();
+    const isTrusted = isSilenceTrusted(before, this.#entries.size);
+    const probed = isTrusted ? before.doubtful : [...before.doubtful, ...before.expired];
+    const verdicts = await Promise.all(
+      probed.map((entry) => this.standing(entry, isTrusted ? undefined : entry.patience)),
+    );
     this.#isJudging = false;
-    // It stood still meanwhile: the next tick extends all sessions before anybody is judged.
+    // It stood still meanwhile, and the answers may be waiting to be read.
     if (this.#clock.monotonic() - this.#tickedAtMs >= STANDSTILL_MS) return;
-    const { expired, doubtful: still } = this.#expiry();
-    const unanswered = doubtful.filter((entry, index) => still.includes(entry) && verdicts[index] !== "alive");
+    const alive = probed.filter((_, index) => verdicts[index] === "alive");
+    if (!isTrusted) for (const entry of alive) this.heard(entry);
+    const { expired, doubtful } = this.#expiry();
+    const unanswered = doubtful.filter((entry) => probed.includes(entry) && !alive.includes(entry));
     const lost = [...expired, ...unanswered];
     if (expired.length > 0) this.#condemn(lost, "its session timed out");
   }

@@ -63,7 +63,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   alterConfigs: object({
     resources: list(
       object({
-        kind: oneOf("topic", "broker"),
+        kind: oneOf("topic", "broker", "group"),
         name: text,
         changes: list(
           object({ key: text, operation: oneOf("set", "delete", "append", "subtract"), value: nullable(text) }),
@@ -87,7 +87,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   rebalance: object({}),
   setReplicationFactor: object({ topic: text, replicationFactor: int32 }),
   removeBroker: object({ broker: whole(0) }),
-  setRacks: object({ racks: list(object({ broker: whole(0), rack: nullable(text) })) }),
+  setRacks: object({ racks: list(object({ broker: whole(0), rack: nullable(text), node: optional(text) })) }),
   ownTopics: object({ topics: list(object({ topicId, owner: nullable(topicOwner) })) }),
   alterUsers: object({
     changes: list(object({ user: text, mechanism: oneOf(...scramMechanismNames), verifier: nullable(verifier) })),
@@ -142,6 +142,8 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     hasIoErrorMark: flag,
     damaged: list(object(partitionName)),
     metadataVersion: nullable(metadataVersion),
+    metadataWriter: optional(text),
+    abilities: optional(list(text)),
   }),
   heartbeat: object({
     brokerEpoch: whole(-1),

@@ -1,12 +1,16 @@
 import { isTidemarkError } from "#base/errors.ts";
 import type { BrokerEpoch, BrokerId, Incarnation } from "#base/ids.ts";
 import { encodeLine, LineDecoder } from "#base/json-lines.ts";
-import { CONTROL_LINE_BYTES_MAX, type ToBroker, type ToController } from "#contract/control.ts";
+import { CONTROL_LINE_BYTES_MAX, type Registration, type ToBroker, type ToController } from "#contract/control.ts";
+import { PIECES_FEATURE } from "#contract/features.ts";
+import { PieceJoiner } from "#contract/row-pieces.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { parseToController } from "./parse-messages.ts";
 
 /** A broker that does not read its stream is disconnected before it fills the controller's memory. */
-const PENDING_BYTES_MAX = 256 * 1024 * 1024;
+const WAITING_BYTES_MAX = 128 * 1024 * 1024;
+/** The stream is given no more while so much is pending in it: TLS makes a copy for each broker. */
+const PENDING_BYTES_MAX = 64 * 1024;
 
 /** Which broker a stream belongs to, once its registration was committed. */
 export interface SessionHolder {
@@ -18,6 +22,8 @@ export interface SessionHolder {
 export interface SessionHandlers {
   onMessage(session: Session, message: ToController): void;
   onClose(session: Session, reason: string): void;
+  /** The broker has taken a part of what waits for it. */
+  onProgress?(session: Session): void;
 }
 
 /** One broker's control stream: newline-delimited JSON in both directions. */
@@ -26,7 +32,11 @@ export class Session {
   readonly #handlers: SessionHandlers;
   /** null until the registration was committed. */
   holder: SessionHolder | null = null;
-  hasAskedToRegister = false;
+  /** Null until it has asked to register. */
+  registration: Registration | null = null;
+  readonly #joiner = new PieceJoiner();
+  readonly #waiting: { readonly chunks: Iterator<Uint8Array>; readonly sizeBytes: number }[] = [];
+  #waitingBytes = 0;
   #isOpen = true;
   #reason = "the stream broke";
 
@@ -35,7 +45,12 @@ export class Session {
     this.#handlers = handlers;
     const decoder = new LineDecoder(CONTROL_LINE_BYTES_MAX);
     stream.onData = (chunk) => this.#receive(decoder, chunk);
+    stream.onDrain = () => {
+      if (this.#waiting.length > 0) handlers.onProgress?.(this);
+      this.#pump();
+    };
     stream.onClose = () => {
+      this.#waiting.length = 0;
       this.#isOpen = false;
       handlers.onClose(this, this.#reason);
     };
@@ -49,22 +64,29 @@ export class Session {
     return this.#stream.remote;
   }
 
+  get readsPieces(): boolean {
+    return this.#stream.features.has(PIECES_FEATURE);
+  }
+
   send(message: ToBroker): void {
     this.sendLine(encodeLine(message));
   }
 
-  /** Several messages in as few packets as possible. */
-  sendAll(messages: readonly ToBroker[]): void {
-    this.#stream.cork();
-    for (const message of messages) this.send(message);
-    this.#stream.uncork();
-  }
-
   /** The same bytes may go to many. */
   sendLine(line: Uint8Array): void {
+    this.sendChunks([line], line.length);
+  }
+
+  /**
+   * Takes each chunk when the broker has read those before it.
+   * @param sizeBytes  counts as the broker's backlog until the last chunk is taken.
+   */
+  sendChunks(chunks: Iterable<Uint8Array>, sizeBytes: number): void {
     if (!this.#isOpen) return;
-    this.#stream.write(line);
-    if (this.#stream.pendingBytes > PENDING_BYTES_MAX) this.break("it does not read");
+    this.#waiting.push({ chunks: chunks[Symbol.iterator](), sizeBytes });
+    this.#waitingBytes += sizeBytes;
+    this.#pump();
+    if (this.#waitingBytes > WAITING_BYTES_MAX) this.break("it does not read");
   }
 
   /** Sends what is pending, then closes. */
@@ -79,17 +101,24 @@ export class Session {
     this.#stream.destroy();
   }
 
+  #pump(): void {
+    while (this.#isOpen && this.#waiting.length > 0 && this.#stream.pendingBytes <= PENDING_BYTES_MAX) {
+      const next = this.#waiting[0]!.chunks.next();
+      if (next.done === true) this.#waitingBytes -= this.#waiting.shift()!.sizeBytes;
+      else this.#stream.write(next.value);
+    }
+  }
+
   #receive(decoder: LineDecoder, chunk: Uint8Array): void {
-    let values: unknown[];
+    let messages: (ToController | null)[];
     try {
-      values = decoder.push(chunk);
+      messages = this.#joiner.push(decoder.push(chunk), parseToController);
     } catch (error) {
       this.break(isTidemarkError(error) ? error.message : String(error));
       return;
     }
-    for (const value of values) {
+    for (const message of messages) {
       if (!this.#isOpen) return;
-      const message = parseToController(value);
       if (message === null) return this.break("it sent a message that is not of the contract");
       this.#handlers.onMessage(this, message);
     }

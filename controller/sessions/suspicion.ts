@@ -52,3 +52,10 @@ export function expiryOf(all: readonly Watched[], at: { nowMs: number; sessionTi
   const doubtful = all.filter((one) => !expired.includes(one) && silenceMs(one) > at.sessionTimeoutMs / 2);
   return { expired, doubtful: expired.length === 0 ? [] : doubtful };
 }
+
+/**
+ * Whether silence alone ends these sessions. It does not when most brokers are silent: then heartbeats are more likely
+ * held up on the controller's side, and a broker that answers a probe keeps its session.
+ */
+export const isSilenceTrusted = ({ expired, doubtful }: Expiry, watchedCount: number): boolean =>
+  (expired.length + doubtful.length) * 2 <= watchedCount;

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
+import { nodeClock } from "#adapters/node-clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
-import { controllerEpoch } from "#base/ids.ts";
+import { controllerEpoch, topicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
@@ -8,7 +9,7 @@ import { MemoryDisk } from "../../broker/storage/testing/memory-disk.ts";
 import type { Change } from "../machine/changes.ts";
 import { FileStore } from "./file-store.ts";
 import type { CommitOutcome, MetadataStore } from "./metadata-store.ts";
-import { encodeRecord } from "./record.ts";
+import { encodeRecord } from "#base/checked-record.ts";
 
 const version = (sequence: number): MetadataVersion => ({ controllerEpoch: controllerEpoch(1), sequence });
 const FIRST: MetadataVersion = { controllerEpoch: controllerEpoch(0), sequence: 0 };
@@ -29,7 +30,7 @@ async function commit(store: MetadataStore, sequence: number): Promise<CommitOut
 
 async function filled(count: number): Promise<{ disk: MemoryDisk; ends: number[] }> {
   const disk = new MemoryDisk();
-  const store = new FileStore({ disk, logger: silent });
+  const store = new FileStore({ disk, clock: nodeClock, logger: silent });
   await store.load();
   const ends = [0];
   for (let sequence = 1; sequence <= count; sequence++) {
@@ -40,7 +41,7 @@ async function filled(count: number): Promise<{ disk: MemoryDisk; ends: number[]
   return { disk, ends };
 }
 
-const loadedFrom = (disk: MemoryDisk) => new FileStore({ disk, logger: silent }).load();
+const loadedFrom = (disk: MemoryDisk) => new FileStore({ disk, clock: nodeClock, logger: silent }).load();
 
 async function codeOf(promise: Promise<unknown>): Promise<string> {
   try {
@@ -82,7 +83,7 @@ describe("file store", () => {
 
   test("a write that expects another version changes nothing", async () => {
     const disk = new MemoryDisk();
-    const store = new FileStore({ disk, logger: silent });
+    const store = new FileStore({ disk, clock: nodeClock, logger: silent });
     await store.load();
     expect(await commit(store, 1)).toBe("committed");
     expect(await commit(store, 1)).toBe("conflict");
@@ -123,7 +124,7 @@ describe("file store", () => {
 
   test("a damaged snapshot is not taken for none", async () => {
     const disk = new MemoryDisk();
-    const store = new FileStore({ disk, logger: silent }, { journalBytesMin: 100 });
+    const store = new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin: 100 });
     await store.load();
     for (let sequence = 1; sequence <= 5; sequence++) await commit(store, sequence);
     await store.close();
@@ -144,7 +145,7 @@ describe("file store", () => {
       };
       let committed = 0;
       try {
-        const store = new FileStore({ disk, logger: silent }, { journalBytesMin: 2000 });
+        const store = new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin: 2000 });
         await store.load();
         for (let sequence = 1; sequence <= 12; sequence++) {
           await commit(store, sequence);
@@ -165,7 +166,7 @@ describe("file store", () => {
 
   test("a full disk leaves the outcome open, and the same write lands once there is space", async () => {
     const disk = new MemoryDisk();
-    const store = new FileStore({ disk, logger: silent });
+    const store = new FileStore({ disk, clock: nodeClock, logger: silent });
     await store.load();
     await commit(store, 1);
     disk.capacityBytes = disk.contentOf("journal")!.length + 10;
@@ -178,7 +179,7 @@ describe("file store", () => {
 
   test("a failed sync is not tried again: the process must end", async () => {
     const disk = new MemoryDisk();
-    const store = new FileStore({ disk, logger: silent });
+    const store = new FileStore({ disk, clock: nodeClock, logger: silent });
     await store.load();
     disk.failNextSync = true;
     expect(await codeOf(commit(store, 1))).toBe("DISK_FAILED");
@@ -195,7 +196,7 @@ describe("the format of what is stored", () => {
 
   test("is the first release's until there is a user, and then one that it refuses", async () => {
     const disk = new MemoryDisk();
-    const store = new FileStore({ disk, logger: silent }, { journalBytesMin: 0 });
+    const store = new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin: 0 });
     await store.load();
     await commit(store, 1);
     await store.commit({ expected: version(1), version: version(2), writer: "w", changes: [withUser] });
@@ -209,7 +210,7 @@ describe("the format of what is stored", () => {
 
   test("is a later one with quotas, which a release that knows only users refuses", async () => {
     const disk = new MemoryDisk();
-    const store = new FileStore({ disk, logger: silent }, { journalBytesMin: 0 });
+    const store = new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin: 0 });
     await store.load();
     const row = { entity: { user: null }, values: { producer_byte_rate: 5 } };
     const changes: Change[] = [{ kind: "quotas", rows: [row] }];
@@ -221,8 +222,35 @@ describe("the format of what is stored", () => {
     expect((await loadedFrom(disk)).state.quotas).toEqual([row]);
   });
 
+  test("is a later one once there are transactions, which no earlier release may lead", async () => {
+    const disk = new MemoryDisk();
+    const store = new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin: 0 });
+    await store.load();
+    const row = { topicId: topicId("1".repeat(32)), name: "__transaction_state", config: {}, partitionCount: 50 };
+    const changes: Change[] = [{ kind: "topic", row }];
+    await store.commit({ expected: FIRST, version: version(1), writer: "w", changes });
+    expect(formatsIn(disk, "journal")).toEqual(['"format":4']);
+    for (let sequence = 2; sequence < 20; sequence++) await commit(store, sequence);
+    await store.close();
+    expect(formatsIn(disk, "snapshot")).toEqual(['"format":4']);
+  });
+
+  test("is a later one with settings of groups", async () => {
+    const disk = new MemoryDisk();
+    const store = new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin: 0 });
+    await store.load();
+    const row = { group: "g", config: { "consumer.session.timeout.ms": "50000" } };
+    const changes: Change[] = [{ kind: "groupConfigs", rows: [row] }];
+    await store.commit({ expected: FIRST, version: version(1), writer: "w", changes });
+    expect(formatsIn(disk, "journal")).toEqual(['"format":5']);
+    for (let sequence = 2; sequence < 20; sequence++) await commit(store, sequence);
+    await store.close();
+    expect(formatsIn(disk, "snapshot")).toEqual(['"format":5']);
+    expect((await loadedFrom(disk)).state.groupConfigs).toEqual([row]);
+  });
+
   test("that no release knows yet is refused in one line", async () => {
-    const disk = await journalOf(encodeRecord(1, { format: 4, version: version(1), writer: "w", changes: [] }));
-    await expect(loadedFrom(disk)).rejects.toThrow(/format 4.*use the version that wrote it/);
+    const disk = await journalOf(encodeRecord(1, { format: 6, version: version(1), writer: "w", changes: [] }));
+    await expect(loadedFrom(disk)).rejects.toThrow(/format 6.*use the version that wrote it/);
   });
 });

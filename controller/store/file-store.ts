@@ -1,10 +1,13 @@
+import { encodeRecord, HEADER_BYTES, headerOf, readRecord } from "#base/checked-record.ts";
+import { type Clock, nextTurn } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { jsonPieces } from "#base/json-pieces.ts";
 import type { Logger } from "#base/logging.ts";
-import { isSameVersion } from "#contract/rows.ts";
+import { compactRow } from "#contract/packed-partitions.ts";
+import { isSameVersion, type PartitionRow } from "#contract/rows.ts";
 import type { Disk, DiskFile } from "#ports/disk.ts";
 import { replaceFile } from "#ports/disk.ts";
 import { apply } from "../machine/apply.ts";
-import type { Change } from "../machine/changes.ts";
 import {
   EMPTY_STORED_STATE,
   FIRST_VERSION,
@@ -12,22 +15,22 @@ import {
   type StoredState,
   stateOf,
   storedOf,
+  wholeRow,
 } from "../machine/state.ts";
 import { formatOfChanges, formatOfState, isKnownFormat } from "../machine/stored-format.ts";
-import type { CommitOutcome, Loaded, MetadataStore, StoreWrite, Written } from "./metadata-store.ts";
-import { encodeRecord, readRecord } from "./record.ts";
+import type { Commit, CommitOutcome, Loaded, MetadataStore, StoreWrite, Written } from "./metadata-store.ts";
 
 const JOURNAL = "journal";
 const SNAPSHOT = "snapshot";
 /** They have the verifiers of passwords: only their owner may read them. */
 export const STORE_FILES: readonly string[] = [JOURNAL, SNAPSHOT];
-/** A journal this long, and this many times as long as the snapshot, is replaced by a new snapshot. */
+/** A journal this long, and longer than the snapshot, is replaced by a new snapshot. */
 const JOURNAL_BYTES_MIN_DEFAULT = 1024 * 1024;
-const JOURNAL_FACTOR = 4;
+/** Changes of the last commits that `load` hands out. */
+const RECENT_CHANGES_MAX = 20_000;
 
-interface StoredCommit extends Written {
+interface StoredCommit extends Commit {
   readonly format: number;
-  readonly changes: readonly Change[];
 }
 
 interface StoredSnapshot extends Written {
@@ -42,6 +45,7 @@ interface StoredSnapshot extends Written {
  */
 export class FileStore implements MetadataStore {
   readonly #disk: Disk;
+  readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #journalBytesMin: number;
   #journal: DiskFile | null = null;
@@ -54,17 +58,24 @@ export class FileStore implements MetadataStore {
   #compaction: Promise<void> = Promise.resolve();
   #isFull = false;
 
-  constructor(ports: { disk: Disk; logger: Logger }, options: { journalBytesMin?: number } = {}) {
+  constructor(ports: { disk: Disk; clock: Clock; logger: Logger }, options: { journalBytesMin?: number } = {}) {
     this.#journalBytesMin = options.journalBytesMin ?? JOURNAL_BYTES_MIN_DEFAULT;
     this.#disk = ports.disk;
+    this.#clock = ports.clock;
     this.#logger = ports.logger;
   }
 
   async load(): Promise<Loaded> {
     await this.#compaction;
     await this.#readSnapshot();
-    await this.#openJournal();
-    return { version: this.#state.version, writer: this.#writer, state: storedOf(this.#state) };
+    const recent: Commit[] = [{ ...(await this.newest()), changes: [] }];
+    let changeCount = 0;
+    await this.#openJournal((commit) => {
+      recent.push(commit);
+      changeCount += commit.changes.length;
+      while (changeCount > RECENT_CHANGES_MAX && recent.length > 1) changeCount -= recent.shift()!.changes.length;
+    });
+    return { ...(await this.newest()), state: storedOf(this.#state), recent };
   }
 
   async newest(): Promise<Written> {
@@ -84,7 +95,7 @@ export class FileStore implements MetadataStore {
     this.#number++;
     this.#state = apply(this.#state, changes, version);
     this.#writer = writer;
-    const bound = Math.max(this.#journalBytesMin, JOURNAL_FACTOR * this.#snapshotBytes);
+    const bound = Math.max(this.#journalBytesMin, this.#snapshotBytes);
     if (this.#end > bound) {
       this.#compaction = this.#compact();
       // Its failure meets the next commit.
@@ -125,12 +136,12 @@ export class FileStore implements MetadataStore {
     const { format, version, writer, state } = read.value as StoredSnapshot;
     checkFormat(SNAPSHOT, format);
     this.#number = read.number;
-    this.#state = stateOf(state, version, {});
+    this.#state = stateOf({ ...state, partitions: state.partitions.map(held) }, version, {});
     this.#writer = writer;
     this.#snapshotBytes = file.length;
   }
 
-  async #openJournal(): Promise<void> {
+  async #openJournal(onCommit: (commit: Commit) => void): Promise<void> {
     await this.#disk.remove(`${SNAPSHOT}.tmp`);
     await this.#disk.remove(`${JOURNAL}.tmp`);
     const journal = await this.#disk.open(JOURNAL, { create: true });
@@ -139,7 +150,7 @@ export class FileStore implements MetadataStore {
     const content = new Uint8Array(journal.sizeBytes);
     const readBytes = await journal.read(content, 0);
     if (readBytes !== content.length) throw corrupt(JOURNAL, "it ends before its size");
-    const end = this.#replay(content);
+    const end = this.#replay(content, onCommit);
     if (end < content.length) {
       this.#logger.info("an unfinished write at the end of the metadata journal is dropped", {
         bytes: content.length - end,
@@ -152,7 +163,7 @@ export class FileStore implements MetadataStore {
   }
 
   /** @returns the position after the last whole record. */
-  #replay(content: Uint8Array): number {
+  #replay(content: Uint8Array, onCommit: (commit: Commit) => void): number {
     let at = 0;
     let number: number | null = null;
     while (at < content.length) {
@@ -162,17 +173,21 @@ export class FileStore implements MetadataStore {
       const isNext: boolean = number === null ? read.number <= this.#number + 1 : read.number === number + 1;
       if (!isNext) throw corrupt(JOURNAL, `record ${read.number} does not follow at byte ${at}`);
       number = read.number;
-      if (number === this.#number + 1) this.#adopt(read.value as StoredCommit, number);
+      if (number === this.#number + 1) onCommit(this.#adopt(read.value as StoredCommit, number));
       at = read.end;
     }
     return at;
   }
 
-  #adopt({ format, version, writer, changes }: StoredCommit, number: number): void {
+  #adopt({ format, version, writer, changes: stored }: StoredCommit, number: number): Commit {
     checkFormat(JOURNAL, format);
+    const changes = stored.map((change) =>
+      change.kind === "partition" ? { ...change, row: held(change.row) } : change,
+    );
     this.#state = apply(this.#state, changes, version);
     this.#writer = writer;
     this.#number = number;
+    return { version, writer, changes };
   }
 
   async #compact(): Promise<void> {
@@ -183,9 +198,13 @@ export class FileStore implements MetadataStore {
       writer: this.#writer,
       state: storedOf(this.#state),
     };
-    const record = encodeRecord(this.#number, stored);
+    const payload: Uint8Array[] = [];
+    for (const piece of jsonPieces(stored)) {
+      payload.push(Buffer.from(piece));
+      await nextTurn(this.#clock);
+    }
     try {
-      await replaceFile(this.#disk, SNAPSHOT, record);
+      await replaceFile(this.#disk, SNAPSHOT, [headerOf(this.#number, payload), ...payload]);
       await replaceFile(this.#disk, JOURNAL, new Uint8Array());
     } catch (error) {
       if (!isTidemarkError(error) || error.code !== "DISK_FULL") throw error;
@@ -195,10 +214,12 @@ export class FileStore implements MetadataStore {
     const old = this.#journal;
     this.#journal = await this.#disk.open(JOURNAL);
     this.#end = 0;
-    this.#snapshotBytes = record.length;
+    this.#snapshotBytes = payload.reduce((sum, piece) => sum + piece.length, HEADER_BYTES);
     await old?.close();
   }
 }
+
+const held = (row: PartitionRow): PartitionRow => compactRow(wholeRow(row));
 
 const corrupt = (file: string, reason: string): TidemarkError =>
   new TidemarkError(

@@ -9,17 +9,31 @@ export interface Written {
   readonly writer: string;
 }
 
+export interface Commit extends Written {
+  /** Applied in this order. */
+  readonly changes: readonly Change[];
+}
+
 /** What a store holds. */
 export interface Loaded extends Written {
   readonly state: StoredState;
+  /**
+   * The last commits without a gap, the oldest first, as far as the store has them. A broker that knows one of their
+   * versions needs only what the later ones changed. So the changes of the first one may be left out.
+   */
+  readonly recent?: readonly Commit[];
+  /** Of a takeover that has begun and not ended. Its controller may still write, so the next one takes a higher one. */
+  readonly claimedEpoch?: number | undefined;
 }
 
+/** The highest controller epoch that has been used in a store. */
+export const usedEpochOf = ({ version, claimedEpoch = 0 }: Loaded): number =>
+  Math.max(version.controllerEpoch, claimedEpoch);
+
 /** One commit. The same one may be sent again until its outcome is known. */
-export interface StoreWrite extends Written {
+export interface StoreWrite extends Commit {
   /** What the store must hold, or nothing of this happens (compare-and-swap). */
   readonly expected: MetadataVersion;
-  /** Applied in this order. A store that cannot write all at once keeps the order. */
-  readonly changes: readonly Change[];
 }
 
 /**
@@ -41,5 +55,7 @@ export interface MetadataStore {
   newest(): Promise<Written>;
   /** @throws TidemarkError DISK_FAILED when nothing can be known of the disk any more: the process must end. */
   commit(write: StoreWrite): Promise<CommitOutcome>;
+  /** The process is about to end, and its successor may be of an earlier release. Never rejects. */
+  handOn?(): Promise<void>;
   close(): Promise<void>;
 }

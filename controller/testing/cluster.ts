@@ -1,3 +1,4 @@
+import { sleep } from "#base/clock.ts";
 import { brokerId } from "#base/ids.ts";
 import { encodeLine, LineDecoder } from "#base/json-lines.ts";
 import { silent } from "#base/logging.ts";
@@ -15,6 +16,7 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
+import { PieceJoiner } from "#contract/row-pieces.ts";
 import type { MetadataVersion, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network, ProbeResult } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
@@ -34,6 +36,10 @@ export class FakeBroker {
   readonly received: ToBroker[] = [];
   /** Whether this process is there, and answers. */
   process: "answers" | "dead" | "silent" = "answers";
+  /** How long a probe takes when the process answers. */
+  probeMs = 0;
+  /** In its answer to an announcement, as brokers of earlier releases do not. */
+  namesItself = true;
   /** Answers hand-overs at once. */
   isObliging = true;
   /** What it was told before, sent when it is asked for. */
@@ -64,8 +70,9 @@ export class FakeBroker {
   #accept(): ByteStream {
     const [near, far] = streamPair();
     const decoder = new LineDecoder(1e9);
+    const joiner = new PieceJoiner();
     near.onData = (chunk) => {
-      for (const message of decoder.push(chunk) as ToBroker[]) this.#onMessage(message);
+      for (const message of joiner.push(decoder.push(chunk), (value) => value as ToBroker)) this.#onMessage(message);
     };
     near.onClose = () => {
       if (this.#stream === near) this.#stream = null;
@@ -174,15 +181,17 @@ export class TestCluster {
       probe: async (address, { timeoutMs }): Promise<ProbeResult> => {
         const broker = at(address);
         if (broker === undefined || broker.process === "dead") return { kind: "refused" };
-        if (broker.process === "answers") return { kind: "answered", incarnation: broker.registration.incarnation };
-        await new Promise<void>((resolve) => this.clock.after(timeoutMs, resolve));
-        return { kind: "silent" };
+        const takesMs = broker.process === "answers" ? Math.min(broker.probeMs, timeoutMs) : timeoutMs;
+        if (takesMs > 0) await sleep(this.clock, takesMs);
+        return takesMs < timeoutMs
+          ? { kind: "answered", incarnation: broker.registration.incarnation }
+          : { kind: "silent" };
       },
       post: async (address) => {
         const broker = at(address);
         if (broker === undefined || broker.process !== "answers") return null;
         broker.announced++;
-        return { status: 200, body: null };
+        return { status: 200, body: broker.namesItself ? { incarnation: broker.registration.incarnation } : {} };
       },
     };
   }

@@ -1,9 +1,8 @@
 import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
-import type { Quotas } from "#contract/quotas.ts";
-import type { Security } from "#contract/security.ts";
-import type { ControllerStatus } from "../../controller/status.ts";
+import type { ControllerCondition } from "../../controller/status.ts";
+import type { ClusterNews, ClusterOverview, ClusterQuestions } from "./cluster-overview.ts";
 
 /** Which Cluster object. */
 export interface ClusterName {
@@ -31,6 +30,17 @@ export interface ClusterControlOptions {
   readonly metadataOwner: MetadataOwner | null;
   /** While this is set, the owner of the metadata objects is not changed. */
   readonly isPaused?: boolean;
+  /** As the Cluster says: the controller of a large one begins in a thread of its own. */
+  readonly size?: { readonly partitions: number; readonly brokers: number };
+  /** Any text. When it changes, the controller is started anew. */
+  readonly restart?: string | undefined;
+}
+
+/** Why a controller was given up. */
+export interface Breakdown {
+  readonly kind: "outOfMemory" | "standstill" | "bug";
+  /** The one before it was given up for the same reason. */
+  readonly isRepeated: boolean;
 }
 
 /** `notNeeded`: nothing is wrong. `wrongEpoch`: brokers report another one; `reason` says which. */
@@ -39,21 +49,21 @@ export type RecoverOutcome =
   | { readonly kind: "notNeeded" }
   | { readonly kind: "wrongEpoch" | "failed"; readonly reason: string };
 
-/** How reconcilers see and command the controller of one cluster. */
+/** How reconcilers see and command the controller of one cluster, which may run in another thread. */
 export interface ClusterControl {
   readonly cluster: ClusterName;
-  /** What is committed, and how the controller is. Cheap enough for every reconcile. */
-  status(): ControllerStatus;
-  /** Users and rules. The same maps as long as nothing in them has changed. */
-  security(): Security;
-  quotas(): Quotas;
+  readonly condition: ControllerCondition;
+  /** The last one of the past ten minutes. */
+  readonly breakdown: Breakdown | null;
+  /** What is committed now, and how the controller is. */
+  overview(): Promise<ClusterOverview>;
+  /** Answers from what is committed now; null while the controller does not decide. */
+  read<Name extends keyof ClusterQuestions>(
+    question: Name,
+    ...about: Parameters<ClusterQuestions[Name]>
+  ): Promise<ReturnType<ClusterQuestions[Name]> | null>;
   /** Decides an administrative request, answers once it is committed. Always resolves. */
   admin(request: AdminRequest): Promise<AdminResponse>;
-  /**
-   * Hands over whatever the broker leads and somebody in sync can take. SIGTERM does so too; this is for looking first.
-   * @returns how many partitions it still leads.
-   */
-  moveLeadersAway(broker: BrokerId): Promise<number>;
   /** Something says that this broker's process has ended (its container was reported terminated): it is probed now. */
   suspect(broker: BrokerId): void;
   /**
@@ -62,11 +72,15 @@ export interface ClusterControl {
    */
   recover(epoch: ControllerEpoch): Promise<RecoverOutcome>;
   /** Calls `listener` after each commit and each change of condition, coalesced; returns what ends it. */
-  subscribe(listener: () => void): () => void;
+  subscribe(listener: (news: ClusterNews) => void): () => void;
 }
 
 /** The controllers of all clusters; one for each, here while this process holds the Lease. */
 export interface ClusterControls {
+  /** The process, or one of its threads, is near the memory that it may have. */
+  readonly isMemoryShort: boolean;
+  /** Resolves when all controllers that there are now answer their brokers, or have ended. */
+  opened(): Promise<void>;
   /** Makes the cluster's controller, or tells the one there is what has changed. */
   ensure(cluster: ClusterName, options: ClusterControlOptions): ClusterControl;
   get(cluster: ClusterName): ClusterControl | null;

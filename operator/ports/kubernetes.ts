@@ -72,6 +72,8 @@ export const objectNameOf = ({ metadata }: KubernetesObject): ObjectName => ({
   name: metadata.name,
 });
 
+export const keyOfObject = (object: KubernetesObject): string => objectKey(objectNameOf(object));
+
 /** `namespace` is empty for kinds that have none. */
 export type ObjectReference = ObjectName & { readonly kind: Kind };
 
@@ -111,7 +113,10 @@ export interface Cache {
   /** Milliseconds since the API server last said anything of this kind (event, bookmark or list). */
   stalenessMs(): number;
   get(name: ObjectName): KubernetesObject | null;
-  list(namespace?: string): readonly KubernetesObject[];
+  readonly size: number;
+  list(): readonly KubernetesObject[];
+  /** The objects of this namespace whose `groupLabel` has this name. Costs by what it returns. */
+  group(name: ObjectName): readonly KubernetesObject[];
   stop(): void;
 }
 
@@ -121,8 +126,17 @@ export interface WatchOptions {
   readonly namespaces: readonly string[];
   /** Only objects with these labels. */
   readonly labels?: Readonly<Record<string, string>>;
+  /** The label by which `group` finds objects. */
+  readonly groupLabel?: string;
   /** Called with what came, changed or went. Runs after the cache has it. */
   readonly onChange: (object: KubernetesObject) => void;
+}
+
+export interface ListOptions {
+  readonly namespace: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  /** The objects come without anything but their `metadata`. */
+  readonly isMetadataOnly?: boolean;
 }
 
 export interface KubernetesEvent {
@@ -136,10 +150,7 @@ export interface KubernetesEvent {
 export interface Kubernetes {
   /** Straight from the API server, never from a cache. */
   get(reference: ObjectReference): Promise<Outcome<KubernetesObject>>;
-  list(
-    kind: Kind,
-    options: { namespace: string; labels?: Readonly<Record<string, string>> },
-  ): Promise<Outcome<readonly KubernetesObject[]>>;
+  list(kind: Kind, options: ListOptions): Promise<Outcome<readonly KubernetesObject[]>>;
   /** Server-side apply as `tidemark-operator`, by force: exactly these fields are ours. */
   apply(object: KubernetesObject): Promise<Outcome<KubernetesObject>>;
   /** Server-side apply of `status` alone, as `tidemark-operator-status`. */

@@ -54,7 +54,8 @@ export class Caches {
         const user = ownerReferences.find((owner) => owner.kind === "User");
         if (user !== undefined) this.#events?.onUserSecret({ namespace, name: user.name });
       };
-      this.#owned.set(kind, kubernetes.watch({ kind, namespaces, labels: MANAGED_LABELS, onChange }));
+      const options = { kind, namespaces, labels: MANAGED_LABELS, groupLabel: CLUSTER_LABEL, onChange };
+      this.#owned.set(kind, kubernetes.watch(options));
     }
   }
 
@@ -102,9 +103,8 @@ export class Caches {
   }
 
   /** What belongs to one Cluster. */
-  of(kind: OwnedKind, { namespace, name }: ObjectName): KubernetesObject[] {
-    const cache = this.#owned.get(kind);
-    return (cache?.list(namespace) ?? []).filter(({ metadata }) => metadata.labels?.[CLUSTER_LABEL] === name);
+  of(kind: OwnedKind, cluster: ObjectName): readonly KubernetesObject[] {
+    return this.#owned.get(kind)?.group(cluster) ?? [];
   }
 
   stop(): void {

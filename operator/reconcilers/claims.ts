@@ -1,4 +1,4 @@
-import { type ObjectName, objectKey, objectNameOf } from "../ports/kubernetes.ts";
+import { keyOfObject, type ObjectName, objectKey } from "../ports/kubernetes.ts";
 import { clusterNameOf, type Referring } from "./cluster-reference.ts";
 
 /**
@@ -7,8 +7,8 @@ import { clusterNameOf, type Referring } from "./cluster-reference.ts";
  */
 export class Claims<Resource extends Referring> {
   readonly #nameOf: (resource: Resource) => string;
-  readonly #byName = new Map<string, Map<string, Resource>>();
-  readonly #byCluster = new Map<string, Map<string, Resource>>();
+  /** By Cluster, then by the name that is claimed. No map and no list is empty. */
+  readonly #claims = new Map<string, Map<string, readonly Resource[]>>();
   readonly #known = new Map<string, Resource>();
 
   /** @param nameOf  the name that a resource claims, for good. */
@@ -16,47 +16,47 @@ export class Claims<Resource extends Referring> {
     this.#nameOf = nameOf;
   }
 
+  /** @param key  as `objectKey` makes it. */
+  get(key: string): Resource | null {
+    return this.#known.get(key) ?? null;
+  }
+
   /** Every resource that claims the same name as this one, itself included. */
   rivalsOf(resource: Resource): readonly Resource[] {
-    return valuesOf(this.#byName.get(this.#groupOf(resource)));
+    return this.ofName(clusterNameOf(resource), this.#nameOf(resource));
+  }
+
+  ofName(cluster: ObjectName, name: string): readonly Resource[] {
+    return this.#claims.get(objectKey(cluster))?.get(name) ?? [];
   }
 
   ofCluster(cluster: ObjectName): readonly Resource[] {
-    return valuesOf(this.#byCluster.get(objectKey(cluster)));
+    return [...(this.#claims.get(objectKey(cluster))?.values() ?? [])].flat();
   }
 
   add(resource: Resource): void {
-    const key = objectKey(objectNameOf(resource));
+    const key = keyOfObject(resource);
     const old = this.#known.get(key);
     if (old !== undefined) this.remove(old);
     this.#known.set(key, resource);
-    put(this.#byName, this.#groupOf(resource), { key, resource });
-    put(this.#byCluster, objectKey(clusterNameOf(resource)), { key, resource });
+    this.#setRivals(resource, this.rivalsOf(resource).concat([resource]));
   }
 
   remove(resource: Resource): void {
-    const key = objectKey(objectNameOf(resource));
-    if (this.#known.get(key)?.metadata.uid !== resource.metadata.uid) return;
+    const key = keyOfObject(resource);
+    const known = this.#known.get(key);
+    if (known === undefined || known.metadata.uid !== resource.metadata.uid) return;
     this.#known.delete(key);
-    this.#byName.get(this.#groupOf(resource))?.delete(key);
-    this.#byCluster.get(objectKey(clusterNameOf(resource)))?.delete(key);
+    const others = this.rivalsOf(known).filter((rival) => rival !== known);
+    this.#setRivals(known, others);
   }
 
-  #groupOf(resource: Resource): string {
-    return `${objectKey(clusterNameOf(resource))}/${this.#nameOf(resource)}`;
+  #setRivals(resource: Resource, rivals: readonly Resource[]): void {
+    const cluster = objectKey(clusterNameOf(resource));
+    const names = this.#claims.get(cluster) ?? new Map<string, readonly Resource[]>();
+    if (rivals.length === 0) names.delete(this.#nameOf(resource));
+    else names.set(this.#nameOf(resource), rivals);
+    if (names.size === 0) this.#claims.delete(cluster);
+    else this.#claims.set(cluster, names);
   }
-}
-
-const valuesOf = <Resource>(resources: ReadonlyMap<string, Resource> | undefined): readonly Resource[] => [
-  ...(resources?.values() ?? []),
-];
-
-function put<Resource>(
-  groups: Map<string, Map<string, Resource>>,
-  group: string,
-  { key, resource }: { key: string; resource: Resource },
-): void {
-  const members = groups.get(group);
-  if (members === undefined) groups.set(group, new Map([[key, resource]]));
-  else members.set(key, resource);
 }

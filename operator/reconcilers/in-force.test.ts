@@ -51,9 +51,13 @@ test.each(topicChanges)("a Topic's new %s are not said to be in force before the
   world.kubernetes.put(topicObject());
   await world.pass();
   const generations = said(world, "Topic");
+  const refusal = { kind: "failed", errorCode: 41, errorMessage: "not now" } as const;
+  for (const kind of ["createPartitions", "alterConfigs"]) world.control.answers.set(kind, refusal);
   world.kubernetes.put(topicObject(change));
   await world.pass();
-  expect(generations.get(2)?.[0]).toBe("False");
+  expect(generations.get(2)).toEqual(["False"]);
+  world.control.answers.clear();
+  await world.pass();
   expect(generations.get(2)?.at(-1)).toBe("True");
 });
 

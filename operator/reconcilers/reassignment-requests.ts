@@ -1,6 +1,6 @@
 import type { AdminRequest } from "#contract/control.ts";
-import type { ControllerStatus } from "../../controller/status.ts";
 import type { ClusterControl } from "../ports/cluster-control.ts";
+import type { ClusterOverview } from "../ports/cluster-overview.ts";
 import { problemOf } from "./admin-outcome.ts";
 
 /** What the controller is asked to move. */
@@ -10,14 +10,9 @@ export type MoveRequest = Extract<
 >;
 
 /** Partitions that still count a broker in, or whose data it has yet to delete. */
-export const heldBy = ({ partitions }: ControllerStatus, broker: number): number =>
-  partitions.filter(({ replicas, removed }) => [...replicas, ...removed].some((one) => one === broker)).length;
-
-/** Bytes that copies under way still lack, of all topics or of one; null when no leader has told yet. */
-export function bytesLeft(status: ControllerStatus, topic?: string): number | null {
-  const moving = status.reassignments.filter((one) => topic === undefined || one.topic === topic);
-  const told = moving.flatMap(({ missingBytes }) => missingBytes ?? []);
-  return told.length === 0 ? null : told.reduce((sum, bytes) => sum + bytes, 0);
+export function heldBy({ brokers }: ClusterOverview, broker: number): number {
+  const { assigned = 0, unconfirmed = 0 } = brokers.find(({ id }) => id === broker) ?? {};
+  return assigned + unconfirmed;
 }
 
 export interface MoveAnswer {

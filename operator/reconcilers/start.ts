@@ -1,18 +1,12 @@
-import { every } from "#base/clock.ts";
-import { type KubernetesObject, type ObjectName, objectKey, objectNameOf } from "../ports/kubernetes.ts";
-import { type TopicResource, topicIn } from "../specs/custom-resources.ts";
-import type { Caches } from "./caches.ts";
+import { every, sleep, within } from "#base/clock.ts";
+import { objectKey, objectNameOf } from "../ports/kubernetes.ts";
+import type { CacheEvents, Caches } from "./caches.ts";
 import type { OperatorSettings } from "./cluster/cluster-observed.ts";
-import { Claims } from "./claims.ts";
-import { clusterNameOf } from "./cluster-reference.ts";
 import { ClusterReconciler } from "./cluster/cluster-reconciler.ts";
 import type { ReconcilerPorts } from "./ports.ts";
-import { ClusterIndexes } from "./topic/cluster-index.ts";
-import { TopicOwners } from "./topic/topic-owners.ts";
-import { topicNameOf } from "./topic/topic-plan.ts";
-import { TopicReconciler } from "./topic/topic-reconciler.ts";
+import { startTopics } from "./topic/start-topics.ts";
 import { startUsers } from "./user/start-users.ts";
-import { WorkQueue } from "./work-queue.ts";
+import { type Queue, WorkQueue } from "./work-queue.ts";
 
 export interface ReconcilersOptions {
   /** Theirs for as long as they run. */
@@ -31,88 +25,76 @@ export interface Reconcilers {
 
 /** Names of the queues, in metrics and logs. */
 export const CONTROLLERS = ["cluster", "topic", "topic-owners", "user", "user-owners"] as const;
-type Queues = Readonly<Record<(typeof CONTROLLERS)[number], WorkQueue>>;
+type Queues = Readonly<Record<(typeof CONTROLLERS)[number], Queue>>;
 
 const CLUSTERS_AT_ONCE = 4;
-const TOPICS_AT_ONCE = 8;
 const CLUSTER_REST_MS = 200;
-const TOPIC_REST_MS = 1000;
-const RESYNC_MS = 60_000;
-
-const keyOf = (object: KubernetesObject): string => objectKey(objectNameOf(object));
+/** Every change wakes the Topics that it concerns; this is for what was missed all the same. */
+const RESYNC_MS = 600_000;
+/** After a takeover reconciles wait so long at most for the controllers to start. */
+const STARTS_MS_MAX = 5000;
+/** Then brokers register, and leaders are elected for those that have died meanwhile. */
+const ELECTIONS_MS = 500;
 
 /** Starts everything that makes the world what Clusters and Topics ask for. Only the holder of the Lease may. */
 export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOptions): Reconcilers {
-  const indexes = new ClusterIndexes(ports.controls);
-  const names = new Claims(topicNameOf);
   const { caches } = options;
+  let phase: "electing" | "reconciling" | "stopped" = "electing";
+  const [topics, users] = [startTopics(ports, options), startUsers(ports, options)];
   const clusters = new ClusterReconciler(ports, caches, {
     settings: options.settings,
-    onCommitted: (name) => wakeAll(name),
+    onNews(name, news) {
+      if (phase !== "reconciling") return;
+      clusterQueue.add(objectKey(name));
+      topics.onNews(name, news);
+      users.onNews(name, news);
+    },
   });
-  const topics = new TopicReconciler(ports, { caches, indexes, names });
-  const owners = new TopicOwners(ports, { caches, indexes }, options);
-  const clusterQueue = new WorkQueue(ports, {
+  const clusterQueue: WorkQueue = new WorkQueue(ports, {
     name: "cluster",
     concurrency: CLUSTERS_AT_ONCE,
     restMs: CLUSTER_REST_MS,
     reconcile: (key) => clusters.reconcile(key),
   });
-  const topicQueue = new WorkQueue(ports, {
-    name: "topic",
-    concurrency: TOPICS_AT_ONCE,
-    restMs: TOPIC_REST_MS,
-    reconcile: (key) => topics.reconcile(key),
-  });
-  const ownerQueue = new WorkQueue(ports, {
-    name: "topic-owners",
-    concurrency: 1,
-    restMs: TOPIC_REST_MS,
-    reconcile: (key) => owners.reconcile(key),
-  });
-  const users = startUsers(ports, { caches, indexes, namespaces: options.namespaces });
-  const queues: Queues = { cluster: clusterQueue, topic: topicQueue, "topic-owners": ownerQueue, ...users.queues };
-
-  function wakeAll(name: ObjectName): void {
-    indexes.drop(name);
-    clusterQueue.add(objectKey(name));
-    ownerQueue.add(objectKey(name));
-    for (const topic of names.ofCluster(name)) topicQueue.add(keyOf(topic));
-    users.wakeAll(name);
-  }
-
-  function onTopic(topic: TopicResource): void {
-    const isThere = caches.topics.get(objectNameOf(topic))?.metadata.uid === topic.metadata.uid;
-    if (isThere) names.add(topic);
-    else names.remove(topic);
-    topicQueue.add(keyOf(topic));
-    // Another Topic that names the same topic may get it now, or may have lost it.
-    for (const rival of names.rivalsOf(topic)) topicQueue.add(keyOf(rival));
-    if (!isThere) ownerQueue.add(objectKey(clusterNameOf(topic)));
-  }
-
+  const queues: Queues = { cluster: clusterQueue, ...topics.queues, ...users.queues };
   const resync = every(ports.clock, RESYNC_MS, () => {
-    for (const cluster of caches.clusters.list()) wakeAll(objectNameOf(cluster));
-    for (const topic of caches.topics.list()) topicQueue.add(keyOf(topic));
-    users.resync();
+    for (const cluster of caches.clusters.list()) topics.resync(objectNameOf(cluster));
   });
-  caches.listen({
-    onCluster: (cluster) => wakeAll(objectNameOf(cluster)),
-    onTopic: (read) => {
-      const topic = topicIn(read);
-      if (topic !== null) onTopic(topic);
+  const events: CacheEvents = {
+    onCluster(cluster) {
+      const name = objectNameOf(cluster);
+      clusterQueue.add(objectKey(name));
+      topics.onCluster(name);
+      users.onCluster(name);
     },
+    onTopic: (read) => topics.onTopic(read),
     onUser: (read) => users.onUser(read),
     onUserSecret: (name) => users.onSecret(name),
     onOwned: (name) => clusterQueue.add(objectKey(name)),
+  };
+  void electFirst(ports, clusters).then(() => {
+    if (phase === "stopped") return;
+    phase = "reconciling";
+    caches.listen(events);
   });
   return {
     queueDepths: () => Object.entries(queues).map(([name, queue]) => [name, queue.depth]),
     async stop() {
+      phase = "stopped";
       resync.cancel();
       caches.listen(null);
       await Promise.all(Object.values(queues).map((queue) => queue.stop()));
       clusters.stop();
     },
   };
+}
+
+/** Lists and reconciles would compete with the controllers for the processor and for the API server. */
+async function electFirst({ clock, controls }: ReconcilerPorts, clusters: ClusterReconciler): Promise<void> {
+  const starts = clusters.resumeControllers();
+  if (starts.length === 0) return;
+  // A start that fails is tried again by its Cluster's reconcile, which tells why.
+  const opened = Promise.allSettled(starts).then(() => controls.opened());
+  await within(clock, STARTS_MS_MAX, opened);
+  await sleep(clock, ELECTIONS_MS);
 }

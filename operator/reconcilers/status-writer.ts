@@ -35,7 +35,9 @@ type Resource = ClusterResource | TopicResource | UserResource;
 /** Writes the status of one resource, and an Event for each condition that has changed. */
 export class StatusWriter {
   readonly #ports: ReconcilerPorts;
-  #written: Status | null = null;
+  /** What was written last, until the watch shows it. */
+  #unseen: { readonly status: Status; readonly resourceVersion: string | undefined } | null = null;
+  #hasWritten = false;
 
   constructor(ports: ReconcilerPorts) {
     this.#ports = ports;
@@ -43,12 +45,13 @@ export class StatusWriter {
 
   /** This process has written a status of the object. */
   get hasWritten(): boolean {
-    return this.#written !== null;
+    return this.#hasWritten;
   }
 
   /** The object with the status that was written last: what the watch shows may be older. */
   latest<Read extends Resource>(read: Read): Read {
-    return this.#written === null ? read : { ...read, status: this.#written };
+    if (this.#unseen?.resourceVersion === read.metadata.resourceVersion) this.#unseen = null;
+    return this.#unseen === null ? read : { ...read, status: this.#unseen.status };
   }
 
   /** `notFound`: the object was deleted meanwhile. */
@@ -63,7 +66,8 @@ export class StatusWriter {
       logger.warn("the status was not written", { kind, name: `${namespace}/${name}`, why: outcome.message });
       return "failed";
     }
-    this.#written = status;
+    this.#unseen = { status, resourceVersion: outcome.value.metadata.resourceVersion };
+    this.#hasWritten = true;
     for (const one of changedConditions(object.status?.conditions ?? [], status.conditions)) {
       const type = isWarning(one) ? "Warning" : "Normal";
       kubernetes.event(object, { type, reason: one.reason, message: one.message });

@@ -10,6 +10,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "ChangeRefused",
   "ClusterNotFound",
   "ConfigRefused",
+  "ControllerOutOfMemory",
   "DiskFull",
   "EndsSoon",
   "InvalidConfig",

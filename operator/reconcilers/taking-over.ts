@@ -12,7 +12,7 @@ export function isTakingOver(
   at: { cluster: ClusterResource | null; isDecided: boolean; controls: ClusterControls; writer: StatusWriter },
 ): boolean {
   if (at.isDecided || at.cluster === null || resource.status?.conditions === undefined) return false;
-  const condition = at.controls.get(clusterNameOf(resource))?.status().condition;
+  const condition = at.controls.get(clusterNameOf(resource))?.condition;
   if (condition === "ended") return true;
   return !at.writer.hasWritten && (condition === undefined || condition === "starting");
 }

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "@jest/globals";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
-import { type Reconciled, WorkQueue } from "./work-queue.ts";
+import { type Reconciled, WorkQueue, type WorkQueueOptions } from "./work-queue.ts";
 
 const FINE: Reconciled = { requeueAfterMs: null, hasFailed: false };
 let clock: FakeClock;
@@ -16,15 +16,16 @@ beforeEach(() => {
   answer = () => FINE;
 });
 
-function queueOf(options: { concurrency?: number; restMs?: number } = {}): WorkQueue {
+function queueOf(options: Partial<WorkQueueOptions> = {}): WorkQueue {
   const startMs = clock.monotonic();
   const meter = { reconciled: (_: string, { result }: { result: string }) => void results.push(result) };
   return new WorkQueue(
     { clock, logger: silent, random: { next: () => 1, id: () => "" }, meter },
     {
       name: "thing",
-      concurrency: options.concurrency ?? 1,
-      restMs: options.restMs ?? 0,
+      concurrency: 1,
+      restMs: 0,
+      ...options,
       async reconcile(key) {
         looked.push({ key, atMs: clock.monotonic() - startMs });
         return answer(key);
@@ -41,6 +42,7 @@ describe("a work queue", () => {
     answer = (key) => (key === "first" ? new Promise((resolve) => (open = resolve)) : FINE);
     const queue = queueOf();
     for (const key of ["first", "a", "a", "b", "a"]) queue.add(key);
+    await clock.advance(0);
     expect(queue.depth).toBe(2);
     open(FINE);
     await clock.advance(1);
@@ -52,6 +54,7 @@ describe("a work queue", () => {
     answer = () => new Promise((resolve) => (open = resolve));
     const queue = queueOf({ concurrency: 2 });
     queue.add("a");
+    await clock.advance(0);
     queue.add("a");
     await clock.advance(1);
     expect(looked).toHaveLength(1);
@@ -76,6 +79,13 @@ describe("a work queue", () => {
     queue.add("a");
     await clock.advance(300);
     expect(looked.length - before).toBe(2);
+  });
+
+  test("lets groups take turns, however many keys one of them has", async () => {
+    const queue = queueOf({ groups: { of: (key) => key.charAt(0), concurrency: 1 } });
+    for (const key of ["a1", "a2", "a3", "a4", "b1", "b2", "c1"]) queue.add(key);
+    await clock.advance(1);
+    expect(looked.map(({ key }) => key)).toEqual(["a1", "b1", "c1", "a2", "b2", "a3", "a4"]);
   });
 
   test("takes a throw for a failure and goes on", async () => {
@@ -116,6 +126,7 @@ describe("a work queue", () => {
     const queue = queueOf();
     queue.add("a");
     queue.add("b");
+    await clock.advance(0);
     let isStopped = false;
     const stopped = queue.stop().then(() => (isStopped = true));
     await clock.advance(1);

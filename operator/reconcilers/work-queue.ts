@@ -18,6 +18,8 @@ export interface WorkQueueOptions {
   /** Of the metrics: cluster, topic. */
   readonly name: string;
   readonly concurrency: number;
+  /** Groups of keys take turns, and each has so many looks at a time at most. Without it each key stands alone. */
+  readonly groups?: { readonly of: (key: string) => string; readonly concurrency: number };
   /** Least time between the end of one look at a key and the next. */
   readonly restMs: number;
   readonly reconcile: (key: string) => Promise<Reconciled>;
@@ -30,6 +32,10 @@ export interface WorkQueuePorts {
   readonly meter: ReconcileMeter;
 }
 
+export type Queue = Pick<WorkQueue, "depth" | "stop">;
+
+/** A look that takes longer waits for something, such as a controller whose store hangs. Other groups go on then. */
+const SLOW_MS = 500;
 const BACK_OFF_MS_FIRST = 250;
 const BACK_OFF_MS_MAX = 60_000;
 
@@ -40,15 +46,21 @@ const BACK_OFF_MS_MAX = 60_000;
 export class WorkQueue {
   readonly #ports: WorkQueuePorts;
   readonly #options: WorkQueueOptions;
-  /** In the order in which they are to be looked at. */
   readonly #waiting = new Set<string>();
+  /** The same keys by group, each in the order of their turns. No group is empty. */
+  readonly #turns = new Map<string, Set<string>>();
   readonly #running = new Set<string>();
+  readonly #runningByGroup = new Map<string, number>();
+  /** Those of the running that count against the concurrency. */
+  readonly #quick = new Set<string>();
   /** Asked for while they were looked at. */
   readonly #again = new Set<string>();
   /** Each with the moment at which it falls due. */
   readonly #later = new Map<string, { timer: Timer; atMs: number }>();
   readonly #failures = new Map<string, number>();
+  /** The soonest first. */
   readonly #restUntilMs = new Map<string, number>();
+  #isPumpDue = false;
   #isStopped = false;
   #onIdle: (() => void)[] = [];
 
@@ -72,8 +84,11 @@ export class WorkQueue {
     if (restMs > 0) return this.addAfter(key, restMs);
     this.#later.get(key)?.timer.cancel();
     this.#later.delete(key);
+    if (this.#waiting.has(key)) return;
     this.#waiting.add(key);
-    this.#pump();
+    const group = this.#options.groups?.of(key) ?? key;
+    this.#turns.set(group, (this.#turns.get(group) ?? new Set<string>()).add(key));
+    this.#pumpSoon();
   }
 
   /** The earlier of two moments counts. */
@@ -97,20 +112,72 @@ export class WorkQueue {
     for (const { timer } of this.#later.values()) timer.cancel();
     this.#later.clear();
     this.#waiting.clear();
+    this.#turns.clear();
     if (this.#running.size > 0) await new Promise<void>((resolve) => this.#onIdle.push(resolve));
   }
 
+  /** Looks that need no request would otherwise follow each other without a turn for sockets, timers and the Lease. */
+  #pumpSoon(): void {
+    if (this.#isPumpDue) return;
+    this.#isPumpDue = true;
+    this.#ports.clock.soon(() => {
+      this.#isPumpDue = false;
+      this.#pump();
+    });
+  }
+
   #pump(): void {
-    while (!this.#isStopped && this.#running.size < this.#options.concurrency) {
-      const [key] = this.#waiting;
-      if (key === undefined) return;
+    const { concurrency, groups } = this.#options;
+    // A group that has had its turn goes to the end, where this loop meets it again.
+    for (const [group, keys] of this.#turns) {
+      if (this.#quick.size >= concurrency) return;
+      const [key] = keys;
+      if (key === undefined || this.#runningByGroup.get(group) === (groups?.concurrency ?? 1)) continue;
+      keys.delete(key);
       this.#waiting.delete(key);
-      this.#running.add(key);
-      void this.#run(key);
+      this.#turns.delete(group);
+      if (keys.size > 0) this.#turns.set(group, keys);
+      void this.#run({ key, group });
     }
   }
 
-  async #run(key: string): Promise<void> {
+  async #run({ key, group }: { key: string; group: string }): Promise<void> {
+    const giveWay = (): void => {
+      this.#quick.delete(key);
+      this.#pumpSoon();
+    };
+    this.#running.add(key);
+    this.#quick.add(key);
+    this.#countRunning(group, 1);
+    const slow = this.#ports.clock.after(SLOW_MS, giveWay);
+    const outcome = await this.#look(key);
+    slow.cancel();
+    this.#running.delete(key);
+    this.#countRunning(group, -1);
+    this.#rest(key);
+    this.#settle(key, outcome);
+    if (this.#again.delete(key)) this.add(key);
+    giveWay();
+    if (this.#running.size > 0) return;
+    for (const resolve of this.#onIdle.splice(0)) resolve();
+  }
+
+  #countRunning(group: string, step: number): void {
+    const count = (this.#runningByGroup.get(group) ?? 0) + step;
+    if (count === 0) this.#runningByGroup.delete(group);
+    else this.#runningByGroup.set(group, count);
+  }
+
+  #rest(key: string): void {
+    const nowMs = this.#ports.clock.monotonic();
+    for (const [rested, untilMs] of this.#restUntilMs) {
+      if (untilMs > nowMs) break;
+      this.#restUntilMs.delete(rested);
+    }
+    this.#restUntilMs.set(key, nowMs + this.#options.restMs);
+  }
+
+  async #look(key: string): Promise<Reconciled> {
     const { clock, logger } = this.#ports;
     const startedMs = clock.monotonic();
     let outcome: Reconciled;
@@ -122,13 +189,7 @@ export class WorkQueue {
     }
     const result = outcome.hasFailed ? "error" : outcome.requeueAfterMs === null ? "success" : "requeue_after";
     this.#ports.meter.reconciled(this.#options.name, { result, tookMs: clock.monotonic() - startedMs });
-    this.#running.delete(key);
-    this.#restUntilMs.set(key, clock.monotonic() + this.#options.restMs);
-    this.#settle(key, outcome);
-    if (this.#again.delete(key)) this.add(key);
-    this.#pump();
-    if (this.#running.size > 0) return;
-    for (const resolve of this.#onIdle.splice(0)) resolve();
+    return outcome;
   }
 
   #settle(key: string, { requeueAfterMs, hasFailed }: Reconciled): void {

@@ -95,6 +95,16 @@ const specSchema = closed(
       format: "int32",
       description: "Number of brokers; at least the highest replication factor of a topic (status.minimumReplicas).",
     }),
+    brokersPerNode: Type.Optional(
+      Type.Integer({
+        minimum: 1,
+        maximum: 100,
+        format: "int32",
+        description:
+          "Brokers that share a node: they are added, restarted and removed together, and the replicas of a " +
+          "partition are kept on different nodes. Left out: brokers spread over nodes as far as possible.",
+      }),
+    ),
     storage: Type.Optional(storageSchema),
     security: Type.Optional(
       securitySchema(
@@ -111,7 +121,9 @@ const specSchema = closed(
       closed(
         { topologyKey: labelKey("Label of the nodes that names the rack, such as topology.kubernetes.io/zone.") },
         {
-          description: "Spreads the replicas of a partition over racks. Needs rbac.nodes: true in the chart.",
+          description:
+            "Spreads the replicas of a partition over racks. Needs rbac.nodes: true in the chart, " +
+            "unless pods have the label of their node.",
           ...onKubernetes,
         },
       ),
@@ -130,6 +142,12 @@ const specSchema = closed(
       {
         rule: "has(self.storage)",
         message: "must have storage: {size: 10Gi}, or storage: {ephemeral: true} for data that goes with its pod",
+      },
+      {
+        rule: "!has(self.brokersPerNode) || self.brokersPerNode < 1 || self.replicas % self.brokersPerNode == 0",
+        message: "must have replicas that fill whole nodes; make replicas a multiple of brokersPerNode",
+        holds: ({ replicas, brokersPerNode = 1 }: { replicas: number; brokersPerNode?: number }) =>
+          brokersPerNode < 1 || replicas % brokersPerNode === 0,
       },
       { ...advertisedPortsFit },
       { ...httpPortIsFree },

@@ -14,8 +14,10 @@ export const CLUSTER_CONDITIONS = [
   "ConfigApplied",
   "StorageResized",
   "RacksKnown",
+  "ReplicasSpread",
   "CertificatesValid",
   "Secured",
+  "OperatorMemorySufficient",
   "ReconciliationPaused",
   ...SUMMARY_CONDITIONS,
 ] as const;
@@ -45,7 +47,7 @@ const conditionSchema = closed({
 export type Condition = Static<typeof conditionSchema>;
 
 export const conditionsSchema = Type.Array(conditionSchema, {
-  maxItems: 16,
+  maxItems: 32,
   description: "What holds of the object, one entry for each type.",
   "x-kubernetes-list-type": "map",
   "x-kubernetes-list-map-keys": ["type"],

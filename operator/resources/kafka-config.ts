@@ -12,7 +12,8 @@ export const CONFIG_KEYS_MAX = 128;
 
 /** How keys whose values are whole numbers, or true and false, end: `test/crds/` holds it against the table of keys. */
 export const NUMERIC_KEY_PATTERN =
-  "[.](ms|minutes|hours|bytes|messages|replicas|factor|isr|partitions|connections|rate|size|slots|level)$";
+  "[.](ms|minutes|hours|bytes|messages|replicas|factor|isr|partitions|connections|rate|size|slots|level|limit|locks|" +
+  "sessions)$";
 /** What `int()` takes for certain. */
 const SMALL_NUMBER_PATTERN = "^[+]?[0-9]{1,18}$";
 const NUMBER_PATTERN = "^[+-]?[0-9]{1,19}$";
@@ -47,7 +48,8 @@ export const configSchema = (description: string, keys: ReadonlyMap<string, Conf
         values: NUMBER_PATTERN,
         message:
           "must have whole numbers for keys that end in ms, minutes, hours, bytes, messages, replicas, factor, isr, " +
-          "partitions, connections, rate, size, slots or level, without a unit: retention.ms: '86400000'",
+          "partitions, connections, rate, size, slots, level, limit, locks or sessions, without a unit: " +
+          "retention.ms: '86400000'",
       }),
       typed({
         keys: BOOLEAN_KEY_PATTERN,

@@ -63,6 +63,13 @@ describe("resources that are right", () => {
     expect(found.topics[0]?.spec.topicName).toBe("Orders_1");
   });
 
+  test("a User may name a Cluster that does not say `security`, where something else closes it", () => {
+    const files = [{ name: "a.yaml", text: `${cluster("{replicas: 1}")}${user("{clusterRef: {name: c}}")}` }];
+    expect(readResources(files, rules, "Secure").users).toHaveLength(1);
+    const open = [{ name: "a.yaml", text: files[0]!.text.replace("{replicas: 1}", "{replicas: 1, security: Open}") }];
+    expect(() => readResources(open, rules, "Secure")).toThrow("no listener on which clients log in");
+  });
+
   test("labels, annotations and a status are let through, as kubectl get shows them", () => {
     const text = cluster("{replicas: 1}", "status: {anything: [1]}\n").replace(
       "{name: c}",
@@ -201,7 +208,8 @@ describe("resources that are wrong are refused with one line", () => {
       "a number with a unit",
       withTopic("{clusterRef: {name: c}, config: {retention.ms: 7d}}"),
       "a.yaml: document 2 (Topic t): spec.config must have whole numbers for keys that end in ms, minutes, hours, " +
-        "bytes, messages, replicas, factor, isr, partitions, connections, rate, size, slots or level, without a " +
+        "bytes, messages, replicas, factor, isr, partitions, connections, rate, size, slots, level, limit, locks or " +
+        "sessions, without a " +
         "unit: retention.ms: '86400000'",
     ],
     [

@@ -2,7 +2,7 @@ import { isObject } from "#base/shape.ts";
 import { ADMIN_USER } from "#contract/users.ts";
 import { type Breach, breaches, show } from "./check.ts";
 import { type Cluster, clusterSchema } from "./cluster.ts";
-import { writtenOut } from "./cluster-security.ts";
+import { type SecurityLevel, writtenOut } from "./cluster-security.ts";
 import { API_GROUP, API_VERSION } from "./fields.ts";
 import { fieldsWithoutEffect } from "./local-effects.ts";
 import { DEFAULT_LISTENERS } from "./listeners.ts";
@@ -48,9 +48,14 @@ interface Found {
 
 /**
  * Reads and checks resources out of YAML files of one or several documents.
+ * @param chosen  what counts for a Cluster that does not say `security`.
  * @throws TidemarkError BAD_INPUT, one line: file, document, field, what is wrong and what to do.
  */
-export function readResources(files: readonly SourceFile[], rules: AllConfigRules): Resources {
+export function readResources(
+  files: readonly SourceFile[],
+  rules: AllConfigRules,
+  chosen: SecurityLevel = "Open",
+): Resources {
   const passedOver: string[] = [];
   const found = files.flatMap((file) => readFile(file, passedOver));
   for (const { resource, where } of found) {
@@ -74,7 +79,7 @@ export function readResources(files: readonly SourceFile[], rules: AllConfigRule
     const says = "has certificates without authorities: only on Kubernetes a Cluster has one of its own; name them";
     refuse(clusters[0]?.where ?? "", says);
   }
-  const users = usersIn(found, cluster);
+  const users = usersIn(found, cluster, chosen);
   return { cluster, topics, users, withoutEffect: fieldsWithoutEffect(cluster, topics, users), passedOver };
 }
 
@@ -86,14 +91,14 @@ function referredCluster({ spec }: Topic | User, where: string, cluster: Cluster
   return refuse(where, `spec.clusterRef.name is ${show(wanted)}, but the Cluster is ${show(cluster.metadata.name)}`);
 }
 
-function usersIn(found: readonly Found[], inFiles: Cluster | null): User[] {
+function usersIn(found: readonly Found[], inFiles: Cluster | null, chosen: SecurityLevel): User[] {
   const users: User[] = [];
   for (const { resource, where } of found) {
     if (resource.kind !== "User") continue;
     const name = usernameOf(resource);
     if (users.some((one) => usernameOf(one) === name)) refuse(where, `user ${name} is there twice; remove one`);
     const { metadata, spec } = referredCluster(resource, where, inFiles);
-    const { listeners } = writtenOut(spec, { chosen: "Open", byDefault: [...DEFAULT_LISTENERS] });
+    const { listeners } = writtenOut(spec, { chosen, byDefault: [...DEFAULT_LISTENERS] });
     if (name === ADMIN_USER) refuse(where, `the cluster makes user ${ADMIN_USER} itself; choose another username`);
     if (hasPassword(resource.spec) && listeners?.[0]?.authentication === undefined) {
       const says = "no listener on which clients log in; add authentication: {} to its first listener";

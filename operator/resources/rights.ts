@@ -91,7 +91,8 @@ export const accessSchema = closed(
         minItems: 1,
         maxItems: ROLES.length,
         description:
-          "Producer: writes to the topics, also idempotently, and by the transactional ids. " +
+          "Producer: writes to the topics, also idempotently, and in transactions by the transactional ids. A User " +
+          "of the Cluster's namespace that names none has those that begin with its name. " +
           "Consumer: reads the topics, as a member of the groups.",
       }),
     ),

@@ -9,7 +9,7 @@ import {
 } from "#contract/acls.ts";
 import { principalOf } from "#contract/users.ts";
 import { GROUP_OPERATIONS, ID_OPERATIONS, type UserAccess } from "./rights.ts";
-import type { UserSpec } from "./user.ts";
+import type { User, UserSpec } from "./user.ts";
 
 /** Kafka's word for one of ours: DESCRIBE_CONFIGS for DescribeConfigs. */
 export const kafkaWord = <Word extends string>(word: string): Word =>
@@ -69,4 +69,25 @@ export function aclsOf({ access = [], acls = [] }: UserSpec, username: string): 
     ),
   );
   return [...new Map([...rows, ...raw].map((row) => [aclKey(row), row])).values()];
+}
+
+/**
+ * A producer may have transactions of its own, whose ids begin with the User's name. A User that names transactional
+ * ids has those alone.
+ */
+export function ownIdsOf({ metadata, spec }: Pick<User, "metadata" | "spec">, username: string): AclRow[] {
+  const { access = [] } = spec;
+  const namesIds = access.some(({ transactionalIds }) => transactionalIds !== undefined);
+  if (namesIds || !access.some(({ roles = [] }) => roles.includes("Producer"))) return [];
+  return [
+    {
+      resourceType: "TRANSACTIONAL_ID",
+      resourceName: spec.username ?? metadata.name,
+      patternType: "PREFIXED",
+      principal: principalOf(username),
+      host: EVERY_HOST,
+      operation: "WRITE",
+      permission: "ALLOW",
+    },
+  ];
 }

@@ -44,3 +44,6 @@ export const userIn = (read: KubernetesObject | null): UserResource | null =>
 
 /** A person has told the operator to change nothing of this Cluster. */
 export const isPaused = ({ metadata }: ClusterResource): boolean => metadata.annotations?.[PAUSE_ANNOTATION] === "true";
+
+/** As an operator has counted last; 0 before that. */
+export const partitionCountOf = ({ status }: ClusterResource): number => Number(status?.["partitions"] ?? 0);

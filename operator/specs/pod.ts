@@ -7,15 +7,9 @@ import { configHash, configKeyOf, httpApiPortOf, listenersOf } from "./broker-js
 import type { SpecContext } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { listenerVolumeOf } from "./listener-endpoints.ts";
+import { schedulingOf } from "./scheduling.ts";
 import { acceptsServiceAccounts, accountKeysMount, accountKeysVolume } from "./service-accounts.ts";
-import {
-  CONFIG_HASH_ANNOTATION,
-  KUBECTL_RESTART_ANNOTATION,
-  labelsOf,
-  namesOf,
-  RESTART_ANNOTATION,
-  selectorOf,
-} from "./naming.ts";
+import { CONFIG_HASH_ANNOTATION, KUBECTL_RESTART_ANNOTATION, labelsOf, namesOf, RESTART_ANNOTATION } from "./naming.ts";
 
 const MEBIBYTE = 2 ** 20;
 export const USER_ID = 65532;
@@ -79,37 +73,12 @@ export function podTemplateOf(context: SpecContext): Record<string, unknown> {
         fsGroupChangePolicy: "OnRootMismatch",
         seccompProfile: { type: "RuntimeDefault" },
       },
-      ...scheduling(cluster),
+      ...schedulingOf(cluster),
       ...(spec.imagePullSecrets === undefined ? {} : { imagePullSecrets: spec.imagePullSecrets }),
       containers: [container(context)],
       volumes: volumes(context),
     },
   };
-}
-
-function scheduling({ metadata, spec }: ClusterResource): Record<string, unknown> {
-  return {
-    ...(spec.affinity === undefined ? {} : { affinity: spec.affinity }),
-    ...(spec.tolerations === undefined ? {} : { tolerations: spec.tolerations }),
-    ...(spec.priorityClassName === undefined ? {} : { priorityClassName: spec.priorityClassName }),
-    topologySpreadConstraints:
-      spec.topologySpreadConstraints?.map((constraint) => ({ ...countedPods(metadata.name), ...constraint })) ??
-      defaultSpread(metadata.name, spec.rack?.topologyKey),
-  };
-}
-
-/** Kubernetes counts no pods at all where a constraint selects none. */
-const countedPods = (cluster: string) => ({ labelSelector: { matchLabels: selectorOf(cluster) } });
-
-/** Over nodes, and over racks where there are any; rather badly spread than not at all. */
-function defaultSpread(cluster: string, rackKey: string | undefined): object[] {
-  const keys = [...(rackKey === undefined ? [] : [rackKey]), "kubernetes.io/hostname"];
-  return keys.map((topologyKey) => ({
-    maxSkew: 1,
-    topologyKey,
-    whenUnsatisfiable: "ScheduleAnyway",
-    ...countedPods(cluster),
-  }));
 }
 
 function container(context: SpecContext): Record<string, unknown> {

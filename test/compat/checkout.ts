@@ -18,20 +18,25 @@ function addDependencies(folder: string): void {
     symlinkSync(path.join(root, "node_modules"), path.join(folder, "node_modules"));
     return;
   }
-  execFileSync("npm", ["ci", "--no-fund", "--no-audit", "--loglevel=error"], { cwd: folder, stdio: "inherit" });
+  const { workspaces } = JSON.parse(readFileSync(path.join(folder, "package.json"), "utf8")) as {
+    workspaces?: unknown;
+  };
+  // Node and what else only developers need are dependencies of a workspace, where there is one.
+  const all = workspaces === undefined ? [] : ["--workspaces", "--include-workspace-root"];
+  execFileSync("npm", ["ci", ...all, "--no-fund", "--no-audit", "--loglevel=error"], { cwd: folder, stdio: "inherit" });
 }
 
 /**
  * A folder with the released code, ready to run; made once.
  * @throws Error with one line when this clone lacks the commit.
  */
-export function releasedCheckout(): string {
-  const folder = path.join(CACHE, RELEASED.slice(0, 7));
+export function releasedCheckout(commit = RELEASED): string {
+  const short = commit.slice(0, 7);
+  const folder = path.join(CACHE, short);
   const isUsable = existsSync(path.join(folder, "node_modules", ".bin", "node"));
   if (isUsable) return folder;
-  const found = spawnSync("git", ["cat-file", "-e", `${RELEASED}^{commit}`], { cwd: root });
+  const found = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: root });
   if (found.status !== 0) {
-    const short = RELEASED.slice(0, 7);
     throw new Error(
       `this clone lacks commit ${short}, whose code is to run: git fetch --unshallow, or clone all of it`,
     );
@@ -39,7 +44,7 @@ export function releasedCheckout(): string {
   const making = `${folder}.${process.pid}`;
   for (const old of [folder, making]) rmSync(old, { recursive: true, force: true });
   mkdirSync(making, { recursive: true });
-  const archive = execFileSync("git", ["archive", RELEASED], { cwd: root, maxBuffer: 2 ** 30 });
+  const archive = execFileSync("git", ["archive", commit], { cwd: root, maxBuffer: 2 ** 30 });
   execFileSync("tar", ["-x", "-C", making], { input: archive });
   addDependencies(making);
   renameSync(making, folder);

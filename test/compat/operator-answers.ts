@@ -4,7 +4,8 @@ import { nodeClock } from "#adapters/node-clock.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { silent } from "#base/logging.ts";
 import { MemoryMetadata, MemoryStore } from "../../controller/testing/memory-store.ts";
-import { ControllerHost } from "../../operator/controller-host.ts";
+import type { ControllerHost } from "../../operator/hosting/controller-host.ts";
+import { hostInOneThread, QUIET_NETWORK, storesWith } from "../../operator/hosting/testing/host.ts";
 import { OperatorPages } from "../../operator/pages.ts";
 
 const CLUSTER = { namespace: "shop", name: "log" };
@@ -13,22 +14,13 @@ const PAGES = ["/healthz", "/readyz", "/metrics", "/clusters/shop/log/v1/status"
 /** An operator's controllers with their state in memory, and without brokers. */
 function hostInMemory(): ControllerHost {
   const metadata = new MemoryMetadata();
-  const host = new ControllerHost(
-    {
-      clock: nodeClock,
-      random: nodeRandom,
-      logger: silent,
-      areAllOperatorsNew: async () => false,
-      networkOf: () => ({
-        exchange: async () => ({ kind: "unreachable", reason: "there are no brokers" }),
-        probe: async () => ({ kind: "silent" }),
-        post: async () => ({ status: 200, body: null }),
-      }),
-      storeOf: () => new MemoryStore({ clock: nodeClock }, { metadata }),
-      setOwner: async () => true,
-    },
-    { address: { host: "127.0.0.1", port: 1 }, holder: () => null },
-  );
+  const host = hostInOneThread({
+    clock: nodeClock,
+    random: nodeRandom,
+    logger: silent,
+    networkOf: () => QUIET_NETWORK,
+    storesFor: () => storesWith(() => new MemoryStore({ clock: nodeClock }, { metadata })),
+  });
   host.activate();
   host.ensure(CLUSTER, { clusterId: "c", config: {}, tokens: [], metadataOwner: null });
   return host;

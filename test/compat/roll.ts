@@ -1,18 +1,24 @@
-import { isDeepStrictEqual } from "node:util";
+import { isDeepStrictEqual, parseArgs } from "node:util";
 import { type Admin, Kafka, logLevel } from "kafkajs";
 import { Lane } from "../e2e/lane.ts";
 import { releasedCheckout } from "./checkout.ts";
+import { GroupMember } from "./group-member.ts";
+import { IdleShareGroup } from "./idle-share-group.ts";
 import { refusalOfPodOptions } from "./pods.ts";
 import { RollingCluster, until } from "./rolling-cluster.ts";
 
 /*
  * `make compat-roll`: a cluster of released processes becomes one of today's, process by process, while idempotent
  * clients write. After each step topics are made and deleted, records deleted and offsets committed: whoever leads then
- * has followers, and a controller, of the other code. At the end everything acknowledged is there once and in order.
+ * has followers, and a controller, of the other code. Clients are told of transactions, of groups of KIP-848 and of
+ * share groups only while all code is today's. At the end everything acknowledged is there once and in order.
+ *
+ * `--from COMMIT` takes another commit as the released one, `--order NAME` a single order.
  */
 
 const TOPIC = "written";
 const LANES = [0, 1, 2];
+const BROKERS = [0, 1, 2];
 const ACKS_PER_STEP = 20;
 
 type Step = readonly [who: "supervisor" | "controller" | number, by: "today's" | "the released"];
@@ -23,12 +29,17 @@ interface Order {
   readonly speaksTls?: boolean;
 }
 
+const EVERYBODY: readonly Step[0][] = [0, 1, 2, "controller"];
 const today = (...who: readonly Step[0][]): readonly Step[] => who.map((one) => [one, "today's"]);
+const back = (...who: readonly Step[0][]): readonly Step[] => who.map((one) => [one, "the released"]);
 
 /** Some have a broker that goes back: a roll that fails is taken back, over data that today's code wrote. */
 const orders: Readonly<Record<string, Order>> = {
   "brokers first": { steps: today("supervisor", 0, 1, 2, "controller") },
   "controller first, and a broker back": { steps: [...today("controller", 2, 1, 0), [2, "the released"]] },
+  "all of it, all back, and all again": {
+    steps: [...today(...EVERYBODY), ...back("controller", 2, 1, 0), ...today(...EVERYBODY)],
+  },
   "brokers first, to TLS": { speaksTls: true, steps: today(0, 1, 2, "controller") },
   "controller first, to TLS, and a broker back on the way": {
     speaksTls: true,
@@ -103,6 +114,50 @@ async function expectTlsAlone(cluster: RollingCluster): Promise<void> {
   });
 }
 
+const TRANSACTIONS = "transaction.version";
+const GROUPS = "group.version";
+const SHARE_GROUPS = "share.version";
+/** Where a share group begins, set when the first upgrade is complete. */
+const SHARES_FROM = 7;
+
+/** A released broker would misread them, and a released controller does not say who knows them. */
+const expectFeature = (cluster: RollingCluster, feature: string, isServed: boolean): Promise<void> =>
+  until(`clients are told ${isServed ? "of" : "nothing of"} ${feature}`, async () =>
+    (await cluster.toldFeatures()).every((told) => told.includes(feature) === isServed),
+  );
+
+/** A consumer group of KIP-848 over a whole upgrade: it has its partitions, and goes on where it was. */
+async function expectGroup(admin: Admin, member: GroupMember, offset: number): Promise<void> {
+  await until("the member has all partitions", async () => (await member.beat()) === LANES.length);
+  await until("the member's offset is taken", () => member.commit(offset));
+  await expectOffset(admin, "modern", offset);
+}
+
+/** What a share group has done outlasts released brokers that know nothing of it. */
+async function expectShares(shares: IdleShareGroup, isFirst: boolean): Promise<void> {
+  if (isFirst) await until("the share group has begun", () => shares.begin(SHARES_FROM));
+  await until("the share group is where it was", async () => (await shares.start()) === SHARES_FROM);
+}
+
+async function expectOffset(admin: Admin, groupId: string, offset: number): Promise<void> {
+  const [committed] = await admin.fetchOffsets({ groupId, topics: [TOPIC] });
+  const found = committed?.partitions.find(({ partition }) => partition === 0)?.offset;
+  check(`the offset of group ${groupId}`, found, String(offset));
+}
+
+/** Once there was a transaction, the controller keeps out whoever would misread it. */
+async function expectNoWayBack(kafka: Kafka, cluster: RollingCluster, step: number): Promise<void> {
+  const producer = kafka.producer({ transactionalId: "roll", maxInFlightRequests: 1, idempotent: true });
+  await producer.connect();
+  const transaction = await producer.transaction();
+  await transaction.send({ topic: `made-${step}`, messages: [{ value: "committed" }] });
+  await transaction.commit();
+  await producer.disconnect();
+  const refusal = await cluster.replace(2, "the released").then(() => "none", String);
+  check("why a released broker cannot come back", /without transactions/.exec(refusal)?.[0], "without transactions");
+  await cluster.replace(2, "today's");
+}
+
 async function roll(released: string, { steps: order, speaksTls = false }: Order): Promise<number> {
   const cluster = new RollingCluster(released, { speaksTls });
   const onExit = (): void => cluster.dispose();
@@ -118,14 +173,38 @@ async function roll(released: string, { steps: order, speaksTls = false }: Order
   const lanes = LANES.map((partition) => new Lane({ bootstrap, topic: TOPIC, partition }));
   for (const lane of lanes) await lane.start();
   await advanced(lanes);
-  let config: Readonly<Record<string, string>> = { "retention.ms": "3600000" };
+  const member = new GroupMember({ bootstrap, group: "modern", topic: TOPIC });
+  const shares = new IdleShareGroup({ bootstrap, groupId: "shared", topic: TOPIC });
+  let groupOffset: number | null = null;
+  let hasShares = false;
+  const knowsTransactions = (await cluster.toldFeatures()).flat().includes(TRANSACTIONS);
+  const todays = new Set<Step[0]>();
   for (const [step, [who, by]] of order.entries()) {
     if (who === "supervisor") await cluster.adopt();
     else await cluster.replace(who, by);
-    if (who === "controller") config = { ...config, ...NEW_CONFIG };
-    await use({ admin, deleter }, step, config);
+    if (by === "today's") todays.add(who);
+    else todays.delete(who);
+    const isUpgraded = EVERYBODY.every((one) => todays.has(one));
+    await expectFeature(cluster, TRANSACTIONS, knowsTransactions || isUpgraded);
+    // They take all brokers, and a controller that tells brokers what the others can do: `14566eb` does not.
+    const hasGroups = BROKERS.every((broker) => todays.has(broker)) && (todays.has("controller") || knowsTransactions);
+    for (const feature of [GROUPS, SHARE_GROUPS]) await expectFeature(cluster, feature, hasGroups);
+    const config = todays.has("controller") ? NEW_CONFIG : {};
+    await use({ admin, deleter }, step, { "retention.ms": "3600000", ...config });
+    if (isUpgraded) {
+      // A controller that knows no share groups refuses to make their topic.
+      await expectShares(shares, !hasShares);
+      hasShares = true;
+    }
+    if (hasGroups) {
+      groupOffset = step;
+      await expectGroup(admin, member, groupOffset);
+    } else if (groupOffset !== null) await again(() => expectOffset(admin, "modern", groupOffset!));
     await advanced(lanes);
   }
+  // Where the others speak TLS alone, a released broker does not get as far as the controller's reason.
+  const isUpgraded = EVERYBODY.every((one) => todays.has(one));
+  if (isUpgraded && !speaksTls && !knowsTransactions) await expectNoWayBack(kafka, cluster, order.length - 1);
   if (speaksTls) {
     await expectTlsAlone(cluster);
     await advanced(lanes);
@@ -136,12 +215,7 @@ async function roll(released: string, { steps: order, speaksTls = false }: Order
     const lines = (await cluster.told("consume", TOPIC, "--partition", String(partition))).split("\n").slice(0, -1);
     check(`partition ${partition}`, lines, partition === 0 ? written.slice(order.length) : written);
   }
-  const [committed] = await admin.fetchOffsets({ groupId: "shop", topics: [TOPIC] });
-  check(
-    "the group's offset",
-    committed?.partitions.find(({ partition }) => partition === 0)?.offset,
-    String(order.length),
-  );
+  await expectOffset(admin, "shop", order.length);
   const topics = (await admin.listTopics()).filter((topic) => topic.startsWith("made-"));
   check("topics that were made and not deleted", topics, [`made-${order.length - 1}`]);
   for (const one of [admin, deleter]) await one.disconnect();
@@ -154,10 +228,12 @@ process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
 // Not once: `timeout` and make both send the signal, and the second would end this before its processes.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => process.exit(1));
 try {
-  const released = releasedCheckout();
+  const { from, order: only } = parseArgs({ options: { from: { type: "string" }, order: { type: "string" } } }).values;
+  const released = releasedCheckout(from);
   const refusal = refusalOfPodOptions(released);
   if (refusal !== null) throw new Error(`a released broker refuses what today's operator tells its pod: ${refusal}`);
   for (const [name, order] of Object.entries(orders)) {
+    if (only !== undefined && name !== only) continue;
     const startMs = performance.now();
     const records = await roll(released, order);
     const seconds = ((performance.now() - startMs) / 1000).toFixed(0);

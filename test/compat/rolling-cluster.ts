@@ -4,14 +4,20 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { NODE_FLAGS } from "#contract/node-flags.ts";
+import { apiVersions } from "../../broker/wire/apis/18-api-versions.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
 import type { ClusterFile } from "../../cli/local/cluster-file.ts";
 import { type ControllerStatus, controllerStatus, incarnationAt } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { credentialsIn, renewTls, tlsFolderOf } from "../../cli/local/tls-files.ts";
 import { Run } from "../../cli/up/testing/site.ts";
+import { clientAt } from "./group-member.ts";
 
 const TODAY = path.resolve(import.meta.dirname, "../..");
+const FORMER_PLACES: Readonly<Record<string, string>> = {
+  "cli/main.ts": "operator/cli/main.ts",
+  "controller/main.ts": "operator/controller-main.ts",
+};
 const STEP_LIMIT_MS = 60_000;
 
 /** Looks again until `condition` holds; throws, naming what did not come, when it never does. */
@@ -40,7 +46,7 @@ export class RollingCluster {
 
   /** The supervisor ends once all are up: it would start again what it had. Its processes go on. */
   async start(): Promise<void> {
-    const args = [path.join(this.#released, "operator/cli/main.ts"), "up", "--data", this.folder, "--port", "0"];
+    const args = [this.#releasedProgram("cli/main.ts"), "up", "--data", this.folder, "--port", "0"];
     const node = path.join(this.#released, "node_modules/.bin/node");
     const up = spawn(node, args, { cwd: this.#released, stdio: ["ignore", "pipe", "pipe"] });
     this.#supervisor = up;
@@ -55,6 +61,12 @@ export class RollingCluster {
       this.#started = this.#clusterFile();
       up.kill("SIGKILL");
     }
+  }
+
+  /** `14566eb` has some programs elsewhere. */
+  #releasedProgram(program: string): string {
+    const file = path.join(this.#released, program);
+    return existsSync(file) ? file : path.join(this.#released, FORMER_PLACES[program] ?? program);
   }
 
   #clusterFile(): ClusterFile {
@@ -116,19 +128,21 @@ export class RollingCluster {
   async replace(who: "controller" | number, by: "today's" | "the released"): Promise<void> {
     const entry = who === "controller" ? this.#file.controller : this.#file.brokers[who];
     const pid = this.#children.get(who)?.pid ?? entry?.pid ?? 0;
-    process.kill(pid, "SIGTERM");
+    if (isAlive(pid)) process.kill(pid, "SIGTERM");
     await until(`${who} has stopped`, () => !isAlive(pid));
-    const code = by === "today's" ? TODAY : this.#released;
     const name = typeof who === "number" ? `${by} broker ${who}` : `${by} ${who}`;
-    const controller = by === "today's" ? "controller/main.ts" : "operator/controller-main.ts";
-    const [program, options] = who === "controller" ? [controller, who] : ["broker/main.ts", `broker-${who}`];
-    const args = [...NODE_FLAGS, path.join(code, program), this.#optionsOf(options, by)];
+    const [program, options] = who === "controller" ? ["controller/main.ts", who] : ["broker/main.ts", `broker-${who}`];
+    const file = by === "today's" ? path.join(TODAY, program) : this.#releasedProgram(program);
+    const args = [...NODE_FLAGS, file, this.#optionsOf(options, by)];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
     let fault = "";
+    let hasEnded = false;
     child.stderr.on("data", (chunk: Buffer) => (fault += chunk.toString()));
+    // Its last words may come after it has exited.
+    child.once("close", () => (hasEnded = true));
     this.#children.set(who, child);
     await until(`${name} is in service`, async () => {
-      if (child.exitCode !== null) throw new Error(`${name} ended: ${fault}`);
+      if (hasEnded) throw new Error(`${name} ended: ${fault}`);
       return (who === "controller" || (await this.#isRegistered(who))) && this.isWhole();
     });
   }
@@ -137,6 +151,19 @@ export class RollingCluster {
     const incarnation = await incarnationAt(this.#file.brokers[broker]?.http ?? "", 1000);
     const known = (await this.status())?.brokers.find(({ id }) => id === broker);
     return incarnation !== null && known?.incarnation === incarnation;
+  }
+
+  /** The features that each broker tells clients of. */
+  toldFeatures(): Promise<string[][]> {
+    const software = { clientSoftwareName: "roll", clientSoftwareVersion: "1" };
+    const asked = this.bootstrap.split(",").map(async (address) => {
+      const [host = "", port] = address.split(":");
+      const client = clientAt(host, Number(port));
+      const { finalizedFeatures } = await client.request(apiVersions, 4, software);
+      client.stream.destroy();
+      return finalizedFeatures.map(({ name }) => name);
+    });
+    return Promise.all(asked);
   }
 
   /** What today's command prints of it. */

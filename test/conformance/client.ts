@@ -1,9 +1,9 @@
+import type { Subject } from "./access.ts";
 import type { Feature } from "./features/feature.ts";
 import type { Installed } from "./install.ts";
 
 /** A client library, or a program that speaks Kafka: how it is had, and what it lacks by itself. */
-export interface Client {
-  readonly name: string;
+export interface Client extends Subject {
   readonly language: string;
   /** Fetches and builds what it needs, once; `ok: false` with the reason where this machine has not what that takes. */
   install(): Promise<Installed>;

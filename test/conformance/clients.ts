@@ -1,23 +1,42 @@
 import type { Client } from "./client.ts";
+import { accessTools } from "./features/access-tools.ts";
 import { connect } from "./features/connect.ts";
+import { consumerProtocol } from "./features/consumer-protocol.ts";
+import { frameworks } from "./features/copiers.ts";
 import { features } from "./features/features.ts";
 import { kafkaTools } from "./features/kafka-tools.ts";
 import { mirroring } from "./features/mirroring.ts";
 import { schemaRegistry } from "./features/schema-registry.ts";
 import { streams } from "./features/streams.ts";
-import { apicurio, confluentJavaScript, franzGo, java, kcat, ofTheProject, python, rskafka } from "./installers.ts";
+import {
+  apicurio,
+  confluentJavaScript,
+  franzGo,
+  java,
+  kcat,
+  ofMaven,
+  ofTheProject,
+  python,
+  rskafka,
+} from "./installers.ts";
 
 const noPlugin = "a plug-in of somebody else has it";
 const noCooperation = "it has no cooperative assignor";
 const noGroups = "it has no consumer groups";
+const noShares = "it has no share groups";
 const noConfigs = "it creates and deletes topics, and knows nothing of configs";
 const noAdmin = "it has no commands that administer";
+
+const lackNew = (reason: string): Client["lacks"] =>
+  Object.fromEntries(consumerProtocol.map(({ name }) => [name, reason]));
+const classicOnly = lackNew("it speaks the classic protocol alone");
 
 /** Every client, in the order of the page. */
 export const clients: readonly Client[] = [
   {
     name: "kafkajs",
     language: "JavaScript",
+    login: "SCRAM-SHA-512",
     features,
     install: () => ofTheProject("kafkajs", "kafkajs"),
     lacks: {
@@ -28,22 +47,34 @@ export const clients: readonly Client[] = [
       "cooperative group": noCooperation,
       "static member": "it has no static members",
       "no offset to reset": "it begins at an end of the partition where there is no commit",
+      ...classicOnly,
+      "share group": noShares,
     },
   },
-  { name: "kafka-clients", language: "Java", features, install: () => java("Driver"), lacks: {} },
+  {
+    name: "kafka-clients",
+    language: "Java",
+    login: "client.properties",
+    features,
+    install: () => java("Driver"),
+    lacks: {},
+  },
   {
     name: "@confluentinc/kafka-javascript",
     language: "JavaScript, librdkafka",
+    login: "SCRAM-SHA-256",
     features,
     install: confluentJavaScript,
     lacks: {
       "no offset to reset": "its consumer writes the error into its log, and tries again",
+      "share group": noShares,
       admin: "its admin client neither adds partitions nor reads or alters configs",
     },
   },
   {
     name: "confluent-kafka-python",
     language: "Python, librdkafka",
+    login: "SCRAM-SHA-512",
     features,
     install: () => python("confluent-python", "confluent-kafka"),
     lacks: {},
@@ -51,34 +82,53 @@ export const clients: readonly Client[] = [
   {
     name: "kafka-python",
     language: "Python",
+    login: "SCRAM-SHA-512",
     features,
     install: () => python("kafka-python", "kafka-python"),
-    lacks: {},
+    lacks: { ...classicOnly, "share group": noShares },
   },
   {
     name: "@platformatic/kafka",
     language: "JavaScript",
+    login: "SCRAM-SHA-256",
     features,
     install: () => ofTheProject("platformatic", "@platformatic/kafka"),
-    lacks: { "cooperative group": noCooperation },
+    lacks: {
+      "cooperative group": noCooperation,
+      "share group": noShares,
+      "new group with a pattern": "it subscribes to names alone",
+      "static member of a new group": "its static members leave for good when they end",
+      "migration of a living group": "its classic members do not say in which generation they ask for offsets",
+    },
   },
-  { name: "franz-go", language: "Go", features, install: franzGo, lacks: {} },
+  {
+    name: "franz-go",
+    language: "Go",
+    login: "SCRAM-SHA-512",
+    features,
+    install: franzGo,
+    lacks: { "static member of a new group": "it ends without naming its instance, which Kafka refuses, too" },
+  },
   {
     name: "rskafka",
     language: "Rust",
+    login: "SCRAM-SHA-512",
     features,
     install: rskafka,
     lacks: {
       idempotent: "its producer is not idempotent",
       "leader killed": "its producer is not idempotent",
       "recompression (all codecs)": "it fetches as clients did before there was zstd, and is refused as by Kafka",
-      "no transactions": "its producer has none",
+      transactions: "its producer has no transactions",
+      "exactly once": "its producer has no transactions",
       "group of two": noGroups,
       "cooperative group": noGroups,
       "static member": noGroups,
+      ...lackNew(noGroups),
       commits: noGroups,
       "automatic commits": noGroups,
       "no offset to reset": noGroups,
+      "share group": noGroups,
       "compacted topic": noConfigs,
       admin: noConfigs,
     },
@@ -86,19 +136,111 @@ export const clients: readonly Client[] = [
   {
     name: "kcat",
     language: "C, librdkafka",
+    login: "SCRAM-SHA-256",
     features,
     install: kcat,
-    lacks: { "compacted topic": noAdmin, admin: noAdmin },
+    lacks: {
+      transactions: "it aborts none that it has written to",
+      "exactly once": "it reads or writes, not both",
+      ...lackNew("Debian's is built with a librdkafka that is older than the protocol"),
+      "share group": noShares,
+      "compacted topic": noAdmin,
+      admin: noAdmin,
+    },
   },
-  { name: "kafka-tools", language: "Java", features: kafkaTools, install: () => java(), lacks: {} },
-  { name: "Kafka Streams", language: "Java", features: streams, install: () => java("WordCount"), lacks: {} },
+  {
+    name: "kafka-tools",
+    language: "Java",
+    login: "client.properties",
+    features: kafkaTools,
+    install: () => java(),
+    lacks: {},
+  },
+  {
+    name: "Kafka Streams",
+    language: "Java",
+    login: "client.properties",
+    // It makes the topics that it needs in between, and deletes records that it has worked off.
+    rights: [{ topics: ["kafka-streams.*"], allow: ["Create", "Delete"] }],
+    features: streams,
+    install: () => java(),
+    lacks: {},
+  },
   {
     name: "Kafka Connect",
     language: "Java",
+    login: "SCRAM-SHA-512",
+    // Workers make the topics of their group; each connector that reads topics is a group of its own.
+    rights: [
+      { topics: ["kafka-connect.*"], allow: ["Create"] },
+      { groups: ["connect-*"], roles: ["Consumer"] },
+      // The worker that leads writes the configs of connectors under an id of the group.
+      { transactionalIds: ["connect-cluster-*"], roles: ["Producer"] },
+    ],
     features: connect,
     install: () => java("org.apache.kafka.connect.cli.ConnectDistributed"),
     lacks: {},
   },
-  { name: "MirrorMaker 2", language: "Java", features: mirroring, install: () => java(), lacks: {} },
-  { name: "Apicurio Registry", language: "Java", features: schemaRegistry, install: apicurio, lacks: {} },
+  {
+    name: "Flink",
+    language: "Java",
+    login: "client.properties",
+    features: frameworks,
+    install: () => ofMaven("flink", ["FlinkCopier"]),
+    lacks: {},
+  },
+  {
+    name: "Spring Kafka",
+    language: "Java",
+    login: "client.properties",
+    features: frameworks,
+    install: () => ofMaven("spring", ["SpringCopier"]),
+    lacks: {},
+  },
+  {
+    name: "MirrorMaker 2",
+    language: "Java",
+    login: "SCRAM-SHA-256",
+    rights: "all",
+    features: mirroring,
+    install: () => java(),
+    lacks: {},
+  },
+  {
+    name: "Apicurio Registry",
+    language: "Java",
+    login: "SCRAM-SHA-512",
+    // Its groups have random names.
+    rights: [
+      {
+        topics: ["_schemas", "kafkasql-*", "registry-events"],
+        groups: ["*"],
+        roles: ["Producer", "Consumer"],
+        allow: ["Create"],
+      },
+    ],
+    features: schemaRegistry,
+    install: apicurio,
+    lacks: {},
+  },
 ];
+
+const toolsWithAccess = [...kafkaTools, ...accessTools];
+
+/** From version 4 on Kafka, too, takes that request only from who may act as a broker. */
+const asBroker = "it adds partitions to a transaction as brokers do, which takes the right ClusterAction";
+const noSettings = "it takes no settings, and so it cannot log in";
+
+/** What else a client lacks where it logs in, by its name. */
+const lacksWithLogins: Readonly<Record<string, Client["lacks"]>> = {
+  "kafka-tools": { ClientCompatibilityTest: noSettings, TransactionalMessageCopier: noSettings },
+  "Kafka Streams": { StreamsSmokeTest: noSettings },
+  "@platformatic/kafka": { transactions: asBroker, "exactly once": asBroker },
+};
+
+/** The same, asked of a cluster where they log in: Kafka's tools have commands for users and their rights. */
+export const clientsThatLogIn: readonly Client[] = clients.map((client) => ({
+  ...client,
+  features: client.features === kafkaTools ? toolsWithAccess : client.features,
+  lacks: { ...client.lacks, ...lacksWithLogins[client.name] },
+}));

@@ -1,17 +1,22 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type Admin, Kafka, logLevel, type Producer } from "kafkajs";
 import { batchPositions } from "../../broker/wire/record-batch.ts";
 import { controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";
 import { type Run, Site } from "../../cli/up/testing/site.ts";
+import { type Access, type Logins, loginsIn, resourcesFor, type Subject } from "./access.ts";
 import type { Pair } from "./driver.ts";
 
 /** A record, as `tidemark consume --json` prints it. */
 interface JsonRecord {
+  readonly partition: number;
+  readonly offset: number;
   readonly key: string;
   readonly value: string | null;
 }
+
+export const BROKERS = [0, 1, 2] as const;
 
 const STEP_LIMIT_MS = 120_000;
 /** Instead of 15 s, which every cell of a compacted topic would wait. */
@@ -26,30 +31,60 @@ export async function until(what: string, condition: () => boolean | Promise<boo
   }
 }
 
+/** What kafkajs needs to log in. */
+const securityOf = ({ authorities, username, password }: Access) => ({
+  ssl: { ca: [readFileSync(authorities)] },
+  sasl: { mechanism: "scram-sha-512", username, password } as const,
+});
+
 /** Three brokers as `tidemark up` starts them, seen with the project's own eyes: what a client says is checked here. */
 export class Cluster {
   readonly #site = new Site();
+  readonly #users: readonly Subject[];
+  #kafka: Kafka | undefined;
   #admin: Admin | undefined;
   #producer: Producer | undefined;
   #supervisor: Run | undefined;
 
-  /** Resolves once it is ready. Started by `tidemark up`, which also starts again whatever is killed. */
-  async start(): Promise<void> {
-    this.#supervisor = this.#site.up();
+  /** @param users  programs that have to log in, over TLS; with none of them nobody has to. */
+  constructor(users: readonly Subject[]) {
+    this.#users = users;
+  }
+
+  /**
+   * Resolves once it is ready. Started by `tidemark up`, which also starts again whatever is killed.
+   * @param config  settings of the brokers.
+   */
+  async start(config: Readonly<Record<string, string>> = {}): Promise<void> {
+    const file = path.join(this.#site.folder, "conformance.yaml");
+    writeFileSync(file, resourcesFor(this.#users, config));
+    this.#supervisor = this.#site.up("-f", file, ...(this.#users.length === 0 ? [] : ["--secure"]));
     await this.#supervisor.says("ready in ");
     const brokers = this.bootstrap.split(",");
-    const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING, retry: { retries: 20 } });
-    this.#admin = kafka.admin();
-    this.#producer = kafka.producer({ idempotent: true });
+    const [first] = this.#users;
+    const security = first === undefined ? {} : securityOf(loginsIn(this.#site.folder, first).admin);
+    this.#kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING, retry: { retries: 20 }, ...security });
+    this.#admin = this.#kafka.admin();
+    this.#producer = this.#kafka.producer({ idempotent: true });
     await Promise.all([this.#admin.connect(), this.#producer.connect()]);
     await this.#command("configs", "set", `log.cleaner.backoff.ms=${CLEANER_BACKOFF_MS}`, "--broker", "all");
+  }
+
+  /** Null where nobody has to log in. */
+  loginsOf(subject: Subject): Logins | null {
+    return this.#users.length === 0 ? null : loginsIn(this.#site.folder, subject);
   }
 
   get bootstrap(): string {
     return this.#site.clusterFile().bootstrap;
   }
 
-  /** An admin client that is none of those under test. */
+  /** A client that is none of those under test; it may do everything. */
+  get kafka(): Kafka {
+    if (this.#kafka === undefined) throw new Error("the cluster is not started");
+    return this.#kafka;
+  }
+
   get admin(): Admin {
     if (this.#admin === undefined) throw new Error("the cluster is not started");
     return this.#admin;
@@ -63,8 +98,10 @@ export class Cluster {
     await until(`${topic} is whole`, () => this.isWhole(topic));
   }
 
-  async #rows(topic: string): Promise<readonly PartitionStatus[]> {
+  /** Without a topic: of all topics. */
+  async #rows(topic?: string): Promise<readonly PartitionStatus[]> {
     const status = await controllerStatus(controllerOf(this.#site.folder));
+    if (topic === undefined) return status?.partitions ?? [];
     const topicId = status?.topics.find(({ name }) => name === topic)?.topicId;
     return status?.partitions.filter((row) => row.topicId === topicId) ?? [];
   }
@@ -102,8 +139,36 @@ export class Cluster {
   /** kill -9 of the broker that leads partition 0; resolves once another leads. The supervisor starts it again. */
   async killLeader(topic: string): Promise<void> {
     const killed = await this.leaderOf(topic);
-    process.kill(this.#site.clusterFile().brokers[killed]?.pid ?? 0, "SIGKILL");
+    this.signal(killed, "SIGKILL");
     await until("another broker leads", async () => ![-1, killed].includes(await this.leaderOf(topic)));
+  }
+
+  /** kill -9 of a broker, whatever it leads and coordinates; resolves once it is back and in sync. */
+  async killBroker(broker: number): Promise<void> {
+    const epochs = async (): Promise<number> => (await this.#rows()).reduce((sum, row) => sum + row.partitionEpoch, 0);
+    const before = await epochs();
+    this.signal(broker, "SIGKILL");
+    await until(`broker ${broker} is missed`, async () => (await epochs()) > before);
+    await this.untilInSync();
+  }
+
+  /** Resolves once every partition has a leader, and all its replicas are in sync. */
+  untilInSync(): Promise<void> {
+    return until("every replica is in sync", async () => {
+      const rows = await this.#rows();
+      return rows.length > 0 && rows.every(({ leader, isr, replicas }) => leader >= 0 && isr.length >= replicas.length);
+    });
+  }
+
+  /** Sends nothing to a process that is down. */
+  signal(to: number | "controller", signal: NodeJS.Signals): void {
+    const { controller, brokers } = this.#site.clusterFile();
+    const pid = (to === "controller" ? controller : brokers[to])?.pid ?? null;
+    try {
+      if (pid !== null) process.kill(pid, signal);
+    } catch {
+      // ESRCH: the supervisor has not noted its end yet.
+    }
   }
 
   /** Commits the end of every partition for a group that has no members. */
@@ -127,8 +192,12 @@ export class Cluster {
 
   /** Keys and values of a topic; null of a tombstone. */
   async pairs(topic: string): Promise<Pair[]> {
-    const records = (await this.#command("consume", topic, "--json")).map((line) => JSON.parse(line) as JsonRecord);
-    return records.map(({ key, value }) => [key, value]);
+    return (await this.records(topic)).map(({ key, value }) => [key, value]);
+  }
+
+  /** The committed records of a topic, up to the first transaction that is open. */
+  async records(topic: string): Promise<JsonRecord[]> {
+    return (await this.#command("consume", topic, "--json")).map((line) => JSON.parse(line) as JsonRecord);
   }
 
   /** Of every batch of partition 0 as it lies on the disk of its first replica, what `look` makes of it. */

@@ -1,3 +1,4 @@
+import type { Logins } from "./access.ts";
 import { type Command, Program } from "./program.ts";
 
 /** How long one verb of a driver may take: no measure of anything, only the end of what hangs. */
@@ -13,8 +14,6 @@ interface Line {
   readonly acked?: number;
   /** The partitions that a member owns from now on. */
   readonly owns?: readonly number[];
-  /** What the client says of its transaction that was refused. */
-  readonly refused?: string;
   /** What an admin client saw of its topic. */
   readonly seen?: Seen;
   readonly done?: true;
@@ -30,20 +29,25 @@ export interface Seen {
 }
 
 /**
- * What every driver understands: it is run as `DRIVER VERB JSON`, of which the JSON is this, `bootstrap` and `topic`.
+ * What every driver understands: it is run as `DRIVER VERB JSON`, of which the JSON is this, `bootstrap`, `topic`, and
+ * `access` where it has to log in: see test/conformance/access.ts.
  *
  * - `write`: `count` records to partition 0 in order, values `PREFIX-0`, `PREFIX-1`, …, acks=all.
- * - `read`: `count` records of partition 0, from its beginning or from the first with a time ≥ `sinceMs`.
+ * - `read`: `count` committed records of partition 0, from its beginning or from the first with a time ≥ `sinceMs`.
  * - `create`: creates the topic with one partition and `config`.
  * - `put`: `pairs` to partition 0 in order, each once the one before is acknowledged, acks=all.
  * - `member`: joins `group` and reads until its input ends; then commits what it has read and leaves. As the static
  *   member `instance`, with the assignor `cooperative-sticky`, or with `auto.offset.reset` none where it is told so:
  *   then it ends with what the client says when there is no commit. Where `commits` is automatic, it leaves committing
- *   to the client, every five seconds. What it owns it says after each change.
+ *   to the client, every five seconds. What it owns it says after each change. With the protocol `consumer` the group
+ *   is one of KIP-848; then `pattern`, in the syntax of RE2, may stand for the topic.
+ * - `share`: joins the share group `group`, and reads and accepts records until its input ends.
  * - `stream`: `0`, `1`, `2`, … to partition 0 until its input ends, each once the one before is acknowledged.
  * - `make`: creates the topic with two partitions and `retention.ms` 3600000, makes it four and 7200000, and looks.
  * - `drop`: deletes the topic.
- * - `transact`: writes one record in a transaction, and says with what words the client refuses.
+ * - `transact`: `count` records, values `PREFIX-0`, `PREFIX-1`, …, to partition 0 in one transaction, and ends it.
+ * - `copy`: joins `group`, reads `count` records of the only partition of `from`, and in one transaction writes their
+ *   values to partition 0 and commits the offsets.
  */
 export interface Verbs {
   readonly write: {
@@ -61,11 +65,20 @@ export interface Verbs {
     readonly assignor?: "cooperative-sticky";
     readonly reset?: "none";
     readonly commits?: "automatic";
+    readonly protocol?: "consumer";
+    readonly pattern?: string;
   };
+  readonly share: { readonly group: string };
   readonly stream: { readonly idempotent: boolean };
   readonly make: Readonly<Record<never, never>>;
   readonly drop: Readonly<Record<never, never>>;
-  readonly transact: Readonly<Record<never, never>>;
+  readonly transact: { readonly prefix: string; readonly count: number; readonly isCommitted: boolean };
+  readonly copy: {
+    readonly from: string;
+    readonly group: string;
+    readonly count: number;
+    readonly isCommitted: boolean;
+  };
 }
 
 /** One verb that a client's driver carries out. */
@@ -106,11 +119,6 @@ export class Driven {
     return this.#lines().flatMap(({ owns }) => (owns === undefined ? [] : [owns]));
   }
 
-  /** The words with which the client refused; "" when it did not. */
-  refusal(): string {
-    return this.#lines().find(({ refused }) => refused !== undefined)?.refused ?? "";
-  }
-
   seen(): Seen | undefined {
     return this.#lines().findLast(({ seen }) => seen !== undefined)?.seen;
   }
@@ -129,12 +137,21 @@ export class Driven {
   }
 }
 
+/** What a user with the roles Producer and Consumer may not do. */
+const OF_ADMIN: ReadonlySet<keyof Verbs> = new Set(["create", "make", "drop"]);
+
+interface Where {
+  readonly bootstrap: string;
+  readonly topic: string;
+  readonly logins: Logins | null;
+}
+
 /** A client's driver, told of the cluster and the topic. */
 export class Driver {
   readonly #command: Command;
-  readonly #where: { readonly bootstrap: string; readonly topic: string };
+  readonly #where: Where;
 
-  constructor(command: Command, where: { readonly bootstrap: string; readonly topic: string }) {
+  constructor(command: Command, where: Where) {
     this.#command = command;
     this.#where = where;
   }
@@ -146,7 +163,9 @@ export class Driver {
 
   /** Begins a verb that goes on until it is told to end, or by itself. */
   start<V extends keyof Verbs>(verb: V, json: Verbs[V]): Driven {
-    return new Driven(this.#command, verb, { ...this.#where, ...json });
+    const { logins, ...where } = this.#where;
+    const access = OF_ADMIN.has(verb) ? logins?.admin : logins?.user;
+    return new Driven(this.#command, verb, { ...where, ...(access && { access }), ...json });
   }
 
   /** A verb to its good end. */

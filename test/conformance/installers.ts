@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import path from "node:path";
 import { oneLine } from "./cell.ts";
@@ -46,17 +46,24 @@ export async function python(name: string, library: string): Promise<Installed> 
 /** Quick to start, and no more threads than a small machine has use for. */
 const SMALL_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"] as const;
 
-/** Programs of the jars that Maven fetches for clients/java/pom.xml, with what is compiled beside them. */
-export async function java(...main: readonly string[]): Promise<Installed> {
-  const done = await built("java", (folder) => [
+/** Programs of Kafka's own jars. */
+export const java = (...main: readonly string[]): Promise<Installed> => ofMaven("java", main);
+
+/**
+ * Programs of the jars that Maven fetches for the pom.xml in `clients/NAME`, with what is compiled beside them. The
+ * first property there is the version.
+ */
+export async function ofMaven(name: string, main: readonly string[]): Promise<Installed> {
+  const sources = readdirSync(sourceOf(name)).filter((file) => file.endsWith(".java"));
+  const done = await built(name, (folder) => [
     ["mvn", "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=jars"],
-    ["javac", "-cp", path.join(folder, "jars", "*"), "-d", "classes", "Driver.java", "WordCount.java"],
+    ["javac", "-cp", path.join(folder, "jars", "*"), "-d", "classes", ...sources],
   ]);
   if (!done.ok) return done;
   const classes = `${path.join(done.folder, "classes")}:${path.join(done.folder, "jars", "*")}`;
-  const logging = `-Dlog4j2.configurationFile=${path.join(done.folder, "log4j2.properties")}`;
+  const logging = `-Dlog4j2.configurationFile=${path.join(sourceOf("java"), "log4j2.properties")}`;
   const args = [...SMALL_JVM, "-Xmx256m", logging, "-cp", classes, ...main];
-  const version = versionIn("java", "pom.xml", /<kafka.version>(.*)<\/kafka.version>/);
+  const version = versionIn(name, "pom.xml", /<\w+\.version>(.*?)</);
   return { ok: true, version, command: { file: "java", args } };
 }
 

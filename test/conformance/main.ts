@@ -1,18 +1,20 @@
 /*
  * Clients that others wrote, each through every feature it has, against three real brokers: one line a cell, then
  * docs/compatibility.md. A plain program; exit code 1 when a cell fails, or one that worked in the committed page does
- * not work any more. `--clients` and `--features` take names with commas: then the page is not written, nor with
- * `--ci`, which runs a part that takes minutes and in which every cell has to work.
+ * not work any more. With `--secure` they log in over TLS, and that part of the page is written. `--clients` and
+ * `--features` take names with commas: then the page is not written, nor with `--ci`, which runs a part that takes
+ * minutes and in which every cell has to work.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import type { Logins } from "./access.ts";
 import { type Cell, nameOf, oneLine } from "./cell.ts";
 import type { Client } from "./client.ts";
-import { clients } from "./clients.ts";
+import { clients, clientsThatLogIn } from "./clients.ts";
 import { Cluster } from "./cluster.ts";
 import { Driver } from "./driver.ts";
 import type { Feature } from "./features/feature.ts";
-import { keyOf, lostSince, page, type Results } from "./page.ts";
+import { keyOf, lostSince, page, partOf, type Results } from "./page.ts";
 import { type Command, killStarted, root } from "./program.ts";
 import { featuresOf, type Selection, selectionOf } from "./selection.ts";
 import { unavailable } from "./unavailable.ts";
@@ -36,9 +38,10 @@ type Outcome = Pick<Cell, "outcome" | "why">;
 
 /** Runs one feature under a topic of its own, and ends what it left running when it failed. */
 async function outcomeOf({ run }: Feature, command: Command, place: Place): Promise<Outcome> {
-  const { cluster, topic } = place;
+  const { cluster, topic, logins } = place;
   try {
-    await run({ cluster, command, topic, driver: new Driver(command, { bootstrap: cluster.bootstrap, topic }) });
+    const driver = new Driver(command, { bootstrap: cluster.bootstrap, topic, logins });
+    await run({ cluster, command, topic, logins, driver });
     return { outcome: "works", why: "" };
   } catch (error) {
     return { outcome: "failed", why: oneLine(Error.isError(error) ? error.message : String(error)) };
@@ -50,11 +53,13 @@ async function outcomeOf({ run }: Feature, command: Command, place: Place): Prom
 interface Place {
   readonly cluster: Cluster;
   readonly topic: string;
+  readonly logins: Logins | null;
 }
 
 /** Every asked cell of one client; its version is "" where it cannot be had. */
 async function tried(client: Client, cluster: Cluster, asked: readonly Feature[]): Promise<Tried> {
   const installed = await client.install();
+  const logins = cluster.loginsOf(client);
   const cells: Cell[] = [];
   for (const feature of asked) {
     const lack = client.lacks[feature.name];
@@ -63,7 +68,7 @@ async function tried(client: Client, cluster: Cluster, asked: readonly Feature[]
       lack !== undefined
         ? { outcome: "absent", why: lack }
         : installed.ok
-          ? await outcomeOf(feature, installed.command, { cluster, topic })
+          ? await outcomeOf(feature, installed.command, { cluster, topic, logins })
           : { outcome: "notRun", why: installed.reason };
     cells.push(report({ client: client.name, feature: feature.name, ...outcome }));
   }
@@ -76,7 +81,7 @@ interface Tried {
 }
 
 async function main(selection: Selection): Promise<number> {
-  const cluster = new Cluster();
+  const cluster = new Cluster(selection.isSecure ? selection.clients : []);
   process.once("exit", () => cluster.abandon());
   const cells: Cell[] = [];
   const versions = new Map<string, string>();
@@ -91,22 +96,22 @@ async function main(selection: Selection): Promise<number> {
     await cluster.dispose();
   }
   const lost = lostIn(selection, cells);
-  if (selection.isWhole && lost.length === 0) writePage({ clients, versions, cells });
+  if (selection.isWhole && lost.length === 0) writePage({ clients: selection.clients, versions, cells }, selection);
   return concluded(selection, cells, lost);
 }
 
 /** What worked in the committed page, was asked now, and does not work any more. */
-function lostIn({ isWhole }: Selection, cells: readonly Cell[]): readonly string[] {
-  const lost = lostSince(readFileSync(pageFile, "utf8"), cells);
+function lostIn({ isWhole, isSecure }: Selection, cells: readonly Cell[]): readonly string[] {
+  const lost = lostSince(partOf(readFileSync(pageFile, "utf8"), { isSecure }), cells);
   const asked = new Set(cells.map(keyOf));
   const mine = isWhole ? lost : lost.filter((key) => asked.has(key));
   for (const cell of mine) process.stdout.write(`LOST    ${cell}: the committed page says that it works\n`);
   return mine;
 }
 
-function writePage(results: Results): void {
+function writePage(results: Results, { isSecure }: Selection): void {
   for (const { name, why } of unavailable) process.stdout.write(`not run ${name}: ${why}\n`);
-  writeFileSync(pageFile, page(results));
+  writeFileSync(pageFile, page(results, { committed: readFileSync(pageFile, "utf8"), isSecure }));
 }
 
 /** The closing lines; the exit code. Nothing that ran is no success. */
@@ -118,7 +123,7 @@ function concluded({ mustAllWork }: Selection, cells: readonly Cell[], lost: rea
   return failed + lost.length === 0 && count("works") > 0 ? 0 : 1;
 }
 
-const selection = selectionOf(process.argv.slice(2), clients);
+const selection = selectionOf(process.argv.slice(2), { open: clients, secure: clientsThatLogIn });
 if (typeof selection === "string") {
   process.stderr.write(`${selection}\n`);
   process.exit(2);

@@ -3,7 +3,7 @@ import { describe, expect, test } from "@jest/globals";
 import type { Cell } from "./cell.ts";
 import type { Client } from "./client.ts";
 import type { Feature } from "./features/feature.ts";
-import { lostSince, page, worksIn } from "./page.ts";
+import { lostSince, page, partOf, worksIn } from "./page.ts";
 
 const feature = (name: string): Feature => ({ name, what: `what ${name} is.`, run: async () => undefined });
 const shared = [feature("none"), feature("gzip")];
@@ -13,6 +13,7 @@ const client = (name: string, features: readonly Feature[]): Client => ({
   features,
   install: async () => ({ ok: false, reason: "" }),
   lacks: {},
+  login: "SCRAM-SHA-512",
 });
 const clients = [client("one", shared), client("two", shared), client("tools", [feature("topics")])];
 const works = (name: string, of: string): Cell => ({ client: name, feature: of, outcome: "works", why: "" });
@@ -27,7 +28,7 @@ const versions = new Map([
   ["one", "1.0"],
   ["tools", "3.0"],
 ]);
-const text = page({ clients, versions, cells });
+const text = page({ clients, versions, cells }, { committed: "", isSecure: false });
 
 describe("the page of compatibility", () => {
   test("has a table for clients that are asked the same", () => {
@@ -57,6 +58,24 @@ describe("the page of compatibility", () => {
     expect(lostSince(text, [...others, { ...works("tools", "topics"), outcome: "notRun", why: "x" }])).toHaveLength(1);
     expect(lostSince(text, others)).toHaveLength(1);
     expect(lostSince(text, [...cells, works("one", "gzip")])).toEqual([]);
+  });
+
+  test("has a part about clients that log in, and each run writes its own", () => {
+    const acls = { ...feature("acls"), what: "who may." };
+    const rights = [{ topics: ["state.*"], allow: ["Create"] }];
+    const tools = { ...client("tools", [...(clients[2]?.features ?? []), acls]), rights };
+    const secured = { clients: [clients[0]!, tools], versions, cells: [works("one", "none"), works("tools", "acls")] };
+    const both = page(secured, { committed: text, isSecure: true });
+    expect(both.startsWith(text)).toBe(true);
+    const part = partOf(both, { isSecure: true });
+    expect(part).toContain("| one | SCRAM-SHA-512 |  |\n| tools | SCRAM-SHA-512 | Create for topics `state.*` |\n");
+    expect(part).toContain("All 2 applicable tests pass");
+    expect(part).toContain("- **acls**: who may.\n");
+    expect(part).not.toContain("- **topics**");
+    expect(worksIn(part)).toEqual(new Set(["one: none", "tools: acls"]));
+    expect(page({ clients, versions, cells }, { committed: both, isSecure: false })).toBe(both);
+    expect(page(secured, { committed: both, isSecure: true })).toBe(both);
+    expect(partOf(text, { isSecure: true })).toBe("");
   });
 
   test("that is committed says what works", () => {

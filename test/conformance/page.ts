@@ -1,3 +1,4 @@
+import type { Rights } from "./access.ts";
 import type { Cell } from "./cell.ts";
 import type { Client } from "./client.ts";
 import { unavailable } from "./unavailable.ts";
@@ -49,23 +50,37 @@ function reasons(cells: readonly Cell[]): string {
 }
 
 /** How many tests pass, of those that clients have the feature for. */
-function passing(works: number, cells: readonly Cell[]): string {
+function passing(cells: readonly Cell[]): string {
+  const works = cells.filter(({ outcome }) => outcome === "works").length;
   const count = cells.filter(({ outcome }) => outcome !== "absent").length;
   return works === count ? `All ${count} applicable tests pass` : `${works} of ${count} applicable tests pass`;
 }
 
-/** docs/compatibility.md. */
-export function page(results: Results): string {
+/** Begins the part about clients that log in. */
+const SECURE = "\n## With TLS and logins\n";
+
+/** What a page says of clients that log in, or of those that do not. */
+export function partOf(text: string, { isSecure }: { isSecure: boolean }): string {
+  const at = text.indexOf(SECURE);
+  if (isSecure) return at === -1 ? "" : text.slice(at);
+  return at === -1 ? text : text.slice(0, at);
+}
+
+/** docs/compatibility.md: the part that the results are of is written anew, the other stays as it was committed. */
+export function page(results: Results, { committed, isSecure }: { committed: string; isSecure: boolean }): string {
+  const kept = partOf(committed, { isSecure: !isSecure });
+  return isSecure ? kept + securePart(results, kept) : openPart(results) + kept;
+}
+
+function openPart(results: Results): string {
   const { clients, versions, cells } = results;
-  const works = cells.filter(({ outcome }) => outcome === "works").length;
   const known = clients.map(({ name, language }) => row(name, language, versions.get(name) || "not to be had here"));
   const features = new Map(clients.flatMap(({ features: list }) => list.map(({ name, what }) => [name, what])));
   return `# Compatibility
-Clients and tools of other projects, run against three brokers of Tidemark. ${passing(works, cells)}.
+Clients and tools of other projects, run against three brokers of Tidemark. ${passing(cells)}.
 \`make conformance\` runs them and writes this page. If a test that passes here fails, it leaves the page as it is.
 
 A second client checks each result, and so do the files on the brokers' disks. \`–\` is what a client does not have.
-Transactions and groups of KIP-848 are refused to every client: [protocol.md](protocol.md).
 
 | program | language | version |
 | --- | --- | --- |
@@ -76,6 +91,37 @@ ${tables(results)}
 ${[...features].map(([name, what]) => `- **${name}**: ${what}\n`).join("")}
 ## Missing, and why
 ${reasons(cells)}${unavailable.map(({ name, why }) => `- ${name}, not run: ${why}\n`).join("")}`;
+}
+
+const codes = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(", ");
+
+function rightsText({ topics = [], groups = [], transactionalIds = [], roles = [], allow = [] }: Rights): string {
+  const named = { topics, groups, "transactional ids": transactionalIds };
+  const on = Object.entries(named).flatMap(([what, names]) => (names.length === 0 ? [] : [`${what} ${codes(names)}`]));
+  return `${[...roles, ...allow].join(", ")} for ${on.join(" and ")}`;
+}
+
+/** What stands in the `open` part already is not said again. */
+function securePart({ clients, cells, ...results }: Results, open: string): string {
+  const known = clients.map(({ name, login, rights = [] }) =>
+    row(name, login, rights === "all" ? "all: it is `admin`" : rights.map(rightsText).join("; ")),
+  );
+  const features = new Map(clients.flatMap(({ features: list }) => list.map(({ name, what }) => [name, what])));
+  const isNew = (line: string): boolean => line !== "" && !open.includes(line);
+  const tests = [...features].map(([name, what]) => `- **${name}**: ${what}`).filter(isNew);
+  const whys = reasons(cells).split("\n").filter(isNew);
+  return `${SECURE}Clients and tools against brokers that \`tidemark up --secure\` started. ${passing(cells)}.
+\`make conformance ARGS="--secure"\` runs them and writes this part.
+
+Each program logs in as a [User](security.md#a-user-for-an-application) that is Producer and Consumer for topics,
+groups and transactional ids whose names begin with the program's own. \`admin\` creates, changes and deletes topics,
+and asks with Kafka's tools what needs more rights.
+
+| program | logs in by | further rights |
+| --- | --- | --- |
+${known.join("")}
+${tables({ clients, cells, ...results })}
+${[...tests, ...whys].map((line) => `${line}\n`).join("")}`;
 }
 
 /** Names of the cells that a page says work. */

@@ -25,10 +25,10 @@ export function killStarted(): void {
 }
 
 /** The program and what it started (a launcher's Java, say), by the id of its group. */
-function killGroup(child: ChildProcess): void {
+function killGroup(child: ChildProcess, signal: NodeJS.Signals = "SIGKILL"): void {
   if (child.pid === undefined) return;
   try {
-    process.kill(-child.pid, "SIGKILL");
+    process.kill(-child.pid, signal);
   } catch {
     // ESRCH: all of the group have ended.
   }
@@ -119,9 +119,9 @@ export class Program {
     this.#child.stdin?.end();
   }
 
-  /** Ends it and what it started at once. */
-  kill(): void {
-    killGroup(this.#child);
+  /** Ends it and what it started at once, or sends them another signal. */
+  kill(signal: NodeJS.Signals = "SIGKILL"): void {
+    if (!this.#hasEnded) killGroup(this.#child, signal);
   }
 
   /** Resolves when it has ended, in whatever way. */

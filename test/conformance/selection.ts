@@ -6,6 +6,8 @@ import type { Feature } from "./features/feature.ts";
 /** What of the matrix is run. */
 export interface Selection {
   readonly clients: readonly Client[];
+  /** Whether clients log in, over TLS. */
+  readonly isSecure: boolean;
   /** Null: all of each client. */
   readonly features: readonly string[] | null;
   /** Whether nothing is left out, so that the page can be written. */
@@ -14,28 +16,52 @@ export interface Selection {
   readonly mustAllWork: boolean;
 }
 
+interface Part {
+  readonly clients: readonly string[];
+  readonly features: readonly string[];
+}
+
 /** What CI runs: the clients that take the least to install, and what each of them has. */
-const ofCi: { readonly clients: readonly string[]; readonly features: readonly string[] } = {
+const ofCi: Part = {
   clients: ["kafkajs", "confluent-kafka-python", "@platformatic/kafka", "franz-go"],
-  features: ["gzip", "idempotent", "commits", "compacted topic", "admin", "leader killed"],
+  features: ["gzip", "idempotent", "exactly once", "commits", "compacted topic", "admin", "leader killed"],
+};
+/** Where they log in: each has its own idea of TLS and SCRAM, and the first reads the file that the product writes. */
+const ofSecureCi: Part = {
+  clients: ["kafka-clients", "kafkajs", "confluent-kafka-python"],
+  features: ["idempotent", "commits"],
 };
 
+export interface Matrix {
+  readonly open: readonly Client[];
+  /** The clients where they log in. */
+  readonly secure: readonly Client[];
+}
+
+const OPTIONS = {
+  clients: { type: "string" },
+  features: { type: "string" },
+  ci: { type: "boolean" },
+  secure: { type: "boolean" },
+} as const;
+
 /** What the arguments ask for, or one line about what is wrong with them. */
-export function selectionOf(args: readonly string[], clients: readonly Client[]): Selection | string {
-  const options = { clients: { type: "string" }, features: { type: "string" }, ci: { type: "boolean" } } as const;
-  let values: { clients?: string; features?: string; ci?: boolean };
+export function selectionOf(args: readonly string[], matrix: Matrix): Selection | string {
+  let values: { clients?: string; features?: string; ci?: boolean; secure?: boolean };
   try {
-    ({ values } = parseArgs({ args: [...args], options }));
+    ({ values } = parseArgs({ args: [...args], options: OPTIONS }));
   } catch (error) {
     return oneLine(Error.isError(error) ? error.message : String(error));
   }
-  const { ci: mustAllWork = false } = values;
+  const { ci: mustAllWork = false, secure: isSecure = false } = values;
+  const clients = isSecure ? matrix.secure : matrix.open;
+  const part = isSecure ? ofSecureCi : ofCi;
   if (mustAllWork && (values.clients ?? values.features) !== undefined)
     return "--ci says by itself which cells are run";
   const names = clients.map(({ name }) => name);
   const known = [...new Set(clients.flatMap((client) => client.features.map(({ name }) => name)))];
-  const wanted = mustAllWork ? ofCi.clients : (values.clients?.split(",") ?? names);
-  const features = mustAllWork ? ofCi.features : (values.features?.split(",") ?? null);
+  const wanted = mustAllWork ? part.clients : (values.clients?.split(",") ?? names);
+  const features = mustAllWork ? part.features : (values.features?.split(",") ?? null);
   const unknown = wanted.find((name) => !names.includes(name));
   if (unknown !== undefined) return `no client is called ${unknown}; there are ${names.join(",")}`;
   const feature = features?.find((name) => !known.includes(name));
@@ -44,7 +70,7 @@ export function selectionOf(args: readonly string[], clients: readonly Client[])
   const idle = chosen.find((client) => !client.features.some(({ name }) => features?.includes(name) ?? true));
   if (idle !== undefined && values.clients !== undefined) return `${idle.name} is asked none of these features`;
   const isWhole = wanted === names && features === null;
-  return { clients: chosen, features, isWhole, mustAllWork };
+  return { clients: chosen, isSecure, features, isWhole, mustAllWork };
 }
 
 /** What is asked of one client. */

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { generateKeyPairSync, randomBytes } from "node:crypto";
-import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, copyFileSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -106,6 +106,17 @@ export class ApiServer {
       // Its certificate is of its own making, in a folder of ours.
       tls: { rejectUnauthorized: false },
       headers: async () => ({ authorization: `Bearer ${this.#token}` }),
+    };
+  }
+
+  /** With these variables a process reaches the API server as a pod does, as an administrator. */
+  podEnvironment(): Record<string, string> {
+    copyFileSync(path.join(this.#folder, "certificates", "apiserver.crt"), path.join(this.#folder, "ca.crt"));
+    writeFileSync(path.join(this.#folder, "token"), this.#token, { mode: 0o600 });
+    return {
+      KUBERNETES_SERVICE_HOST: "127.0.0.1",
+      KUBERNETES_SERVICE_PORT: String(this.#port),
+      SERVICE_ACCOUNT_FOLDER: this.#folder,
     };
   }
 

@@ -15,8 +15,8 @@ describe.each([
     keys.filter(({ name }) => new RegExp(pattern).test(name)).map(({ name }) => name);
 
   test("are those of all numbers, and of numbers only", () => {
-    // Of those per second some are doubles, and of those of replicas some are lists: there the ending does not tell.
-    const isTold = (name: string): boolean => !/[.](per[.](second|ip)|throttled[.]replicas)$/.test(name);
+    // Of those per something some are doubles, and of those of replicas some are lists: there the ending does not tell.
+    const isTold = (name: string): boolean => !/[.](per[.](second|ip|snapshot)|throttled[.]replicas)$/.test(name);
     expect(matching(NUMERIC_KEY_PATTERN).filter(isTold)).toEqual(namesOf(["int", "long"]).filter(isTold));
   });
 

@@ -1,5 +1,5 @@
 import type { ConfigKey } from "#contract/config-key.ts";
-import { brokerConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
+import { brokerConfigKeys, groupConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
 
 const code = (text: string): string => `\`${text}\``;
 
@@ -14,9 +14,10 @@ interface Table {
 const synonymsOf = ({ synonyms }: ConfigKey): string => synonyms.map(({ key }) => code(key)).join(", ");
 
 const topics = [...topicConfigKeys.values()];
+const groups = [...groupConfigKeys.values()];
 const brokers = [...brokerConfigKeys.values()];
-/** Broker keys that are defaults of topics: the topics' tables name them. */
-const defaults = new Set(topics.flatMap((key) => key.synonyms.map((synonym) => synonym.key)));
+/** Broker keys that are defaults of topics or groups: the tables of these name them. */
+const defaults = new Set([...topics, ...groups].flatMap((key) => key.synonyms.map((synonym) => synonym.key)));
 
 /** The tables of docs/configuration.md, by the heading that each stands under. */
 const tables: Readonly<Record<string, Table>> = {
@@ -26,6 +27,7 @@ const tables: Readonly<Record<string, Table>> = {
     fourth: "broker key",
     of: synonymsOf,
   },
+  "## Groups": { keys: groups, fourth: "broker key", of: synonymsOf },
   "## Brokers": {
     keys: brokers.filter(({ name }) => !defaults.has(name)),
     fourth: "changed",

@@ -44,7 +44,7 @@ const oauth = {
 };
 
 export const wholeCluster: Value = {
-  replicas: 3,
+  replicas: 100,
   security: "Secure",
   storage: { size: "10Gi", storageClass: "fast", ephemeral: false, deletionPolicy: "Retain" },
   listeners: [
@@ -72,6 +72,7 @@ export const wholeCluster: Value = {
   http: { port: 8082, tls, security: "Open" },
   authorization: { mode: "Report", superUsers: ["User:root"] },
   config: { "log.cleanup.policy": "delete" },
+  brokersPerNode: 1,
   rack: { topologyKey: "topology.kubernetes.io/zone" },
   image: "example.org/tidemark:1",
   imagePullPolicy: "Always",

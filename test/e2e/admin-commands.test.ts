@@ -49,6 +49,9 @@ describe("the commands that administer", () => {
     expect(await set("--topic", "tuned")).not.toContain("retention.ms=5000");
     await json("configs", "set", "--broker", "all", "log.retention.ms=9000000");
     expect(await set("--broker", "1")).toContain("log.retention.ms=9000000");
+    await json("configs", "set", "--group", "early", "share.auto.offset.reset=earliest");
+    expect(await set("--group", "early")).toEqual(["share.auto.offset.reset=earliest"]);
+    expect(await refused("configs", "set", "--group", "early", "share.session.timeout.ms=1")).toContain("at least");
   });
 
   test("refuse in one line what cannot be", async () => {
@@ -60,7 +63,7 @@ describe("the commands that administer", () => {
     expect(await refused("topics", "delete", "none")).toContain("topic none does not exist");
     expect(await refused("topics", "grow", "there", "--partitions", "1")).toContain("already has 1 partition");
     expect(await refused("topics", "create", "wide", "--replication-factor", "4")).toMatch(/4/);
-    expect(await refused("configs", "show")).toBe("tidemark: give either --topic or --broker\n");
+    expect(await refused("configs", "show")).toBe("tidemark: give one of --topic, --broker and --group\n");
     expect(await refused("configs", "set", "--topic", "there", "retention.ms")).toBe(
       "tidemark: retention.ms: it must be key=value\n",
     );

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
-import { type Consumer, Kafka, logLevel } from "kafkajs";
+import { Consumer, stringDeserializers } from "@platformatic/kafka";
+import { type Consumer as ClassicConsumer, Kafka, logLevel } from "./kafkajs.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
 import { type Told, until } from "../../cli/up/testing/site.ts";
@@ -36,7 +37,7 @@ class Seen {
 describe("a consumer group of a real client", () => {
   const site = new LiveSite();
   const seen = new Seen();
-  const consumers: Consumer[] = [];
+  const consumers: ClassicConsumer[] = [];
   let kafka: Kafka;
   let written = 0;
 
@@ -126,7 +127,8 @@ describe("a consumer group of a real client", () => {
   };
 
   test("is shown by the command, with its members and without lag", async () => {
-    await until(async () => /^GROUP +STATE +TYPE\nshop +Stable +consumer\n$/.test((await groups("list")).out));
+    const listed = /^GROUP +STATE +TYPE +KIND\nshop +Stable +consumer +classic\n$/;
+    await until(async () => listed.test((await groups("list")).out));
     const shown = await settled();
     expect(shown.members).toHaveLength(2);
     expect(shown.partitions).toHaveLength(PARTITIONS);
@@ -156,5 +158,28 @@ describe("a consumer group of a real client", () => {
     expect((await groups("reset", GROUP, "--topic", "none", "--to", "end")).err).toBe(
       "tidemark: topic none does not exist; `tidemark topics list` lists them\n",
     );
+  });
+
+  test("of KIP-848 is shown, reset and deleted by the same commands", async () => {
+    const NEW = "new";
+    const consumer = new Consumer({
+      clientId: "e2e",
+      groupId: NEW,
+      groupProtocol: "consumer",
+      bootstrapBrokers: site.clusterFile().brokers.map((broker) => broker.kafka),
+      deserializers: stringDeserializers,
+    });
+    const stream = await consumer.consume({ topics: [TOPIC], mode: "earliest", autocommit: 100 });
+    stream.resume();
+    const isSettled = ({ partitions }: Shown): boolean =>
+      partitions.length === PARTITIONS && partitions.every(({ lag }) => lag === "0");
+    await until(async () => isSettled(await json<Shown>("show", NEW)));
+    expect(await json<Shown>("show", NEW)).toMatchObject({ kind: "consumer", state: "Stable", members: [{}] });
+    expect(await json("list")).toContainEqual({ id: NEW, state: "Stable", protocolType: "consumer", kind: "consumer" });
+    expect((await groups("delete", NEW)).err).toBe("tidemark: group new has members; stop its consumers first\n");
+    await consumer.close(true);
+    await json("reset", NEW, "--topic", TOPIC, "--to", "beginning");
+    expect((await json<Shown>("show", NEW)).partitions[0]?.committed).toBe("0");
+    expect(await groups("delete", NEW)).toEqual({ code: 0, out: "group new is deleted\n", err: "" });
   });
 });

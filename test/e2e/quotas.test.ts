@@ -16,7 +16,9 @@ test("producers are refused while a disk is nearly full, and go on by themselves
   await site.started("--brokers", "1", "--port", "0");
   await site.json("topics", "create", "orders");
   const brokers = site.clusterFile().bootstrap.split(",");
-  const producer = new Kafka({ brokers, logLevel: logLevel.NOTHING }).producer();
+  // By default the client gives up after ten seconds, which the commands below may take.
+  const retry = { maxRetryTime: 500, retries: 1000 };
+  const producer = new Kafka({ brokers, logLevel: logLevel.NOTHING, retry }).producer();
   await producer.connect();
   const send = () => producer.send({ topic: "orders", messages: [{ value: "v" }] });
   await send();

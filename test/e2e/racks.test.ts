@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { Admin } from "@platformatic/kafka";
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
-import { type Consumer, Kafka, logLevel } from "kafkajs";
+import { type Consumer, Kafka, logLevel } from "./kafkajs.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { controllerAdmin } from "../../cli/local/controller-client.ts";
 import { controllerOf } from "../../cli/client/running.ts";

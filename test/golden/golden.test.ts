@@ -8,8 +8,8 @@ const frames = await goldenFrames();
 test("every declared key has frames of a real client, and five unrelated clients have frames", () => {
   const keys = [...new Set(frames.map(({ api }) => api.key))];
   expect(keys).toEqual([
-    0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38,
-    39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 60, 61, 66, 74, 75,
+    0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33,
+    34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 60, 61, 65, 66, 68, 69, 74, 75,
   ]);
   const clients = [...new Set(frames.map(({ client }) => client))].sort();
   expect(clients).toEqual(["franz-go", "java", "kafka-python", "kafkajs", "librdkafka", "platformatic"]);

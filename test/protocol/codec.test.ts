@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
 import { describe, expect, test } from "@jest/globals";
 import type { Api } from "../../broker/wire/api.ts";
+import { handlers } from "../../broker/handlers/table.ts";
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "../../broker/wire/frame.ts";
 import { declaredApis, versionsOf } from "./declared-apis.ts";
 import type { Filling } from "./sample-message.ts";
@@ -36,10 +37,7 @@ function expectResponseRoundTrip(api: Api, version: number, filling: Filling): v
 }
 
 test("every key that is served is declared", () => {
-  expect(apis.map(({ key }) => key)).toEqual([
-    0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38,
-    39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 60, 61, 66, 74, 75,
-  ]);
+  expect(apis.map(({ key }) => key)).toEqual(handlers.map(({ api }) => api.key).sort((a, b) => a - b));
 });
 
 describe.each(apis.map((api) => [api.name, api] as const))("%s", (_name, api) => {

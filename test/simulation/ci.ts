@@ -3,7 +3,7 @@ import { type Counters, counterNames, noCounts } from "./oracle/facts.ts";
 import { inParallel, runChild } from "./pool.ts";
 import { findPlant } from "./plants.ts";
 import { plants } from "./plants/plants.ts";
-import { seeds } from "./seeds.ts";
+import { leftOut, seeds } from "./seeds.ts";
 
 /*
  * node test/simulation/ci.ts [SEEDS] [FIRST]
@@ -32,7 +32,18 @@ const LEAST_OF_2000: Partial<Counters> = {
   generations: 12_000,
   offsetCommits: 150_000,
   offsetFetches: 30_000,
+  newOwners: 3000,
+  memberCommits: 25_000,
+  sharedRecords: 150_000,
   coordinatorMoves: 4000,
+  transactions: 15_000,
+  abortedTransactions: 2000,
+  fencedRequests: 1000,
+  repeatedRequests: 1000,
+  stablePositions: 10_000,
+  markedOffsets: 2000,
+  epochOverflows: 100,
+  heldLocks: 5000,
   readOfFollowers: 500_000,
 };
 /** What each seed must have by itself. */
@@ -93,8 +104,12 @@ async function main(): Promise<void> {
   const [wanted = 2000, first = 1] = process.argv.slice(2).map(Number);
   const tally = new Tally();
   const ranges: (readonly [number, number])[] = seeds.map(({ seed }) => [seed, 1]);
-  for (let at = first; at < first + wanted; at += SEEDS_A_CHILD) {
-    ranges.push([at, Math.min(SEEDS_A_CHILD, first + wanted - at)]);
+  const end = first + wanted;
+  const gaps = leftOut.map(({ seed }) => seed).filter((seed) => seed >= first && seed < end);
+  let at = first;
+  for (const stop of [...gaps.sort((a, b) => a - b), end]) {
+    for (; at < stop; at += SEEDS_A_CHILD) ranges.push([at, Math.min(SEEDS_A_CHILD, stop - at)]);
+    at = stop + 1;
   }
   const jobs = ranges.map(([seed, count]) => () => {
     const args = ["--seed", String(seed), "--seeds", String(count), "--json", "--keep-going"];

@@ -1,10 +1,12 @@
 import { parseArgs } from "node:util";
 import { counterNames, noCounts } from "./oracle/facts.ts";
+import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
 
 /*
- * node test/simulation/main.ts --seed N [--seeds M] [--plant NAME] [--trace]
+ * node test/simulation/main.ts --seed N [--seeds M] [--with copiers|members|sharers] [--plant NAME] [--trace]
  * Runs M seeds from N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
+ * `--with` skips the seeds that have no such clients.
  */
 
 const { values } = parseArgs({
@@ -12,6 +14,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: "1" },
     seeds: { type: "string", default: "1" },
     plant: { type: "string" },
+    with: { type: "string" },
     trace: { type: "boolean", default: false },
     quiet: { type: "boolean", default: false },
     json: { type: "boolean", default: false },
@@ -42,7 +45,10 @@ function verdict({ seed, violation, bugs, misbehaviours }: RunResult): string | 
 }
 
 async function main(): Promise<void> {
-  if (values.plant !== undefined) (await import("./plants/hook.ts")).plant(values.plant);
+  replaceModule("broker/transactions/transaction-state.ts", new URL("./world/worn-ids.ts", import.meta.url));
+  const planted = values.plant === undefined ? null : (await import("./plants/hook.ts")).plant(values.plant);
+  const wanted = values.with ?? planted?.needs;
+  const { clientsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
   const first = Number(values.seed);
   const total = noCounts();
@@ -50,6 +56,7 @@ async function main(): Promise<void> {
   let count = 0;
   const startMs = performance.now();
   for (let seed = first; seed < first + Number(values.seeds); seed++) {
+    if (wanted !== undefined && !clientsOf(seed).some((kind) => kind === wanted)) continue;
     const result = await runSeed(seed, {
       trace: values.trace ? print : null,
       toleratesBugs: values.plant !== undefined,
@@ -70,7 +77,7 @@ async function main(): Promise<void> {
   print(
     `${count} seeds in ${seconds.toFixed(1)} s: ${counterNames.map((name) => `${name} ${total[name]}`).join(", ")}`,
   );
-  if (failed > 0) process.exitCode = 1;
+  if (failed > 0 || count === 0) process.exitCode = 1;
 }
 
 await main();

@@ -1,3 +1,4 @@
+import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { type Plant, plants } from "./plants/plants.ts";
 import { inParallel, runChild } from "./pool.ts";
@@ -10,6 +11,10 @@ import { inParallel, runChild } from "./pool.ts";
 
 const SEEDS = 200;
 const RARE_SEEDS = 1000;
+/** The seed that found each bug when this program last ran. It is tried first, which mostly saves the search. */
+const FOUND_AT = new URL("./plants/found-at.json", import.meta.url);
+const foundAt = JSON.parse(readFileSync(FOUND_AT, "utf8")) as Record<string, number>;
+const BREAKS = /^seed (\d+) breaks invariant /;
 
 export interface Finding {
   readonly name: string;
@@ -17,12 +22,16 @@ export interface Finding {
   readonly found: string | null;
 }
 
-export async function findPlant({ name, rareFrom }: Plant): Promise<Finding> {
-  const seeds = rareFrom === undefined ? SEEDS : RARE_SEEDS;
-  const range = ["--seed", String(rareFrom ?? 1), "--seeds", String(seeds)];
-  const { lines } = await runChild(["--plant", name, ...range, "--quiet"]);
-  const found = lines.find((line) => /^seed \d+ breaks invariant /.test(line)) ?? null;
-  return { name, found };
+async function search({ name, program }: Plant, first: number, count: number): Promise<string | null> {
+  const range = ["--seed", String(first), "--seeds", String(count)];
+  const { lines } = await runChild(["--plant", name, ...range, "--quiet"], undefined, program);
+  return lines.find((line) => BREAKS.test(line)) ?? null;
+}
+
+export async function findPlant(plant: Plant): Promise<Finding> {
+  const { name, rareFrom } = plant;
+  const again = foundAt[name] === undefined ? null : await search(plant, foundAt[name], 1);
+  return { name, found: again ?? (await search(plant, rareFrom ?? 1, rareFrom === undefined ? SEEDS : RARE_SEEDS)) };
 }
 
 async function main(names: readonly string[]): Promise<void> {
@@ -33,6 +42,9 @@ async function main(names: readonly string[]): Promise<void> {
     return finding;
   });
   const findings = await inParallel(jobs, availableParallelism());
+  for (const { name, found } of findings) if (found !== null) foundAt[name] = Number(BREAKS.exec(found)?.[1]);
+  const known = plants.map(({ name }) => name);
+  writeFileSync(FOUND_AT, `${JSON.stringify(foundAt, known, 2)}\n`);
   const missed = findings.filter(({ found }) => found === null);
   process.stdout.write(`${findings.length - missed.length} of ${findings.length} planted bugs found\n`);
   if (missed.length > 0 || findings.length === 0) process.exitCode = 1;

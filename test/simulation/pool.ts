@@ -7,9 +7,13 @@ export interface ChildResult {
 }
 
 /** Runs the simulator in a process of its own; `onLine` sees each line as it comes. */
-export function runChild(args: readonly string[], onLine: (line: string) => void = () => {}): Promise<ChildResult> {
+export function runChild(
+  args: readonly string[],
+  onLine: (line: string) => void = () => {},
+  program = "./main.ts",
+): Promise<ChildResult> {
   return new Promise((resolve, reject) => {
-    const main = new URL("./main.ts", import.meta.url).pathname;
+    const main = new URL(program, import.meta.url).pathname;
     const child = spawn(process.execPath, [main, ...args], { stdio: ["ignore", "pipe", "inherit"] });
     const lines: string[] = [];
     let rest = "";

@@ -1,11 +1,14 @@
 import type { SimulatedConsumer } from "./clients/consumer.ts";
+import { SimulatedCopiers } from "./copiers.ts";
 import { Faults } from "./faults.ts";
-import { SimulatedGroups } from "./groups.ts";
+import { classicGroups, newGroups, SimulatedGroups } from "./groups.ts";
 import { type Counters, Facts, type Loss, type Violation } from "./oracle/facts.ts";
 import { checkAtEnd, notHealed } from "./oracle/at-end.ts";
+import { WorkGoesOn } from "./oracle/invariant-18-work-goes-on.ts";
 import { Oracle } from "./oracle/oracle.ts";
 import { planOf, type RunPlan } from "./plan.ts";
 import { Reassignments } from "./reassignments.ts";
+import { SimulatedSharers } from "./sharers.ts";
 import { TopicChanges } from "./topic-changes.ts";
 import { SimulatedClient, type TopicPlan } from "./workload.ts";
 import { type Bug, SimulatedCluster } from "./world/cluster.ts";
@@ -50,6 +53,9 @@ export class Run {
   readonly #topicChanges: TopicChanges;
   readonly #reassignments: Reassignments;
   readonly #groups: SimulatedGroups;
+  readonly #copiers: SimulatedCopiers;
+  /** Null: there is no share group. */
+  readonly #sharers: SimulatedSharers | null;
   readonly #plan: RunPlan;
   #auditors: SimulatedConsumer[] = [];
 
@@ -78,7 +84,13 @@ export class Run {
     );
     this.#reassignments = new Reassignments(this.#cluster, this.#client, random.split("reassignments"));
     const [topic] = this.#plan.workload.topics as [TopicPlan];
-    this.#groups = new SimulatedGroups(this.#cluster, { client: this.#client, topic }, random.split("groups"));
+    const plans = this.#plan.hasNewGroups ? [...classicGroups, ...newGroups] : classicGroups;
+    this.#groups = new SimulatedGroups(this.#cluster, { client: this.#client, topic, plans }, random.split("groups"));
+    const sharers = new SimulatedSharers(this.#cluster, { client: this.#client, topic }, random.split("sharers"));
+    this.#sharers = this.#plan.hasSharers ? sharers : null;
+    const { copiers: plan } = this.#plan;
+    const what = { client: this.#client, input: topic, plan };
+    this.#copiers = new SimulatedCopiers(this.#cluster, what, random.split("copiers"));
     this.#faults = new Faults(this.#cluster, this.#client, random.split("faults"));
   }
 
@@ -99,6 +111,8 @@ export class Run {
     for (const slot of this.#cluster.brokers) this.#cluster.startBroker(slot);
     this.#client.start();
     this.#groups.start();
+    this.#copiers.start();
+    this.#sharers?.start();
     this.#scheduler.after(FAULTS_FROM_MS * 1000, null, () => {
       this.#faults.start();
       this.#topicChanges.start();
@@ -142,22 +156,28 @@ export class Run {
     this.#topicChanges.stop();
     this.#reassignments.stop();
     this.#groups.stopChanges();
+    this.#copiers.stopChanges();
+    this.#sharers?.stopChanges();
     const healedMs = this.#nowMs;
     const isLongEnough = (): boolean =>
       this.#nowMs >= RUN_MS_MIN - 5000 && this.#facts.counters.ackedRecords >= ACKED_MIN;
     this.#until(() => isLongEnough() || this.#nowMs > healedMs + HEALED_WITHIN_MS, goOn);
     this.#client.stopProducing();
-    this.#until(() => this.#groups.notStable() === null || this.#nowMs > healedMs + HEALED_WITHIN_MS, goOn);
+    this.#untilIdle(healedMs, goOn);
     this.#groups.stopCommits();
+    this.#copiers.stop();
+    this.#sharers?.stop();
     this.#auditors = this.#plan.workload.topics.flatMap((topic) => this.#client.addConsumers(topic, "auditor"));
-    this.#auditors.push(...this.#groups.addAuditors());
+    const ofGroups = this.#groups.addAuditors();
+    ofGroups.push(...(this.#sharers?.addAuditors(ofGroups.length > 0) ?? []));
+    this.#auditors.push(...ofGroups, ...this.#copiers.addAuditors(ofGroups.length > 0));
     let checkedMs = 0;
     let why: string | null = "nothing was looked at";
     const isWhole = (): boolean => {
       if (this.#nowMs < checkedMs + 250) return false;
       checkedMs = this.#nowMs;
       const clients = { unacked: this.#client.unacked, auditors: this.#auditors };
-      why = notHealed(this.#facts, clients) ?? this.#groups.notStable();
+      why = notHealed(this.#facts, clients) ?? this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
       return why === null && this.#nowMs >= RUN_MS_MIN;
     };
     const untilMs = Math.max(this.#nowMs, healedMs) + HEALED_WITHIN_MS;
@@ -166,6 +186,19 @@ export class Run {
     if (why !== null)
       this.#facts.fail(0, `not whole ${Math.round(this.#nowMs - healedMs)} ms after the last fault: ${why}`);
     else checkAtEnd(this.#facts);
+  }
+
+  /** Groups settle, and work off what is left of their input. */
+  #untilIdle(healedMs: number, goOn: () => boolean): void {
+    const eighteen = new WorkGoesOn(this.#facts);
+    const isIdle = (): boolean => {
+      const position = this.#copiers.notIdle() ?? this.#sharers?.notIdle() ?? null;
+      eighteen.look(position);
+      // A group that is merely slow is not waited for.
+      if (position !== null) return eighteen.movedAtMs > healedMs + HEALED_WITHIN_MS;
+      return this.#groups.notStable() === null || this.#nowMs > healedMs + HEALED_WITHIN_MS;
+    };
+    this.#until(isIdle, goOn);
   }
 
   #result(): RunResult {

@@ -10,4 +10,10 @@ export const seeds: readonly { readonly seed: number; readonly story: string }[]
   { seed: 357, story: "one that was no member was elected for its later epoch, over members that kept more" },
   { seed: 54, story: "a log copied from a compacted one did not know a batch that its producer sent again" },
   { seed: 5, story: "one that had missed a deletion joined, was killed, led later and showed the deleted records" },
+  { seed: 237, story: "a log kept records of its own that ended just where what was left of the leader's began" },
+  { seed: 871, story: "a coordinator that was cut off and replaced told a copier an old position" },
+  { seed: 1708, story: "the same, to a copier that looked its position up again" },
 ];
+
+/** Seeds that break an invariant which does not hold yet. CI leaves them out. */
+export const leftOut: readonly { readonly seed: number; readonly story: string }[] = [];

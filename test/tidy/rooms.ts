@@ -36,19 +36,43 @@ const broker: readonly Room[] = [
   },
   {
     path: "broker/storage",
-    // Compaction takes records out of batches.
-    may: [base, ports, "broker/wire/record-batch", "broker/wire/record-batch-records", "broker/wire/record-filter"],
+    // Compaction takes records out of batches; what a marker says is part of a partition's state.
+    may: [
+      base,
+      ports,
+      "broker/wire/record-batch",
+      "broker/wire/record-batch-records",
+      "broker/wire/record-filter",
+      "broker/wire/end-marker",
+    ],
     door: "take plain values as arguments; of wire only its record batches; the disk is common/ports/disk.ts",
   },
   {
     path: "broker/replication",
-    may: [base, ports, contract, "broker/storage", "broker/wire/record-batch"],
+    // It writes the markers of transactions.
+    may: [base, ports, contract, "broker/storage", "broker/wire/record-batch", "broker/wire/end-marker"],
     door: "replication answers values; broker/handlers turns them into Kafka's responses; of wire only record batches",
   },
   {
-    path: "broker/groups",
+    path: "broker/coordination",
     may: [base, ports, "broker/wire", "broker/replication"],
+    door: "what coordinators share knows neither groups nor transactions",
+  },
+  {
+    path: "broker/transactions",
+    may: [base, ports, "broker/wire", "broker/replication", "broker/coordination"],
     door: "a coordinator appends and reads through broker/replication, never through broker/storage",
+  },
+  {
+    path: "broker/groups",
+    may: [base, ports, "broker/wire", "broker/replication", "broker/coordination"],
+    door: "a coordinator appends and reads through broker/replication, never through broker/storage",
+  },
+  {
+    path: "broker/shares",
+    // Aborted records are told apart by the headers of their batches.
+    may: [base, ports, "broker/wire", "broker/replication", "broker/coordination"],
+    door: "share partitions read through broker/replication, and keep their state through share-state-store.ts",
   },
   {
     path: "broker/security",
@@ -69,7 +93,10 @@ const broker: readonly Room[] = [
       "broker/wire",
       "broker/control",
       "broker/replication",
+      "broker/coordination",
       "broker/groups",
+      "broker/shares",
+      "broker/transactions",
       "broker/security",
       "broker/quotas",
     ],
@@ -112,7 +139,7 @@ const broker: readonly Room[] = [
   },
   {
     path: "broker/http",
-    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/groups"],
+    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/groups", "broker/transactions"],
     door: "HTTP shows the rooms; Kafka's protocol is in broker/wire and broker/server",
   },
   { path: "broker", may: ["common"], door: "the broker stands on common/ alone: what it hears is in common/contract" },
@@ -160,6 +187,11 @@ const operator: readonly Room[] = [
     door: "declare a port in operator/ports; its adapters are handed in by the entry",
   },
   {
+    path: "operator/inspection",
+    may: [base, contract, "controller/view", "controller/status", "operator/ports"],
+    door: "what a controller has committed is read through controller/view.ts",
+  },
+  {
     path: "operator/adapters",
     may: ["common", "controller/machine", "controller/store", "operator/ports", "operator/resources"],
     door: "an adapter implements a port of operator/ports or controller/store: declare the port there",
@@ -198,9 +230,10 @@ const cli: readonly Room[] = [
     door: "finding and dialling a cluster knows no command",
   },
   { path: "cli/consume", may: commands, door: commandDoor },
-  // It reads the JSON that `consume` prints.
-  { path: "cli/produce", may: [...commands, "cli/consume/record-format"], door: commandDoor },
+  // It reads the JSON that `consume` prints, and writes batches faster than the client library does.
+  { path: "cli/produce", may: [...commands, "cli/consume/record-format", "broker/wire"], door: commandDoor },
   { path: "cli/groups", may: commands, door: commandDoor },
+  { path: "cli/transactions", may: commands, door: commandDoor },
   { path: "cli/access", may: commands, door: commandDoor },
   { path: "cli/reassign", may: commands, door: commandDoor },
   { path: "cli", may: ["common"], door: "the command line starts the other parts' programs, and imports none of them" },

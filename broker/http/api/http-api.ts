@@ -51,7 +51,7 @@ export class HttpApi {
   constructor(parts: ApiParts) {
     const { broker, peers, random } = parts;
     this.#parts = parts;
-    this.#visitors = new Visitors(parts.visitors);
+    this.#visitors = new Visitors(parts.visitors, broker.audit);
     const readers: Readers = new Readers({ broker, peers, metrics: () => metrics });
     const metrics: ApiMetrics = new ApiMetrics(parts.metrics, { readers: () => readers.count });
     const producer = new Producer({ broker, peers });

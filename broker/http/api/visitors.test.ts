@@ -1,3 +1,4 @@
+import { Agent, get } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
 import { settle } from "#base/testing/fake-clock.ts";
@@ -140,6 +141,34 @@ describe("where every listener asks who its clients are", () => {
     const come = (token: string) => ask(null, "/topics", { headers: { authorization: `Bearer ${token}` } });
     expect(await (await come(maker.token(claims))).json()).toEqual(["orders"]);
     expect((await whileTimePasses(come(maker.token({ ...claims, aud: "other" })))).status).toBe(401);
+  });
+
+  test("a login is a line in the audit log once for each user of a connection, a refused one each time", async () => {
+    tell({});
+    broker.apply({ brokerConfigs: [{ broker: "", config: { "audit.log.enable": "true" } }] });
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    const come = (user: string, password: string): Promise<number | undefined> =>
+      new Promise((resolve, reject) => {
+        const { port } = listener.address;
+        const url = { agent, host: "127.0.0.1", port, path: "/topics", auth: `${user}:${password}` };
+        get(url, (response) => response.resume().on("end", () => resolve(response.statusCode))).on("error", reject);
+      });
+    for (const user of ["alice", "alice", "admin"]) expect(await come(user, PASSWORD)).toBe(200);
+    expect(await whileTimePasses(come("alice", "wrong"))).toBe(401);
+    expect(await whileTimePasses(come(PASSWORD, "typed-into-the-wrong-field"))).toBe(401);
+    expect(await whileTimePasses(ask(null, "/topics", { headers: { authorization: "Bearer none" } }))).toBeDefined();
+    agent.destroy();
+    const audited = broker.lines.filter(({ message }) => message === "audit: login").map(({ fields }) => fields);
+    const of = { host: "127.0.0.1", by: "HTTP Basic" };
+    const refused = { outcome: "refused", why: "wrong name or password" };
+    expect(audited).toEqual([
+      { ...of, principal: "User:alice", outcome: "done" },
+      { ...of, principal: "User:admin", outcome: "done" },
+      { ...of, principal: "User:alice", ...refused },
+      { ...of, principal: "unknown", ...refused },
+      { ...of, by: "HTTP Bearer", principal: "unknown", ...refused, why: "the token is no signed JWT" },
+    ]);
+    expect(JSON.stringify(broker.lines)).not.toContain(PASSWORD);
   });
 
   test("what tells nothing of the cluster is there for everybody", async () => {

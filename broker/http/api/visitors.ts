@@ -1,10 +1,12 @@
 import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
 import type { Operation, ResourceType } from "#contract/acls.ts";
 import { principalOf } from "#contract/users.ts";
 import { type AccessControl, ANONYMOUS, Client } from "../../security/access-control.ts";
+import type { BrokerContext } from "../../handlers/context.ts";
 import type { Authentication } from "../../security/authentication.ts";
 import { plainAddress } from "../../security/host.ts";
-import type { Proven } from "../../security/login.ts";
+import { type Failed, MALFORMED, type Proven, WRONG_PASSWORD } from "../../security/login.ts";
 import { Refusal, tryAgain } from "./refusal.ts";
 
 /** Name of this API in the log of what clients were refused. */
@@ -37,9 +39,13 @@ export interface VisitorRules {
 /** Names come with each request (RFC 7617, RFC 6750): users and their rights are those of the Kafka listeners. */
 export class Visitors {
   readonly #rules: VisitorRules;
+  readonly #audit: BrokerContext["audit"];
+  /** Who came last by a connection: further requests of the same user are no logins. */
+  readonly #lastUsers = new WeakMap<Socket, string>();
 
-  constructor(rules: VisitorRules) {
+  constructor(rules: VisitorRules, audit: BrokerContext["audit"]) {
     this.#rules = rules;
+    this.#audit = audit;
   }
 
   async visitorOf({ headers, socket }: IncomingMessage): Promise<Visitor | Refusal> {
@@ -50,8 +56,21 @@ export class Visitors {
     const { authorization } = headers;
     if (authorization === undefined && !mustLogIn) return this.#visitor(host, null);
     if (!authentication.isReady) return UNPREPARED;
-    const proven = await provenBy(authorization ?? "", authentication);
-    return proven === null ? notLoggedIn(authentication) : this.#visitor(host, proven);
+    if (authorization === undefined) return notLoggedIn(authentication);
+    const outcome = await provenBy(authorization, { authentication, host });
+    if (outcome === "crowded") return CROWDED;
+    this.#tell(outcome, { by: BEARER.test(authorization) ? "HTTP Bearer" : "HTTP Basic", host, socket });
+    return "kind" in outcome ? notLoggedIn(authentication) : this.#visitor(host, outcome);
+  }
+
+  /** Writes a login into the audit log. */
+  #tell(outcome: Proven | Failed, { by, host, socket }: { by: string; host: string; socket: Socket }): void {
+    const { user } = outcome;
+    const principal = user === undefined ? "unknown" : principalOf(user);
+    if ("kind" in outcome) return this.#audit.login({ principal, host }, { by, refusal: outcome.why });
+    if (this.#lastUsers.get(socket) === outcome.user) return;
+    this.#lastUsers.set(socket, outcome.user);
+    this.#audit.login({ principal, host }, { by, refusal: null });
   }
 
   #visitor(host: string, proven: Proven | null): Visitor {
@@ -70,15 +89,20 @@ export class Visitors {
 
 const UNPREPARED = tryAgain("this broker does not know its users yet; try another one");
 
-/** Who has sent that header; null: nobody can tell. */
-async function provenBy(header: string, authentication: Authentication): Promise<Proven | null> {
+const CROWDED = tryAgain("too many clients of your address log in at once; try again");
+
+/** Who has sent that header. */
+async function provenBy(
+  header: string,
+  { authentication, host }: { authentication: Authentication; host: string },
+): Promise<Proven | Failed | "crowded"> {
   const [, token] = BEARER.exec(header) ?? [];
-  if (token !== undefined) {
-    const outcome = await authentication.checkToken(token);
-    return "kind" in outcome ? null : outcome;
-  }
+  if (token !== undefined) return authentication.checkToken(token);
   const [user, password] = credentialsIn(header);
-  return user === "" ? null : authentication.checkPassword(user, password);
+  if (user === "") return MALFORMED;
+  const proven = await authentication.checkPassword({ user, password, host });
+  if (proven !== null) return proven;
+  return authentication.knows(user) ? { ...WRONG_PASSWORD, user } : WRONG_PASSWORD;
 }
 
 /** Both empty when there are none. */

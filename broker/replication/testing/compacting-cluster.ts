@@ -1,15 +1,13 @@
 import { assert } from "#base/assert.ts";
-import { type BrokerId, type Offset, offset } from "#base/ids.ts";
+import { type Offset, offset } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
-import { defaultLogConfig } from "../../storage/log-config.ts";
-import { SegmentCleaner } from "../../storage/compaction/segment-cleaner.ts";
 import { baseOffsetOf, batchPositions, lastOffsetOf } from "../../wire/record-batch.ts";
 import { buildBatch } from "../../wire/record-batch-builder.ts";
 import { recordsOf } from "../../wire/record-batch-records.ts";
-import { DiskStore } from "./disk-store.ts";
-import { TestCluster } from "./test-cluster.ts";
+import { CompactedReplicas, REPLICAS } from "./compacted-replicas.ts";
+import type { TestCluster } from "./test-cluster.ts";
 
-const REPLICAS = [1, 2, 3];
+const NOW_MS = 2000;
 
 /**
  * Three replicas of a compacted partition, with real logs, that are killed, led by one after the other, and compacted
@@ -17,31 +15,36 @@ const REPLICAS = [1, 2, 3];
  * offset is without its place, and the newest acknowledged record of every key is there.
  */
 export class CompactingCluster {
-  readonly cluster: TestCluster;
+  readonly #replicas = new CompactedReplicas();
   readonly #below: (bound: number) => number;
   /** Acknowledged to everybody: value and key by offset. */
   readonly #acked = new Map<number, { key: string; value: string }>();
   #count = 0;
-  /** Runs that made a log smaller. */
-  compactions = 0;
 
   constructor(random: Random) {
     this.#below = (bound) => Math.floor(random.next() * bound);
-    this.cluster = new TestCluster(REPLICAS, { minIsr: 2, newStore: (clock) => new DiskStore(clock) });
-    this.cluster.config = { ...defaultLogConfig, segmentBytes: 400, indexIntervalBytes: 100, isCompacted: true };
+  }
+
+  get cluster(): TestCluster {
+    return this.#replicas.cluster;
+  }
+
+  /** Runs that made a log smaller. */
+  get compactions(): number {
+    return this.#replicas.compactions;
   }
 
   get #alive(): number[] {
-    return [...this.cluster.managers.keys()];
+    return this.#replicas.alive;
   }
 
   /** Lives through `deeds` of them, then checks. */
   async live(deeds: number): Promise<void> {
     await this.cluster.start();
-    await this.#wait(50);
+    await this.#replicas.wait(50);
     for (let deed = 0; deed < deeds; deed++) await this.#doSomething();
     for (const id of REPLICAS) if (!this.#alive.includes(id)) await this.cluster.startBroker(id);
-    for (let round = 0; round < 20 && !this.#isSettled(); round++) await this.#wait(500);
+    for (let round = 0; round < 20 && !this.#isSettled(); round++) await this.#replicas.wait(500);
     assert(this.#isSettled(), "every replica comes back into the ISR");
     for (const id of REPLICAS) await this.#check(id);
   }
@@ -50,44 +53,18 @@ export class CompactingCluster {
     const dead = REPLICAS.filter((id) => !this.#alive.includes(id));
     switch (this.#below(10)) {
       case 0:
-        return await this.#kill(this.#alive[this.#below(this.#alive.length)]!);
+        return await this.#replicas.kill(this.#alive[this.#below(this.#alive.length)]!);
       case 1:
         return dead.length === 0 ? undefined : await this.cluster.startBroker(dead[0]!);
       case 2:
       case 3:
       case 4:
-        return await this.#compact(this.#alive[this.#below(this.#alive.length)]!);
+        return await this.#replicas.compact(this.#alive[this.#below(this.#alive.length)]!, NOW_MS);
       case 5:
-        return await this.#wait(this.#below(600));
+        return await this.#replicas.wait(this.#below(600));
       default:
         return await this.#produce(1 + this.#below(8));
     }
-  }
-
-  async #kill(id: number): Promise<void> {
-    const { row } = this.cluster;
-    const left = row.isr.filter((one) => one !== id);
-    // The last in-sync replica lives on: losing it is not what this is about.
-    if (left.length === 0) return;
-    await this.cluster.kill(id);
-    if (row.leader === id) await this.cluster.elect(left[0]!, left);
-    else if (left.length < row.isr.length) await this.cluster.commit({ isr: left });
-    await this.#wait(20);
-  }
-
-  async #compact(id: number): Promise<void> {
-    const { log, highWatermark } = this.cluster.replica(id);
-    log.setTailBytesMax(0);
-    const compactor = new SegmentCleaner((this.cluster.stores.get(id) as DiskStore).disk, this.cluster.clock);
-    const limits = { nowMs: 2000, keyBytesMax: 1 << 12, hashKey: [1, 2, 3, 4], bytesPerSecond: 1e15 } as const;
-    let isOver = false;
-    const running = log.compaction.run(compactor, { ...limits, highWatermark }).finally(() => {
-      isOver = true;
-    });
-    // What is still to be written before it, time brings about.
-    while (!isOver) await this.cluster.clock.advance(1);
-    const { bytesBefore, bytesAfter } = await running;
-    if (bytesAfter < bytesBefore) this.compactions++;
   }
 
   async #produce(batches: number): Promise<void> {
@@ -106,18 +83,7 @@ export class CompactingCluster {
         for (const [index, { key, value }] of records.entries()) this.#acked.set(baseOffset + index, { key, value });
       });
     }
-    await this.#wait(10);
-  }
-
-  /** Time passes, and the controller takes what leaders propose. */
-  async #wait(ms: number): Promise<void> {
-    await this.cluster.clock.advance(ms);
-    const { row } = this.cluster;
-    const proposal = this.cluster.proposals().at(-1);
-    const isCurrent = proposal?.leaderEpoch === row.leaderEpoch && proposal.partitionEpoch === row.partitionEpoch;
-    if (proposal === undefined || !isCurrent) return;
-    const isr = proposal.isr.map(({ broker }) => broker).filter((id) => this.#alive.includes(id));
-    await this.cluster.commit({ isr: isr as BrokerId[] });
+    await this.#replicas.wait(10);
   }
 
   #isSettled(): boolean {

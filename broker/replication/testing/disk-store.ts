@@ -57,5 +57,9 @@ export class DiskStore implements TestStore {
     this.#names.delete(key(one));
   }
 
+  async closeUnused(): Promise<void> {
+    await this.#shared.files.closeUnused();
+  }
+
   async checkpoint(): Promise<void> {}
 }

@@ -3,6 +3,7 @@ import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import type { FollowerAppend } from "../../storage/follower-run.ts";
 import { defaultLogConfig, type LogConfig } from "../../storage/log-config.ts";
+import type { LogListener } from "../../storage/log-core.ts";
 import type { AppendedBatch } from "../../storage/log-writer.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { ProducerCheck } from "../../storage/producers/producer-state.ts";
@@ -49,11 +50,16 @@ export class MemoryLog {
   retentionStart = 0;
   /** While set, reading from disk and retention fail with it. */
   unreadable: Error | null = null;
-  onAckable: () => void = () => {};
-  onFailure: (error: unknown) => void = () => {};
+  readonly isFlushed = true;
   unwrittenBytes = 0;
   readonly compaction = { hasHole: false, cleanedEnd: 0, supersededEnd: 0 };
-  producers: { check(bytes: Uint8Array, at: number): ProducerCheck } = { check: () => ({ kind: "append" }) };
+  producers: { check(bytes: Uint8Array, at: number): ProducerCheck; committed(): void } = {
+    check: () => ({ kind: "append" }),
+    committed: () => undefined,
+  };
+  /** Transactions are tried with real logs. */
+  readonly aborted = { version: 0, inMemory: () => [], between: async () => [] };
+  #listener: LogListener = {};
   #start = 0;
   /** As checkpointed. */
   #savedStart = 0;
@@ -120,7 +126,19 @@ export class MemoryLog {
     this.#cut(to);
     this.#start = this.#savedStart;
     this.isStalled = false;
-    this.onAckable = () => {};
+    this.#listener = {};
+  }
+
+  listen(listener: LogListener): void {
+    this.#listener = listener;
+  }
+
+  rest(): number {
+    return 0;
+  }
+
+  lastStableOffset(highWatermark: Offset): Offset {
+    return highWatermark;
   }
 
   configure(config: LogConfig): void {
@@ -240,7 +258,7 @@ export class MemoryLog {
     if (this.#written === this.logEnd) return;
     this.#written = this.logEnd;
     this.unwrittenBytes = 0;
-    this.onAckable();
+    this.#listener.onAckable?.();
   }
 
   #read(from: Offset, options: { endOffset: Offset; maxBytes: number }): Uint8Array[] {

@@ -44,6 +44,8 @@ export class MemoryStore implements TestStore {
     this.names.delete(key(one));
   }
 
+  async closeUnused(): Promise<void> {}
+
   async checkpoint(all: readonly (StoredName & { highWatermark: Offset })[]): Promise<void> {
     for (const one of all) {
       this.highWatermarks.set(key(one), one.highWatermark);

@@ -182,7 +182,7 @@ export class TestCluster {
     const outcome: { errorCode: number | null } = { errorCode: null };
     const result = this.append(id, text);
     if (result.kind === "refused") outcome.errorCode = result.errorCode;
-    else if (result.kind !== "held") {
+    else if (result.kind === "appended" || result.kind === "duplicate") {
       this.replica(id).whenCommitted(result.lastOffset, { timeoutMs: 30_000 }, (code) => {
         outcome.errorCode = code;
       });

@@ -37,15 +37,18 @@ export class ScramClient {
     this.first = `${header}n=${user.replaceAll("=", "=3D").replaceAll(",", "=2C")},r=client${extensions}`;
   }
 
-  /** The last message: the proof for whatever is said in it. */
-  final(question: string, said: { nonce?: string; binding?: string; extensions?: string } = {}): string {
+  /** The last message: the proof for whatever is said in it, `before` in front of the nonces. */
+  final(
+    question: string,
+    said: { before?: string; nonce?: string; binding?: string; extensions?: string } = {},
+  ): string {
     const [, nonce = "", salt = "", iterations = ""] = /^r=([^,]*),s=([^,]*),i=(\d+)$/.exec(question) ?? [];
     const { hash, bytes } = scramMechanisms[this.#mechanism];
     const salted = pbkdf2Sync(this.#password, Buffer.from(salt, "base64"), Number(iterations), bytes, hash);
     const clientKey = createHmac(hash, salted).update("Client Key").digest();
     const storedKey = createHash(hash).update(clientKey).digest();
     const binding = said.binding ?? Buffer.from(this.#header).toString("base64");
-    const withoutProof = `c=${binding},r=${said.nonce ?? nonce}${said.extensions ?? ""}`;
+    const withoutProof = `c=${binding},r=${said.before ?? ""}${said.nonce ?? nonce}${said.extensions ?? ""}`;
     const all = `${this.first.slice(this.#header.length)},${question},${withoutProof}`;
     const signature = createHmac(hash, storedKey).update(all).digest();
     const proof = clientKey.map((byte, at) => byte ^ signature[at]!);

@@ -5,26 +5,29 @@ import {
   deleteHorizonOf,
   isControl,
   isPlaceholder,
-  isTransactional,
   lastOffsetOf,
   producerIdOf,
   recordsCountOf,
 } from "../../wire/record-batch.ts";
-import { filterBatch, RecordCursor, withoutRecords } from "../../wire/record-filter.ts";
+import {
+  type FilteredBatch,
+  filterBatch,
+  type FilterRules,
+  RecordCursor,
+  withoutRecords,
+} from "../../wire/record-filter.ts";
 import type { CleanedWriter } from "./cleaned-writer.ts";
 import type { KeyMap } from "./key-map.ts";
+import type { RunTransactions } from "./run-transactions.ts";
 
 /** Never: against anything later no record's time can be told. */
 const HORIZON_MS_MAX = Number.MAX_SAFE_INTEGER - 1;
 
-/** What a transaction's end decides is not known here: its records stay, and take the place of none. */
-export const isLeftAlone = (bytes: Uint8Array, at: number): boolean =>
-  isControl(bytes, at) || isTransactional(bytes, at);
-
-/** What is known of keys: the newest record of each below `endOffset`. */
+/** What the first pass has found: the newest record of each key below `endOffset`, and what became of transactions. */
 export interface FoundKeys {
   readonly map: KeyMap;
   readonly endOffset: Offset;
+  readonly transactions: RunTransactions;
 }
 
 /** Notes the records of the batch at `at` from offset `from` on, as far as it can be opened. */
@@ -55,6 +58,8 @@ export class BatchRewrite {
   readonly #job: RewriteJob;
   readonly #keys: FoundKeys;
   readonly #writer: CleanedWriter;
+  /** When a tombstone or marker that was not there for a compaction before may go. */
+  readonly #deleteHorizonMs: number;
   /** Whether anything was taken out of a batch, or written into one. */
   hasChanged = false;
 
@@ -62,23 +67,27 @@ export class BatchRewrite {
     this.#job = job;
     this.#keys = to.keys;
     this.#writer = to.writer;
+    this.#deleteHorizonMs = Math.min(job.nowMs + job.deleteRetentionMs, HORIZON_MS_MAX);
   }
 
   /** Takes one whole batch, which may be kept as it is. */
   take(batch: Uint8Array): void {
-    if (isLeftAlone(batch, 0)) return this.#writer.add(batch);
+    if (isControl(batch, 0)) return this.#takeMarker(batch);
     if (recordsCountOf(batch, 0) === 0) return this.#addEmpty(batch);
-    const left = unlessMalformed(() => filterBatch(batch, 0, this.#rulesFor(batch)));
-    if (left === null || left.kind === "same") return this.#writer.add(batch);
+    const left = this.#leftOf(batch);
+    if (left === null || left.kind === "same") return this.#addRecords(batch);
     this.hasChanged = true;
-    if (left.kind === "rewritten") this.#writer.add(left.bytes);
+    if (left.kind === "rewritten") this.#addRecords(left.bytes);
     else this.#addEmpty(withoutRecords(batch, 0));
   }
 
-  #rulesFor(batch: Uint8Array): Parameters<typeof filterBatch>[2] {
-    const { nowMs, deleteRetentionMs } = this.#job;
-    const horizonMs = deleteHorizonOf(batch, 0);
-    const isPastHorizon = horizonMs !== null && nowMs >= horizonMs;
+  #leftOf(batch: Uint8Array): FilteredBatch | null {
+    if (this.#keys.transactions.isAborted(batch, 0)) return { kind: "empty" };
+    return unlessMalformed(() => filterBatch(batch, 0, this.#rulesFor(batch)));
+  }
+
+  #rulesFor(batch: Uint8Array): FilterRules {
+    const isPastHorizon = this.#isPastHorizon(batch);
     const isKnown = (record: RecordCursor): boolean => record.offset < this.#keys.endOffset;
     return {
       keeps: (record) => {
@@ -87,14 +96,49 @@ export class BatchRewrite {
         return this.#keys.map.newestOf(record.body, record.keyStart, record.keyEnd) <= record.offset;
       },
       expires: (record) => !record.hasValue && isKnown(record),
-      deleteHorizonMs: Math.min(nowMs + deleteRetentionMs, HORIZON_MS_MAX),
+      deleteHorizonMs: this.#deleteHorizonMs,
     };
+  }
+
+  #isPastHorizon(batch: Uint8Array): boolean {
+    const horizonMs = deleteHorizonOf(batch, 0);
+    return horizonMs !== null && this.#job.nowMs >= horizonMs;
+  }
+
+  #addRecords(batch: Uint8Array): void {
+    this.#keys.transactions.noteRecords(batch, 0);
+    this.#writer.add(batch);
+  }
+
+  /**
+   * A marker stays while a record of its transaction does, and `delete.retention.ms` longer: a follower may have copied
+   * one. Then it goes, unless it is the newest one of a producer that the partition knows.
+   */
+  #takeMarker(marker: Uint8Array): void {
+    if (this.#keys.transactions.end(marker, 0)) return this.#writer.add(marker);
+    // What was saved of producers counts from `endOffset` on: there the marker of an open transaction has to follow.
+    const isKnown = lastOffsetOf(marker, 0) < this.#keys.endOffset;
+    if (isKnown && this.#isPastHorizon(marker) && !this.#isNewestOfProducer(marker)) {
+      this.hasChanged = true;
+      return this.#writer.addGap(marker);
+    }
+    const rules = { keeps: () => true, expires: () => true, deleteHorizonMs: this.#deleteHorizonMs };
+    const left = unlessMalformed(() => filterBatch(marker, 0, rules));
+    if (left?.kind !== "rewritten") return this.#writer.add(marker);
+    this.hasChanged = true;
+    this.#writer.add(left.bytes);
+  }
+
+  /** Also where that cannot be told: then it goes once the producer has ended another transaction, or is forgotten. */
+  #isNewestOfProducer(marker: Uint8Array): boolean {
+    const isKnown = this.#job.rememberedOfProducers.has(producerIdOf(marker, 0));
+    return isKnown && !this.#keys.transactions.hasNewerMarker(marker, 0);
   }
 
   /** A batch without records stays as one for the sake of its producer only, which may send it again. */
   #addEmpty(batch: Uint8Array): void {
-    const oldest = this.#job.rememberedOfProducers.get(producerIdOf(batch, 0));
-    const isRemembered = oldest !== undefined && lastOffsetOf(batch, 0) >= oldest;
+    const oldest = this.#job.rememberedOfProducers.get(producerIdOf(batch, 0)) ?? -1;
+    const isRemembered = oldest >= 0 && lastOffsetOf(batch, 0) >= oldest;
     if (isRemembered || isPlaceholder(batch, 0)) return this.#writer.add(batch);
     this.hasChanged = true;
     this.#writer.addGap(batch);

@@ -13,16 +13,16 @@ export interface PlannedSegment {
 }
 
 /**
- * How many segments, oldest first, may be compacted: all committed, and no record younger than
- * `min.compaction.lag.ms`. The active segment is not among them.
+ * How many segments, oldest first, may be compacted: all committed and of no open transaction, and no record younger
+ * than `min.compaction.lag.ms`. The active segment is not among them.
  */
 export function cleanableCount(
   closed: readonly PlannedSegment[],
-  limits: { readonly highWatermark: Offset; readonly minLagMs: number; readonly nowMs: number },
+  limits: { readonly lastStableOffset: Offset; readonly minLagMs: number; readonly nowMs: number },
 ): number {
   const isTooYoung = ({ maxTimestampMs }: PlannedSegment): boolean =>
     limits.minLagMs > 0 && maxTimestampMs > limits.nowMs - limits.minLagMs;
-  const index = closed.findIndex((segment) => segment.endOffset > limits.highWatermark || isTooYoung(segment));
+  const index = closed.findIndex((segment) => segment.endOffset > limits.lastStableOffset || isTooYoung(segment));
   return index < 0 ? closed.length : index;
 }
 

@@ -138,7 +138,7 @@ describe("compaction", () => {
     for (let index = 0; index < 12; index++) fixture.appendKeyed([["a", String(index)]]);
     await fixture.written();
     const before = await recordsIn(fixture);
-    await fixture.compact({ highWatermark: offset(3) });
+    await fixture.compact({ lastStableOffset: offset(3) });
     expect(await recordsIn(fixture)).toEqual(before);
     await fixture.compact();
     const after = await recordsIn(fixture);
@@ -152,7 +152,7 @@ describe("compaction", () => {
     for (let index = 0; index < 5; index++) fixture.appendKeyed([["a", String(index)]], { timestamp: 10_000 });
     await roll(fixture);
     const before = await recordsIn(fixture);
-    const now = { highWatermark: fixture.log.logEnd, nowMs: 10_500 };
+    const now = { lastStableOffset: fixture.log.logEnd, nowMs: 10_500 };
     expect(await fixture.log.compaction.dirtiness(now)).toBeNull();
     await fixture.compact(now);
     expect(await recordsIn(fixture)).toEqual(before);
@@ -164,14 +164,14 @@ describe("compaction", () => {
     const fixture = await opened({ ...small, maxCompactionLagMs: 5000 });
     for (let index = 0; index < 8; index++) fixture.appendKeyed([[`key-${index}`, "1"]], { timestamp: 1000 });
     await roll(fixture);
-    const { compaction, logEnd: highWatermark } = fixture.log;
-    expect(await compaction.dirtiness({ highWatermark, nowMs: 6000 })).toEqual({ ratio: 1, isOverdue: false });
-    expect(await compaction.dirtiness({ highWatermark, nowMs: 6001 })).toEqual({ ratio: 1, isOverdue: true });
+    const { compaction, logEnd: lastStableOffset } = fixture.log;
+    expect(await compaction.dirtiness({ lastStableOffset, nowMs: 6000 })).toEqual({ ratio: 1, isOverdue: false });
+    expect(await compaction.dirtiness({ lastStableOffset, nowMs: 6001 })).toEqual({ ratio: 1, isOverdue: true });
     await fixture.compact();
-    expect(await compaction.dirtiness({ highWatermark, nowMs: 9000 })).toBeNull();
+    expect(await compaction.dirtiness({ lastStableOffset, nowMs: 9000 })).toBeNull();
     for (let index = 0; index < 3; index++) fixture.appendKeyed([[`key-${index}`, "2"]], { timestamp: 7000 });
     await roll(fixture);
-    const again = await compaction.dirtiness({ highWatermark: fixture.log.logEnd, nowMs: 9000 });
+    const again = await compaction.dirtiness({ lastStableOffset: fixture.log.logEnd, nowMs: 9000 });
     expect(again!.ratio).toBeGreaterThan(0);
     expect(again).toMatchObject({ isOverdue: false });
     expect(again!.ratio).toBeLessThan(1);
@@ -182,10 +182,10 @@ describe("compaction", () => {
     const emptied = emptyBatch({ baseOffset: offset(0), lastOffset: offset(9), leaderEpoch: 0 as LeaderEpoch });
     expect(fixture.log.appendAsFollower(emptied)).toEqual({ kind: "appended" });
     await roll(fixture);
-    const { compaction, logEnd: highWatermark } = fixture.log;
+    const { compaction, logEnd: lastStableOffset } = fixture.log;
     const dueMs = fixture.clock.now() + 5000;
-    expect(await compaction.dirtiness({ highWatermark, nowMs: dueMs })).toMatchObject({ isOverdue: false });
-    expect(await compaction.dirtiness({ highWatermark, nowMs: dueMs + 1 })).toMatchObject({ isOverdue: true });
+    expect(await compaction.dirtiness({ lastStableOffset, nowMs: dueMs })).toMatchObject({ isOverdue: false });
+    expect(await compaction.dirtiness({ lastStableOffset, nowMs: dueMs + 1 })).toMatchObject({ isOverdue: true });
   });
 });
 
@@ -232,6 +232,7 @@ test("a segment that is cut between two batches while its keys are looked for is
     from: offset(0),
     keyBytesMax: 1000,
     hashKey: [1, 2, 3, 4] as const,
+    aborted: new Float64Array(),
   };
   const finding = fixture.cleaner().findKeys({ ...job, bytesPerSecond: Number.MAX_SAFE_INTEGER });
   await expect(finding).rejects.toMatchObject({ code: "LOG_CORRUPT" });
@@ -421,7 +422,7 @@ test.each(["a cut", "retention", "the end"])(
       release: () => cleaner.release(),
     };
     const limits = { keyBytesMax: 1 << 16, hashKey: [1, 2, 3, 4], bytesPerSecond: 1e15, nowMs: 0 } as const;
-    const run = await log.compaction.run(compactor, { ...limits, highWatermark: log.writtenEnd });
+    const run = await log.compaction.run(compactor, { ...limits, lastStableOffset: log.writtenEnd });
     expect(run).toMatchObject({ outcome: "overtaken", bytesBefore: 0 });
     expect(log.compaction.cleanedEnd).toBe(0);
     expect((await fixture.disk.list("orders-0")).filter((name) => name.endsWith(".cleaned"))).toEqual([]);

@@ -3,10 +3,13 @@ import { type Offset, FIRST_OFFSET } from "#base/ids.ts";
 import type { SipKey } from "#base/sip-hash.ts";
 import type { Compactor, RewriteResult, SourceSegment } from "#ports/compactor.ts";
 import { cleanableCount, dirtyRatio, groupSegments, type PlannedSegment } from "./compaction-plan.ts";
+import type { AbortedTransactions } from "../aborted-transactions.ts";
 import type { LogConfig } from "../log-config.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { LogReader } from "../log-reader.ts";
 import type { LogTurns } from "../log-turns.ts";
+import type { ProducerStates } from "../producers/producer-state.ts";
+import { packAborted } from "./run-transactions.ts";
 import { Segment } from "../segment.ts";
 
 /** What compaction asks of the log that it works on. */
@@ -14,13 +17,13 @@ export interface CompactedLog {
   readonly folder: LogFolder;
   readonly reader: LogReader;
   readonly turns: LogTurns;
-  config(): LogConfig;
+  readonly config: LogConfig;
   /** As they are now, the active one last. */
-  segments(): readonly Segment[];
+  readonly segments: readonly Segment[];
   /** Nothing more may be done to it. */
-  isClosed(): boolean;
-  /** Of each producer id, the last offset of the oldest batch that is remembered. */
-  rememberedOfProducers(): ReadonlyMap<number, Offset>;
+  readonly isClosed: boolean;
+  readonly producers: ProducerStates;
+  readonly aborted: AbortedTransactions;
   /** Syncs everything appended by now. */
   flush(): Promise<void>;
   /** `next` is in the place of `sources` now. */
@@ -38,7 +41,8 @@ export interface Dirtiness {
 }
 
 export interface CompactionRequest {
-  readonly highWatermark: Offset;
+  /** Nothing at or above it is touched: it is not committed, or a transaction there may still be aborted. */
+  readonly lastStableOffset: Offset;
   readonly nowMs: number;
   readonly keyBytesMax: number;
   readonly hashKey: SipKey;
@@ -83,7 +87,13 @@ export class LogCompaction {
 
   /** The log ends below records that have taken the place of others: of some keys it has neither. */
   get hasHole(): boolean {
-    return this.#log.segments().at(-1)!.endOffset < this.#supersededEnd;
+    return this.#log.segments.at(-1)!.endOffset < this.#supersededEnd;
+  }
+
+  /** Some records of closed segments were never compacted. */
+  get isDirty(): boolean {
+    const { segments } = this.#log;
+    return segments.length > 1 && segments.at(-1)!.baseOffset > this.#cleanedEnd;
   }
 
   /** The log is being cut: a run under way is worthless. */
@@ -105,16 +115,16 @@ export class LogCompaction {
   }
 
   /** Null when nothing that could be compacted is dirty. Throws LOG_CORRUPT. */
-  async dirtiness(now: { highWatermark: Offset; nowMs: number }): Promise<Dirtiness | null> {
+  async dirtiness(now: { lastStableOffset: Offset; nowMs: number }): Promise<Dirtiness | null> {
     // In its turn: segments that are looked at stay where they are.
-    return await this.#log.turns.run(async () => (this.#log.isClosed() ? null : await this.#dirtinessNow(now)));
+    return await this.#log.turns.run(async () => (this.#log.isClosed ? null : await this.#dirtinessNow(now)));
   }
 
-  async #dirtinessNow(now: { highWatermark: Offset; nowMs: number }): Promise<Dirtiness | null> {
+  async #dirtinessNow(now: { lastStableOffset: Offset; nowMs: number }): Promise<Dirtiness | null> {
     const cleanable = await this.#cleanable(now);
     const ratio = dirtyRatio(cleanable, this.#cleanedEnd);
     if (ratio === 0) return null;
-    const { maxCompactionLagMs } = this.#log.config();
+    const { maxCompactionLagMs } = this.#log.config;
     const oldest = cleanable.find(({ endOffset, sizeBytes }) => endOffset > this.#cleanedEnd && sizeBytes > 0);
     const isLimited = maxCompactionLagMs < Number.MAX_SAFE_INTEGER && oldest !== undefined;
     const oldestMs = isLimited ? await this.#oldestTimestamp(oldest.segment) : -1;
@@ -128,11 +138,11 @@ export class LogCompaction {
   }
 
   /** The closed segments that may be compacted now. */
-  async #cleanable(now: { highWatermark: Offset; nowMs: number }): Promise<Planned[]> {
-    const { minCompactionLagMs: minLagMs } = this.#log.config();
+  async #cleanable(now: { lastStableOffset: Offset; nowMs: number }): Promise<Planned[]> {
+    const { minCompactionLagMs: minLagMs } = this.#log.config;
     const closed: Planned[] = [];
-    if (this.#log.isClosed()) return closed;
-    for (const segment of this.#log.segments().slice(0, -1)) {
+    if (this.#log.isClosed) return closed;
+    for (const segment of this.#log.segments.slice(0, -1)) {
       const maxTimestampMs = minLagMs === 0 ? -1 : (await this.#log.reader.maxTimestamp(segment)).timestampMs;
       const { baseOffset, endOffset, sizeBytes } = segment;
       closed.push({ baseOffset, endOffset, sizeBytes, maxTimestampMs, segment });
@@ -153,7 +163,7 @@ export class LogCompaction {
       await this.#log.flush();
       const keysEnd = await run.findKeys(cleanable, this.#cleanedEnd);
       const covered = cleanable.filter(({ baseOffset }) => baseOffset < keysEnd);
-      for (const group of groupSegments(covered, this.#log.config().segmentBytes)) {
+      for (const group of groupSegments(covered, this.#log.config.segmentBytes)) {
         await run.rewrite(group, async () => await this.#announce(keysEnd));
       }
       if (!run.isOvertaken()) this.#cleanedEnd = keysEnd;
@@ -168,7 +178,7 @@ export class LogCompaction {
 
   #overtaking(): () => boolean {
     const cuts = this.#cuts;
-    return () => cuts !== this.#cuts || this.#log.isClosed();
+    return () => cuts !== this.#cuts || this.#log.isClosed;
   }
 
   async #announce(end: Offset): Promise<void> {
@@ -205,7 +215,7 @@ class Run {
 
   isOvertaken(): boolean {
     if (this.#isCut()) return true;
-    const current = new Set(this.#log.segments());
+    const current = new Set(this.#log.segments);
     return [...this.#left].some((segment) => !current.has(segment));
   }
 
@@ -219,6 +229,8 @@ class Run {
     const { keyBytesMax, hashKey, bytesPerSecond } = this.#request;
     for (const { segment } of cleanable) this.#left.add(segment);
     const dirty = cleanable.filter(({ endOffset }) => endOffset > from);
+    const [first, last] = [cleanable[0], cleanable.at(-1)];
+    const aborted = first === undefined ? [] : await this.#log.aborted.between(first.baseOffset, last!.endOffset);
     const found = await this.#compactor.findKeys({
       folder: this.#log.folder.path,
       sources: dirty.map(sourceOf),
@@ -226,6 +238,7 @@ class Run {
       keyBytesMax,
       hashKey,
       bytesPerSecond,
+      aborted: packAborted(aborted),
     });
     this.#readBytes += found.readBytes;
     if (dirty.length > 0 && found.endOffset <= from) {
@@ -240,14 +253,14 @@ class Run {
   /** Writes a group of segments anew and puts it in their place; `announce` before that can no longer be undone. */
   async rewrite(group: readonly Planned[], announce: () => Promise<void>): Promise<void> {
     if (this.isOvertaken()) return;
-    const { deleteRetentionMs, indexIntervalBytes } = this.#log.config();
+    const { deleteRetentionMs, indexIntervalBytes } = this.#log.config;
     const result = await this.#compactor.rewrite({
       folder: this.#log.folder.path,
       sources: group.map(sourceOf),
       nowMs: this.#request.nowMs,
       deleteRetentionMs,
       indexIntervalBytes,
-      rememberedOfProducers: this.#log.rememberedOfProducers(),
+      rememberedOfProducers: this.#log.producers.oldestOffsets(),
     });
     this.#readBytes += result.readBytes;
     const sources = group.map(({ segment }) => segment);
@@ -293,9 +306,7 @@ class Run {
       isNew: false,
       nowMs: this.#request.nowMs,
     });
-    segment.sizeBytes = sizeBytes;
-    segment.writtenBytes = sizeBytes;
-    segment.syncedBytes = sizeBytes;
+    segment.found(sizeBytes);
     segment.maxTimestamp = maxTimestamp;
     return segment;
   }

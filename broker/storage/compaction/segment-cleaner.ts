@@ -3,13 +3,14 @@ import type { Clock } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { Compactor, KeyJob, KeyResult, RewriteJob, RewriteResult, SourceSegment } from "#ports/compactor.ts";
 import type { Disk } from "#ports/disk.ts";
-import { baseOffsetOf, hasValidCrc, lastOffsetOf, recordsCountOf } from "../../wire/record-batch.ts";
-import { BatchRewrite, type FoundKeys, isLeftAlone, noteKeys } from "./batch-rewrite.ts";
+import { baseOffsetOf, hasValidCrc, isControl, lastOffsetOf, recordsCountOf } from "../../wire/record-batch.ts";
+import { BatchRewrite, type FoundKeys, noteKeys } from "./batch-rewrite.ts";
 import { ScanBlock } from "../batch-scan.ts";
 import { CleanedWriter } from "./cleaned-writer.ts";
 import { CompactionPace } from "./compaction-pace.ts";
 import { logName } from "../file-names.ts";
 import { KeyMap } from "./key-map.ts";
+import { RunTransactions } from "./run-transactions.ts";
 import { SharedStorage } from "../shared-storage.ts";
 
 /**
@@ -48,10 +49,12 @@ export class SegmentCleaner implements Compactor {
     this.#pace = new CompactionPace(this.#clock, bytesPerSecond);
     const logEnd = job.sources.at(-1)?.endOffset ?? from;
     const map = new KeyMap({ bytesMax: job.keyBytesMax, keysMax: logEnd - from, hashKey: job.hashKey });
+    const transactions = new RunTransactions(job.aborted);
     let fullAt: typeof from | null = null;
     const steps: Steps = {
       take: (bytes, at) => {
-        if (lastOffsetOf(bytes, at) < from || isLeftAlone(bytes, at)) return true;
+        if (isControl(bytes, at)) transactions.noteMarker(bytes, at);
+        if (lastOffsetOf(bytes, at) < from || isControl(bytes, at) || transactions.isAborted(bytes, at)) return true;
         if (map.count + recordsCountOf(bytes, at) > map.countMax) {
           fullAt = baseOffsetOf(bytes, at);
           return false;
@@ -67,7 +70,7 @@ export class SegmentCleaner implements Compactor {
     let readBytes = 0;
     for (const source of job.sources) if (fullAt === null) readBytes += await this.#walk(job.folder, source, steps);
     const endOffset = fullAt === null || fullAt > from ? (fullAt ?? logEnd) : from;
-    this.#keys = { map, endOffset };
+    this.#keys = { map, endOffset, transactions };
     return { endOffset, readBytes };
   }
 

@@ -1,15 +1,7 @@
 import { type Offset, plusRecords } from "#base/ids.ts";
 import { lastOffsetOf } from "../../wire/record-batch.ts";
 import { scanBatches } from "../batch-scan.ts";
-import {
-  CLEANED_SUFFIX,
-  indexName,
-  logName,
-  offsetOfName,
-  SWAP_SUFFIX,
-  segmentNames,
-  timeIndexName,
-} from "../file-names.ts";
+import { CLEANED_SUFFIX, indexNames, logName, offsetOfName, SWAP_SUFFIX, segmentNames } from "../file-names.ts";
 import type { LogFolder } from "../log-folder.ts";
 
 /**
@@ -34,7 +26,7 @@ async function finishSwap(folder: LogFolder, swap: string, names: readonly strin
     for (const doomed of segmentNames(at)) await folder.remove(doomed);
   }
   // Those of a segment whose records are gone already.
-  for (const doomed of [indexName(base), timeIndexName(base)]) await folder.remove(doomed);
+  for (const doomed of indexNames(base)) await folder.remove(doomed);
   // Or a power cut could bring the old indexes back beside the new records.
   await folder.shared.disk.syncFolder(folder.path);
   await folder.renameDurably(swap, logName(base));

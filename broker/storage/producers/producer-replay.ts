@@ -2,6 +2,7 @@ import type { Offset } from "#base/ids.ts";
 import { lastOffsetOf } from "../../wire/record-batch.ts";
 import { scanBatches } from "../batch-scan.ts";
 import type { KnownProducers } from "./producer-rebuild.ts";
+import type { AbortedTransaction } from "./producer-state.ts";
 import type { Segment } from "../segment.ts";
 import type { SharedStorage } from "../shared-storage.ts";
 
@@ -16,6 +17,10 @@ export async function replayProducers(
     readonly known: KnownProducers;
     readonly nowMs: number;
     readonly endPosition?: number;
+    /** Where to end, when more may stand there, or when the last segment's own end is not known yet. */
+    readonly endOffset?: Offset;
+    /** Called for each transaction that is aborted on the way, with the segment that has its marker. */
+    readonly onAborted?: (segment: Segment, aborted: AbortedTransaction) => void;
   },
 ): Promise<{ readBytes: number }> {
   const { states, upTo } = log.known;
@@ -23,12 +28,15 @@ export async function replayProducers(
   for (const segment of log.segments) {
     const isLast = segment === log.segments.at(-1);
     const to = isLast ? (log.endPosition ?? segment.writtenBytes) : segment.writtenBytes;
-    if (segment.endOffset <= upTo || !segment.isOnDisk) continue;
+    const endOffset = isLast ? (log.endOffset ?? segment.endOffset) : segment.endOffset;
+    if (endOffset <= upTo || !segment.isOnDisk) continue;
     const from = upTo > segment.baseOffset ? ((await segment.offsetIndex.lookup(upTo))?.position ?? 0) : 0;
     if (from >= to) continue;
     const note = (bytes: Uint8Array, at: number): boolean => {
       const lastOffset: Offset = lastOffsetOf(bytes, at);
-      if (lastOffset >= upTo) states.update(bytes, at, { lastOffset, nowMs: log.nowMs });
+      if (log.endOffset !== undefined && lastOffset >= log.endOffset) return false;
+      const aborted = lastOffset < upTo ? null : states.update(bytes, at, { lastOffset, nowMs: log.nowMs });
+      if (aborted !== null) log.onAborted?.(segment, aborted);
       return true;
     };
     const end = await shared.files.useExisting(segment.path, (file) => scanBatches(file, { from, to }, note));

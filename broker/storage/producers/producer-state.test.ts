@@ -1,7 +1,9 @@
 import { describe, expect, test } from "@jest/globals";
 import { type Offset, offset } from "#base/ids.ts";
+import { endMarker } from "../../wire/end-marker.ts";
 import { decodeSnapshot, encodeSnapshot } from "./producer-snapshot.ts";
 import { ProducerStates } from "./producer-state.ts";
+import { withoutRecords } from "../../wire/record-filter.ts";
 import { batchOf } from "../testing/log-fixture.ts";
 
 const MAX = 2 ** 31 - 1;
@@ -68,6 +70,84 @@ describe("a batch of an idempotent producer", () => {
   });
 });
 
+interface Inside {
+  readonly id?: number;
+  readonly epoch?: number;
+}
+
+const inside = (baseSequence: number, { id = 1, epoch = 0 }: Inside = {}): Uint8Array =>
+  batchOf(["a"], { producer: { id, epoch, baseSequence }, isTransactional: true, timestamp: 5000 });
+const marker = ({ id = 1, epoch = 0 }: Inside = {}, isCommit = true): Uint8Array =>
+  endMarker({ producerId: id, producerEpoch: epoch, coordinatorEpoch: 9, isCommit }, 6000);
+const refusedWith = (errorCode: number) => ({ kind: "refused", errorCode });
+
+describe("a transaction", () => {
+  test("begins with its first batch and ends with its marker, and sequences go on", () => {
+    const states = new ProducerStates();
+    expect(states.check(inside(0), 0)).toEqual({ kind: "begins" });
+    append(states, inside(0));
+    expect(states.check(inside(1), 0)).toEqual({ kind: "append" });
+    expect(states.check(inside(0), 0)).toMatchObject({ kind: "duplicate" });
+    expect(states.check(inside(2), 0)).toEqual(refusedWith(45));
+    append(states, marker());
+    expect(states.check(inside(0), 0)).toMatchObject({ kind: "duplicate" });
+    expect(states.check(inside(1), 0)).toEqual({ kind: "begins" });
+    expect(states.check(batch(1), 0)).toEqual({ kind: "append" });
+  });
+
+  test("takes no batch of its producer that is outside of it", () => {
+    const states = new ProducerStates();
+    append(states, inside(0));
+    expect(states.check(batch(1), 0)).toEqual(refusedWith(48));
+    expect(states.check(batch(0), 0)).toMatchObject({ kind: "duplicate" });
+  });
+
+  test("fences its producer's older epochs, also where nothing but its marker is known", () => {
+    const states = new ProducerStates();
+    const at = append(states, marker({ epoch: 3 }));
+    expect([...states.describe()]).toEqual([
+      { producerId: 1, epoch: 3, lastSequence: -1, lastTimestampMs: 6000, coordinatorEpoch: 9, openSince: -1 },
+    ]);
+    expect(states.oldestOffsets()).toEqual(new Map([[1, at]]));
+    expect(states.check(inside(0, { epoch: 2 }), 0)).toEqual(refusedWith(47));
+    expect(states.check(inside(4, { epoch: 3 }), 0)).toEqual(refusedWith(45));
+    expect(states.check(inside(0, { epoch: 3 }), 0)).toEqual({ kind: "begins" });
+  });
+
+  test("of a coordinator's producers has no sequences: no batch is known or out of order", () => {
+    const states = new ProducerStates();
+    append(states, inside(-1));
+    expect(states.check(inside(-1), 0)).toEqual({ kind: "append" });
+    append(states, inside(-1));
+    expect([...states.batches()]).toEqual([]);
+    append(states, marker());
+    expect(states.check(inside(-1), 0)).toEqual({ kind: "begins" });
+  });
+
+  test("that was aborted is named with what was stable then", () => {
+    const states = new ProducerStates();
+    const one = append(states, inside(0));
+    const other = append(states, inside(0, { id: 2 }));
+    const end = { nowMs: 0, lastOffset: offset(next++) };
+    expect(states.update(marker({ id: 2 }, false), 0, end)).toEqual({
+      producerId: 2,
+      firstOffset: other,
+      lastOffset: end.lastOffset,
+      stableEnd: one,
+    });
+    expect(states.update(marker({ id: 2 }, false), 0, { nowMs: 0, lastOffset: offset(next++) })).toBeNull();
+    expect(states.update(marker(), 0, { nowMs: 0, lastOffset: offset(next++) })).toBeNull();
+  });
+
+  test("of which compaction has left only headers does not begin again", () => {
+    const states = new ProducerStates();
+    append(states, withoutRecords(inside(0), 0));
+    expect([...states.describe()]).toMatchObject([{ lastSequence: 0, openSince: -1 }]);
+    append(states, withoutRecords(marker(), 0));
+    expect([...states.describe()]).toMatchObject([{ coordinatorEpoch: -1 }]);
+  });
+});
+
 test("batches without a producer always append and are not remembered", () => {
   const states = new ProducerStates();
   append(states, batchOf(["a"]));
@@ -82,6 +162,31 @@ test("producers that wrote nothing for a day are forgotten", () => {
   expect(states.expire({ nowMs: 1500 + 86_400_000, expirationMs: 86_400_000 })).toBe(1);
   expect(states.check(batch(9, { id: 1 }), 0)).toEqual({ kind: "append" });
   expect(states.check(batch(9, { id: 2 }), 0)).toEqual({ kind: "refused", errorCode: 45 });
+});
+
+test("a producer with an open transaction is never forgotten, and a marker counts as a sign of life", () => {
+  const states = new ProducerStates();
+  states.update(inside(0, { id: 1 }), 0, { lastOffset: offset(0), nowMs: 0 });
+  states.update(inside(0, { id: 2 }), 0, { lastOffset: offset(1), nowMs: 0 });
+  states.update(marker({ id: 2 }), 0, { lastOffset: offset(2), nowMs: 50 });
+  expect(states.expire({ nowMs: 120, expirationMs: 100 })).toBe(0);
+  expect(states.expire({ nowMs: 150, expirationMs: 100 })).toBe(1);
+  expect([...states.describe()]).toMatchObject([{ producerId: 1, openSince: 0 }]);
+});
+
+test("a snapshot holds open transactions, coordinators, and producers known by a marker alone", () => {
+  const states = new ProducerStates();
+  append(states, inside(0, { id: 4 }));
+  const since = append(states, inside(0, { id: 5 }));
+  append(states, inside(1, { id: 5 }));
+  append(states, marker({ id: 4 }));
+  append(states, inside(1, { id: 4 }));
+  append(states, marker({ id: 6, epoch: 2 }));
+  const again = decodeSnapshot(encodeSnapshot(states), 0)!;
+  expect([...again.describe()]).toEqual([...states.describe()]);
+  expect(again.firstUnstable(offset(next))).toBe(since);
+  expect(again.check(inside(0, { id: 6, epoch: 1 }), 0)).toEqual(refusedWith(47));
+  expect(again.check(inside(0, { id: 6, epoch: 2 }), 0)).toEqual({ kind: "begins" });
 });
 
 test("a snapshot holds all that is remembered; a damaged one is none", () => {

@@ -1,22 +1,30 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { assert } from "#base/assert.ts";
-import type { Offset, TimestampMs } from "#base/ids.ts";
+import { NO_OFFSET, type Offset, plusRecords, type TimestampMs } from "#base/ids.ts";
+import { readEndMarker, type TransactionEnd } from "../../wire/end-marker.ts";
 import {
   baseSequenceOf,
   isControl,
+  isTransactional,
   lastOffsetDeltaOf,
   lastSequenceOf,
   maxTimestampOf,
   producerEpochOf,
   producerIdOf,
+  recordsCountOf,
 } from "../../wire/record-batch.ts";
+import { type OpenTransaction, OpenTransactions } from "./open-transactions-state.ts";
 
 /** How many batches a producer may have in flight, and so how many are remembered (KIP-98, KIP-679). */
 export const REMEMBERED_BATCHES = 5;
 
 const SEQUENCES = 0x8000_0000;
+const NO_SEQUENCE = -1;
+const NO_COORDINATOR = -1;
+/** From this version on each transaction has an epoch of its own (KIP-890). */
+const EPOCH_PER_TRANSACTION = 2;
 
-/** One batch of a producer, as remembered and as a snapshot file holds it. */
+/** One batch of a producer, as remembered. */
 export interface ProducerBatch {
   readonly producerId: number;
   readonly epoch: number;
@@ -26,15 +34,57 @@ export interface ProducerBatch {
   readonly timestampMs: TimestampMs;
 }
 
+interface ProducerTransactions {
+  /** Of the coordinator that ended a transaction here last; −1: none did. */
+  readonly coordinatorEpoch: number;
+  /** Where the open transaction begins; −1: none is open. */
+  readonly openSince: Offset;
+}
+
+/**
+ * What a snapshot file holds of one producer: its remembered batches, oldest first. Without any, there is one with last
+ * sequence and last offset −1.
+ */
+export interface StoredProducer extends ProducerTransactions {
+  readonly batches: readonly ProducerBatch[];
+}
+
+/** What a partition knows of one producer. */
+export interface ProducerDescription extends ProducerTransactions {
+  readonly producerId: number;
+  readonly epoch: number;
+  /** −1 when no batch with a sequence is remembered. */
+  readonly lastSequence: number;
+  readonly lastTimestampMs: TimestampMs;
+}
+
+/** An aborted transaction. The records of its producer from `firstOffset` up to its marker do not count. */
+export interface AbortedTransaction {
+  readonly producerId: number;
+  readonly firstOffset: Offset;
+  /** The marker's. */
+  readonly lastOffset: Offset;
+  /** Where the oldest transaction began that was still open then; without one, the offset after the marker. */
+  readonly stableEnd: Offset;
+}
+
 interface Producer {
   epoch: number;
-  /** Of `epoch` only, oldest first, at most {@link REMEMBERED_BATCHES}; never empty. */
+  /** Of `epoch` only, oldest first, at most {@link REMEMBERED_BATCHES}. */
   batches: ProducerBatch[];
   lastSeenMs: number;
+  /** Of the newest batch or marker: its last offset, −1 when not known, and its time. */
+  lastOffset: Offset;
+  timestampMs: TimestampMs;
+  /** Of the newest marker; −1 without one. Never falls. */
+  coordinatorEpoch: number;
+  transaction: OpenTransaction | null;
 }
 
 export type ProducerCheck =
   | { readonly kind: "append" }
+  /** It may be appended, and would open a transaction here. */
+  | { readonly kind: "begins" }
   | {
       readonly kind: "duplicate";
       readonly baseOffset: Offset;
@@ -44,95 +94,272 @@ export type ProducerCheck =
   | { readonly kind: "refused"; readonly errorCode: number };
 
 const APPEND: ProducerCheck = { kind: "append" };
+const BEGINS: ProducerCheck = { kind: "begins" };
+const refused = (errorCode: number): ProducerCheck => ({ kind: "refused", errorCode });
 
 /**
- * What each idempotent producer wrote last to one partition: a function of the log's records (and, for expiry, of the
- * time that is handed in). Semantics: KIP-98 as Kafka's ProducerAppendInfo applies it. A producer without an entry may
- * begin at any sequence, because its records may have been deleted.
+ * What each idempotent producer wrote last to one partition, and which transactions are open there: a function of the
+ * log's records (and, for expiry, of the time that is handed in). Semantics: KIP-98 and KIP-890 as Kafka's
+ * ProducerAppendInfo applies them. A producer without an entry may begin at any sequence, because its records may have
+ * been deleted.
  */
 export class ProducerStates {
   readonly #producers = new Map<number, Producer>();
+  /** Null until the first transaction. */
+  #transactions: OpenTransactions | null = null;
+
+  /** The state that `stored` was made of. A producer may come in several parts, its oldest batches first. */
+  static restored(stored: readonly StoredProducer[], nowMs: number): ProducerStates {
+    const states = new ProducerStates();
+    const open: { producer: Producer; since: Offset }[] = [];
+    for (const { batches, coordinatorEpoch, openSince } of stored) {
+      for (const batch of batches) {
+        const producer = states.#noted(batch, nowMs);
+        if (batch.lastSequence >= 0) remember(producer, batch);
+        producer.coordinatorEpoch = coordinatorEpoch;
+        if (openSince >= 0) open.push({ producer, since: openSince });
+      }
+    }
+    for (const { producer, since } of open.sort((one, other) => one.since - other.since))
+      states.#begin(producer, since);
+    return states;
+  }
 
   get size(): number {
     return this.#producers.size;
   }
 
-  /** What to do with the batch at `at`, not appended yet. Batches without a producer, and control batches, append. */
-  check(bytes: Uint8Array, at: number): ProducerCheck {
+  get hasOpenTransaction(): boolean {
+    return this.firstOpen >= 0;
+  }
+
+  /** Where the oldest open transaction begins; −1 when none is open. */
+  get firstOpen(): Offset {
+    return this.#transactions === null ? NO_OFFSET : this.#transactions.firstOpen;
+  }
+
+  /**
+   * What to do with the batch at `at`, not appended yet. Batches without a producer, and control batches, append. With
+   * version 2 of transactions an unknown producer must begin its transaction at sequence 0.
+   */
+  check(bytes: Uint8Array, at: number, transactionVersion = 0): ProducerCheck {
     const producerId = producerIdOf(bytes, at);
     if (producerId < 0 || isControl(bytes, at)) return APPEND;
     const producer = this.#producers.get(producerId);
-    if (producer === undefined) return APPEND;
-    const epoch = producerEpochOf(bytes, at);
-    if (epoch < producer.epoch) return { kind: "refused", errorCode: kafkaErrors.INVALID_PRODUCER_EPOCH };
-    const first = baseSequenceOf(bytes, at);
-    if (epoch > producer.epoch) {
-      return first === 0 ? APPEND : { kind: "refused", errorCode: kafkaErrors.OUT_OF_ORDER_SEQUENCE_NUMBER };
-    }
-    const lastSequence = lastSequenceOf(bytes, at);
-    const offsetDelta = lastOffsetDeltaOf(bytes, at);
-    for (const batch of producer.batches) {
-      if (batch.lastSequence === lastSequence && batch.offsetDelta === offsetDelta) return duplicateOf(batch);
-    }
-    const expected = (producer.batches.at(-1)!.lastSequence + 1) % SEQUENCES;
-    return first === expected ? APPEND : { kind: "refused", errorCode: kafkaErrors.OUT_OF_ORDER_SEQUENCE_NUMBER };
-  }
-
-  /** Notes the batch at `at` as appended with its last record at `lastOffset`. */
-  update(bytes: Uint8Array, at: number, appended: { lastOffset: Offset; nowMs: number }): void {
-    const producerId = producerIdOf(bytes, at);
-    if (producerId < 0 || isControl(bytes, at)) return;
-    this.add(
-      {
-        producerId,
-        epoch: producerEpochOf(bytes, at),
-        lastSequence: lastSequenceOf(bytes, at),
-        lastOffset: appended.lastOffset,
-        offsetDelta: lastOffsetDeltaOf(bytes, at),
-        timestampMs: maxTimestampOf(bytes, at),
-      },
-      appended.nowMs,
-    );
-  }
-
-  /** Adds one remembered batch: batches of one producer in the order of the log. */
-  add(batch: ProducerBatch, nowMs: number): void {
-    const producer = this.#producers.get(batch.producerId);
     if (producer === undefined) {
-      this.#producers.set(batch.producerId, { epoch: batch.epoch, batches: [batch], lastSeenMs: nowMs });
-      return;
+      if (!isTransactional(bytes, at)) return APPEND;
+      const isLate = transactionVersion >= EPOCH_PER_TRANSACTION && baseSequenceOf(bytes, at) > 0;
+      return isLate ? refused(kafkaErrors.OUT_OF_ORDER_SEQUENCE_NUMBER) : BEGINS;
     }
-    if (producer.epoch !== batch.epoch) {
-      producer.epoch = batch.epoch;
+    const epoch = producerEpochOf(bytes, at);
+    if (epoch < producer.epoch) return refused(kafkaErrors.INVALID_PRODUCER_EPOCH);
+    const first = baseSequenceOf(bytes, at);
+    // A coordinator writes for its producers without a sequence: such a batch is never known, nor out of order.
+    if (first >= 0 && epoch === producer.epoch) {
+      const known = knownBatch(producer, bytes, at);
+      if (known !== undefined) return duplicateOf(known);
+    }
+    if (producer.transaction !== null && !isTransactional(bytes, at)) return refused(kafkaErrors.INVALID_TXN_STATE);
+    if (first >= 0 && first !== expectedSequence(producer, epoch)) {
+      return refused(kafkaErrors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
+    if (!isTransactional(bytes, at)) return APPEND;
+    return producer.transaction !== null && producer.epoch === epoch ? APPEND : BEGINS;
+  }
+
+  /**
+   * Kafka's code for the end of a transaction that is to be appended; 0 when it may be. The same end may come again:
+   * the coordinator asks until it hears an answer.
+   */
+  checkEnd(end: TransactionEnd, transactionVersion: number): number {
+    const producer = this.#producers.get(end.producerId);
+    if (producer === undefined) return 0;
+    if (end.coordinatorEpoch < producer.coordinatorEpoch) return kafkaErrors.TRANSACTION_COORDINATOR_FENCED;
+    // With an epoch for each transaction, the end of the last one must not end this one.
+    const isOfLast =
+      transactionVersion >= EPOCH_PER_TRANSACTION &&
+      end.producerEpoch === producer.epoch &&
+      producer.transaction !== null;
+    return end.producerEpoch < producer.epoch || isOfLast ? kafkaErrors.INVALID_PRODUCER_EPOCH : 0;
+  }
+
+  /**
+   * Notes the batch at `at` as appended with its last record at `lastOffset`, whatever it is. Answers the transaction
+   * that it aborts; null for nearly every batch.
+   */
+  update(bytes: Uint8Array, at: number, appended: { lastOffset: Offset; nowMs: number }): AbortedTransaction | null {
+    const producerId = producerIdOf(bytes, at);
+    if (producerId < 0) return null;
+    if (isControl(bytes, at)) return this.#end(bytes, at, appended);
+    const { lastOffset, nowMs } = appended;
+    const offsetDelta = lastOffsetDeltaOf(bytes, at);
+    const batch: ProducerBatch = {
+      producerId,
+      epoch: producerEpochOf(bytes, at),
+      lastSequence: lastSequenceOf(bytes, at),
+      lastOffset,
+      offsetDelta,
+      timestampMs: maxTimestampOf(bytes, at),
+    };
+    const producer = this.#noted(batch, nowMs);
+    if (batch.lastSequence >= 0) remember(producer, batch);
+    // What compaction has emptied belongs to a transaction that ended long ago: its marker may have gone.
+    if (isTransactional(bytes, at) && recordsCountOf(bytes, at) > 0) {
+      this.#begin(producer, plusRecords(lastOffset, -offsetDelta));
+    }
+    return null;
+  }
+
+  /** The producer that has written `last`, or whose marker that is, in the epoch that this says. */
+  #noted(last: Omit<ProducerBatch, "lastSequence" | "offsetDelta">, nowMs: number): Producer {
+    const { producerId, epoch, lastOffset, timestampMs } = last;
+    const producer = this.#producers.get(producerId);
+    if (producer === undefined) {
+      const added: Producer = {
+        epoch,
+        batches: [],
+        lastSeenMs: nowMs,
+        lastOffset,
+        timestampMs,
+        coordinatorEpoch: NO_COORDINATOR,
+        transaction: null,
+      };
+      this.#producers.set(producerId, added);
+      return added;
+    }
+    if (producer.epoch !== epoch) {
+      producer.epoch = epoch;
       producer.batches = [];
     }
-    const last = producer.batches.at(-1);
-    assert(last === undefined || last.lastOffset < batch.lastOffset, "a producer's batches are noted in log order");
-    if (producer.batches.length === REMEMBERED_BATCHES) producer.batches.shift();
-    producer.batches.push(batch);
     producer.lastSeenMs = nowMs;
+    producer.lastOffset = lastOffset;
+    producer.timestampMs = timestampMs;
+    return producer;
   }
 
-  /** Forgets producers that wrote nothing for `expirationMs` before `nowMs`. The count forgotten. */
+  #begin(producer: Producer, firstOffset: Offset): void {
+    if (producer.transaction !== null) return;
+    this.#transactions ??= new OpenTransactions();
+    producer.transaction = this.#transactions.begin(firstOffset);
+  }
+
+  #end(
+    bytes: Uint8Array,
+    at: number,
+    { lastOffset, nowMs }: { lastOffset: Offset; nowMs: number },
+  ): AbortedTransaction | null {
+    const marker = readEndMarker(bytes, at);
+    if (marker === null) return null;
+    const producerId = producerIdOf(bytes, at);
+    const epoch = Math.max(producerEpochOf(bytes, at), this.#producers.get(producerId)?.epoch ?? 0);
+    const producer = this.#noted({ producerId, epoch, lastOffset, timestampMs: maxTimestampOf(bytes, at) }, nowMs);
+    producer.coordinatorEpoch = Math.max(producer.coordinatorEpoch, marker.coordinatorEpoch);
+    const { transaction } = producer;
+    if (transaction === null || this.#transactions === null) return null;
+    producer.transaction = null;
+    this.#transactions.end(transaction, lastOffset);
+    if (marker.isCommit) return null;
+    const { firstOpen } = this.#transactions;
+    const stableEnd = firstOpen < 0 ? plusRecords(lastOffset, 1) : firstOpen;
+    return { producerId, firstOffset: transaction.firstOffset, lastOffset, stableEnd };
+  }
+
+  /**
+   * The first offset at which a transaction is open, or has ended with a marker that is not below `highWatermark`; −1
+   * when there is none.
+   */
+  firstUnstable(highWatermark: Offset): Offset {
+    return this.#transactions === null ? NO_OFFSET : this.#transactions.firstUnstable(highWatermark);
+  }
+
+  /** Forgets markers that hold nothing back any more. To be called when the high watermark has risen. */
+  committed(highWatermark: Offset): void {
+    this.#transactions?.committed(highWatermark);
+  }
+
+  /**
+   * Forgets producers that wrote nothing for `expirationMs` before `nowMs`, unless a transaction of theirs is open. The
+   * count forgotten.
+   */
   expire({ nowMs, expirationMs }: { nowMs: number; expirationMs: number }): number {
     const before = this.#producers.size;
     for (const [producerId, producer] of this.#producers) {
+      if (producer.transaction !== null) continue;
       if (nowMs - producer.lastSeenMs >= expirationMs) this.#producers.delete(producerId);
     }
     return before - this.#producers.size;
   }
 
-  /** Of each producer id, the last offset of the oldest batch that is remembered. */
+  /**
+   * Of each producer id, the last offset of the oldest batch that is remembered; without one, that of its last batch or
+   * marker, or −1 where that is not known.
+   */
   oldestOffsets(): Map<number, Offset> {
     const oldest = new Map<number, Offset>();
-    for (const [producerId, { batches }] of this.#producers) oldest.set(producerId, batches[0]!.lastOffset);
+    for (const [producerId, { batches, lastOffset }] of this.#producers) {
+      oldest.set(producerId, batches[0]?.lastOffset ?? lastOffset);
+    }
     return oldest;
   }
 
-  /** All that is remembered, a producer's batches oldest first. */
+  /** All batches that are remembered, a producer's oldest first. */
   *batches(): Generator<ProducerBatch> {
     for (const producer of this.#producers.values()) yield* producer.batches;
   }
+
+  /** All producers that are known. */
+  *describe(): Generator<ProducerDescription> {
+    for (const [producerId, producer] of this.#producers) {
+      const { epoch, batches, timestampMs, coordinatorEpoch, transaction } = producer;
+      yield {
+        producerId,
+        epoch,
+        lastSequence: batches.at(-1)?.lastSequence ?? NO_SEQUENCE,
+        lastTimestampMs: timestampMs,
+        coordinatorEpoch,
+        openSince: transaction?.firstOffset ?? NO_OFFSET,
+      };
+    }
+  }
+
+  /** What {@link restored} takes. */
+  *stored(): Generator<StoredProducer> {
+    for (const [producerId, { epoch, batches, timestampMs, coordinatorEpoch, transaction }] of this.#producers) {
+      const openSince = transaction?.firstOffset ?? NO_OFFSET;
+      const none = { producerId, epoch, lastSequence: NO_SEQUENCE, lastOffset: NO_OFFSET, offsetDelta: 0, timestampMs };
+      yield { batches: batches.length > 0 ? batches : [none], coordinatorEpoch, openSince };
+    }
+  }
+}
+
+/** Adds one batch of a producer's epoch, behind those before it in the log. */
+function remember(producer: Producer, batch: ProducerBatch): void {
+  const { batches } = producer;
+  const last = batches.at(-1);
+  assert(last === undefined || last.lastOffset < batch.lastOffset, "a producer's batches are noted in log order");
+  if (batches.length < REMEMBERED_BATCHES) {
+    // A push would make room for sixteen more, for each producer in each partition.
+    producer.batches = batches.toSpliced(batches.length, 0, batch);
+    return;
+  }
+  for (let at = 1; at < REMEMBERED_BATCHES; at++) batches[at - 1] = batches[at]!;
+  batches[REMEMBERED_BATCHES - 1] = batch;
+}
+
+/** The remembered batch that the one at `at` repeats. */
+function knownBatch({ batches }: Producer, bytes: Uint8Array, at: number): ProducerBatch | undefined {
+  const lastSequence = lastSequenceOf(bytes, at);
+  const offsetDelta = lastOffsetDeltaOf(bytes, at);
+  for (const batch of batches) {
+    if (batch.lastSequence === lastSequence && batch.offsetDelta === offsetDelta) return batch;
+  }
+  return undefined;
+}
+
+/** What the next batch of `epoch` begins with. Each epoch begins at 0. */
+function expectedSequence(producer: Producer, epoch: number): number {
+  const last = epoch === producer.epoch ? producer.batches.at(-1) : undefined;
+  return last === undefined ? 0 : (last.lastSequence + 1) % SEQUENCES;
 }
 
 const duplicateOf = (batch: ProducerBatch): ProducerCheck => ({

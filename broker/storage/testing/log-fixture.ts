@@ -2,6 +2,7 @@ import { FakeClock } from "#base/testing/fake-clock.ts";
 import { type LeaderEpoch, type Offset, offset, type TopicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
+import { endMarker, type TransactionEnd } from "../../wire/end-marker.ts";
 import { buildBatch } from "../../wire/record-batch-builder.ts";
 import { batchPositions, type CompressionName, lastOffsetOf } from "../../wire/record-batch.ts";
 import { recordsOf } from "../../wire/record-batch-records.ts";
@@ -10,6 +11,7 @@ import type { Disk } from "#ports/disk.ts";
 import type { CompactionRequest, CompactionRun } from "../compaction/log-compaction.ts";
 import { defaultLogConfig, type LogConfig } from "../log-config.ts";
 import type { Checkpoint, Recovery } from "../log-recovery.ts";
+import type { OpenOptions } from "../open-options.ts";
 import { PartitionLog } from "../partition-log.ts";
 import { SegmentCleaner } from "../compaction/segment-cleaner.ts";
 import { SharedStorage } from "../shared-storage.ts";
@@ -26,13 +28,16 @@ export class LogFixture {
   log!: PartitionLog;
   recovery!: Recovery;
   failures: unknown[] = [];
+  onAckable: () => void = () => undefined;
   #mounted: Disk = this.disk;
 
   constructor(config: Partial<LogConfig> = {}) {
     this.config = { ...defaultLogConfig, ...config };
   }
 
-  async open(options: { checkpoint?: Checkpoint | null; isCleanStart?: boolean } = {}): Promise<PartitionLog> {
+  async open(
+    options: Partial<Pick<OpenOptions, "checkpoint" | "isCleanStart" | "summary">> = {},
+  ): Promise<PartitionLog> {
     const disk = this.disk.mount();
     this.#mounted = disk;
     const { log, recovery } = await PartitionLog.open({
@@ -44,13 +49,15 @@ export class LogFixture {
       config: this.config,
       checkpoint: options.checkpoint ?? null,
       isCleanStart: options.isCleanStart ?? false,
+      summary: options.summary,
       shared: new SharedStorage(disk),
     });
     this.log = log;
+    this.onAckable = () => undefined;
     this.recovery = recovery;
     const failures: unknown[] = [];
     this.failures = failures;
-    log.onFailure = (error) => failures.push(error);
+    log.listen({ onAckable: () => this.onAckable(), onLogFailure: (error) => failures.push(error) });
     return log;
   }
 
@@ -65,6 +72,14 @@ export class LogFixture {
     const batch = batchOf(values, options);
     const stamp = { leaderEpoch: (options.epoch ?? 0) as LeaderEpoch, nowMs: this.clock.now() };
     return this.log.appendAsLeader(batch, stamp).lastOffset;
+  }
+
+  /** Appends the marker that ends a transaction. */
+  end(end: Partial<TransactionEnd> & { readonly producerId: number }): Offset {
+    const nowMs = this.clock.now();
+    const marker = endMarker({ producerEpoch: 0, coordinatorEpoch: 0, isCommit: true, ...end }, nowMs);
+    const leaderEpoch = Math.max(0, this.log.epochAt(this.log.logEnd)) as LeaderEpoch;
+    return this.log.appendAsLeader(marker, { leaderEpoch, nowMs }).lastOffset;
   }
 
   /** Appends one batch of records with keys; a value of null is a tombstone. */
@@ -90,7 +105,7 @@ export class LogFixture {
     compactor: Compactor = this.cleaner(),
   ): Promise<CompactionRun> {
     return await this.log.compaction.run(compactor, {
-      highWatermark: this.log.writtenEnd,
+      lastStableOffset: this.log.lastStableOffset(this.log.writtenEnd),
       nowMs: this.clock.now(),
       keyBytesMax: 1 << 20,
       hashKey: [1, 2, 3, 4],
@@ -129,6 +144,7 @@ export interface AppendOptions {
   readonly epoch?: number;
   readonly timestamp?: number;
   readonly producer?: { readonly id: number; readonly epoch: number; readonly baseSequence: number };
+  readonly isTransactional?: boolean;
 }
 
 export interface KeyedOptions extends AppendOptions {
@@ -138,7 +154,8 @@ export interface KeyedOptions extends AppendOptions {
 export function batchOf(values: readonly string[], options: AppendOptions = {}): Uint8Array {
   const timestamp = options.timestamp ?? 1000;
   const records = values.map((value) => ({ value, timestamp }));
-  return buildBatch(records, options.producer === undefined ? {} : { producer: options.producer });
+  const { producer, isTransactional = false } = options;
+  return buildBatch(records, producer === undefined ? {} : { producer, isTransactional });
 }
 
 export function valuesOf(views: readonly Uint8Array[]): string[] {

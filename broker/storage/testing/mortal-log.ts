@@ -64,13 +64,13 @@ export class MortalLog {
     this.syncedEnd = Math.max(this.syncedEnd, log.syncedEnd);
   }
 
-  open(options: { isCleanStart: boolean } = { isCleanStart: false }): Promise<void> {
+  open(options: Parameters<LogFixture["open"]>[0] = { isCleanStart: false }): Promise<void> {
     return this.living(async () => {
       const log = await this.fixture.open({ checkpoint: this.#checkpoint, ...options });
       if (!this.#keepsTail) log.setTailBytesMax(0);
       this.epoch++;
       log.startEpoch(this.epoch as LeaderEpoch);
-      log.onAckable = () => this.#observe();
+      this.fixture.onAckable = () => this.#observe();
     });
   }
 
@@ -83,13 +83,14 @@ export class MortalLog {
     if (!this.isDead) this.#checkpoint = this.fixture.checkpoint;
   }
 
-  /** Closes and opens again, as at a clean stop. */
+  /** Closes and opens again, as at a clean stop; every other time by the summary. */
   restart(): Promise<void> {
     return this.living(async () => {
       await this.fixture.log.close();
       this.#observe();
       this.checkpoint();
-      await this.open({ isCleanStart: true });
+      const summary = this.epoch % 2 === 0 ? null : await this.fixture.log.summary();
+      await this.open({ isCleanStart: true, summary: summary ?? undefined });
     });
   }
 

@@ -54,6 +54,16 @@ groups:
           summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: group {{ $labels.group }} is {{ $value }} records behind in {{ $labels.topic }}'
           description: 'For a quarter of an hour it has read less than what is written. Records that retention deletes before are never read.'
           runbook_url: RUNBOOKS/tidemark-consumer-falls-behind.md
+      - alert: TidemarkTransactionHangs
+        expr: |-
+          max by (namespace, tidemark_cluster, pod) (tidemark_stable_offset_standstill_seconds) > 1200
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: a transaction has held up consumers of {{ $labels.pod }} for {{ $value | humanizeDuration }}'
+          description: 'Consumers with isolation.level=read_committed get nothing that was written behind it.'
+          runbook_url: RUNBOOKS/tidemark-transaction-hangs.md
   - name: tidemark-brokers
     rules:
       - alert: TidemarkBrokerLost
@@ -101,12 +111,13 @@ groups:
       - alert: TidemarkMemoryNearLimit
         expr: |-
           max by (namespace, pod) (min_over_time(process_heap_bytes[10m]) / process_heap_limit_bytes) > 0.8
+            or max by (namespace, pod) (tidemark_operator_memory_used_ratio) > 0.8
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.pod }} has {{ $value | humanizePercentage }} of its heap in use'
-          description: 'At its limit the process ends. An operator that ends so takes every Cluster its controller.'
+          summary: '{{ $labels.pod }} has {{ $value | humanizePercentage }} of its memory in use'
+          description: 'At its limit the process ends. An operator ends the controller of its largest Cluster first.'
           runbook_url: RUNBOOKS/tidemark-memory-near-limit.md
       - alert: TidemarkRequestsFail
         expr: |-

@@ -35,17 +35,49 @@ tidemark-operator-{{ .Release.Namespace }}
 {{ .Values.watchNamespaces | uniq | sortAlpha | toJson }}
 {{- end }}
 
-{{/* Node's heap in megabytes: the memory limit less what Node needs beside its heap. */}}
-{{- define "tidemark.heapMegabytes" -}}
-{{- $limit := dig "limits" "memory" "160Mi" .Values.resources | toString -}}
-{{- $megabytes := 0 -}}
-{{- if hasSuffix "Gi" $limit -}}
-{{- $megabytes = mulf (trimSuffix "Gi" $limit | float64) 1024 | int -}}
-{{- else if hasSuffix "Mi" $limit -}}
-{{- $megabytes = trimSuffix "Mi" $limit | int -}}
+{{/* Takes the name of a value and its quantity of memory. */}}
+{{- define "tidemark.mebibytes" -}}
+{{- $quantity := last . | toString -}}
+{{- if hasSuffix "Gi" $quantity -}}
+{{- mulf (trimSuffix "Gi" $quantity | float64) 1024 | int -}}
+{{- else if hasSuffix "Mi" $quantity -}}
+{{- trimSuffix "Mi" $quantity | int -}}
 {{- else -}}
-{{- fail (printf "resources.limits.memory is %q: give it in Mi or Gi" $limit) -}}
+{{- fail (printf "%s is %q: give it in Mi or Gi" (first .) $quantity) -}}
 {{- end -}}
+{{- end }}
+
+{{/* What the operator needs for its capacity, as docs/sizing.md lists it; 0 where none is given. */}}
+{{- define "tidemark.neededMebibytes" -}}
+{{- /* Absent where an upgrade reuses the values of an earlier chart. */ -}}
+{{- $capacity := .Values.capacity | default dict -}}
+{{- if or $capacity.clusters $capacity.partitions $capacity.topics -}}
+{{- $clusters := max 1 $capacity.clusters -}}
+{{- $threads := min $clusters (div $capacity.partitions 2000) -}}
+{{- add 160 (mul $threads 40) (div (add (mul $clusters 1500) (mul $capacity.partitions 3) (mul $capacity.topics 10)) 1000) -}}
+{{- else -}}
+0
+{{- end -}}
+{{- end }}
+
+{{/* The operator's resources, with as much memory as its capacity needs. */}}
+{{- define "tidemark.resources" -}}
+{{- $resources := deepCopy (.Values.resources | default dict) -}}
+{{- $needed := include "tidemark.neededMebibytes" . | int -}}
+{{- range $kind := ternary (list "requests" "limits") list (gt $needed 0) -}}
+{{- $given := get $resources $kind | default dict -}}
+{{- $name := printf "resources.%s.memory" $kind -}}
+{{- if lt (include "tidemark.mebibytes" (list $name ($given.memory | default "0Mi")) | int) $needed -}}
+{{- $_ := set $resources $kind (set $given "memory" (printf "%dMi" $needed)) -}}
+{{- end -}}
+{{- end -}}
+{{- toYaml $resources -}}
+{{- end }}
+
+{{/* The main thread's heap in megabytes: the memory limit less what Node needs beside it. */}}
+{{- define "tidemark.heapMegabytes" -}}
+{{- $limit := include "tidemark.resources" . | fromYaml | dig "limits" "memory" "4Gi" | toString -}}
+{{- $megabytes := include "tidemark.mebibytes" (list "resources.limits.memory" $limit) | int -}}
 {{- if lt $megabytes 144 -}}
 {{- fail (printf "resources.limits.memory is %q: the operator needs 144Mi at least" $limit) -}}
 {{- end -}}

@@ -70,11 +70,11 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command:
             - /usr/local/bin/node
-            # As for every process of Tidemark: common/contract/node-flags.ts says why.
+            # operator/adapters/v8-settings.ts says why.
             - --single-threaded-gc
-            - --max-semi-space-size=8
+            - --max-semi-space-size=4
             - --no-allocation-site-pretenuring
-            - --heap-growing-percent=300
+            - --heap-growing-percent=50
             - --external-memory-accounted-in-global-limit
             - --external-memory-max-growing-factor=1.5
             - --disable-warning=ExperimentalWarning
@@ -97,6 +97,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
+            - name: MEMORY_LIMIT_BYTES
+              valueFrom:
+                resourceFieldRef:
+                  resource: limits.memory
+                  divisor: "1"
             - name: WATCH_NAMESPACES
               value: {{ include "tidemark.watchNamespaces" . | fromJsonArray | join "," | quote }}
             - name: BROKER_IMAGE
@@ -128,7 +133,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
           resources:
-            {{- toYaml .Values.resources | nindent 12 }}
+            {{- include "tidemark.resources" . | nindent 12 }}
           securityContext:
             {{- include "tidemark.containerSecurity" . | nindent 12 }}
           volumeMounts:

@@ -30,6 +30,7 @@ function answer(path: string, body: unknown): unknown {
   switch (path) {
     case "/v1/incarnation":
       return { incarnation };
+    case "/v1/standing":
     case "/v1/status":
       return {
         clusterId: options.clusterId,

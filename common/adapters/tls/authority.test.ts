@@ -36,6 +36,7 @@ test("a certificate may expire after 2049", () => {
   expect([validFromDate.getTime(), validToDate.getTime()]).toEqual([fromMs, toMs]);
 });
 
+/** `make test` needs only git, make and Node, so a machine may lack the openssl command. */
 const hasOpenssl = spawnSync("openssl", ["version"]).status === 0;
 
 (hasOpenssl ? test : test.skip)("OpenSSL accepts the certificate with -x509_strict", () => {

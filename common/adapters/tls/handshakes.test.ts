@@ -150,6 +150,54 @@ describe("a port that speaks TLS", () => {
     expect(received.digest("hex")).toBe(sent.digest("hex"));
   });
 
+  test("sends what waits behind a write under way, in one piece, also before it closes", async () => {
+    const { port, streams } = await echoing();
+    const socket = client(port);
+    await echo(socket, "x");
+    const stream = streams[0]!;
+    const received: Buffer[] = [];
+    socket.on("data", (chunk: Buffer) => received.push(chunk));
+    const sent: string[] = [];
+    for (const text of ["first ", "second ", "third "]) stream.write(Buffer.from(text), () => sent.push(text));
+    expect(sent).toEqual(["first "]);
+    expect(stream.pendingBytes).toBe(19);
+    await new Promise((resolve) => socket.once("data", () => setImmediate(resolve)));
+    while (stream.pendingBytes > 0) await new Promise((resolve) => setImmediate(resolve));
+    stream.write(Buffer.from("fourth "));
+    stream.write(Buffer.from("last"));
+    stream.close();
+    expect(await ended(socket)).toBe("closed");
+    expect(received.map(String)).toEqual(["first ", "second third ", "fourth ", "last"]);
+  });
+
+  test("tells a writer that outruns its reader when everything has gone", async () => {
+    const { port, streams } = await echoing();
+    const socket = client(port);
+    await echo(socket, "x");
+    const stream = streams[0]!;
+    socket.pause();
+    let drains = 0;
+    const drained = new Promise<void>((resolve) => {
+      stream.onDrain = () => {
+        drains++;
+        resolve();
+      };
+    });
+    const bytes = 32 * 1024 * 1024;
+    for (let written = 0; written < bytes; written += bytes / 16) stream.write(Buffer.alloc(bytes / 16));
+    expect(stream.pendingBytes).toBe(bytes);
+    let received = 0;
+    const all = new Promise<void>((resolve) =>
+      socket.on("data", (chunk: Buffer) => {
+        received += chunk.length;
+        if (received === bytes) resolve();
+      }),
+    );
+    socket.resume();
+    await Promise.all([drained, all]);
+    expect([drains, stream.pendingBytes]).toEqual([1, 0]);
+  });
+
   test.each([
     ["TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256", "TLS_AES_128_GCM_SHA256"],
     ["TLS_AES_256_GCM_SHA384", "TLS_AES_256_GCM_SHA384"],

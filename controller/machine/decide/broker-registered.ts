@@ -8,12 +8,13 @@ import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { type Circumstances, elect, revised } from "../partition-election.ts";
 import { leaderEpochAfterRestart, registrationCommits, remainderOf } from "../restart.ts";
-import { allPartitions, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
+import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
+import { isTooOldFor } from "../transactions.ts";
 
 /**
  * A broker dialled and said who it is. The same process again changes nothing, except that it is no longer fenced, and
- * that an entry which was rebuilt from what others knew is completed. A
- * new process: what it lost is taken out of the rows first; then it gets its epoch and its entry.
+ * that its entry is completed: it may have been rebuilt from what others knew, or made by an older controller.
+ * A new process: what it lost is taken out of the rows first; then it gets its epoch and its entry.
  */
 export function decideBrokerRegistered(state: State, event: Extract<Event, { kind: "brokerRegistered" }>): Decision {
   const { registration } = event;
@@ -21,9 +22,9 @@ export function decideBrokerRegistered(state: State, event: Extract<Event, { kin
   if (refusal !== null) return decided([], refusal);
   const known = state.brokers.get(registration.brokerId) ?? null;
   if (known !== null && known.incarnation === registration.incarnation) {
-    const isRebuilt = known.storageId === UNKNOWN_STORAGE;
-    const broker = isRebuilt ? recordOf(registration, known.epoch, known) : { ...known, isFenced: false };
-    const changes: Change[] = known.isFenced || isRebuilt ? [{ kind: "broker", broker }] : [];
+    const isWhole = known.storageId !== UNKNOWN_STORAGE && isSameText(known.abilities, registration.abilities);
+    const broker = isWhole ? { ...known, isFenced: false } : recordOf(registration, known.epoch, known);
+    const changes: Change[] = known.isFenced || !isWhole ? [{ kind: "broker", broker }] : [];
     return decided(changes, { kind: "registered", brokerEpoch: known.epoch });
   }
   const epoch = brokerEpoch(state.nextBrokerEpoch);
@@ -36,6 +37,8 @@ export function decideBrokerRegistered(state: State, event: Extract<Event, { kin
   return { commits, answer: { kind: "registered", brokerEpoch: epoch } };
 }
 
+const isSameText = (a: readonly string[] = [], b: readonly string[] = []): boolean => a.join() === b.join();
+
 function refusalOf(state: State, registration: Registration) {
   const refuse = (code: "WRONG_VERSION" | "WRONG_CLUSTER", reason: string) =>
     ({ kind: "registrationRefused", code, reason }) as const;
@@ -46,6 +49,10 @@ function refusalOf(state: State, registration: Registration) {
   if (registration.clusterId !== "" && registration.clusterId !== state.clusterId) {
     const belongs = `belongs to cluster ${registration.clusterId}, this is cluster ${state.clusterId}`;
     return refuse("WRONG_CLUSTER", `the data folder of broker ${registration.brokerId} ${belongs}`);
+  }
+  if (isTooOldFor(state, registration)) {
+    const why = "is of a version without transactions, and this cluster has some; start a later version";
+    return refuse("WRONG_VERSION", `broker ${registration.brokerId} ${why}`);
   }
   return null;
 }
@@ -66,13 +73,14 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
     device: registration.device,
     mountId: registration.mountId,
     isDraining: known?.isDraining ?? false,
+    ...(known?.node === undefined ? {} : { node: known.node }),
+    ...(registration.abilities === undefined ? {} : { abilities: registration.abilities }),
   };
 }
 
 function consequencesOf(state: State, known: BrokerRecord, registration: Registration): Change[] {
   const changes: Change[] = [];
-  for (const { topic, row } of allPartitions(state)) {
-    if (!row.replicas.includes(known.id)) continue;
+  for (const { topic, row } of partitionsWhere(state, ({ replicas }) => replicas.includes(known.id))) {
     const next = rowAfterRestart({ row, known, registration }, circumstancesOf(state, topic));
     if (next !== row) changes.push({ kind: "partition", row: next });
   }

@@ -3,7 +3,7 @@ import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { revised } from "../partition-election.ts";
-import { allPartitions, type State } from "../state.ts";
+import { partitionsWhere, type State } from "../state.ts";
 
 /**
  * A broker leaves the cluster for good. It must be away, or it would register again, and nothing may be assigned to it.
@@ -17,8 +17,7 @@ export function decideBrokerRemovalRequested(
   const problem = problemOf(state, event.request);
   if (problem !== null) return decided([], { kind: "admin", response: { kind: "removeBroker", ...problem } });
   const changes: Change[] = [];
-  for (const { row } of allPartitions(state)) {
-    if (!row.removed.includes(broker)) continue;
+  for (const { row } of partitionsWhere(state, ({ removed }) => removed.includes(broker))) {
     const removed = row.removed.filter((one) => one !== broker);
     changes.push({ kind: "partition", row: revised(row, { removed }) });
   }
@@ -46,7 +45,7 @@ function problemOf(
       errorMessage: `Broker ${broker} is still running; stop it first.`,
     };
   }
-  const held = [...allPartitions(state)].filter(({ row }) => row.replicas.includes(broker));
+  const held = partitionsWhere(state, (row) => row.replicas.includes(broker));
   const [first] = held;
   if (first === undefined) return null;
   const example = `${first.topic.name}-${first.row.partition}`;

@@ -5,7 +5,7 @@ import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { elect } from "../partition-election.ts";
-import { allPartitions, type State } from "../state.ts";
+import { partitionsWhere, type State } from "../state.ts";
 
 /** Takes dead brokers out of every ISR, elects new leaders, and marks the brokers as fenced, all in one commit. */
 export function decideBrokersLost(state: State, event: Extract<Event, { kind: "brokersLost" }>): Decision {
@@ -16,8 +16,8 @@ export function decideBrokersLost(state: State, event: Extract<Event, { kind: "b
   }
   if (dead.size === 0) return decided([]);
   const changes: Change[] = [];
-  for (const { topic, row } of allPartitions(state)) {
-    if (!row.isr.some((broker) => dead.has(broker))) continue;
+  const isDead = (broker: BrokerId): boolean => dead.has(broker);
+  for (const { topic, row } of partitionsWhere(state, ({ isr }) => isr.some(isDead))) {
     const isr = row.isr.filter((broker) => !dead.has(broker));
     const next = elect(row, settleMembership(row, { isr }), circumstancesOf(state, topic, dead));
     changes.push({ kind: "partition", row: next });

@@ -1,19 +1,20 @@
-import { OFFSETS_TOPIC, withFixedConfig } from "#contract/internal-topics.ts";
+import { isCoordinatorTopic, withFixedConfig } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
 import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "../min-isr.ts";
-import { elect, revised } from "../partition-election.ts";
-import { completed } from "../reassignment.ts";
+import { needsComparison } from "../offline-partitions.ts";
+import { type Circumstances, elect, revised } from "../partition-election.ts";
+import { completed, isReassigning } from "../reassignment.ts";
 import { isAlive, type State, topicConfigOf } from "../state.ts";
 
 /**
  * Level-based: whatever the rows say that no longer fits is put right, however it came about. Offline partitions get a
  * leader if somebody can lead; dead members that a cut-off commit left behind leave; minIsr follows the setting; a
  * reassignment that waits for nothing any more is completed; `synced` goes where `flush.messages=1` is no longer what
- * the brokers are started with; `__consumer_offsets` deletes nothing by age or size and is nobody's.
+ * the brokers are started with; topics of coordinators delete nothing by age or size and are nobody's.
  */
 export function decideCircumstancesChanged(state: State): Decision {
   const changes: Change[] = [];
@@ -23,14 +24,16 @@ export function decideCircumstancesChanged(state: State): Decision {
       changes.push({ kind: "rowsSwept", topicId });
       continue;
     }
-    const repaired = topic.name === OFFSETS_TOPIC ? repairedOffsetsTopic(topic) : topic;
+    const repaired = isCoordinatorTopic(topic.name) ? repairedTopic(topic) : topic;
     if (repaired !== topic) changes.push({ kind: "topic", row: repaired });
     const minInsyncReplicas = minInsyncReplicasOf(state, topic);
-    const mayBeSynced = topicConfigOf(state, topic).flushMessages === 1;
+    const mayBeSynced = rows.some(({ synced }) => synced) && topicConfigOf(state, topic).flushMessages === 1;
+    const circumstances = circumstancesOf(state, topic);
     for (const row of rows) {
       const synced = row.synced && mayBeSynced;
-      const settings = { minIsr: minIsrOf(minInsyncReplicas, row), minInsyncReplicas, synced };
-      const next = fitted(state, { topic, ...settings }, row);
+      const minIsr = minIsrOf(minInsyncReplicas, row);
+      if (synced === row.synced && minIsr === row.minIsr && isAtRest(row, circumstances)) continue;
+      const next = fitted(state, { circumstances, minIsr, minInsyncReplicas, synced }, row);
       if (next !== row) changes.push({ kind: "partition", row: next });
     }
   }
@@ -38,29 +41,37 @@ export function decideCircumstancesChanged(state: State): Decision {
 }
 
 /**
- * Of a topic that a client or a resource had made. Its number of partitions stays: it decides which of them has a
- * group, and with another number every group would look for its offsets where they are not.
+ * Of a coordinators' topic that a client or a resource had made. Its number of partitions stays: it decides which of
+ * them has a group, and with another number every group would look for its offsets where they are not.
  */
-function repairedOffsetsTopic(topic: TopicRow): TopicRow {
+function repairedTopic(topic: TopicRow): TopicRow {
   const config = withFixedConfig(topic.name, topic.config);
   if (config === topic.config && topic.owner === undefined) return topic;
   const { owner: _, ...unowned } = topic;
   return { ...unowned, config };
 }
 
+/** True of nearly every row, and much cheaper than to find out that `fitted` changes nothing. */
+function isAtRest(row: PartitionRow, circumstances: Circumstances): boolean {
+  if (isReassigning(row) || row.removed.length > 0) return false;
+  if (needsComparison(row)) return !circumstances.isUncleanAllowed;
+  for (const broker of row.isr) if (!circumstances.isAlive(broker)) return false;
+  return row.isr.includes(row.leader);
+}
+
 function fitted(
   state: State,
-  settings: { topic: TopicRow; minIsr: number; minInsyncReplicas: number; synced: boolean },
+  settings: { circumstances: Circumstances; minIsr: number; minInsyncReplicas: number; synced: boolean },
   row: PartitionRow,
 ): PartitionRow {
-  const { topic, minIsr, minInsyncReplicas, synced } = settings;
+  const { circumstances, minIsr, minInsyncReplicas, synced } = settings;
   const sized = minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
   // Who left the cluster confirms nothing any more.
   const removed = row.removed.filter((broker) => state.brokers.has(broker));
   const base = { ...sized, synced, removed };
   const isr = base.isr.filter((broker) => isAlive(state, broker));
   const isSettled = isr.length === base.isr.length && isr.includes(base.leader);
-  const next = isSettled ? base : elect(base, settleMembership(base, { isr }), circumstancesOf(state, topic));
+  const next = isSettled ? base : elect(base, settleMembership(base, { isr }), circumstances);
   // The step counts once, whatever it was made of.
   return revised(row, completed(row, next, minInsyncReplicas));
 }

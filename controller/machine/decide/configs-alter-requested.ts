@@ -1,17 +1,18 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { brokerId } from "#base/ids.ts";
-import { changeConfig } from "#contract/change-config.ts";
+import { changeConfig, changeGroupConfig } from "#contract/change-config.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import type { AdminRequest, AdminResponse, Outcome } from "#contract/control.ts";
+import type { GroupConfigRow } from "#contract/group-settings.ts";
 import type { TopicRow } from "#contract/rows.ts";
-import { applyAll, type Draft, draftOf } from "../apply.ts";
+import { applyAll, draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";
 import type { Decision } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "../min-isr.ts";
 import { revised } from "../partition-election.ts";
 import { plaintextProblem } from "../plaintext.ts";
-import { type State, topicByName, topicConfigOf } from "../state.ts";
+import { type State, topicByName, topicConfigOf, topicLayers } from "../state.ts";
 
 type Asked = Extract<AdminRequest, { kind: "alterConfigs" }>["resources"][number];
 type Answered = Extract<AdminResponse, { kind: "alterConfigs" }>["resources"][number];
@@ -27,25 +28,29 @@ export function decideConfigsAlterRequested(
 ): Decision {
   const draft = draftOf(state);
   const settings: Change[] = [];
+  const groups = new Map<string, GroupConfigRow>();
   const resources = event.request.resources.map((asked): Answered => {
     const { kind, name } = asked;
+    if (kind === "group") return { kind, name, ...alterGroup(draft, asked, groups) };
     const altered = alter(draft, asked);
     if ("errorCode" in altered) return { kind, name, ...altered };
     applyAll(draft, [altered]);
     settings.push(altered);
     return { kind, name, errorCode: kafkaErrors.NONE, errorMessage: null };
   });
+  if (groups.size > 0) settings.push({ kind: "groupConfigs", rows: [...groups.values()] });
   const answer = { kind: "admin", response: { kind: "alterConfigs", resources } } as const;
   if (event.request.validateOnly || settings.length === 0) return { commits: [], answer };
-  const loosened = loosenedRows(state, draft);
+  const touched = touchedTopics(draft, settings);
+  const loosened = loosenedRows(touched, { before: state, after: draft });
   applyAll(draft, loosened);
   const commits = loosened.length === 0 ? [] : [loosened];
-  return { commits: [...commits, [...minIsrRows(draft), ...settings]], answer };
+  return { commits: [...commits, [...minIsrRows(touched, draft), ...settings]], answer };
 }
 
 function alter(state: State, asked: Asked): Change | Problem {
-  const changed = (current: ConfigMap): ConfigMap | Problem => {
-    const outcome = changeConfig(asked.replaces === true ? {} : current, asked.changes, asked);
+  const changed = (kind: "topic" | "broker", current: ConfigMap): ConfigMap | Problem => {
+    const outcome = changeConfig(asked.replaces === true ? {} : current, asked.changes, { kind, name: asked.name });
     if (outcome.kind === "changed") return outcome.config;
     return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: outcome.reason };
   };
@@ -57,7 +62,7 @@ function alter(state: State, asked: Asked): Change | Problem {
         errorMessage: `The topic '${asked.name}' does not exist.`,
       };
     }
-    const config = changed(topic.config);
+    const config = changed("topic", topic.config);
     return isProblem(config) ? config : { kind: "topic", row: { ...topic, config } };
   }
   if (asked.name !== "" && !isRegistered(state, asked.name)) {
@@ -65,27 +70,40 @@ function alter(state: State, asked: Asked): Change | Problem {
   }
   const problem = plaintextProblem(state, asked.changes);
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: problem };
-  const config = changed(state.brokerConfigs.get(asked.name) ?? {});
+  const config = changed("broker", state.brokerConfigs.get(asked.name) ?? {});
   return isProblem(config) ? config : { kind: "brokerConfig", row: { broker: asked.name, config } };
 }
+
+/** A group needs no members to have settings. Its row joins `altered` if the request changes something. */
+function alterGroup(state: State, asked: Asked, altered: Map<string, GroupConfigRow>): Outcome {
+  const { name: group, changes } = asked;
+  const before = (altered.get(group) ?? state.groupConfigs.get(group))?.config ?? {};
+  const outcome = changeGroupConfig(asked.replaces === true ? {} : before, changes, topicLayers(state));
+  if (outcome.kind === "refused") return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: outcome.reason };
+  if (!isSame(before, outcome.config)) altered.set(group, { group, config: outcome.config });
+  return { errorCode: kafkaErrors.NONE, errorMessage: null };
+}
+
+const isSame = (a: ConfigMap, b: ConfigMap): boolean =>
+  Object.keys({ ...a, ...b }).every((name) => a[name] === b[name]);
 
 const isProblem = (value: ConfigMap | Problem): value is Problem => typeof value["errorCode"] === "number";
 
 const isRegistered = (state: State, name: string): boolean =>
   /^\d{1,10}$/.test(name) && state.brokers.has(brokerId(Number(name)));
 
-/** Topics whose effective configuration may differ between two states: all, unless only topics were named. */
-function* touchedTopics(before: State, after: State): Generator<{ old: TopicRow; topic: TopicRow }> {
-  const isDefaultTouched = before.brokerConfigs.get("") !== after.brokerConfigs.get("");
-  for (const topic of after.topics.values()) {
-    const old = before.topics.get(topic.topicId)!;
-    if (isDefaultTouched || old !== topic) yield { old, topic };
-  }
+/** Topics whose effective configuration these settings may change: those that they name, or all. */
+function touchedTopics(after: State, settings: readonly Change[]): TopicRow[] {
+  const isDefaultTouched = settings.some((change) => change.kind === "brokerConfig" && change.row.broker === "");
+  if (isDefaultTouched) return [...after.topics.values()];
+  const named = new Set(settings.flatMap((change) => (change.kind === "topic" ? [change.row.topicId] : [])));
+  return [...named].map((topicId) => after.topics.get(topicId)!);
 }
 
-function loosenedRows(before: State, after: Draft): Change[] {
+function loosenedRows(topics: readonly TopicRow[], { before, after }: { before: State; after: State }): Change[] {
   const changes: Change[] = [];
-  for (const { old, topic } of touchedTopics(before, after)) {
+  for (const topic of topics) {
+    const old = before.topics.get(topic.topicId)!;
     const rows = before.partitions.get(topic.topicId) ?? [];
     if (!rows.some((row) => row.synced)) continue;
     const isLoosened =
@@ -98,9 +116,9 @@ function loosenedRows(before: State, after: Draft): Change[] {
   return changes;
 }
 
-function minIsrRows(after: State): Change[] {
+function minIsrRows(topics: readonly TopicRow[], after: State): Change[] {
   const changes: Change[] = [];
-  for (const topic of after.topics.values()) {
+  for (const topic of topics) {
     const minInsyncReplicas = minInsyncReplicasOf(after, topic);
     for (const row of after.partitions.get(topic.topicId) ?? []) {
       const minIsr = minIsrOf(minInsyncReplicas, row);

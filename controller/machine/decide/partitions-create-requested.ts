@@ -1,13 +1,13 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
-import { keptTopicProblem, OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { isCoordinatorTopic, keptTopicProblem } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { assignmentProblem, newPartition } from "../new-partitions.ts";
+import { assignmentProblem, newPartition, roomProblem } from "../new-partitions.ts";
 import { place } from "../placement.ts";
 import { targetOf } from "../reassignment.ts";
 import { type State, topicByName } from "../state.ts";
@@ -26,7 +26,7 @@ export function decidePartitionsCreateRequested(
   const draft = draftOf(state);
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const changes: Change[] = [];
+  const changes: Change[][] = [];
   const topics = request.topics.map((asked, index): Answered => {
     const isRepeated = counts.get(asked.name)! > 1;
     const grown = isRepeated
@@ -34,11 +34,11 @@ export function decidePartitionsCreateRequested(
       : grow(draft, asked, event.start + index);
     if (!Array.isArray(grown)) return { name: asked.name, ...grown };
     applyAll(draft, grown);
-    changes.push(...grown);
+    changes.push(grown);
     return { name: asked.name, errorCode: kafkaErrors.NONE, errorMessage: null };
   });
   const response: AdminResponse = { kind: "createPartitions", topics };
-  return decided(request.validateOnly ? [] : changes, { kind: "admin", response });
+  return decided(request.validateOnly ? [] : changes.flat(), { kind: "admin", response });
 }
 
 function grow(state: State, asked: Asked, start: number): Change[] | Problem {
@@ -47,13 +47,14 @@ function grow(state: State, asked: Asked, start: number): Change[] | Problem {
     const errorMessage = "This server does not host this topic-partition.";
     return { errorCode: kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage };
   }
-  if (topic.name === OFFSETS_TOPIC) {
-    return { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage: keptTopicProblem("given more partitions") };
+  if (isCoordinatorTopic(topic.name)) {
+    const errorMessage = keptTopicProblem(topic.name, "given more partitions");
+    return { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage };
   }
   const problem = countProblem(topic, asked.totalCount);
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_PARTITIONS, errorMessage: problem };
   const added = asked.totalCount - topic.partitionCount;
-  const placed = replicasOf(state, topic, { asked, added, start });
+  const placed = roomProblem(state, added) ?? replicasOf(state, topic, { asked, added, start });
   if (!Array.isArray(placed)) return placed;
   const changes = placed.map((replicas, index): Change => {
     const partition = topic.partitionCount + index;

@@ -3,7 +3,7 @@ import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { revised } from "../partition-election.ts";
-import { allPartitions, type State } from "../state.ts";
+import { partitionsWhere, type State } from "../state.ts";
 
 /**
  * The broker is about to stop. No other replica could take over what it still leads. It leaves every other ISR now, so
@@ -12,8 +12,7 @@ import { allPartitions, type State } from "../state.ts";
 export function decideShutdownPrepared(state: State, event: Extract<Event, { kind: "shutdownPrepared" }>): Decision {
   const { broker } = event;
   const changes: Change[] = [];
-  for (const { row } of allPartitions(state)) {
-    if (row.leader === broker || !row.isr.includes(broker)) continue;
+  for (const { row } of partitionsWhere(state, ({ leader, isr }) => leader !== broker && isr.includes(broker))) {
     const isr = row.isr.filter((member) => member !== broker);
     if (isr.length === 0) continue;
     changes.push({ kind: "partition", row: revised(row, settleMembership(row, { isr })) });

@@ -3,9 +3,9 @@ import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import type { AdminResponse, NewTopic } from "#contract/control.ts";
 import {
+  isCoordinatorTopic,
   isReservedTopic,
-  newOffsetsTopic,
-  OFFSETS_TOPIC,
+  newCoordinatorTopic,
   reservedTopicProblem,
   withFixedConfig,
 } from "#contract/internal-topics.ts";
@@ -15,9 +15,10 @@ import { applyAll, type Draft, draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
-import { assignmentProblem, newPartition } from "../new-partitions.ts";
+import { assignmentProblem, newPartition, roomProblem } from "../new-partitions.ts";
 import { place } from "../placement.ts";
-import { clusterConfigOf, type State } from "../state.ts";
+import { clusterConfigOf, collisionKey, type State } from "../state.ts";
+import { problemOfTransactions } from "../transactions.ts";
 
 type Answered = Extract<AdminResponse, { kind: "createTopics" }>["topics"][number];
 type Problem = { readonly errorCode: number; readonly errorMessage: string };
@@ -25,35 +26,36 @@ type Problem = { readonly errorCode: number; readonly errorMessage: string };
 /** More partitions than this in one topic are taken for a mistake. */
 export const PARTITIONS_MAX = 100_000;
 
-/** Names that differ only in '.' and '_' are one name in metrics. */
-const collisionKey = (name: string): string => name.replaceAll(".", "_");
-
 export function decideTopicsCreateRequested(
   state: State,
   event: Extract<Event, { kind: "topicsCreateRequested" }>,
 ): Decision {
   const { request } = event;
   const draft = draftOf(state);
-  const taken = new Map([...state.topicIds.keys()].map((name) => [collisionKey(name), name]));
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const changes: Change[] = [];
+  const changes: Change[][] = [];
   const topics = request.topics.map((asked, index): Answered => {
     const topic = asWritten(state, asked);
     const isRepeated = counts.get(topic.name)! > 1;
     const problem = isRepeated
       ? { errorCode: kafkaErrors.INVALID_REQUEST, errorMessage: `Topic '${topic.name}' is named more than once.` }
-      : (nameProblem(draft, topic.name, taken) ?? reservedProblem(topic) ?? configProblem(topic));
+      : (nameProblem(draft, topic.name) ??
+        reservedProblem(topic) ??
+        problemOfTransactions(draft, topic.name) ??
+        configProblem(topic));
     if (problem !== null) return refused(topic, problem);
     const topicId = event.topicIds[index]!;
     const created = create(draft, topic, { topicId, start: event.start + index });
     if ("errorCode" in created) return refused(topic, created);
     applyAll(draft, created.changes);
-    taken.set(collisionKey(topic.name), topic.name);
-    changes.push(...created.changes);
+    changes.push(created.changes);
     return created.answer;
   });
-  return decided(request.validateOnly ? [] : changes, { kind: "admin", response: { kind: "createTopics", topics } });
+  return decided(request.validateOnly ? [] : changes.flat(), {
+    kind: "admin",
+    response: { kind: "createTopics", topics },
+  });
 }
 
 const refused = ({ name }: NewTopic, problem: Problem): Answered => ({
@@ -65,25 +67,25 @@ const refused = ({ name }: NewTopic, problem: Problem): Answered => ({
   ...problem,
 });
 
-function nameProblem(state: State, name: string, taken: ReadonlyMap<string, string>): Problem | null {
+function nameProblem(state: State, name: string): Problem | null {
   const problem = topicNameProblem(name);
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage: problem };
   if (state.topicIds.has(name)) {
     return { errorCode: kafkaErrors.TOPIC_ALREADY_EXISTS, errorMessage: `Topic '${name}' already exists.` };
   }
-  const namesake = taken.get(collisionKey(name));
+  const namesake = state.takenNames.get(collisionKey(name));
   if (namesake === undefined) return null;
   const errorMessage = `Topic '${name}' collides with existing topic: ${namesake}`;
   return { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage };
 }
 
 /**
- * Brokers ask for `__consumer_offsets` when the first group is looked for, those of older versions also when a client
- * names it: whatever they leave out or have wrong is put right here.
+ * Brokers ask for coordinators' topics when the first group or transaction is looked for, those of older versions also
+ * when a client names one: whatever they leave out or have wrong is put right here.
  */
 function asWritten(state: State, topic: NewTopic): NewTopic {
-  if (topic.name !== OFFSETS_TOPIC) return topic;
-  const { partitionCount, replicationFactor, config } = newOffsetsTopic(clusterConfigOf(state));
+  if (!isCoordinatorTopic(topic.name)) return topic;
+  const { partitionCount, replicationFactor, config } = newCoordinatorTopic(topic.name, clusterConfigOf(state));
   return {
     ...topic,
     partitionCount: topic.partitionCount === -1 ? partitionCount : topic.partitionCount,
@@ -93,7 +95,7 @@ function asWritten(state: State, topic: NewTopic): NewTopic {
 }
 
 function reservedProblem({ name, owner }: NewTopic): Problem | null {
-  if (!isReservedTopic(name) || (name === OFFSETS_TOPIC && owner === undefined)) return null;
+  if (!isReservedTopic(name) || (isCoordinatorTopic(name) && owner === undefined)) return null;
   return { errorCode: kafkaErrors.INVALID_REQUEST, errorMessage: reservedTopicProblem(name) };
 }
 
@@ -141,7 +143,7 @@ function placeByHand(state: State, assignments: readonly (readonly BrokerId[])[]
   }
   const problem = assignmentProblem(state, assignments);
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT, errorMessage: problem };
-  return { replicas: assignments };
+  return roomProblem(state, assignments.length) ?? { replicas: assignments };
 }
 
 function placeByRule(state: State, topic: NewTopic, start: number): Placed {
@@ -159,7 +161,9 @@ function placeByRule(state: State, topic: NewTopic, start: number): Placed {
   }
   const problem = replicationProblem(state, replicationFactor);
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage: problem };
-  return { replicas: place(state, { partitionCount, replicationFactor, start }) };
+  // Groups and transactions have to work in a full cluster, too.
+  const full = isCoordinatorTopic(topic.name) ? null : roomProblem(state, partitionCount);
+  return full ?? { replicas: place(state, { partitionCount, replicationFactor, start }) };
 }
 
 function replicationProblem(state: State, replicationFactor: number): string | null {

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import type { AdminResponse } from "#contract/control.ts";
-import { keptTopicProblem, OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { isCoordinatorTopic, keptTopicProblem } from "#contract/internal-topics.ts";
 import type { DeletionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -20,7 +20,10 @@ export function decideTopicsDeleteRequested(
   const topics = event.request.topics.map((asked): Answered => {
     const topic = topicOf(state, asked);
     if (typeof topic === "number") return { ...answer(asked), errorCode: topic, errorMessage: messages.get(topic)! };
-    if (topic.name === OFFSETS_TOPIC) return { ...answer(topic), ...KEPT };
+    if (isCoordinatorTopic(topic.name)) {
+      const errorMessage = keptTopicProblem(topic.name, "deleted");
+      return { ...answer(topic), errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage };
+    }
     if (!deleted.has(topic.topicId)) {
       deleted.add(topic.topicId);
       changes.push({ kind: "topicDeleted", row: deletionOf(state, topic) });
@@ -29,8 +32,6 @@ export function decideTopicsDeleteRequested(
   });
   return decided(changes, { kind: "admin", response: { kind: "deleteTopics", topics } });
 }
-
-const KEPT = { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage: keptTopicProblem("deleted") };
 
 const messages: ReadonlyMap<number, string> = new Map([
   [kafkaErrors.INVALID_REQUEST, "Name the topic by its name or by its id, not by both."],

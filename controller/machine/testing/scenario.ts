@@ -240,11 +240,8 @@ export class Scenario {
           countMax: Number(words.value("max") ?? 10),
         };
       }
-      case "racks": {
-        // `racks 1=a 2=`: broker 2 is on none.
-        const racks = words.others().map(([id, rack]) => ({ broker: brokerId(Number(id)), rack: rack || null }));
-        return { kind: "racksSetRequested", request: { kind: "setRacks", racks } };
-      }
+      case "racks":
+        return { kind: "racksSetRequested", request: { kind: "setRacks", racks: words.others().map(locationOf) } };
       case "forget":
         return {
           kind: "brokerRemovalRequested",
@@ -408,4 +405,10 @@ export function replay(transcript: string): string {
     written.push(line);
   }
   return written.join("\n");
+}
+
+/** `racks 1=a 2= 3=a/n`: broker 2 is in no rack, broker 3 is on node n of rack a. */
+function locationOf([id, place]: readonly [string, string]) {
+  const [rack = "", node] = place.split("/");
+  return { broker: brokerId(Number(id)), rack: rack || null, ...(node === undefined ? {} : { node }) };
 }

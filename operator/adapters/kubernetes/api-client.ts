@@ -28,6 +28,8 @@ export interface ApiAnswer {
   readonly body: unknown;
   /** One line: the API server's own words where it had any. */
   readonly message: string;
+  /** Of the body's text, where there is a body. */
+  readonly sizeBytes?: number;
 }
 
 /** A watch that stands; `done` resolves, never rejects, when it ended for whatever reason. */
@@ -43,12 +45,11 @@ export class ApiClient {
   readonly #streamAgent: Agent | import("node:http").Agent;
   readonly #request: typeof import("node:https").request | typeof import("node:http").request;
 
-  constructor(access: ApiAccess) {
+  constructor(access: ApiAccess, { socketsMax = SOCKETS_MAX } = {}) {
     this.#access = access;
     const isPlain = access.server.protocol === "http:";
-    this.#agent = isPlain
-      ? new nodeHttp.Agent({ keepAlive: true, maxSockets: SOCKETS_MAX })
-      : new nodeHttps.Agent({ keepAlive: true, maxSockets: SOCKETS_MAX, ...access.tls });
+    const pool = { keepAlive: true, maxSockets: socketsMax, maxFreeSockets: SOCKETS_MAX };
+    this.#agent = isPlain ? new nodeHttp.Agent(pool) : new nodeHttps.Agent({ ...pool, ...access.tls });
     this.#streamAgent = isPlain ? new nodeHttp.Agent() : new nodeHttps.Agent({ ...access.tls });
     this.#request = isPlain ? nodeHttp.request : nodeHttps.request;
   }
@@ -104,10 +105,7 @@ export class ApiClient {
     const { method, path, body, contentType = "application/json", accept = "application/json" } = request;
     const { server, headers } = this.#access;
     const all: Record<string, string | number> = { accept, ...(await headers()) };
-    if (body !== undefined) {
-      all["content-type"] = contentType;
-      all["content-length"] = Buffer.byteLength(JSON.stringify(body));
-    }
+    if (body !== undefined) all["content-type"] = contentType;
     const prefix = server.pathname === "/" ? "" : server.pathname;
     return this.#request({
       protocol: server.protocol,
@@ -136,7 +134,9 @@ export class ApiClient {
       });
       call.on("error", (error) => fail(error.message));
       call.on("close", () => clearTimeout(timer));
-      call.end(request.body === undefined ? undefined : JSON.stringify(request.body));
+      const text = request.body === undefined ? undefined : JSON.stringify(request.body);
+      if (text !== undefined) call.setHeader("content-length", Buffer.byteLength(text));
+      call.end(text);
     });
   }
 }
@@ -170,7 +170,7 @@ function answerOf(status: number, text: string): ApiAnswer {
     return { status: isSuccess ? 0 : status, body: null, message };
   }
   const message = (body as { message?: unknown }).message;
-  return { status, body, message: typeof message === "string" ? message : `status ${status}` };
+  return { status, body, message: typeof message === "string" ? message : `status ${status}`, sizeBytes: text.length };
 }
 
 const LONG_NUMBER = /[:,[]\s*-?\d{16}/;

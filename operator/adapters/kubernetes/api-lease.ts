@@ -2,8 +2,8 @@ import type { ApiAnswer, ApiClient } from "./api-client.ts";
 import type { LeaseObject, LeaseRead, LeaseWatch, LeaseWrite, ReadLease } from "./lease-election.ts";
 import { LEASE_DURATION_MS, type LeaseRecord } from "./lease-state.ts";
 
-/** Less than the time between two attempts and the deadline allow. */
-const TIMEOUT_MS = 1000;
+/** After a request that got no answer, the next attempt still has two seconds before the Lease runs out. */
+const TIMEOUT_MS = 2000;
 /** The holder writes every second. */
 const SILENCE_MS_MAX = 10_000;
 const ADDRESS_ANNOTATION = "tidemark.dev/holder-address";

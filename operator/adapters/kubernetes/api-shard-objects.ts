@@ -1,9 +1,15 @@
+import { Turnstile } from "#base/turnstile.ts";
 import type { ApiAnswer, ApiClient } from "./api-client.ts";
 import { rootName, type ShardObject, type ShardObjects, type ShardReply } from "./shard-objects.ts";
 
 /** A write that is slower than this is sent again: twice is harmless, waiting is not. */
 const TIMEOUT_MS = 3000;
-/** A list of a hundred shards is some ten megabytes. */
+/** One page of a list has a few megabytes at most. */
+const LISTED_MAX = 40;
+const PATCHES_MAX = 8;
+/** Asks the API server to leave the spec out of its answer. */
+const withoutSpec = (list: "List" | "" = ""): string =>
+  `application/json;as=PartialObjectMetadata${list};g=meta.k8s.io;v=v1,application/json`;
 const LIST_TIMEOUT_MS = 15_000;
 const API_VERSION = "tidemark.dev/v1alpha1";
 /** Below 500, yet no word on the write itself: a token that expired, a server that was slow or is busy. */
@@ -13,11 +19,11 @@ const TOO_LARGE = /request is too large|message larger than max/;
 
 /** `MetadataShard` objects of one cluster in a real API server. */
 export class ApiShardObjects implements ShardObjects {
-  readonly #client: ApiClient;
+  readonly #client: Pick<ApiClient, "request">;
   readonly #path: string;
   readonly #cluster: string;
 
-  constructor(client: ApiClient, options: { namespace: string; cluster: string }) {
+  constructor(client: Pick<ApiClient, "request">, options: { namespace: string; cluster: string }) {
     this.#client = client;
     this.#cluster = options.cluster;
     this.#path = `/apis/${API_VERSION}/namespaces/${options.namespace}/metadatashards`;
@@ -27,47 +33,68 @@ export class ApiShardObjects implements ShardObjects {
     return replyOf(await this.#client.request({ method: "GET", path: `${this.#path}/${name}`, timeoutMs: TIMEOUT_MS }));
   }
 
-  /** Without a resource version, so that what comes is a quorum read, not a cache. */
-  async list(): Promise<ShardReply<readonly ShardObject[]>> {
-    const selector = encodeURIComponent(`tidemark.dev/cluster=${this.#cluster}`);
-    const path = `${this.#path}?labelSelector=${selector}`;
-    const answer = await this.#client.request({ method: "GET", path, timeoutMs: LIST_TIMEOUT_MS });
-    const reply = replyOf<{ items: readonly ShardObject[] }>(answer);
-    return reply.kind === "ok" ? { kind: "ok", value: reply.value.items } : reply;
+  list(): Promise<ShardReply<readonly ShardObject[]>> {
+    return this.#list("application/json");
   }
 
-  async create(object: ShardObject): Promise<ShardReply<ShardObject>> {
-    const body = { apiVersion: API_VERSION, kind: "MetadataShard", ...object };
-    return replyOf(await this.#client.request({ method: "POST", path: this.#path, body, timeoutMs: TIMEOUT_MS }));
+  create(object: ShardObject): Promise<ShardReply<ShardObject>> {
+    return this.#write("POST", this.#path, object);
   }
 
-  async replace(object: ShardObject): Promise<ShardReply<ShardObject>> {
-    const body = { apiVersion: API_VERSION, kind: "MetadataShard", ...object };
-    const path = `${this.#path}/${object.metadata.name}`;
-    return replyOf(await this.#client.request({ method: "PUT", path, body, timeoutMs: TIMEOUT_MS }));
+  replace(object: ShardObject): Promise<ShardReply<ShardObject>> {
+    return this.#write("PUT", `${this.#path}/${object.metadata.name}`, object);
   }
 
   /** Says who owns the objects, so that they go with it; none with null. Best effort: false = not all of them. */
   async setOwner(owner: object | null): Promise<boolean> {
-    const listed = await this.list();
+    const listed = await this.#list<Pick<ShardObject, "metadata">>(withoutSpec("List"));
     if (listed.kind !== "ok") return false;
     const wanted = owner === null ? [] : [owner];
     const others = listed.value.filter(
       ({ metadata }) => JSON.stringify(metadata.ownerReferences ?? []) !== JSON.stringify(wanted),
     );
+    const turnstile = new Turnstile(PATCHES_MAX);
     const answers = await Promise.all(
       others.map(({ metadata }) =>
-        this.#client.request({
-          method: "PATCH",
-          path: `${this.#path}/${metadata.name}`,
-          contentType: "application/merge-patch+json",
-          body: { metadata: { ownerReferences: wanted } },
-          timeoutMs: TIMEOUT_MS,
-        }),
+        turnstile.pass(() =>
+          this.#client.request({
+            method: "PATCH",
+            accept: withoutSpec(),
+            path: `${this.#path}/${metadata.name}`,
+            contentType: "application/merge-patch+json",
+            body: { metadata: { ownerReferences: wanted } },
+            timeoutMs: TIMEOUT_MS,
+          }),
+        ),
       ),
     );
     const hasRoot = listed.value.some(({ metadata }) => metadata.name === rootName(this.#cluster));
     return hasRoot && answers.every(({ status }) => status === 200);
+  }
+
+  /** Without a resource version, so that it is a quorum read. The API server gives all pages as of the first one. */
+  async #list<T>(accept: string): Promise<ShardReply<readonly T[]>> {
+    const query = new URLSearchParams({
+      labelSelector: `tidemark.dev/cluster=${this.#cluster}`,
+      limit: `${LISTED_MAX}`,
+    });
+    const items: T[] = [];
+    do {
+      const path = `${this.#path}?${query}`;
+      const answer = await this.#client.request({ method: "GET", path, accept, timeoutMs: LIST_TIMEOUT_MS });
+      const reply = replyOf<{ items: readonly T[] | null; metadata?: { continue?: string } }>(answer);
+      if (reply.kind !== "ok") return reply;
+      items.push(...(reply.value.items ?? []));
+      query.set("continue", reply.value.metadata?.continue ?? "");
+    } while (query.get("continue") !== "");
+    return { kind: "ok", value: items };
+  }
+
+  async #write(method: "POST" | "PUT", path: string, object: ShardObject): Promise<ShardReply<ShardObject>> {
+    const body = { apiVersion: API_VERSION, kind: "MetadataShard", ...object };
+    const answer = await this.#client.request({ method, path, body, accept: withoutSpec(), timeoutMs: TIMEOUT_MS });
+    const reply = replyOf<Pick<ShardObject, "metadata">>(answer);
+    return reply.kind === "ok" ? { kind: "ok", value: { metadata: reply.value.metadata, spec: object.spec } } : reply;
   }
 }
 

@@ -19,7 +19,8 @@ const TOKEN_AGE_MS_MAX = 60_000;
 export async function apiAccess(env: NodeJS.ProcessEnv): Promise<ApiAccess> {
   const host = env["KUBERNETES_SERVICE_HOST"];
   if (host !== undefined && (env["KUBECONFIG"] ?? "") === "") {
-    return podAccess(POD_FILES, { host, port: env["KUBERNETES_SERVICE_PORT"] ?? "443" });
+    const folder = env["SERVICE_ACCOUNT_FOLDER"] ?? POD_FILES;
+    return podAccess(folder, { host, port: env["KUBERNETES_SERVICE_PORT"] ?? "443" });
   }
   return configuredAccess();
 }

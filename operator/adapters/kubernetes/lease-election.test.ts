@@ -1,4 +1,5 @@
 import { expect, test } from "@jest/globals";
+import { sleep } from "#base/clock.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import {
@@ -95,6 +96,31 @@ test("a holder that died is followed after the duration and a retry at most", as
   expect(b.told).toEqual([]);
   await clock.advance(2000);
   expect(b.told).toEqual(["elected"]);
+});
+
+test("a holder that stands aside loses the Lease to another, and keeps it when it is alone", async () => {
+  const [lease, clock] = [new FakeLease(), new FakeClock()];
+  const a = processOn(lease, clock, "a");
+  await clock.advance(0);
+  a.election.standAside();
+  await clock.advance(15_000);
+  expect([a.told, a.election.isCertain]).toEqual([["elected"], true]);
+  const b = processOn(lease, clock, "bb");
+  a.election.standAside();
+  await clock.advance(15_000);
+  expect([a.told, b.told]).toEqual([["elected", "lost"], ["elected"]]);
+});
+
+test("a holder stays certain while the API server takes over a second for each renewal", async () => {
+  const [lease, clock] = [new FakeLease(), new FakeClock()];
+  const { election, access } = processOn(lease, clock, "a");
+  await clock.advance(0);
+  const write = access.write.bind(access);
+  access.write = (...given) => sleep(clock, 1400).then(() => write(...given));
+  for (let step = 0; step < 50; step++) {
+    await clock.advance(200);
+    expect(election.isCertain).toBe(true);
+  }
 });
 
 test("given up, it is taken at once", async () => {

@@ -64,6 +64,7 @@ export class LeaseElection implements Election {
   #isElected = false;
   #isStopped = false;
   #isInDoubt = false;
+  #asideUntilMs = Number.NEGATIVE_INFINITY;
   #round: Promise<void> = Promise.resolve();
   #watch: LeaseWatch | null = null;
   /** It was told to be free since the last attempt began. */
@@ -97,6 +98,11 @@ export class LeaseElection implements Election {
     void this.#await();
   }
 
+  standAside(): void {
+    this.#logger.warn("the Lease is left to another process");
+    this.#asideUntilMs = this.#clock.monotonic() + 2 * LEASE_DURATION_MS;
+  }
+
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#watch?.close();
@@ -113,17 +119,19 @@ export class LeaseElection implements Election {
   async #run(): Promise<void> {
     while (!this.#isStopped) {
       this.#isFree = false;
+      // A slow attempt does not put the next one off.
+      const nextAtMs = this.#clock.monotonic() + RETRY_MS;
       this.#round = this.#attempt();
       await this.#round;
-      if (!this.#isStopped) await this.#rest();
+      if (!this.#isStopped) await this.#rest(nextAtMs);
     }
   }
 
-  async #rest(): Promise<void> {
+  async #rest(untilMs: number): Promise<void> {
     if (this.#isFree) return;
     const { promise: woken, resolve } = Promise.withResolvers<void>();
     this.#wake = resolve;
-    const timer = this.#clock.after(RETRY_MS, resolve);
+    const timer = this.#clock.after(Math.max(0, untilMs - this.#clock.monotonic()), resolve);
     await woken;
     timer.cancel();
   }
@@ -147,8 +155,10 @@ export class LeaseElection implements Election {
       this.#view = outOfTouch(this.#view);
       return this.#tell(read.reason);
     }
-    this.#view = seen(this.#view, read.lease?.record ?? null, this.#clock.monotonic());
-    if (mayTake(this.#view, this.#clock.monotonic())) await this.#take(read.lease);
+    const nowMs = this.#clock.monotonic();
+    this.#view = seen(this.#view, read.lease?.record ?? null, nowMs);
+    if (nowMs < this.#asideUntilMs) return this.#tell("this process stands aside");
+    if (mayTake(this.#view, nowMs)) await this.#take(read.lease);
     this.#tell("it is another's");
   }
 

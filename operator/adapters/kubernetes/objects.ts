@@ -9,12 +9,15 @@ import {
   type KubernetesEvent,
   type KubernetesObject,
   kinds,
+  type ListOptions,
   type ObjectReference,
   type Outcome,
   type WatchOptions,
 } from "../../ports/kubernetes.ts";
 import type { ApiAnswer, ApiRequest } from "./api-client.ts";
-import { collectionPath, objectPath, selectorQuery } from "./paths.ts";
+import { listPages } from "./list-pages.ts";
+import { collectionPath, objectPath } from "./paths.ts";
+import { SlimObjects } from "./slim-objects.ts";
 import { WatchCache, type WatchClient } from "./watch-cache.ts";
 
 /** What is needed of the API client. */
@@ -27,10 +30,11 @@ const STATUS_MANAGER = "tidemark-operator-status";
 const TIMEOUT_MS = 10_000;
 const APPLY = "application/apply-patch+yaml";
 const MERGE = "application/merge-patch+json";
+const METADATA_ONLY = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 /** The same Event of the same object is not written again before. */
 const EVENT_REST_MS = 300_000;
 const EVENTS_KNOWN_MAX = 1000;
-/** Events are for people: what comes faster than this a minute is dropped. */
+/** Events are for people: of one Cluster, or of one namespace's Topics or Users, no more are written a minute. */
 const EVENTS_MAX_PER_MINUTE = 120;
 
 function failedOf({ status, message }: ApiAnswer): Failed {
@@ -66,7 +70,7 @@ export class KubernetesObjects implements Kubernetes {
   readonly #ports: ObjectsPorts;
   readonly #told = new Map<string, number>();
   #minuteMs = 0;
-  #inMinute = 0;
+  readonly #inMinute = new Map<string, number>();
 
   constructor(ports: ObjectsPorts) {
     this.#ports = ports;
@@ -76,16 +80,16 @@ export class KubernetesObjects implements Kubernetes {
     return outcomeOf(await this.#ask({ method: "GET", path: objectPath(reference) }));
   }
 
-  async list(
-    kind: Kind,
-    { namespace, labels }: { namespace: string; labels?: Readonly<Record<string, string>> },
-  ): Promise<Outcome<readonly KubernetesObject[]>> {
-    const query = new URLSearchParams(selectorQuery(labels));
-    const answer = await this.#ask({ method: "GET", path: `${collectionPath(kind, namespace)}?${query}` });
-    if (!isDone(answer)) return failedOf(answer);
-    const { items = [] } = answer.body as { items?: KubernetesObject[] };
-    const { apiVersion } = kinds[kind];
-    return { kind: "done", value: items.map((item) => ({ ...item, apiVersion, kind })) };
+  async list(kind: Kind, options: ListOptions): Promise<Outcome<readonly KubernetesObject[]>> {
+    const accept = options.isMetadataOnly === true ? METADATA_ONLY : "application/json";
+    const slim = new SlimObjects({ ...kinds[kind], kind });
+    const value: KubernetesObject[] = [];
+    const end = await listPages((path) => this.#ask({ method: "GET", path, accept }), {
+      path: collectionPath(kind, options.namespace),
+      labels: options.labels,
+      onItem: (item) => value.push(slim.of(item)),
+    });
+    return typeof end === "string" ? { kind: "done", value } : failedOf(end);
   }
 
   async apply(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
@@ -164,16 +168,19 @@ export class KubernetesObjects implements Kubernetes {
     return this.#ports.client.request({ ...request, timeoutMs: TIMEOUT_MS });
   }
 
-  #mayTell({ metadata }: KubernetesObject, { reason, message }: KubernetesEvent): boolean {
+  #mayTell({ kind, metadata }: KubernetesObject, { reason, message }: KubernetesEvent): boolean {
     const nowMs = this.#ports.clock.monotonic();
     if (nowMs - this.#minuteMs >= 60_000) {
       this.#minuteMs = nowMs;
-      this.#inMinute = 0;
+      this.#inMinute.clear();
     }
     const key = `${metadata.uid} ${reason} ${message}`;
     const toldMs = this.#told.get(key);
     if (toldMs !== undefined && nowMs - toldMs < EVENT_REST_MS) return false;
-    if (++this.#inMinute > EVENTS_MAX_PER_MINUTE) return false;
+    const source = `${metadata.namespace}/${kind === "Cluster" ? metadata.name : kind}`;
+    const count = this.#inMinute.get(source) ?? 0;
+    if (count === EVENTS_MAX_PER_MINUTE) return false;
+    this.#inMinute.set(source, count + 1);
     this.#told.delete(key);
     this.#told.set(key, nowMs);
     const [oldest] = this.#told.keys();

@@ -30,10 +30,11 @@ test("nobody is older when all pods of the installation run what this one runs",
 });
 
 test("a pod with another image is named, and so is one that has yet to begin", async () => {
-  expect(await look([pod("me"), pod("old", { imageID: "sha256:1" })])).toContain("pod old is an operator of another");
-  expect(await look([pod("me"), pod("old", { image: "tidemark:1", imageID: "" })])).toContain("pod old");
+  const named = { reason: expect.stringContaining("pod old is an operator of another"), isSeen: true };
+  expect(await look([pod("me"), pod("old", { imageID: "sha256:1" })])).toEqual(named);
+  expect(await look([pod("me"), pod("old", { image: "tidemark:1", imageID: "" })])).toEqual(named);
 });
 
 test("without the right to see pods the answer says to upgrade the chart", async () => {
-  expect(await look([], 403)).toMatch(/forbidden.*upgrade the chart/);
+  expect(await look([], 403)).toEqual({ reason: expect.stringMatching(/forbidden.*upgrade the chart/), isSeen: false });
 });

@@ -38,14 +38,21 @@ function imageOf(pod: KubernetesObject): { image: string; imageID: string } {
 const isOver = (pod: KubernetesObject): boolean =>
   /Succeeded|Failed/.test((pod["status"] as { phase?: string } | undefined)?.phase ?? "");
 
+export interface OtherOperator {
+  /** One line of who is in the way. */
+  readonly reason: string;
+  /** False: the pods cannot be read, so there only may be one. */
+  readonly isSeen: boolean;
+}
+
 /**
  * Whether another of the operator's pods runs another program than this one: it could take over, and does not read
- * what only this one knows. Null when all are alike; else one line of who is in the way.
+ * what only this one knows. Null when all are alike.
  */
 export async function olderOperator(
   client: Client,
   { podNamespace: namespace, podName: name }: { podNamespace: string; podName: string },
-): Promise<string | null> {
+): Promise<OtherOperator | null> {
   const ask = (path: string): Promise<ApiAnswer> => client.request({ method: "GET", path, timeoutMs: TIMEOUT_MS });
   const own = await ask(objectPath({ kind: "Pod", namespace, name }));
   const me = own.status === 200 ? (own.body as KubernetesObject) : null;
@@ -55,10 +62,11 @@ export async function olderOperator(
   const listed = me === null ? own : await ask(`${collectionPath("Pod", namespace)}?${query}`);
   if (me === null || listed.status !== 200) {
     const says = "whether all of the operator's pods are of this version cannot be seen";
-    return `${says} (${listed.message}); upgrade the chart, then try again`;
+    return { reason: `${says} (${listed.message}); upgrade the chart, then try again`, isSeen: false };
   }
   const { items } = listed.body as { items: readonly KubernetesObject[] };
   const other = items.find((pod) => !isOver(pod) && !isSameProgram(pod, me));
   if (other === undefined) return null;
-  return `pod ${other.metadata.name} is an operator of another version; try again once the upgrade is over`;
+  const reason = `pod ${other.metadata.name} is an operator of another version; try again once the upgrade is over`;
+  return { reason, isSeen: true };
 }

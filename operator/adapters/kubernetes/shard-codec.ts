@@ -1,136 +1,16 @@
 import { TidemarkError } from "#base/errors.ts";
 import { controllerEpoch } from "#base/ids.ts";
-import type { DeletionRow, MetadataVersion, PartitionRow, TopicRow } from "#contract/rows.ts";
-import type { AclRow } from "#contract/acls.ts";
-import type { QuotaRow } from "#contract/quotas.ts";
-import type { UserRow } from "#contract/users.ts";
+import { type Check, isObject, list, nullable, object, text, whole } from "#base/shape.ts";
+import type { MetadataVersion } from "#contract/rows.ts";
 import { hasSecurity, type State, type StoredState } from "../../../controller/machine/state.ts";
-import { formatWith, isKnownFormat } from "../../../controller/machine/stored-format.ts";
+import { formatWith, isKnownFormat, WITH_JOURNAL } from "../../../controller/machine/stored-format.ts";
+import { hasTransactions } from "../../../controller/machine/transactions.ts";
+import type { ShardObject } from "./shard-objects.ts";
+import type { RowState, StoredRow } from "./shard-rows.ts";
 
-export type StoredRow =
-  | { readonly kind: "topic"; readonly row: TopicRow }
-  | { readonly kind: "partition"; readonly row: PartitionRow }
-  | { readonly kind: "deletion"; readonly row: DeletionRow }
-  | { readonly kind: "user"; readonly row: UserRow }
-  | { readonly kind: "acl"; readonly row: AclRow }
-  | { readonly kind: "quota"; readonly row: QuotaRow };
+/* What `spec.data` of each kind of object holds, as JSON (docs/adr/0010). Decoders throw STORE_CORRUPT. */
 
-/** What stands under one key: unique in the store. */
-export type RowTexts = ReadonlyMap<string, string>;
-/** Rows by key; null = gone. */
-export type RowChanges = ReadonlyMap<string, string | null>;
-
-export const topicKey = (topicId: string): string => `t/${topicId}`;
-export const isTopicKey = (key: string): boolean => key.startsWith("t/");
-export const deletionKey = (topicId: string): string => `d/${topicId}`;
-export const partitionKey = (topicId: string, partition: number): string => `p/${topicId}/${partition}`;
-
-const USER = "u/";
-const ACL = "a/";
-const QUOTA = "q/";
-/** The first release takes a row that it does not know for a topic's deletion. */
-const isOfSecurity = (key: string): boolean => key.startsWith(USER) || key.startsWith(ACL);
-const isOfQuotas = (key: string): boolean => key.startsWith(QUOTA);
-
-/** Fields of a partition's row under one letter, and what is not written because it is usual. */
-const LETTERS: Readonly<Record<string, string>> = {
-  replicas: "r",
-  adding: "a",
-  removing: "x",
-  leader: "l",
-  leaderEpoch: "e",
-  partitionEpoch: "v",
-  isr: "i",
-  elr: "k",
-  lost: "o",
-  minIsr: "m",
-  synced: "s",
-};
-const NAMES = new Map(Object.entries(LETTERS).map(([name, letter]) => [letter, name]));
-const USUAL: Readonly<Record<string, unknown>> = { adding: [], removing: [], elr: [], lost: [], synced: false };
-
-const isUsual = (name: string, value: unknown): boolean => {
-  if (!Object.hasOwn(USUAL, name)) return false;
-  return Array.isArray(value) ? value.length === 0 : value === USUAL[name];
-};
-
-/** Key and content as one JSON text; a partition's fields by letters, others (of later versions) by their names. */
-export function partitionText(row: PartitionRow): string {
-  const { topicId, partition, ...fields } = row;
-  const short: Record<string, unknown> = {};
-  for (const [name, value] of Object.entries(fields)) {
-    if (!isUsual(name, value)) short[LETTERS[name] ?? name] = value;
-  }
-  return JSON.stringify([partitionKey(topicId, partition), short]);
-}
-
-export const topicText = (row: TopicRow): string => JSON.stringify([topicKey(row.topicId), row]);
-export const deletionText = (row: DeletionRow): string => JSON.stringify([deletionKey(row.topicId), row]);
-
-function partitionOfText(key: string, short: Record<string, unknown>): PartitionRow {
-  const [, topicId, partition] = key.split("/");
-  const row: Record<string, unknown> = { topicId, partition: Number(partition), ...USUAL };
-  for (const [name, value] of Object.entries(short)) row[NAMES.get(name) ?? name] = value;
-  return row as unknown as PartitionRow;
-}
-
-export function rowOfText(text: string): StoredRow {
-  const [key, value] = JSON.parse(text) as [string, Record<string, unknown>];
-  if (key.startsWith("p/")) return { kind: "partition", row: partitionOfText(key, value) };
-  if (isTopicKey(key)) return { kind: "topic", row: value as unknown as TopicRow };
-  if (key.startsWith(USER)) return { kind: "user", row: value as unknown as UserRow };
-  if (key.startsWith(ACL)) return { kind: "acl", row: value as unknown as AclRow };
-  if (isOfQuotas(key)) return { kind: "quota", row: value as unknown as QuotaRow };
-  return { kind: "deletion", row: value as unknown as DeletionRow };
-}
-
-/** Which rows differ. Rows are replaced, never changed: the same object is the same row. */
-export function rowChanges(before: State, after: State): Map<string, string | null> {
-  const changes = new Map<string, string | null>();
-  for (const [id, row] of after.topics) if (before.topics.get(id) !== row) changes.set(topicKey(id), topicText(row));
-  for (const id of before.topics.keys()) if (!after.topics.has(id)) changes.set(topicKey(id), null);
-  for (const [id, row] of after.deletions) {
-    if (before.deletions.get(id) !== row) changes.set(deletionKey(id), deletionText(row));
-  }
-  for (const id of before.deletions.keys()) if (!after.deletions.has(id)) changes.set(deletionKey(id), null);
-  for (const [id, rows] of after.partitions) {
-    const earlier = before.partitions.get(id);
-    if (earlier === rows) continue;
-    for (const row of rows) {
-      if (row !== undefined && earlier?.[row.partition] !== row) {
-        changes.set(partitionKey(id, row.partition), partitionText(row));
-      }
-    }
-  }
-  for (const [id, rows] of before.partitions) {
-    const later = after.partitions.get(id);
-    if (later === rows) continue;
-    for (const row of rows) {
-      if (row !== undefined && later?.[row.partition] === undefined) {
-        changes.set(partitionKey(id, row.partition), null);
-      }
-    }
-  }
-  addChanges(changes, USER, { before: before.security.users, after: after.security.users });
-  addChanges(changes, ACL, { before: before.security.acls, after: after.security.acls });
-  addChanges(changes, QUOTA, { before: before.quotas, after: after.quotas });
-  return changes;
-}
-
-/** Of users, rules and quotas, whose maps are replaced when something in them changes. */
-function addChanges<Row>(
-  changes: Map<string, string | null>,
-  prefix: string,
-  { before, after }: { before: ReadonlyMap<string, Row>; after: ReadonlyMap<string, Row> },
-): void {
-  if (before === after) return;
-  for (const [key, row] of after) {
-    if (before.get(key) !== row) changes.set(prefix + key, JSON.stringify([prefix + key, row]));
-  }
-  for (const key of before.keys()) if (!after.has(key)) changes.set(prefix + key, null);
-}
-
-/** A shard's own version, and which its content had before the last write: (controller epoch, sequence). */
+/** A version of the metadata: (controller epoch, sequence). */
 export type Mark = readonly [epoch: number, sequence: number];
 
 export const markOf = (version: MetadataVersion): Mark => [version.controllerEpoch, version.sequence];
@@ -139,99 +19,120 @@ export const versionOf = ([epoch, sequence]: Mark): MetadataVersion => ({
   sequence,
 });
 export const isSameMark = (a: Mark, b: Mark): boolean => a[0] === b[0] && a[1] === b[1];
-
 export const isLaterMark = (a: Mark, b: Mark): boolean => (a[0] === b[0] ? a[1] > b[1] : a[0] > b[0]);
 
-export interface RowsData {
-  readonly rows: RowTexts;
-  /** What the last write replaced, for when the root never counted it. */
-  readonly undo: { readonly base: Mark; readonly rows: RowChanges };
+interface Data {
+  readonly format: number;
 }
 
-const keyOf = (text: string): string => (JSON.parse(text) as [string])[0];
-
-export function encodeRows({ rows, undo }: RowsData): string {
-  const before = [...undo.rows].map(([key, text]) => text ?? JSON.stringify([key]));
-  const base = JSON.stringify(undo.base);
-  const keys = [...rows.keys(), ...undo.rows.keys()];
-  const format = formatWith({ hasSecurity: keys.some(isOfSecurity), hasQuotas: keys.some(isOfQuotas) });
-  return `{"format":${format},"base":${base},"undo":[${before.join()}],"rows":[${[...rows.values()].join()}]}`;
+export interface ShardData extends Data {
+  /** The shard's mark before its last write, and the rows that this write replaced: it may never have counted. */
+  readonly base: Mark;
+  readonly undo: readonly StoredRow[];
+  readonly rows: readonly StoredRow[];
 }
 
-/** @throws TidemarkError STORE_CORRUPT */
-export function decodeRows(name: string, data: string): RowsData {
-  const { base, undo, rows } = parse<{ base: Mark; undo: unknown[][]; rows: unknown[][] }>(name, data);
-  if (!Array.isArray(base) || !Array.isArray(undo) || !Array.isArray(rows)) throw unreadable(name);
-  const texts = rows.map((row) => JSON.stringify(row));
-  return {
-    rows: new Map(texts.map((text) => [keyOf(text), text])),
-    undo: {
-      base,
-      rows: new Map(undo.map((row) => [String(row[0]), row.length === 1 ? null : JSON.stringify(row)])),
-    },
+interface Committed extends Data {
+  readonly version: Mark;
+  /** The controller that made this version. */
+  readonly committer: string;
+}
+
+/** One version of the metadata: everything that is not a row, and which write of each shard belongs to it. */
+export interface Index extends Committed, Omit<StoredState, keyof RowState> {
+  readonly shards: readonly (readonly [number: number, epoch: number, sequence: number])[];
+  /** Absent as long as there has been no user and no rule. */
+  readonly decoyKey?: string;
+}
+
+/** Names a page and its content. Pages are used again, so the number alone would not do. */
+export type PageLink = readonly [number: number, checksum: number];
+
+export interface PageData extends Data {
+  readonly previous: PageLink | null;
+  readonly entries: readonly unknown[];
+}
+
+/** The newest version, as an earlier one and the commits since. */
+export interface JournalHead extends Committed {
+  readonly journal: {
+    /** The page that has the earlier version's index. */
+    readonly index: PageLink;
+    readonly last: PageLink | null;
+    readonly pageCount: number;
+    /** Entries that follow those of the last page. */
+    readonly tail: readonly unknown[];
   };
 }
 
-/** Everything in the registry that is not a row: changed by nearly every commit, so it stands on the root itself. */
-export type RootState = Omit<StoredState, "topics" | "partitions" | "deletions" | "security" | "quotas"> & {
-  /** Of users and rules, which are rows: absent as long as there has been none. */
-  readonly decoyKey?: string;
-};
+/** What counts. */
+export type Head = Index | JournalHead;
 
-export interface RootData extends RootState {
-  /** The newest commit that counts. */
-  readonly version: Mark;
-  /** Who made it. */
-  readonly committer: string;
-  /**
-   * The controller that may write. A takeover raises the epoch first, which ends every write of the earlier controller.
-   */
-  readonly fence: { readonly epoch: number; readonly writer: string };
-  /** Number and mark of each shard that exists. */
-  readonly shards: readonly (readonly [index: number, epoch: number, sequence: number])[];
-  /** Shards that are about to be filled; nothing counts of them yet. */
-  readonly creating: readonly number[];
+/** The controller that may write. A takeover changes it first, which ends every commit of the earlier controller. */
+export interface Fence {
+  readonly epoch: number;
+  readonly writer: string;
 }
 
-export const rootStateOf = (state: State): RootState => ({
-  clusterId: state.clusterId,
-  nextBrokerEpoch: state.nextBrokerEpoch,
-  nextProducerId: state.nextProducerId,
-  brokers: [...state.brokers.values()],
-  brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
-  history: state.history,
-  ...(hasSecurity(state) ? { decoyKey: state.security.decoyKey } : {}),
+export type RootData = Head & { readonly fence: Fence };
+
+export function indexOf(state: State, { committer, shards }: Pick<Index, "committer" | "shards">): Index {
+  const kinds = { hasSecurity: hasSecurity(state), hasTransactions: hasTransactions(state) };
+  return {
+    format: formatWith({ ...kinds, hasQuotas: false, hasGroupConfigs: false }),
+    clusterId: state.clusterId,
+    nextBrokerEpoch: state.nextBrokerEpoch,
+    nextProducerId: state.nextProducerId,
+    brokers: [...state.brokers.values()],
+    brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
+    history: state.history,
+    ...(kinds.hasSecurity ? { decoyKey: state.security.decoyKey } : {}),
+    version: markOf(state.version),
+    committer,
+    shards,
+  };
+}
+
+const numbers = list(whole(0));
+const objects = list(isObject);
+const storedRows = list((row) => Array.isArray(row) && text(row[0]) && (row.length === 1 || isObject(row[1])));
+const committed = { version: numbers, committer: text };
+const index = object({
+  ...committed,
+  shards: list(numbers),
+  brokers: objects,
+  brokerConfigs: objects,
+  history: isObject,
 });
+const journal = object({ index: numbers, last: nullable(numbers), pageCount: whole(0), tail: objects });
+const journalHead = object({ ...committed, journal });
+const fenced = object({ fence: object({ epoch: whole(0), writer: text }) });
 
-export const encodeRoot = (root: RootData): string =>
-  JSON.stringify({ format: formatWith({ hasSecurity: root.decoyKey !== undefined, hasQuotas: false }), ...root });
+export const decodeShard = decoder<ShardData>(object({ base: numbers, undo: storedRows, rows: storedRows }));
+export const decodeIndex = decoder<Index>(index);
+export const decodePage = decoder<PageData>(object({ previous: nullable(numbers), entries: objects }));
+export const decodeRoot = decoder<RootData>((root) => fenced(root) && (index(root) || journalHead(root)));
 
-/** @throws TidemarkError STORE_CORRUPT */
-export function decodeRoot(name: string, data: string): RootData {
-  const root = parse<RootData>(name, data);
-  if (!Array.isArray(root.version) || !Array.isArray(root.shards) || !Array.isArray(root.brokers)) {
-    throw unreadable(name);
-  }
-  return root;
+function decoder<T>(hasShape: Check): (object: ShardObject) => T {
+  return ({ metadata: { name }, spec }) => {
+    let value: unknown;
+    try {
+      value = JSON.parse(spec.data);
+    } catch {
+      throw unreadable(name);
+    }
+    if (!isObject(value)) throw unreadable(name);
+    const { format } = value;
+    if (typeof format !== "number" || !(isKnownFormat(format) || format === WITH_JOURNAL)) {
+      throw new TidemarkError(
+        "STORE_CORRUPT",
+        `MetadataShard ${name} has format ${String(format)}, unknown to this operator; run the one that wrote it`,
+      );
+    }
+    if (!hasShape(value)) throw unreadable(name);
+    return value as T;
+  };
 }
 
-function parse<T>(name: string, data: string): T {
-  let value: unknown;
-  try {
-    value = JSON.parse(data);
-  } catch {
-    throw unreadable(name);
-  }
-  if (typeof value !== "object" || value === null) throw unreadable(name);
-  const { format } = value as { format?: unknown };
-  if (typeof format !== "number" || !isKnownFormat(format)) {
-    throw new TidemarkError(
-      "STORE_CORRUPT",
-      `MetadataShard ${name} has format ${String(format)}, unknown to this operator; run the one that wrote it`,
-    );
-  }
-  return value as T;
-}
-
-const unreadable = (name: string): TidemarkError =>
+export const unreadable = (name: string): TidemarkError =>
   new TidemarkError("STORE_CORRUPT", `MetadataShard ${name} is unreadable; recover the metadata from the brokers`);

@@ -1,6 +1,7 @@
+import { TidemarkError } from "#base/errors.ts";
 import type { MetadataOwner } from "../../ports/cluster-control.ts";
 
-/** Spec of a `MetadataShard` object. Root: the registry and the list of shards; Rows: about a thousand rows. */
+/** Spec of a `MetadataShard` object. Root: says what counts. Rows: a shard of rows, or a page of the journal. */
 export interface ShardSpec {
   readonly kind: "Root" | "Rows";
   /** Of the write that left the object as it is. */
@@ -39,7 +40,7 @@ export type ShardReply<T> =
 /** The `MetadataShard` objects of one cluster. Reads are quorum reads. Never rejects. */
 export interface ShardObjects {
   get(name: string): Promise<ShardReply<ShardObject>>;
-  /** Every one that carries the cluster's label, or its name. */
+  /** Every one that carries the cluster's label, all as of one moment. */
   list(): Promise<ShardReply<readonly ShardObject[]>>;
   /** `conflict`: there is one of that name. */
   create(object: ShardObject): Promise<ShardReply<ShardObject>>;
@@ -48,7 +49,9 @@ export interface ShardObjects {
 }
 
 export const rootName = (cluster: string): string => `${cluster}-root`;
-export const shardName = (cluster: string, index: number): string => `${cluster}-${index}`;
+export const shardName = (cluster: string, number: number): string => `${cluster}-${number}`;
+/** With a hyphen before the number it could be the name of another Cluster's shard. */
+export const pageName = (cluster: string, number: number): string => `${cluster}-page${number}`;
 
 export const isSameSpec = (a: ShardSpec, b: ShardSpec): boolean =>
   a.data === b.data &&
@@ -56,3 +59,17 @@ export const isSameSpec = (a: ShardSpec, b: ShardSpec): boolean =>
   a.controllerEpoch === b.controllerEpoch &&
   a.writer === b.writer &&
   a.kind === b.kind;
+
+/** What was read; null when there is no such object. @throws TidemarkError STORE_FAILED */
+export function valueOf<T>(reply: ShardReply<T>): T | null {
+  if (reply.kind === "ok") return reply.value;
+  if (reply.kind === "missing") return null;
+  const reason = "reason" in reply ? reply.reason : reply.kind;
+  throw new TidemarkError("STORE_FAILED", `the metadata objects cannot be read now: ${reason}`);
+}
+
+export const lost = (name: string, how = ""): TidemarkError =>
+  new TidemarkError(
+    "STORE_LOST",
+    `MetadataShard ${name} is gone${how}; restore it, or recover the metadata from the brokers`,
+  );

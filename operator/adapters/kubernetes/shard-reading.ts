@@ -1,190 +1,217 @@
-import { assert } from "#base/assert.ts";
+import { type Clock, nextTurn } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import type { AclRow } from "#contract/acls.ts";
-import type { MetadataVersion } from "#contract/rows.ts";
-import type { QuotaRow } from "#contract/quotas.ts";
-import type { UserRow } from "#contract/users.ts";
-import { EMPTY_STORED_STATE, FIRST_VERSION, type StoredState } from "../../../controller/machine/state.ts";
+import { isNewer, isSameVersion } from "#contract/rows.ts";
+import { apply } from "../../../controller/machine/apply.ts";
+import { EMPTY_STORED_STATE, FIRST_VERSION, type State, stateOf, storedOf } from "../../../controller/machine/state.ts";
+import type { Commit } from "../../../controller/store/metadata-store.ts";
 import {
+  decodeIndex,
+  decodePage,
   decodeRoot,
-  decodeRows,
+  decodeShard,
+  type Index,
+  type JournalHead,
   type Mark,
-  type RootData,
-  type RowTexts,
-  rowOfText,
+  type PageLink,
+  unreadable,
   versionOf,
 } from "./shard-codec.ts";
-import { rootName, type ShardObject, type ShardObjects, type ShardReply, shardName } from "./shard-objects.ts";
-import { countedRows } from "./shard-table.ts";
-
-export interface ReadShard {
-  readonly index: number;
-  readonly name: string;
-  readonly object: ShardObject | null;
-  readonly mark: Mark;
-  readonly rows: RowTexts;
-}
-
-export interface ReadStore {
-  readonly version: MetadataVersion;
-  readonly writer: string;
-  readonly state: StoredState;
-  readonly root: ShardObject | null;
-  readonly rootData: RootData | null;
-  readonly shards: readonly ReadShard[];
-}
+import { countedRows } from "./shard-fencing.ts";
+import { commitsIn, type Journal, type Page, pageOf } from "./shard-journal.ts";
+import type { Contents } from "./shard-layout.ts";
+import type { ShardLimits } from "./shard-limits.ts";
+import { lost, pageName, rootName, type ShardObject, type ShardObjects, shardName, valueOf } from "./shard-objects.ts";
+import { rowStateOf, rowsIn } from "./shard-rows.ts";
+import { ShardTable } from "./shard-table.ts";
+import type { Found } from "./shard-writer.ts";
 
 const READS_MAX = 20;
 
-function valueOf<T>(reply: ShardReply<T>): T | null {
-  if (reply.kind === "ok") return reply.value;
-  if (reply.kind === "missing") return null;
-  const reason = "reason" in reply ? reply.reason : reply.kind;
-  throw new TidemarkError("STORE_FAILED", `the metadata objects cannot be read now: ${reason}`);
+interface ReadOptions {
+  readonly cluster: string;
+  readonly limits: ShardLimits;
+  readonly isRecovering?: boolean;
+}
+
+interface Read extends Contents {
+  /** See `Loaded.recent`. */
+  readonly recent: readonly Commit[];
 }
 
 /**
- * Reads everything of one cluster as of one moment: the root is the same before and after the shards were listed, so
- * at most one commit is under way in them, and each shard knows the way back from its last write.
+ * Reads everything of one cluster as of one moment.
  * @throws TidemarkError STORE_FAILED, STORE_LOST, STORE_CORRUPT
  */
 export async function readShards(
+  { objects, clock }: { objects: ShardObjects; clock: Clock },
+  options: ReadOptions,
+): Promise<Read & Found> {
+  const { root, listed } = await listWithRoot(objects, rootName(options.cluster));
+  const parts = listed.filter((object) => object !== root);
+  const reader = new Reader(clock, parts, options);
+  const read = await reader.counted(root).catch((error: unknown) => {
+    if (options.isRecovering !== true || !isTidemarkError(error)) throw error;
+    return reader.salvaged(root);
+  });
+  return { ...read, root, parts: parts.map(({ metadata }) => metadata) };
+}
+
+/** A root that has lost its label is not listed. It belongs to the list if it is the same before and after it. */
+async function listWithRoot(
   objects: ShardObjects,
-  options: { cluster: string; isRecovering?: boolean },
-): Promise<ReadStore> {
-  const name = rootName(options.cluster);
+  name: string,
+): Promise<{ root: ShardObject | null; listed: readonly ShardObject[] }> {
+  let before: string | undefined;
   for (let attempt = 0; attempt < READS_MAX; attempt++) {
-    const root = valueOf(await objects.get(name));
     const listed = valueOf(await objects.list()) ?? [];
-    const again = valueOf(await objects.get(name));
-    if (root?.metadata.resourceVersion !== again?.metadata.resourceVersion) continue;
-    const byName = new Map(listed.map((object) => [object.metadata.name, object]));
-    byName.delete(name);
-    return options.isRecovering === true ? salvaged(root, byName, options) : counted(root, byName, options);
+    const among = listed.find(({ metadata }) => metadata.name === name);
+    const root = among ?? valueOf(await objects.get(name));
+    if (root === among || root?.metadata.resourceVersion === before) return { root, listed };
+    before = root?.metadata.resourceVersion;
   }
   throw new TidemarkError("STORE_FAILED", `MetadataShard ${name} changes faster than it can be read`);
 }
 
-function counted(
-  root: ShardObject | null,
-  listed: ReadonlyMap<string, ShardObject>,
-  { cluster }: { cluster: string },
-): ReadStore {
-  if (root === null) {
-    const left = [...listed.keys()].find((name) => isShardName(name, cluster));
-    if (left !== undefined) throw lost(rootName(cluster), `while ${left} is there`);
-    const version = FIRST_VERSION;
-    return { version, writer: "", state: EMPTY_STORED_STATE, root: null, rootData: null, shards: [] };
+/** Decodes one object in each turn of the event loop. */
+class Reader {
+  readonly #clock: Clock;
+  readonly #parts: ReadonlyMap<string, ShardObject>;
+  readonly #cluster: string;
+  readonly #limits: ShardLimits;
+
+  constructor(clock: Clock, parts: readonly ShardObject[], { cluster, limits }: ReadOptions) {
+    this.#clock = clock;
+    this.#parts = new Map(parts.map((object) => [object.metadata.name, object]));
+    this.#cluster = cluster;
+    this.#limits = limits;
   }
-  const rootData = decodeRoot(root.metadata.name, root.spec.data);
-  const shards = rootData.shards.map(([index, ...mark]): ReadShard => {
-    const name = shardName(cluster, index);
-    const object = listed.get(name);
-    if (object === undefined) throw lost(name, "though the root lists it");
-    const { controllerEpoch, sequence, data } = object.spec;
-    const written: Mark = [controllerEpoch, sequence];
-    const rows = countedRows({ written, data: decodeRows(name, data), counted: mark });
-    if (rows === null) throw setBack(name, { written, counted: mark });
-    return { index, name, object, mark, rows };
-  });
-  return readOf({ version: versionOf(rootData.version), writer: rootData.committer, root, rootData, shards });
+
+  async counted(root: ShardObject | null): Promise<Read> {
+    const table = new ShardTable(this.#limits);
+    if (root === null) {
+      const [left] = this.#shardNumbers();
+      if (left !== undefined) throw lost(rootName(this.#cluster), `, while ${shardName(this.#cluster, left)} is there`);
+      const base = stateIn(null, table);
+      return { newest: { state: base, writer: "" }, table, base, journal: null, recent: [] };
+    }
+    const head = decodeRoot(root);
+    const index = "journal" in head ? decodeIndex(this.#page(head.journal.index)) : head;
+    for (const [number, ...counted] of index.shards) {
+      table.adopt(number, rowsIn(this.#storedRows(number, counted)), counted);
+      await nextTurn(this.#clock);
+    }
+    const base = stateIn(index, table);
+    const { journal, commits } = "journal" in head ? await this.#journal(head) : { journal: null, commits: [] };
+    const state = replayed(base, commits);
+    if (!isSameVersion(state.version, versionOf(head.version))) throw unreadable(root.metadata.name);
+    const later = commits.filter(({ version }) => isNewer(version, base.version));
+    const recent = [{ version: base.version, writer: index.committer, changes: [] }, ...later];
+    return { newest: { state, writer: head.committer }, table, base, journal, recent };
+  }
+
+  /**
+   * Whatever is left of a damaged store, at a version of its own and without a history: whatever brokers were told is
+   * then news, and counts more than what happens to be left.
+   */
+  async salvaged(root: ShardObject | null): Promise<Read> {
+    const table = new ShardTable(this.#limits);
+    for (const number of this.#shardNumbers()) {
+      const mark = markIn(this.#part(shardName(this.#cluster, number)));
+      const rows = await ifReadable(() => rowsIn(this.#storedRows(number, mark)));
+      if (rows !== null) table.adopt(number, new Map([...rows].filter(([key]) => !table.has(key))), mark);
+      await nextTurn(this.#clock);
+    }
+    const head = root === null ? null : await ifReadable(() => decodeRoot(root));
+    const hasJournal = head !== null && "journal" in head;
+    const index = hasJournal ? await ifReadable(() => decodeIndex(this.#page(head.journal.index))) : head;
+    const commits = hasJournal ? (await ifReadable(() => this.#journal(head)))?.commits : null;
+    const left = storedOf(withoutGaps(replayed(withoutGaps(stateIn(index, table)), commits ?? [])));
+    const epochs = [root, ...this.#parts.values()].map((object) => object?.spec.controllerEpoch ?? 0);
+    const version = versionOf([Math.max(...epochs) + 1, 0]);
+    const state = stateOf({ ...left, history: EMPTY_STORED_STATE.history }, version, {});
+    return { newest: { state, writer: head?.committer ?? "" }, table, base: null, journal: null, recent: [] };
+  }
+
+  #shardNumbers(): number[] {
+    const names = [...this.#parts.keys()].filter((name) => name.startsWith(`${this.#cluster}-`));
+    return names.flatMap((name) => /^\d+$/.exec(name.slice(this.#cluster.length + 1)) ?? []).map(Number);
+  }
+
+  #part(name: string): ShardObject {
+    const object = this.#parts.get(name);
+    if (object === undefined) throw lost(name, ", though the root lists it");
+    return object;
+  }
+
+  #storedRows(number: number, counted: Mark): ReadonlyMap<string, object> {
+    const object = this.#part(shardName(this.#cluster, number));
+    const written = markIn(object);
+    const rows = countedRows(decodeShard(object), { written, counted });
+    if (rows === null) throw setBack(object, `is at ${written.join(".")} where the root says ${counted.join(".")}`);
+    return rows;
+  }
+
+  #page([number, checksum]: PageLink): ShardObject {
+    const object = this.#part(pageName(this.#cluster, number));
+    if (pageOf(number, object.spec.data).link[1] !== checksum) throw setBack(object, "is not what the root says");
+    return object;
+  }
+
+  async #journal({ journal: head }: JournalHead): Promise<{ journal: Journal; commits: readonly Commit[] }> {
+    const { index, last, pageCount, tail } = head;
+    const pages: Page[] = [];
+    const entries = [tail];
+    for (let link = last; pages.length < pageCount; await nextTurn(this.#clock)) {
+      if (link === null) throw unreadable(rootName(this.#cluster));
+      const object = this.#page(link);
+      const page = decodePage(object);
+      pages.unshift({ link, sizeBytes: object.spec.data.length });
+      entries.unshift(page.entries);
+      link = page.previous;
+    }
+    try {
+      return { journal: { index, pages, tail }, commits: [...commitsIn(entries.flat())] };
+    } catch {
+      // Pages have checksums, so the fault is in the tail.
+      throw unreadable(rootName(this.#cluster));
+    }
+  }
 }
 
-/**
- * An intact store as it is. Of a damaged one whatever is left, at a version of its own and without a history: whatever
- * brokers were told is then news, and counts more than what happens to be left.
- */
-function salvaged(
-  root: ShardObject | null,
-  listed: ReadonlyMap<string, ShardObject>,
-  { cluster }: { cluster: string },
-): ReadStore {
-  try {
-    return counted(root, listed, { cluster });
-  } catch (error) {
-    if (!isTidemarkError(error) || error.isRetriable) throw error;
-  }
-  const rootData = rootDataIfReadable(root);
-  let epoch = rootData?.fence.epoch ?? 0;
-  const shards: ReadShard[] = [];
-  for (const [name, object] of listed) {
-    if (!isShardName(name, cluster)) continue;
-    const mark: Mark = [object.spec.controllerEpoch, object.spec.sequence];
-    epoch = Math.max(epoch, mark[0]);
-    const index = Number(name.slice(cluster.length + 1));
-    shards.push({ index, name, object, mark, rows: rowsIfReadable(object) });
-  }
-  const version = versionOf([epoch + 1, 0]);
-  const read = readOf({ version, writer: rootData?.committer ?? "", root, rootData, shards });
-  return { ...read, state: { ...read.state, history: EMPTY_STORED_STATE.history } };
+const markIn = ({ spec }: ShardObject): Mark => [spec.controllerEpoch, spec.sequence];
+
+function stateIn(index: Index | null, table: ShardTable): State {
+  const stored = { ...(index ?? EMPTY_STORED_STATE), ...rowStateOf(table.rows, index?.decoyKey) };
+  return stateOf(stored, index === null ? FIRST_VERSION : versionOf(index.version), {});
 }
 
-function rootDataIfReadable(root: ShardObject | null): RootData | null {
+/** The journal's first commits may be in the shards already. */
+function replayed(base: State, commits: readonly Commit[]): State {
+  const later = commits.filter(({ version }) => isNewer(version, base.version));
+  const changes = later.flatMap((commit) => commit.changes);
+  return apply(base, changes, later.at(-1)?.version ?? base.version);
+}
+
+/** Each topic's partitions up to the first one that is missing. */
+function withoutGaps(state: State): State {
+  const partitions = new Map(state.partitions);
+  for (const [topicId, rows] of partitions) {
+    const gap = rows.findIndex((row, at) => row?.partition !== at);
+    if (gap >= 0) partitions.set(topicId, rows.slice(0, gap));
+  }
+  return { ...state, partitions };
+}
+
+async function ifReadable<T>(read: () => T | Promise<T>): Promise<T | null> {
   try {
-    return root === null ? null : decodeRoot(root.metadata.name, root.spec.data);
+    return await read();
   } catch {
     return null;
   }
 }
 
-function rowsIfReadable({ metadata, spec }: ShardObject): RowTexts {
-  try {
-    return decodeRows(metadata.name, spec.data).rows;
-  } catch {
-    return new Map();
-  }
-}
-
-function readOf(read: Omit<ReadStore, "state">): ReadStore {
-  const state = { ...EMPTY_STORED_STATE, ...rootStateIn(read.rootData) };
-  const topics = new Map<string, StoredState["topics"][number]>();
-  const deletions = new Map<string, StoredState["deletions"][number]>();
-  const partitions = new Map<string, StoredState["partitions"][number]>();
-  const users = new Map<string, UserRow>();
-  const acls = new Map<string, AclRow>();
-  const quotas = new Map<string, QuotaRow>();
-  for (const { rows } of read.shards) {
-    for (const [key, text] of rows) {
-      const stored = rowOfText(text);
-      if (stored.kind === "topic") topics.set(key, stored.row);
-      else if (stored.kind === "deletion") deletions.set(key, stored.row);
-      else if (stored.kind === "user") users.set(key, stored.row);
-      else if (stored.kind === "acl") acls.set(key, stored.row);
-      else if (stored.kind === "quota") quotas.set(key, stored.row);
-      else if (!partitions.has(key)) partitions.set(key, stored.row);
-    }
-  }
-  const rows = {
-    topics: [...topics.values()],
-    deletions: [...deletions.values()],
-    partitions: [...partitions.values()],
-    ...(quotas.size > 0 ? { quotas: [...quotas.values()] } : {}),
-  };
-  const { decoyKey } = read.rootData ?? {};
-  const hasSecurity = decoyKey !== undefined || users.size > 0 || acls.size > 0;
-  const security = { decoyKey: decoyKey ?? "", users: [...users.values()], acls: [...acls.values()] };
-  return { ...read, state: { ...state, ...rows, ...(hasSecurity ? { security } : {}) } };
-}
-
-function rootStateIn(data: RootData | null): Partial<StoredState> {
-  if (data === null) return {};
-  const { clusterId, nextBrokerEpoch, nextProducerId, brokers, brokerConfigs, history } = data;
-  assert(history !== undefined, "a root has its history");
-  return { clusterId, nextBrokerEpoch, nextProducerId, brokers, brokerConfigs, history };
-}
-
-const isShardName = (name: string, cluster: string): boolean =>
-  name.startsWith(`${cluster}-`) && /^\d+$/.test(name.slice(cluster.length + 1));
-
-const lost = (name: string, how: string): TidemarkError =>
-  new TidemarkError(
-    "STORE_LOST",
-    `MetadataShard ${name} is gone, ${how}; restore it, or recover the metadata from the brokers`,
-  );
-
-const setBack = (name: string, { written, counted: mark }: { written: Mark; counted: Mark }): TidemarkError =>
+const setBack = ({ metadata }: ShardObject, how: string): TidemarkError =>
   new TidemarkError(
     "STORE_CORRUPT",
-    `MetadataShard ${name} is at ${written.join(".")} where the root says ${mark.join(".")}: was an older copy ` +
-      "restored? Recover the metadata from the brokers",
+    `MetadataShard ${metadata.name} ${how}: was an older copy restored? Recover the metadata from the brokers`,
   );

@@ -1,11 +1,11 @@
 import { assert } from "#base/assert.ts";
-import { TidemarkError } from "#base/errors.ts";
+import { type Clock, every, type Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
-import { isSameVersion, type MetadataVersion } from "#contract/rows.ts";
+import { Turnstile } from "#base/turnstile.ts";
+import { isSameVersion } from "#contract/rows.ts";
 import { apply } from "../../../controller/machine/apply.ts";
-import { EMPTY_STORED_STATE, FIRST_VERSION, type State, stateOf, storedOf } from "../../../controller/machine/state.ts";
+import { FIRST_VERSION, storedOf } from "../../../controller/machine/state.ts";
 import { formatOfChanges, formatOfState } from "../../../controller/machine/stored-format.ts";
-import type { MetadataOwner } from "../../ports/cluster-control.ts";
 import type {
   CommitOutcome,
   Loaded,
@@ -13,384 +13,287 @@ import type {
   StoreWrite,
   Written,
 } from "../../../controller/store/metadata-store.ts";
-import {
-  decodeRoot,
-  encodeRoot,
-  encodeRows,
-  isLaterMark,
-  isSameMark,
-  type Mark,
-  markOf,
-  type RootData,
-  type RootState,
-  type RowTexts,
-  rootStateOf,
-  rowChanges,
-  versionOf,
-} from "./shard-codec.ts";
-import {
-  isSameSpec,
-  rootName,
-  type ShardObject,
-  type ShardObjects,
-  type ShardSpec,
-  shardName,
-} from "./shard-objects.ts";
+import type { OtherOperator } from "./operator-pods.ts";
+import { decodeRoot, type Head, type RootData, versionOf } from "./shard-codec.ts";
+import { needsFence } from "./shard-fencing.ts";
+import { entriesOf, jsonBytes } from "./shard-journal.ts";
+import { type Plan, type Revision, ShardLayout, specOf, writtenOf } from "./shard-layout.ts";
+import { SHARD_LIMITS, type ShardLimits } from "./shard-limits.ts";
+import { lost, rootName, type ShardObjects, valueOf } from "./shard-objects.ts";
 import { readShards } from "./shard-reading.ts";
-import { type Held, type Shard, ShardTable } from "./shard-table.ts";
+import { rowCountOf, sizeOfRow } from "./shard-rows.ts";
+import { isRefusal, type PutOutcome, ShardWriter, type ShardWriterOptions } from "./shard-writer.ts";
 
-/** Shards that are written at the same time. */
+/** Objects that are written at the same time while a commit waits for them. A checkpoint writes one at a time. */
 const WRITES_MAX = 8;
-/** Settings of brokers may not grow the root beyond this: registrations and elections are written there too. */
-const ROOT_LENGTH_MAX = 500_000;
-/** Names the commit that was given up last: it is written only to give the root another resource version. */
-const GIVEN_UP_ANNOTATION = "tidemark.dev/given-up";
-/** Somebody keeps changing an object's metadata: after so many rebases the write is tried again later. */
-const REBASES_MAX = 5;
+/** Of one topic's row, and of the settings of all brokers: elections must always fit beside them. */
+const SETTINGS_BYTES_MAX = 400_000;
+/** A commit with a larger entry, such as thousands of ACLs, is written to the shards, which share the rows out. */
+const ENTRY_BYTES_MAX = 400_000;
+/** How often the store looks for operators of another version, unless its metadata is small. */
+const LOOK_MS = 5000;
+/** A checkpoint that was refused goes on after this. */
+const REFUSED_MS = 30_000;
+/** Emptying the journal of so many shards delays the next controller by a second at most. */
+const QUICK_SHARDS_MAX = 25;
 
-interface ShardWrite {
-  readonly shard: Shard;
-  readonly rows: RowTexts;
-  readonly changes: ReadonlyMap<string, string | null>;
-  readonly spec: ShardSpec;
+export interface ShardStorePorts {
+  readonly objects: ShardObjects;
+  readonly clock: Clock;
+  readonly logger: Logger;
 }
 
-/** One commit, step by step; kept until its outcome is known, so that sending it again goes on where it stopped. */
-interface Plan {
-  readonly write: StoreWrite;
-  readonly after: State;
-  /** Before the shards: raises the fence, lists shards that are to be filled. Null when neither is needed. */
-  readonly announcement: ShardSpec | null;
-  readonly shards: readonly ShardWrite[];
-  readonly root: ShardSpec;
-  readonly rootData: RootData;
-  readonly done: Set<ShardSpec>;
-  /** Why it is not even tried; null: it is. */
-  readonly refusal: string | null;
-  /** The root's write was sent, and no answer came: it may still land. */
-  isInDoubt: boolean;
-}
-
-export interface ShardStoreOptions {
-  readonly cluster: string;
-  /** Put on every object that this store makes. */
-  readonly labels: Readonly<Record<string, string>>;
-  /** Of every object that this store makes; null = none. */
-  readonly owner?: () => MetadataOwner | null;
+export interface ShardStoreOptions extends ShardWriterOptions {
   /** A person says to go on with whatever is left. */
   readonly isRecovering?: boolean;
-  /**
-   * Asked before the first row that an earlier release does not know: who of its operators could still take over, in
-   * one line; null when nobody could. Left out: nobody.
-   */
-  readonly whoIsOlder?: () => Promise<string | null>;
+  /** An operator that could take over, and may not read what only this release knows. Left out: there is none. */
+  readonly whoIsOlder?: () => Promise<OtherOperator | null>;
+  readonly limits?: ShardLimits;
 }
 
-/** Of a put: `conflict` = somebody else may write now; `refused`: by the API server, and it was not written. */
-type PutOutcome = "done" | "conflict" | "unknown" | { readonly refused: string };
-
-const isRefusal = (outcome: PutOutcome): outcome is { readonly refused: string } => typeof outcome === "object";
+/** A plan that is being carried out. It is kept until its outcome is known, and goes on where it stopped. */
+interface Pending {
+  readonly next: Revision;
+  readonly plan: Plan;
+  needsFence: boolean;
+}
 
 /**
- * The controller's state in `MetadataShard` objects: all of a commit or nothing of it (docs/adr/0010). Rows stand in
- * shards; the root has the registry, the list of shards and the version that counts. Shards are written first, each
- * with what it takes to go back; the write of the root makes the commit count.
+ * The controller's state in `MetadataShard` objects (docs/adr/0010). The write of the root makes a commit count. Small
+ * metadata is written to its shards first. Larger metadata has a journal, which checkpoints carry into the shards.
  */
 export class ShardStore implements MetadataStore {
-  readonly #objects: ShardObjects;
-  readonly #logger: Logger;
-  readonly #options: ShardStoreOptions;
-  #state: State = stateOf(EMPTY_STORED_STATE, FIRST_VERSION, {});
-  #committer = "";
-  #root: Held;
-  /** Null while there is none. */
-  #rootData: RootData | null = null;
-  #table = new ShardTable();
-  #plan: Plan | null = null;
+  readonly #ports: ShardStorePorts;
+  readonly #options: ShardStoreOptions & { readonly limits: ShardLimits };
+  /** One plan at a time. */
+  readonly #turn = new Turnstile(1);
+  #loaded: { readonly layout: ShardLayout; readonly writer: ShardWriter } | null = null;
+  #pending: Pending | null = null;
+  /** This store has taken over, and knows of no successor. */
+  #isInCharge = false;
+  #isClosed = false;
+  /** False when the last look has found an operator of another version. */
+  #areAllAlike = true;
+  #looks: Timer | null = null;
+  #checkpointing: Promise<void> | null = null;
+  #checkpointNotBeforeMs = 0;
+  /** What has gone wrong between two commits. The controller's next call throws it. */
+  #failure: { readonly error: unknown } | null = null;
+  #attempts = 0;
   #refusal = "";
 
-  constructor(ports: { objects: ShardObjects; logger: Logger }, options: ShardStoreOptions) {
-    this.#objects = ports.objects;
-    this.#logger = ports.logger;
-    this.#options = options;
-    this.#root = { name: rootName(options.cluster), object: null, isUncertain: false };
+  constructor(ports: ShardStorePorts, options: ShardStoreOptions) {
+    this.#ports = ports;
+    this.#options = { limits: SHARD_LIMITS, ...options };
   }
 
-  async load(): Promise<Loaded> {
-    const read = await readShards(this.#objects, this.#options);
-    this.#plan = null;
-    this.#table = new ShardTable();
-    this.#root = { name: rootName(this.#options.cluster), object: read.root, isUncertain: false };
-    this.#rootData = read.rootData;
-    for (const shard of read.shards) this.#table.add({ ...shard, isUncertain: false });
-    this.#state = stateOf(read.state, read.version, {});
-    this.#committer = read.writer;
-    return { version: read.version, writer: read.writer, state: storedOf(this.#state) };
+  load(): Promise<Loaded> {
+    return this.#turn.pass(async () => {
+      await this.#dropCheckpoint();
+      const read = await readShards(this.#ports, this.#options);
+      this.#loaded = {
+        layout: new ShardLayout(read, { ...this.#options, nextAttempt: this.#nextAttempt }),
+        writer: new ShardWriter(this.#ports.objects, this.#options, read),
+      };
+      this.#pending = null;
+      this.#isInCharge = false;
+      this.#failure = null;
+      const { newest, recent, root } = read;
+      return { ...writtenOf(newest), state: storedOf(newest.state), recent, claimedEpoch: root?.spec.controllerEpoch };
+    });
   }
 
   async newest(): Promise<Written> {
-    const reply = await this.#objects.get(this.#root.name);
-    if (reply.kind === "missing") {
-      if (this.#rootData === null) return { version: FIRST_VERSION, writer: "" };
-      throw lost(this.#root.name);
-    }
-    if (reply.kind !== "ok") throw unreachable(reply);
-    const known = this.#root.object;
-    const isKnown = known !== null && this.#rootData !== null && isSameSpec(reply.value.spec, known.spec);
-    const data = isKnown ? this.#rootData : decodeRoot(this.#root.name, reply.value.spec.data);
-    assert(data !== null, "a root that is known was read");
-    const { fence, version, committer } = data;
+    if (this.#failure !== null) throw this.#failure.error;
+    const name = rootName(this.#options.cluster);
+    const hadRoot = this.#loaded?.writer.hasRoot === true;
+    const root = valueOf(await this.#ports.objects.get(name));
+    if (root === null && hadRoot) throw lost(name);
+    if (root === null) return { version: FIRST_VERSION, writer: "" };
+    const { fence, version, committer } = decodeRoot(root);
     // Another controller is taking over: its epoch is used, and nothing was committed under it yet.
-    if (fence.epoch > version[0] || fence.writer !== committer) {
-      return { version: versionOf([fence.epoch, -1]), writer: fence.writer };
-    }
-    return { version: versionOf(version), writer: committer };
+    const isTakingOver = fence.epoch > version[0] || fence.writer !== committer;
+    return { version: versionOf(isTakingOver ? [fence.epoch, -1] : version), writer: fence.writer };
   }
 
-  async commit(write: StoreWrite): Promise<CommitOutcome> {
-    // Of a write whose outcome is not known it is too late to say no.
-    const older = this.#plan === null && this.#raisesFormat(write) ? await this.#options.whoIsOlder?.() : null;
-    if (typeof older === "string") return { refused: older };
-    const plan = this.#planOf(write);
-    if (plan === null) return "conflict";
-    const outcome = plan.refusal === null ? await this.#carryOut(plan) : { refused: plan.refusal };
-    // Shards that were written know the way back, and the root never counts them.
-    if (isRefusal(outcome)) this.#plan = null;
-    if (outcome !== "done") return outcome;
-    for (const { shard, rows, changes } of plan.shards) {
-      this.#table.adopt(shard, { rows, changes, mark: markOf(write.version) });
-    }
-    this.#rootData = plan.rootData;
-    this.#state = plan.after;
-    this.#committer = write.writer;
-    this.#plan = null;
-    this.#refusal = "";
-    return "committed";
-  }
-
-  async close(): Promise<void> {}
-
-  /** What brokers kept is stored even while older operators run: without it nothing could be decided. */
-  #raisesFormat({ version, changes }: StoreWrite): boolean {
-    const isClaim = version.controllerEpoch > this.#state.version.controllerEpoch;
-    return !isClaim && formatOfChanges(changes) > formatOfState(this.#state);
-  }
-
-  async #carryOut(plan: Plan): Promise<PutOutcome> {
-    const { announcement } = plan;
-    if (announcement !== null) {
-      const outcome = await this.#put(plan, this.#root, announcement);
+  commit(write: StoreWrite): Promise<CommitOutcome> {
+    return this.#turn.pass(async () => {
+      if (this.#failure !== null) throw this.#failure.error;
+      const outcome = await this.#commit(write);
       if (outcome !== "done") return outcome;
-    }
-    const outcomes = await inParallel(plan.shards, ({ shard, spec }) => this.#put(plan, shard, spec));
-    // A shard whose write may still land is no reason to try on: what is refused never counts.
-    const failed =
-      outcomes.find((outcome) => outcome === "conflict") ??
-      outcomes.find(isRefusal) ??
-      outcomes.find((outcome) => outcome !== "done");
-    return failed ?? this.#put(plan, this.#root, plan.root);
-  }
-
-  #planOf(write: StoreWrite): Plan | null {
-    const known = this.#plan;
-    if (known !== null && isSameVersion(known.write.version, write.version) && known.write.writer === write.writer)
-      return known;
-    if (!isSameVersion(this.#state.version, write.expected)) return null;
-    this.#plan = this.#planned(write);
-    return this.#plan;
-  }
-
-  #planned(write: StoreWrite): Plan {
-    const { version, writer } = write;
-    const after = apply(this.#state, write.changes, version);
-    const isTakeover = version.controllerEpoch > this.#state.version.controllerEpoch || writer !== this.#committer;
-    const placed = this.#table.place(rowChanges(this.#state, after));
-    if (isTakeover) for (const index of this.#table.shards.keys()) if (!placed.has(index)) placed.set(index, new Map());
-    const specOf = (kind: ShardSpec["kind"], data: string): ShardSpec => {
-      return { kind, controllerEpoch: version.controllerEpoch, sequence: version.sequence, writer, data };
-    };
-    let refusal: string | null = null;
-    const shards = [...placed].map(([index, changes]): ShardWrite => {
-      const shard = this.#table.shards.get(index) ?? this.#newShard(index);
-      const data = ShardTable.next(shard, changes);
-      if (ShardTable.isOvergrown(shard, data, changes)) refusal = TOO_MUCH;
-      return { shard, changes, rows: data.rows, spec: specOf("Rows", encodeRows(data)) };
+      if (this.#isClosed) return "committed";
+      this.#goOnWithCheckpoint();
+      if (this.#options.whoIsOlder !== undefined) this.#looks ??= every(this.#ports.clock, LOOK_MS, this.#look);
+      return "committed";
     });
-    const creating = shards.filter(({ shard }) => !this.#table.shards.has(shard.index)).map(({ shard }) => shard.index);
-    const marks = new Map([...this.#table.shards.values()].map(({ index, mark }) => [index, mark]));
-    const base = { fence: { epoch: version.controllerEpoch, writer }, creating };
-    const listed = this.#rootOf(rootStateOf(this.#state), { ...base, version: this.#state.version, marks });
-    for (const { shard } of shards) marks.set(shard.index, markOf(version));
-    const rootData = this.#rootOf(rootStateOf(after), { ...base, creating: [], version, marks, committer: writer });
-    const isAnnounced = shards.length > 0 && (isTakeover || creating.length > 0);
-    const root = specOf("Root", encodeRoot(rootData));
-    const rootLengthMax = Math.max(ROOT_LENGTH_MAX, this.#root.object?.spec.data.length ?? 0);
-    const isOfSettings = write.changes.some(({ kind }) => kind === "brokerConfig");
-    if (isOfSettings && root.data.length > rootLengthMax) refusal = TOO_MUCH;
-    return {
-      write,
-      after,
-      announcement: isAnnounced ? specOf("Root", encodeRoot(listed)) : null,
-      shards,
-      root,
-      rootData,
-      done: new Set(),
-      refusal,
-      isInDoubt: false,
-    };
   }
 
-  #rootOf(
-    state: RootState,
-    at: Pick<RootData, "fence" | "creating"> & {
-      version: MetadataVersion;
-      marks: ReadonlyMap<number, Mark>;
-      committer?: string;
-    },
-  ): RootData {
-    return {
-      ...state,
-      version: markOf(at.version),
-      committer: at.committer ?? this.#committer,
-      fence: at.fence,
-      shards: [...at.marks].map(([index, [epoch, sequence]]) => [index, epoch, sequence] as const),
-      creating: at.creating,
-    };
+  /** Empties the journal where that is quick, or where the next controller may be of another version. */
+  async handOn(): Promise<void> {
+    if (!this.#isInCharge || !this.#layout.hasJournal) return;
+    const isQuick = rowCountOf(this.#layout.newest.state) <= QUICK_SHARDS_MAX * this.#options.limits.shardRowsMax;
+    if (isQuick || !(await this.#askAboutOperators())) await this.#emptyJournal();
   }
 
-  #newShard(index: number): Shard {
-    const name = shardName(this.#options.cluster, index);
-    return { name, index, object: null, isUncertain: false, mark: [0, 0], rows: new Map(), sizeBytes: 0 };
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#looks?.cancel();
+    // In its turn: a commit that is under way must not take the page that the checkpoint is writing.
+    void this.#turn.pass(() => this.#dropCheckpoint());
   }
 
-  /** Brings one object to `spec`, unless somebody else has written it. */
-  async #put(plan: Plan, held: Held, spec: ShardSpec): Promise<PutOutcome> {
-    if (plan.done.has(spec)) return "done";
-    for (let attempt = 0; attempt < REBASES_MAX; attempt++) {
-      if (held.isUncertain) {
-        const look = await this.#look(plan, held, spec);
-        if (look === "done") plan.done.add(spec);
-        if (look !== "unchanged") return look;
+  get #layout(): ShardLayout {
+    assert(this.#loaded !== null, "the store is loaded before it is written");
+    return this.#loaded.layout;
+  }
+
+  get #writer(): ShardWriter {
+    assert(this.#loaded !== null, "the store is loaded before it is written");
+    return this.#loaded.writer;
+  }
+
+  readonly #nextAttempt = (): number => ++this.#attempts;
+
+  async #commit(write: StoreWrite): Promise<PutOutcome> {
+    const pending = this.#pending;
+    if (pending !== null) {
+      const outcome = await this.#carryOut(pending);
+      // Otherwise it was emptying the journal.
+      if (isSameVersion(pending.next.state.version, write.version)) return outcome;
+      if (outcome === "unknown" || outcome === "conflict") return outcome;
+    }
+    const { state } = this.#layout.newest;
+    if (!isSameVersion(state.version, write.expected)) return "conflict";
+    const next = { state: apply(state, write.changes, write.version), writer: write.writer };
+    // What brokers kept is stored whatever it is: without it nothing could be decided.
+    const refused = this.#isInCharge ? await this.#objectionTo(write, next) : null;
+    if (refused !== null) return { refused };
+    const plan = (await this.#usesJournal()) ? this.#planEntries(write, next) : null;
+    return plan === null ? this.#writeShards(next) : this.#begin(next, plan);
+  }
+
+  async #objectionTo({ changes }: StoreWrite, next: Revision): Promise<string | null> {
+    const { state } = this.#layout.newest;
+    const isOvergrown = (after: object, before: object = {}): boolean =>
+      sizeOfRow("", after) > Math.max(SETTINGS_BYTES_MAX, sizeOfRow("", before));
+    const hasTooMuch = changes.some((change) =>
+      change.kind === "topic"
+        ? isOvergrown(change.row, state.topics.get(change.row.topicId))
+        : change.kind === "brokerConfig" && isOvergrown([...next.state.brokerConfigs], [...state.brokerConfigs]),
+    );
+    if (hasTooMuch) return TOO_MUCH;
+    if (formatOfChanges(changes) <= formatOfState(state)) return null;
+    return (await this.#options.whoIsOlder?.())?.reason ?? null;
+  }
+
+  /** A takeover goes on as it finds the store, and so has no shard to write. */
+  async #usesJournal(): Promise<boolean> {
+    if (this.#layout.hasJournal) return true;
+    if (!this.#isInCharge || this.#layout.isSmall || !this.#areAllAlike) return false;
+    return this.#askAboutOperators();
+  }
+
+  #planEntries(write: StoreWrite, next: Revision): Plan | null {
+    const entries = entriesOf(write);
+    if (entries.some((entry) => jsonBytes(entry) > ENTRY_BYTES_MAX)) return null;
+    return this.#layout.planEntries(next, entries, (name) => this.#writer.hasPart(name));
+  }
+
+  async #writeShards(next: Revision): Promise<PutOutcome> {
+    await this.#dropCheckpoint();
+    return this.#begin(next, this.#layout.planShards(next));
+  }
+
+  #begin(next: Revision, plan: Plan): Promise<PutOutcome> {
+    this.#pending = { next, plan, needsFence: !this.#isInCharge && needsFence(plan.parts.size) };
+    return this.#carryOut(this.#pending);
+  }
+
+  async #carryOut(pending: Pending): Promise<PutOutcome> {
+    const { next, plan } = pending;
+    let outcome = pending.needsFence ? await this.#putRoot(this.#layout.head(), next) : "done";
+    if (outcome === "done") {
+      pending.needsFence = false;
+      outcome = await this.#writer.putParts(plan.parts, WRITES_MAX);
+      // A quota may forbid another page. The shards are there already.
+      if (isRefusal(outcome) && "journal" in plan.head) {
+        this.#complain(outcome.refused);
+        return this.#writeShards(next);
       }
-      const { object } = held;
-      const reply =
-        object === null
-          ? await this.#objects.create({ metadata: this.#metadataOf(held.name), spec })
-          : await this.#objects.replace({ ...object, spec });
-      if (reply.kind === "ok") {
-        held.object = reply.value;
-        plan.done.add(spec);
-        return "done";
-      }
-      if (reply.kind === "refused") return this.#refused(plan, held, reply.reason);
-      held.isUncertain = true;
-      if (reply.kind !== "unknown") continue;
-      if (spec === plan.root) plan.isInDoubt = true;
-      return "unknown";
     }
-    return "unknown";
+    if (outcome === "done") outcome = await this.#putRoot(plan.head, next);
+    if (outcome === "unknown") return outcome;
+    if (isRefusal(outcome)) this.#complain(outcome.refused);
+    else this.#isInCharge = outcome === "done";
+    if (outcome === "done") plan.adopt();
+    this.#pending = null;
+    return outcome;
   }
 
-  /**
-   * The same write may have been sent before, and land yet. Only once the root has another resource version can it not:
-   * then the commit is given up for good.
-   */
-  async #refused(plan: Plan, held: Held, reason: string): Promise<PutOutcome> {
-    this.#complain(reason);
-    if (held !== this.#root || !plan.isInDoubt) return { refused: reason };
-    const { object } = held;
-    if (object === null) return "unknown";
-    const { controllerEpoch, sequence } = plan.write.version;
-    const annotations = { ...object.metadata.annotations, [GIVEN_UP_ANNOTATION]: `${controllerEpoch}.${sequence}` };
-    const reply = await this.#objects.replace({ ...object, metadata: { ...object.metadata, annotations } });
-    held.isUncertain = reply.kind !== "ok";
-    if (reply.kind !== "ok") return "unknown";
-    held.object = reply.value;
-    return { refused: reason };
+  #putRoot(head: Head, by: Revision): Promise<PutOutcome> {
+    const root: RootData = { ...head, fence: { epoch: by.state.version.controllerEpoch, writer: by.writer } };
+    return this.#writer.putRoot(specOf("Root", writtenOf(by), JSON.stringify(root)));
   }
 
-  #metadataOf(name: string): ShardObject["metadata"] {
-    const owner = this.#options.owner?.() ?? null;
-    const { labels } = this.#options;
-    return owner === null ? { name, labels } : { name, labels, ownerReferences: [owner] };
+  /** It runs beside further commits. When a write fails, the next commit has it go on. */
+  #goOnWithCheckpoint(): void {
+    const { clock } = this.#ports;
+    if (this.#checkpointing !== null || clock.monotonic() < this.#checkpointNotBeforeMs) return;
+    const parts = this.#layout.checkpointParts();
+    if (parts === null) return;
+    const onOutcome = (outcome: PutOutcome): void => {
+      this.#checkpointing = null;
+      if (!isRefusal(outcome)) return;
+      this.#complain(outcome.refused);
+      this.#checkpointNotBeforeMs = clock.monotonic() + REFUSED_MS;
+    };
+    this.#checkpointing = this.#writer.putParts(parts, 1).then(onOutcome, this.#fail);
   }
 
-  /** What became of an object whose state is not known: our write landed, nothing happened, or somebody else wrote. */
-  async #look(plan: Plan, held: Held, spec: ShardSpec): Promise<PutOutcome | "unchanged"> {
-    const reply = await this.#objects.get(held.name);
-    if (reply.kind === "missing") {
-      if (held.object !== null) throw lost(held.name);
-      held.isUncertain = false;
-      return "unchanged";
+  async #dropCheckpoint(): Promise<void> {
+    this.#loaded?.layout.dropCheckpoint();
+    await this.#checkpointing;
+    this.#checkpointing = null;
+  }
+
+  /** Earlier releases do not read a journal, and `helm rollback` starts their pods before it stops this one. */
+  readonly #look = (): void => {
+    if (!this.#isInCharge || (this.#layout.isSmall && !this.#layout.hasJournal)) return;
+    void this.#askAboutOperators().then((areAlike) => (areAlike ? null : this.#emptyJournal()));
+  };
+
+  /** Whether there may be a journal. While the operator's pods cannot be seen, the store stays as it is. */
+  async #askAboutOperators(): Promise<boolean> {
+    const other = (await this.#options.whoIsOlder?.()) ?? null;
+    const areAlike = other === null || (!other.isSeen && this.#layout.hasJournal);
+    if (this.#areAllAlike && !areAlike) {
+      this.#ports.logger.warn("the metadata is written without a journal, which is slower", { reason: other.reason });
     }
-    if (reply.kind !== "ok") return "unknown";
-    const found = reply.value;
-    const isOurs = isSameSpec(found.spec, spec);
-    if (isOurs || (held.object !== null && isSameSpec(found.spec, held.object.spec))) {
-      held.object = found;
-      held.isUncertain = false;
-      return isOurs ? "done" : "unchanged";
-    }
-    return this.#lookAtForeign(plan, held, found);
+    this.#areAllAlike = areAlike;
+    return areAlike;
   }
 
-  /**
-   * Somebody else wrote it, or a commit of ours that was given up landed late. Of somebody else's only a claim goes on:
-   * over what a predecessor that is fenced off has left there.
-   */
-  #lookAtForeign(plan: Plan, held: Held, found: ShardObject): "conflict" | "unchanged" {
-    if (!this.#isGivenUp(plan, held, found)) {
-      if (held === this.#root) return "conflict";
-      const { version, writer } = plan.write;
-      const { controllerEpoch, writer: other } = found.spec;
-      const isLater = controllerEpoch > version.controllerEpoch;
-      const isAnothers = isLater || (controllerEpoch === version.controllerEpoch && other !== writer);
-      const isFenced = plan.announcement !== null;
-      if (isLater || (isAnothers && !isFenced)) return "conflict";
-      if (!isFenced) throw changedByHand(held.name);
-    }
-    held.object = found;
-    held.isUncertain = false;
-    return "unchanged";
+  /** The version stays the same. A commit whose outcome is unknown is left to the controller, which repeats it. */
+  #emptyJournal(): Promise<void> {
+    const emptying = this.#turn.pass(async () => {
+      const { newest, hasJournal } = this.#layout;
+      const pending = this.#pending;
+      if (!this.#isInCharge || !hasJournal || (pending !== null && pending.next !== newest)) return;
+      const outcome = await (pending === null ? this.#writeShards(newest) : this.#carryOut(pending));
+      if (outcome === "done") this.#ports.logger.info("the metadata's journal is emptied");
+    });
+    return emptying.catch(this.#fail);
   }
 
-  /** By this writer, ahead of what counts: a shard of a commit that was given up, or the root that announced it. */
-  #isGivenUp({ write }: Plan, held: Held, { metadata, spec }: ShardObject): boolean {
-    if (spec.writer !== write.writer || spec.controllerEpoch !== write.version.controllerEpoch) return false;
-    if (held !== this.#root) return isLaterMark([spec.controllerEpoch, spec.sequence], (held as Shard).mark);
-    const { version, committer } = decodeRoot(metadata.name, spec.data);
-    return isSameMark(version, markOf(this.#state.version)) && committer === this.#committer;
-  }
+  readonly #fail = (error: unknown): void => {
+    this.#failure ??= { error };
+  };
 
   #complain(reason: string): void {
-    if (this.#refusal !== reason) this.#logger.error("the API server refuses to store metadata", { reason });
+    if (this.#refusal !== reason) this.#ports.logger.error("the API server refuses to store metadata", { reason });
     this.#refusal = reason;
   }
 }
 
-async function inParallel<T>(items: readonly T[], run: (item: T) => Promise<PutOutcome>): Promise<PutOutcome[]> {
-  const outcomes: PutOutcome[] = [];
-  for (let start = 0; start < items.length; start += WRITES_MAX) {
-    outcomes.push(...(await Promise.all(items.slice(start, start + WRITES_MAX).map(run))));
-    if (outcomes.some((outcome) => outcome !== "done")) break;
-  }
-  return outcomes;
-}
-
 const TOO_MUCH =
   "the settings are too large to be kept beside the cluster's other metadata: make them shorter, or remove some";
-
-const unreachable = (reply: { kind: string; reason?: string }): TidemarkError =>
-  new TidemarkError("STORE_FAILED", `the metadata objects cannot be read now: ${reply.reason ?? reply.kind}`);
-
-const lost = (name: string): TidemarkError =>
-  new TidemarkError(
-    "STORE_LOST",
-    `MetadataShard ${name} is gone; restore it, or recover the metadata from the brokers`,
-  );
-
-const changedByHand = (name: string): TidemarkError =>
-  new TidemarkError(
-    "STORE_CORRUPT",
-    `MetadataShard ${name} was changed by somebody else than a controller; recover the metadata from the brokers`,
-  );

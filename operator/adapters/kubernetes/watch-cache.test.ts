@@ -34,11 +34,15 @@ class FakeServer implements WatchClient {
     if (this.goneNamespace !== "" && path.includes(`/namespaces/${this.goneNamespace}/`)) {
       return Promise.resolve({ status: 403, message: "forbidden", body: null });
     }
-    const items = this.objects.map(({ kind: _, apiVersion: __, ...rest }) => rest);
+    const query = new URLSearchParams(path.split("?")[1]);
+    const from = Number(query.get("continue"));
+    const end = from + Number(query.get("limit"));
+    const next = end < this.objects.length ? String(end) : "";
+    const items = this.objects.slice(from, end).map(({ kind: _, apiVersion: __, ...rest }) => rest);
     return Promise.resolve({
       status: 200,
       message: "",
-      body: { metadata: { resourceVersion: String(this.version) }, items },
+      body: { metadata: { resourceVersion: String(this.version), continue: next }, items },
     });
   }
 
@@ -83,6 +87,7 @@ async function cacheOf(namespaces: readonly string[] = []): Promise<WatchCache> 
       apiVersion: "v1",
       namespaces,
       labels: { app: "x" },
+      groupLabel: "of",
       onChange: ({ metadata }) => void changed.push(metadata.name),
     },
   );
@@ -93,12 +98,34 @@ async function cacheOf(namespaces: readonly string[] = []): Promise<WatchCache> 
 const names = (cache: WatchCache): string[] => cache.list().map(({ metadata }) => metadata.name);
 
 describe("a cache", () => {
+  test("reads a long list in pages, and keeps the objects that a second list has unchanged", async () => {
+    server.objects = Array.from({ length: 450 }, (_, number) => pod(`p${number}`, 1));
+    const cache = await cacheOf();
+    expect([cache.size, server.listed.length]).toEqual([450, 3]);
+    const [first] = cache.list();
+    cache.refresh();
+    await clock.advance(1);
+    expect([cache.list()[0] === first, server.listed.length, changed.length]).toEqual([true, 6, 450]);
+  });
+
+  test("finds objects by their label as they come, change it and go", async () => {
+    const cache = await cacheOf();
+    const say = (type: string, name: string, of: string): void =>
+      server.last.say(type, { metadata: { ...pod(name, 2).metadata, labels: { of } } });
+    for (const name of ["a", "b", "c"]) say("ADDED", name, "shop");
+    say("MODIFIED", "b", "bank");
+    say("DELETED", "c", "shop");
+    const group = (name: string, namespace = "apps") =>
+      cache.group({ namespace, name }).map((one) => one.metadata.name);
+    expect([group("shop"), group("bank"), group("shop", "other")]).toEqual([["a"], ["b"], []]);
+  });
+
   test("is synced once everything was read, and reads kind and version into what lists leave out", async () => {
     server.objects = [pod("a", 1)];
     const cache = await cacheOf();
     expect(cache.isSyncedIn("apps")).toBe(true);
     expect(cache.get({ namespace: "apps", name: "a" })).toEqual(pod("a", 1));
-    expect(server.listed[0]).toBe("/api/v1/pods?limit=500&labelSelector=app%3Dx");
+    expect(server.listed[0]).toBe("/api/v1/pods?limit=200&labelSelector=app%3Dx");
   });
 
   test("follows what its watch says", async () => {

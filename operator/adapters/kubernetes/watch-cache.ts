@@ -5,14 +5,16 @@ import {
   type Cache,
   type Kind,
   type KubernetesObject,
+  keyOfObject,
   type ObjectName,
   objectKey,
-  objectNameOf,
   type Unreadable,
   type WatchOptions,
 } from "../../ports/kubernetes.ts";
 import type { ApiAnswer, ApiStream } from "./api-client.ts";
+import { listPages } from "./list-pages.ts";
 import { collectionPath, selectorQuery } from "./paths.ts";
+import { SlimObjects } from "./slim-objects.ts";
 
 /** What a watch needs of the API client. */
 export interface WatchClient {
@@ -21,7 +23,6 @@ export interface WatchClient {
 }
 
 const LIST_TIMEOUT_MS = 30_000;
-const PAGE_SIZE = 500;
 /** The API server ends a watch after this; jitter keeps all of them from ending at once. */
 const WATCH_S_LEAST = 240;
 const WATCH_S_JITTER = 120;
@@ -41,19 +42,6 @@ interface Line {
 }
 
 const errorOf = ({ object }: Line): string => `the watch says ${object?.code ?? ""} ${object?.message ?? "an error"}`;
-
-interface ListBody {
-  readonly items?: readonly KubernetesObject[];
-  readonly metadata?: { readonly resourceVersion?: string; readonly continue?: string };
-}
-
-/** Nobody here reads who wrote which field, and it is half of many an object. */
-function slim(object: KubernetesObject, kind: Kind, apiVersion: string): KubernetesObject {
-  const { managedFields: _, ...metadata } = object.metadata as KubernetesObject["metadata"] & {
-    managedFields?: unknown;
-  };
-  return { ...object, apiVersion: object.apiVersion ?? apiVersion, kind: object.kind ?? kind, metadata };
-}
 
 /**
  * One kind in some namespaces, read once and then watched. A watch that ends, expires (410) or falls silent is opened
@@ -100,9 +88,16 @@ export class WatchCache implements Cache {
     return null;
   }
 
-  list(namespace?: string): readonly KubernetesObject[] {
-    const all = this.#parts.flatMap((part) => [...part.objects.values()]);
-    return namespace === undefined ? all : all.filter(({ metadata }) => metadata.namespace === namespace);
+  get size(): number {
+    return this.#parts.reduce((sum, part) => sum + part.objects.size, 0);
+  }
+
+  list(): readonly KubernetesObject[] {
+    return this.#parts.flatMap((part) => [...part.objects.values()]);
+  }
+
+  group(name: ObjectName): readonly KubernetesObject[] {
+    return this.#parts.flatMap((part) => [...(part.groups.get(objectKey(name))?.values() ?? [])]);
   }
 
   stop(): void {
@@ -113,6 +108,8 @@ export class WatchCache implements Cache {
 /** One kind in one namespace, or in all. */
 class WatchedPart {
   readonly objects = new Map<string, KubernetesObject>();
+  /** The same objects by namespace and `groupLabel`. No group is empty. */
+  readonly groups = new Map<string, Map<string, KubernetesObject>>();
   /** Null: all of them. */
   readonly namespace: string | null;
   isSynced = false;
@@ -121,6 +118,7 @@ class WatchedPart {
   readonly #ports: { clock: Clock; random: Random; logger: Logger; client: WatchClient };
   readonly #options: WatchOptions & { readonly apiVersion: string };
   readonly #path: string;
+  readonly #slim: SlimObjects;
   /** null: everything must be read anew. */
   #version: string | null = null;
   #heardMs: number;
@@ -141,6 +139,7 @@ class WatchedPart {
     this.#options = options;
     this.namespace = namespace;
     this.#path = collectionPath(options.kind, namespace);
+    this.#slim = new SlimObjects(options);
     this.#heardMs = ports.clock.monotonic();
   }
 
@@ -215,39 +214,30 @@ class WatchedPart {
     const { client } = this.#ports;
     const generation = this.#generation;
     const found = new Map<string, KubernetesObject>();
-    let version = "";
-    let next = "";
-    do {
-      const query = new URLSearchParams({ limit: String(PAGE_SIZE), ...selectorQuery(this.#options.labels) });
-      if (next !== "") query.set("continue", next);
-      const answer = await client.request({
-        method: "GET",
-        path: `${this.#path}?${query}`,
-        timeoutMs: LIST_TIMEOUT_MS,
-      });
-      if (answer.status !== 200) return `list: ${answer.status} ${answer.message}`;
-      const { items = [], metadata } = answer.body as ListBody;
-      for (const item of items) {
-        const object = slim(item, this.#options.kind, this.#options.apiVersion);
-        found.set(objectKey(objectNameOf(object)), object);
-      }
-      version = metadata?.resourceVersion ?? "";
-      next = metadata?.continue ?? "";
-    } while (next !== "");
+    const end = await listPages((path) => client.request({ method: "GET", path, timeoutMs: LIST_TIMEOUT_MS }), {
+      path: this.#path,
+      labels: this.#options.labels,
+      onItem: (item) => {
+        const key = keyOfObject(item);
+        const known = this.objects.get(key);
+        // An object that has not changed is not held twice while the list is read.
+        const isKnown = known !== undefined && known.metadata.resourceVersion === item.metadata.resourceVersion;
+        found.set(key, isKnown ? known : this.#slim.of(item));
+      },
+    });
+    if (typeof end !== "string") return `list: ${end.status} ${end.message}`;
     if (this.#isStopped || generation !== this.#generation) return null;
     this.#heard();
-    this.#version = version;
+    this.#version = end;
     this.#replace(found);
     return null;
   }
 
   #replace(found: ReadonlyMap<string, KubernetesObject>): void {
-    const changed = [...found].filter(
-      ([key, object]) => this.objects.get(key)?.metadata.resourceVersion !== object.metadata.resourceVersion,
-    );
+    const changed = [...found].filter(([key, object]) => this.objects.get(key) !== object);
     const gone = [...this.objects].filter(([key]) => !found.has(key));
-    for (const [key] of gone) this.objects.delete(key);
-    for (const [key, object] of changed) this.objects.set(key, object);
+    for (const [key] of gone) this.#set(key, null);
+    for (const [key, object] of changed) this.#set(key, object);
     this.isSynced = true;
     for (const [, object] of [...gone, ...changed]) this.#options.onChange(object);
   }
@@ -296,12 +286,28 @@ class WatchedPart {
     this.#heard();
     this.#version = object.metadata.resourceVersion ?? this.#version;
     if (type === "BOOKMARK") return true;
-    const slimmed = slim(object, this.#options.kind, this.#options.apiVersion);
-    const key = objectKey(objectNameOf(slimmed));
-    if (type === "DELETED") this.objects.delete(key);
-    else this.objects.set(key, slimmed);
+    const slimmed = this.#slim.of(object);
+    this.#set(keyOfObject(slimmed), type === "DELETED" ? null : slimmed);
     this.#options.onChange(slimmed);
     return true;
+  }
+
+  /** @param object  null: it is gone. */
+  #set(key: string, object: KubernetesObject | null): void {
+    const [before, after] = [this.#groupOf(this.objects.get(key) ?? null), this.#groupOf(object)];
+    if (before !== null && before !== after) {
+      this.groups.get(before)?.delete(key);
+      if (this.groups.get(before)?.size === 0) this.groups.delete(before);
+    }
+    if (object === null) return void this.objects.delete(key);
+    this.objects.set(key, object);
+    if (after !== null) this.groups.set(after, (this.groups.get(after) ?? new Map()).set(key, object));
+  }
+
+  #groupOf(object: KubernetesObject | null): string | null {
+    const { namespace = "", labels } = object?.metadata ?? {};
+    const name = labels?.[this.#options.groupLabel ?? ""];
+    return name === undefined ? null : objectKey({ namespace, name });
   }
 
   #heard(): void {

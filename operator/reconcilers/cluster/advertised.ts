@@ -1,5 +1,5 @@
 import { type AddressParts, filledAddress } from "#contract/address-template.ts";
-import type { ControllerStatus } from "../../../controller/status.ts";
+import type { ClusterOverview } from "../../ports/cluster-overview.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import { type Listener, listenersOf } from "../../specs/broker-json.ts";
 import type { AdvertisedAddress } from "../../specs/context.ts";
@@ -76,8 +76,8 @@ export function advertisedOf(
 }
 
 /** Brokers that registered under another address than their Services have by now. */
-export function astrayBrokers({ byListener }: Advertised, brokers: ControllerStatus["brokers"]): readonly number[] {
-  const isAstray = ({ id, endpoints }: ControllerStatus["brokers"][number]): boolean =>
+export function astrayBrokers({ byListener }: Advertised, brokers: ClusterOverview["brokers"]): readonly number[] {
+  const isAstray = ({ id, endpoints }: ClusterOverview["brokers"][number]): boolean =>
     [...byListener].some(([name, addresses]) => {
       const address = addresses.find(({ broker }) => broker === id);
       const told = endpoints.find(({ listener }) => listener === name);

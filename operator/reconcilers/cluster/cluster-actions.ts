@@ -173,10 +173,10 @@ export function replaceActions({ cluster }: ClusterObserved, replace: ReplacePla
 
 export function rollActions({ cluster }: ClusterObserved, roll: RollPlan): Action[] {
   if (roll.kind !== "replace") return [];
-  return roll.pods.map((pod) => ({
+  return roll.pods.map((pod, index) => ({
     kind: "delete",
     key: `replace ${pod.name}`,
     object: podIdentity(cluster, pod),
-    says: roll.message,
+    says: index === 0 ? roll.message : null,
   }));
 }

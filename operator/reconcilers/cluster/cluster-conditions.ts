@@ -1,46 +1,30 @@
 import type { DiskShortage } from "#contract/rows.ts";
-import type { ControllerStatus } from "../../../controller/status.ts";
+import {
+  type ClusterOverview,
+  NO_PARTITIONS,
+  nameThem,
+  type PartitionHealth as Health,
+} from "../../ports/cluster-overview.ts";
 import type { ClusterConditionType } from "../../resources/conditions.ts";
 import { listenersOf } from "../../specs/broker-json.ts";
 import { type ClusterResource, isPaused } from "../../specs/custom-resources.ts";
 import { RECOVER_ANNOTATION, REPLACE_ANNOTATION, selectorOf } from "../../specs/naming.ts";
 import { isExternal } from "../../specs/services.ts";
 import { conditionOf, conditionsOf, type Finding, type Findings, found } from "../conditions.ts";
-import {
-  isOffline,
-  isReassigning,
-  isUnderMinIsr,
-  isUnderReplicated,
-  namedPartitions,
-  nameThem,
-  targetFactor,
-} from "../partitions.ts";
-import { bytesLeft } from "../reassignment-requests.ts";
 import type { Status } from "../status-writer.ts";
 import { isStuck, summaryOf } from "../summary.ts";
 import { CONFIG_KEY, RESIZE_KEY } from "./actions.ts";
 import { bootstrapOf } from "./advertised.ts";
 import { type ClusterObserved, decidingStatus } from "./cluster-observed.ts";
 import type { ClusterFacts } from "./cluster-plan.ts";
+import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
 import { cannotStart } from "./pods.ts";
 import { recoveryRefusal } from "./recovery-wish.ts";
 import { certificatesOf, securedOf } from "./security-conditions.ts";
-import { replicasOf } from "./stateful-set-plan.ts";
+import { replicasOf, updateRevisionOf } from "./stateful-set-plan.ts";
 import { ownerUidOf, volumesOf } from "./storage-plan.ts";
 
-type Health = ReturnType<typeof healthOf>;
-
-function healthOf(status: ControllerStatus | null) {
-  const partitions = status === null ? [] : namedPartitions(status);
-  return {
-    partitions,
-    offline: partitions.filter(({ row }) => isOffline(row)),
-    underReplicated: partitions.filter(({ row }) => isUnderReplicated(row)),
-    underMinIsr: partitions.filter(({ row }) => isUnderMinIsr(row)),
-    reassigning: partitions.filter(({ row }) => isReassigning(row)),
-    minimumReplicas: Math.max(0, ...partitions.map(({ row }) => targetFactor(row))),
-  };
-}
+const healthOf = (status: ClusterOverview | null): Health => status?.partitions ?? NO_PARTITIONS;
 
 const wasTrue = (cluster: ClusterResource, type: ClusterConditionType): boolean =>
   conditionOf(cluster, type)?.status === "True";
@@ -70,7 +54,7 @@ function unready(observed: ClusterObserved): Finding | null {
     case "starting":
     // Another process has it by now: what is true of it, that one says, and nothing is written here.
     case "ended":
-      return found("Unknown", "Starting", "The cluster's controller is starting.");
+      return startingOf(observed.host);
     case "storeUnreachable":
       return found("Unknown", "StoreUnreachable", notTaken(status.reason));
     case "recovering":
@@ -85,7 +69,7 @@ function notTaken(reason: string | null): string {
   return `The API server does not take the cluster's metadata; nothing fails over.${says}`;
 }
 
-function lost({ problem, reason }: ControllerStatus, cluster: ClusterResource): Finding {
+function lost({ problem, reason }: ClusterOverview, cluster: ClusterResource): Finding {
   const name = problem?.kind === "rolledBack" ? "MetadataRolledBack" : "MetadataLost";
   const epoch = problem?.newestReported?.controllerEpoch;
   const says = problem?.reason ?? reason ?? "the cluster's metadata cannot be used";
@@ -105,12 +89,12 @@ function readyOf(observed: ClusterObserved, health: Health): Finding {
   if (bar !== null) return bar;
   const { cluster, pods } = observed;
   const status = observed.status!;
-  if (health.offline.length > 0) {
-    const waits = [...new Set(status.partitions.flatMap(({ waitingFor = [] }) => waitingFor))];
+  if (health.offline.count > 0) {
+    const waits = health.waitingFor;
     const whom = waits.length === 0 ? "" : ` Broker ${waits.join(", ")} must come back.`;
     return found("False", "PartitionsOffline", `No leader: ${nameThem(health.offline)}.${whom}`);
   }
-  if (health.underMinIsr.length > 0) {
+  if (health.underMinIsr.count > 0) {
     return found("False", "BelowMinIsr", `Below min.insync.replicas: ${nameThem(health.underMinIsr)}.`);
   }
   const registered = status.brokers.filter(({ isFenced }) => !isFenced).length;
@@ -189,10 +173,10 @@ function lackOf(observed: ClusterObserved, health: Health): Finding {
       `${REPLACE_ANNOTATION}="${first.id}@${first.storageId}".`;
     return found("True", "BrokerUnreachable", message);
   }
-  if (health.offline.length > 0) return found("True", "PartitionsOffline", `No leader: ${nameThem(health.offline)}.`);
+  if (health.offline.count > 0) return found("True", "PartitionsOffline", `No leader: ${nameThem(health.offline)}.`);
   const full = fullDisks(status);
   if (full !== null) return full;
-  if (health.underReplicated.length > 0) {
+  if (health.underReplicated.count > 0) {
     return found(
       "True",
       "UnderReplicated",
@@ -210,7 +194,7 @@ function lackOf(observed: ClusterObserved, health: Health): Finding {
 }
 
 /** Brokers whose disks hold producers back; null when there are none. */
-function fullDisks({ brokers }: ControllerStatus): Finding | null {
+function fullDisks({ brokers }: ClusterOverview): Finding | null {
   const named = (shortage: DiskShortage): string =>
     brokers.flatMap((one) => (one.diskShortage === shortage ? [one.id] : [])).join(", ");
   const [refused, slowed] = [named("refused"), named("slowed")];
@@ -243,6 +227,8 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
     const next = facts.served === observed.cluster ? "brokers start" : "listeners change";
     return found("False", "WaitingForCertificate", `A listener lacks its certificate; ${next} when it has one.`);
   }
+  // A StatefulSet gets a new generation by scaling too, which is no roll.
+  if (scale.finding !== null && updateRevisionOf(observed.statefulSet) === null) return scale.finding;
   if (roll.kind === "wait") return found(roll.reason === "Rolling" ? "True" : "False", roll.reason, roll.message);
   if (roll.kind === "replace") return found("True", "Rolling", roll.message);
   if (facts.hasOldTemplate) return found("True", "Rolling", "Brokers are about to be replaced, one by one.");
@@ -250,8 +236,8 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
   if (storage.finding.status === "False" && storage.finding.reason === "Resizing") {
     return found("True", "Resizing", storage.finding.message);
   }
-  if (health.reassigning.length > 0) {
-    return found("True", "Reassigning", `${health.reassigning.length} partitions are being moved.`);
+  if (health.reassigning > 0) {
+    return found("True", "Reassigning", `${health.reassigning} partitions are being moved.`);
   }
   if (!wasTrue(observed.cluster, "Ready") && observed.status?.condition !== "blocked") {
     return found("True", "Creating", `Brokers are starting.${podTrouble(observed)}`);
@@ -267,13 +253,12 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
   return found("False", "UpToDate", "Everything is as the Cluster asks.");
 }
 
-function replicatedOf(observed: ClusterObserved, { underReplicated, offline, partitions }: Health): Finding {
+function replicatedOf(observed: ClusterObserved, { notWhole, count }: Health): Finding {
   if (decidingStatus(observed) === null) {
     return found("Unknown", "NotDeciding", "The controller does not decide now; see Ready.");
   }
-  const short = [...new Set([...offline, ...underReplicated])];
-  if (short.length > 0) return found("False", "UnderReplicated", `Not in sync: ${nameThem(short)}.`);
-  return found("True", "InSync", `Every replica of ${partitions.length} partitions is in sync.`);
+  if (notWhole.count > 0) return found("False", "UnderReplicated", `Not in sync: ${nameThem(notWhole)}.`);
+  return found("True", "InSync", `Every replica of ${count} partitions is in sync.`);
 }
 
 function configOf(observed: ClusterObserved, facts: ClusterFacts): Finding {
@@ -306,8 +291,10 @@ export function clusterFindings(observed: ClusterObserved, facts: ClusterFacts):
     ConfigApplied: configOf(observed, facts),
     StorageResized: facts.storage.finding,
     RacksKnown: facts.rack.finding,
+    ReplicasSpread: facts.spread.finding,
     CertificatesValid: certificatesOf(observed.certificates, observed.nowMs),
     Secured: securedOf(facts.served),
+    OperatorMemorySufficient: operatorMemoryOf(observed.host),
     ReconciliationPaused: paused,
   };
   return { ...findings, ...summaryOf(findings.Ready, openOf(findings)) };
@@ -327,6 +314,8 @@ function openOf(findings: Readonly<Record<string, Finding>>): (Finding | null)[]
     unless("ConfigApplied", ({ status }) => status === "True"),
     unless("StorageResized", ({ status }) => status === "True"),
     unless("RacksKnown", ({ status }) => status === "True"),
+    // A Cluster may ask for fewer nodes than its topics have replicas.
+    unless("ReplicasSpread", ({ reason }) => reason !== "MovingApart"),
   ];
 }
 
@@ -346,12 +335,12 @@ export function clusterStatus(observed: ClusterObserved, facts: ClusterFacts, no
       ? keptCounts(cluster)
       : {
           clusterId: status.clusterId,
-          topics: status.topics.length,
-          partitions: health.partitions.length,
-          underReplicatedPartitions: health.underReplicated.length,
-          offlinePartitions: health.offline.length,
-          minimumReplicas: health.minimumReplicas,
-          ...progressOf(status, facts, health),
+          topics: status.topicCount,
+          partitions: health.count,
+          underReplicatedPartitions: health.underReplicated.count,
+          offlinePartitions: health.offline.count,
+          minimumReplicas: Math.max(0, ...health.factors),
+          ...progressOf(facts, health),
         };
   const internal = listeners.find((listener) => !isExternal(listener));
   const bootstrap = bootstraps.find(({ name }) => name === internal?.name) ?? bootstraps[0];
@@ -396,10 +385,10 @@ function kept({ status }: ClusterResource, names: readonly string[]): Record<str
   return Object.fromEntries(names.flatMap((name) => (status?.[name] === undefined ? [] : [[name, status[name]]])));
 }
 
-function progressOf(status: ControllerStatus, { scale }: ClusterFacts, health: Health): object {
-  const moving = health.reassigning.length;
+function progressOf({ scale }: ClusterFacts, health: Health): object {
+  const moving = health.reassigning;
   if (moving === 0 && scale.finding === null) return {};
-  const bytes = bytesLeft(status);
+  const bytes = health.bytesLeft;
   const message = scale.finding?.message ?? `${moving} partitions are being moved.`;
   return { progress: { moving, ...(bytes === null ? {} : { bytesLeft: bytes }), message } };
 }

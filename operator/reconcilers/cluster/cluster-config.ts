@@ -1,7 +1,7 @@
 import { canonicalBrokerConfig, validateStaticConfig } from "#contract/config-validation.ts";
 import { effectiveBrokerConfig, NO_BROKER_CONFIG } from "#contract/config-values.ts";
 import type { ConfigChange } from "#contract/control.ts";
-import type { ControllerStatus } from "../../../controller/status.ts";
+import type { ClusterOverview } from "../../ports/cluster-overview.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import { configTexts } from "../../resources/kafka-config.ts";
 import { dynamicConfig } from "../../specs/broker-json.ts";
@@ -11,11 +11,11 @@ import { ACCEPTED_CONFIG_ANNOTATION, DYNAMIC_CONFIG_ANNOTATION } from "../../spe
 type Config = Readonly<Record<string, string>>;
 
 /** What is set for all brokers while they run. */
-const sharedConfig = (status: ControllerStatus | null): Config =>
+const sharedConfig = (status: ClusterOverview | null): Config =>
   status?.brokerConfigs.find(({ broker }) => broker === "")?.config ?? {};
 
 /** Brokers without a certificate cannot register. */
-export const isPlaintextRefused = (status: ControllerStatus | null): boolean =>
+export const isPlaintextRefused = (status: ClusterOverview | null): boolean =>
   effectiveBrokerConfig({ ...NO_BROKER_CONFIG, cluster: sharedConfig(status) }).isPlaintextRefused;
 
 export interface AcceptedConfig {
@@ -62,7 +62,7 @@ export function acceptConfig(cluster: ClusterResource, configMap: KubernetesObje
 /** What is to change on running brokers, and which of their keys this Cluster has set by then. */
 export function planDynamicConfig(
   config: Config,
-  at: { configMap: KubernetesObject | null; status: ControllerStatus | null },
+  at: { configMap: KubernetesObject | null; status: ClusterOverview | null },
 ): { changes: readonly ConfigChange[]; ownedKeys: readonly string[] } {
   const wanted = canonicalBrokerConfig(dynamicConfig(config));
   const owned = annotation(at.configMap, DYNAMIC_CONFIG_ANNOTATION)

@@ -1,9 +1,10 @@
-import type { ControllerStatus } from "../../../controller/status.ts";
+import type { ClusterOverview } from "../../ports/cluster-overview.ts";
 import type { Kind, KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import type { SecurityLevel } from "../../resources/cluster-security.ts";
 import type { CertificatesObserved } from "./listener-certificates.ts";
 import type { Racks } from "./node-racks.ts";
+import type { HostObserved } from "./operator-conditions.ts";
 import type { BrokerPod } from "./pods.ts";
 import type { Claim } from "./storage-plan.ts";
 
@@ -52,7 +53,8 @@ export interface ClusterObserved {
   readonly claims: readonly Claim[];
   readonly racks: Racks;
   /** Null before there is a controller. */
-  readonly status: ControllerStatus | null;
+  readonly status: ClusterOverview | null;
+  readonly host: HostObserved;
   readonly memory: ClusterMemory;
   /** The Cluster, as namespace/name, that takes the operator's image before this one; null when none does. */
   readonly waitsFor: string | null;
@@ -61,5 +63,5 @@ export interface ClusterObserved {
 }
 
 /** The controller's word, while it may be relied upon. */
-export const decidingStatus = ({ status }: ClusterObserved): ControllerStatus | null =>
+export const decidingStatus = ({ status }: ClusterObserved): ClusterOverview | null =>
   status?.condition === "active" ? status : null;

@@ -1,13 +1,14 @@
 import { brokerId } from "#base/ids.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";
 import { type Kind, type KubernetesObject, type ObjectName, objectNameOf } from "../../ports/kubernetes.ts";
-import { type ClusterResource, clusterIn } from "../../specs/custom-resources.ts";
+import { type ClusterResource, clusterIn, partitionCountOf } from "../../specs/custom-resources.ts";
 import { namesOf } from "../../specs/naming.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import type { ClusterMemory, ClusterObserved, OperatorSettings } from "./cluster-observed.ts";
 import { type Brokers, waitsForTurn } from "./default-image.ts";
 import { NO_RACKS, type NodeRacks } from "./node-racks.ts";
+import type { HostObserved } from "./operator-conditions.ts";
 import { brokerPodOf } from "./pods.ts";
 import { claimOf } from "./storage-plan.ts";
 
@@ -75,7 +76,8 @@ export class ClusterObserver {
       unread: at.unread,
       claims: this.#caches.of("PersistentVolumeClaim", name).map(claimOf),
       racks: rackKey === undefined ? NO_RACKS : await this.#nodeRacks.of(rackKey, pods),
-      status: at.control?.status() ?? null,
+      status: (await at.control?.overview()) ?? null,
+      host: this.#hostOf(at.control),
       memory: at.memory,
       waitsFor: this.#waitsFor(cluster),
       nowMs: this.#ports.clock.now(),
@@ -90,9 +92,21 @@ export class ClusterObserver {
     };
   }
 
+  #clusters(): readonly ClusterResource[] {
+    return this.#caches.clusters.list().flatMap((one) => clusterIn(one) ?? []);
+  }
+
+  #hostOf(control: ClusterControl | null): HostObserved {
+    const breakdown = control?.breakdown ?? null;
+    if (!this.#ports.controls.isMemoryShort && breakdown?.kind !== "outOfMemory") return { breakdown, shortOf: null };
+    const { clusters, topics, users } = this.#caches;
+    const partitions = this.#clusters().reduce((sum, cluster) => sum + partitionCountOf(cluster), 0);
+    return { breakdown, shortOf: { clusters: clusters.size, partitions, topics: topics.size + users.size } };
+  }
+
   #waitsFor(cluster: ClusterResource): string | null {
     return waitsForTurn(cluster, {
-      clusters: this.#caches.clusters.list().flatMap((one) => clusterIn(one) ?? []),
+      clusters: () => this.#clusters(),
       brokerImage: this.#settings.brokerImage,
       brokersOf: (one) => this.#brokersOf(objectNameOf(one)),
     });

@@ -3,7 +3,6 @@ import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { endpointsOf } from "../../specs/listener-endpoints.ts";
 import { isEphemeral, storageSizeOf } from "../../specs/stateful-set.ts";
 import { conditionOf } from "../conditions.ts";
-import { isBrittle, missingReplicas, namedPartitions } from "../partitions.ts";
 import { type Action, apply, ask, RESIZE_KEY } from "./actions.ts";
 import { type Advertised, advertisedOf, astrayBrokers } from "./advertised.ts";
 import {
@@ -28,6 +27,7 @@ import { planReplace, type ReplacePlan } from "./replace-plan.ts";
 import { planRoll, type RollPlan } from "./roll-plan.ts";
 import { planScale, type ScalePlan } from "./scale-plan.ts";
 import { servedCluster } from "./served-listeners.ts";
+import { planSpread, type SpreadPlan, schedulableBrokers } from "./spread-plan.ts";
 import {
   claimTemplateOf,
   configHashOf,
@@ -68,6 +68,7 @@ export interface ClusterFacts {
   readonly storage: StoragePlan;
   readonly replace: ReplacePlan;
   readonly rack: RackPlan;
+  readonly spread: SpreadPlan;
   /** Settings of running brokers that are yet to be set. */
   readonly configChanges: number;
 }
@@ -92,12 +93,10 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     advertised: advertised.byListener,
   });
   const roll = rollOf(observed, advertised);
-  const rack = planRacks(cluster, observed.racks, status);
-  const isProven = observed.pods.some((pod) => pod.isReady && pod.revision === updateRevisionOf(statefulSet));
   const replace = replaceOf(observed);
   const storage = storageOf(observed, roll, failureOf(statefulSet, context) !== null);
   const wished = planStatefulSet(context, statefulSet, {
-    isProven,
+    isProven: observed.pods.some((pod) => pod.isReady && pod.revision === updateRevisionOf(statefulSet)),
     putBack: roll.kind === "putBack" ? roll.message : null,
     replaced: replace.kind === "note" ? replace.note : replacedOf(statefulSet),
   });
@@ -114,7 +113,8 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     scale,
     storage,
     replace,
-    rack,
+    rack: planRacks(observed),
+    spread: planSpread(cluster.spec, status),
     configChanges: dynamic.changes.length,
   };
   const outside = outsideServicesOf(new Set([cluster, served]), brokers);
@@ -131,7 +131,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     ...lastingActions(observed),
     ...storageActions(observed, storage),
     ...configActions(dynamic.changes),
-    ...(rack.request === null ? [] : [ask("racks", rack.request)]),
+    ...placementActions(facts),
     ...scaleActions(observed, scale),
     ...replaceActions(observed, replace),
     ...rollActions(observed, roll),
@@ -139,8 +139,15 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
   return { actions, facts };
 }
 
+/** Pods may change their nodes during a roll, so replicas are moved apart only while no broker restarts. */
+function placementActions({ rack, spread, roll }: ClusterFacts): Action[] {
+  if (rack.request !== null) return [ask("racks", rack.request)];
+  const isDue = spread.isRebalanceDue && roll.kind === "upToDate";
+  return isDue ? [{ kind: "move", key: "spread", request: { kind: "rebalance" } }] : [];
+}
+
 /** The listeners that are asked for, and those that brokers have until then. */
-function inForce({ cluster, statefulSet, services, configMap, certificates }: ClusterObserved, brokers: number) {
+function inForce({ cluster, statefulSet, services, configMap, certificates, pods }: ClusterObserved, brokers: number) {
   const hasCertificates = (one: ClusterResource): boolean =>
     endpointsOf(one).every(({ name }) => certificates.ready.has(name));
   const wanted = advertisedOf(cluster, services, brokers);
@@ -148,8 +155,8 @@ function inForce({ cluster, statefulSet, services, configMap, certificates }: Cl
   const isReady = isCertified && wanted.ready >= (replicasOf(statefulSet) ?? 0);
   const served = servedCluster(cluster, { configMap, isReady });
   const advertised = served === cluster ? wanted : advertisedOf(served, services, brokers);
-  /** So many brokers have all that they need for these listeners. */
-  const startable = hasCertificates(served) ? advertised.ready : 0;
+  /** So many brokers have all that they need for these listeners, and it is their turn to be scheduled. */
+  const startable = hasCertificates(served) ? Math.min(advertised.ready, schedulableBrokers(cluster.spec, pods)) : 0;
   return { wanted, served, advertised, isCertified, startable };
 }
 
@@ -170,7 +177,7 @@ const ROLLING: ReadonlySet<string> = new Set(["Rolling", "WaitingForISR", "Waiti
 function budgetOf(observed: ClusterObserved): 0 | 1 {
   const status = decidingStatus(observed);
   if (status !== null) {
-    const missing = new Set<number>(status.partitions.filter(isBrittle).flatMap(missingReplicas));
+    const missing = new Set<number>(status.urgentlyMissed);
     const isAwayAlone = missing.size === 1 && observed.pods.some((pod) => !pod.isReady && missing.has(pod.broker));
     return missing.size === 0 || isAwayAlone ? 1 : 0;
   }
@@ -194,6 +201,7 @@ function scaleOf(observed: ClusterObserved): ScalePlan {
   const { cluster, statefulSet, pods, memory } = observed;
   return planScale({
     wanted: cluster.spec.replicas,
+    brokersPerNode: cluster.spec.brokersPerNode ?? 1,
     present: replicasOf(statefulSet),
     pods: new Set(pods.map(({ broker }) => broker)),
     status: decidingStatus(observed),
@@ -215,11 +223,12 @@ function rollOf(observed: ClusterObserved, advertised: Advertised): RollPlan {
     pods,
     brokers: Array.from({ length: replicasOf(statefulSet) ?? 0 }, (_, broker) => broker),
     updateRevision: updateRevisionOf(statefulSet),
-    partitions: status === null ? null : namedPartitions(status),
+    status,
     alive: new Set(sessions.map(({ id }) => id as number)),
     leads: new Map((status?.brokers ?? []).map(({ id, leads }) => [id as number, leads])),
     hasPreviousTemplate: previousTemplateOf(statefulSet) !== null,
     astray: new Set(astrayBrokers(advertised, sessions).filter((broker) => ready.has(broker))),
+    restartsNodes: observed.cluster.spec.brokersPerNode !== undefined,
     wasRolling: ROLLING.has(progressReasonOf(observed.cluster) ?? ""),
     nowMs: observed.nowMs,
   });

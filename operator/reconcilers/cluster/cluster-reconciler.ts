@@ -1,9 +1,9 @@
-import { type ObjectName, objectKey, objectNameIn } from "../../ports/kubernetes.ts";
+import type { ClusterNews } from "../../ports/cluster-overview.ts";
+import { type ObjectName, objectKey, objectNameIn, objectNameOf } from "../../ports/kubernetes.ts";
 import { type ClusterResource, clusterIn } from "../../specs/custom-resources.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { NOTHING_LEFT, RETRY, type Reconciled } from "../work-queue.ts";
-import { ApplyMemory } from "./apply-memory.ts";
 import type { OperatorSettings } from "./cluster-observed.ts";
 import { NodeRacks } from "./node-racks.ts";
 import { ReconciledCluster } from "./reconciled-cluster.ts";
@@ -14,7 +14,7 @@ const FORBIDDEN_MS = 30_000;
 export interface ClusterReconcilerOptions {
   readonly settings: OperatorSettings;
   /** The controller of this cluster has committed something. */
-  readonly onCommitted: (cluster: ObjectName) => void;
+  readonly onNews: (cluster: ObjectName, news: ClusterNews) => void;
 }
 
 /** Reconciles all Clusters, and ends the controllers of those that were deleted. */
@@ -23,7 +23,6 @@ export class ClusterReconciler {
   readonly #caches: Caches;
   readonly #options: ClusterReconcilerOptions;
   readonly #clusters = new Map<string, ReconciledCluster>();
-  readonly #applied = new ApplyMemory();
   readonly #nodeRacks: NodeRacks;
 
   constructor(ports: ReconcilerPorts, caches: Caches, options: ClusterReconcilerOptions) {
@@ -42,6 +41,15 @@ export class ClusterReconciler {
     return this.#clusterOf(name, read).reconcile(read);
   }
 
+  /** Starts the controllers of all Clusters that have had one, and does nothing else. */
+  resumeControllers(): readonly Promise<unknown>[] {
+    return this.#caches.clusters.list().flatMap((read) => {
+      const cluster = clusterIn(read);
+      if (cluster?.status?.["clusterId"] === undefined || cluster.metadata.deletionTimestamp !== undefined) return [];
+      return this.#clusterOf(objectNameOf(cluster), cluster).startController(cluster);
+    });
+  }
+
   stop(): void {
     for (const cluster of this.#clusters.values()) cluster.close();
     this.#clusters.clear();
@@ -54,8 +62,7 @@ export class ClusterReconciler {
     const cluster = new ReconciledCluster(this.#ports, this.#caches, {
       uid,
       settings: this.#options.settings,
-      onCommitted: () => this.#options.onCommitted(name),
-      applied: this.#applied,
+      onNews: (news) => this.#options.onNews(name, news),
       nodeRacks: this.#nodeRacks,
     });
     this.#clusters.set(objectKey(name), cluster);

@@ -1,9 +1,10 @@
 import type { ClusterControl } from "../../ports/cluster-control.ts";
+import type { ClusterNews } from "../../ports/cluster-overview.ts";
 import { type KubernetesObject, type ObjectName, objectNameOf } from "../../ports/kubernetes.ts";
 import { staticConfig } from "../../specs/broker-json.ts";
-import { type ClusterResource, isPaused } from "../../specs/custom-resources.ts";
+import { type ClusterResource, isPaused, partitionCountOf } from "../../specs/custom-resources.ts";
 import { isSecurityLevel, type SecurityLevel } from "../../resources/cluster-security.ts";
-import { namesOf, ownerOf, SECURITY_ANNOTATION } from "../../specs/naming.ts";
+import { namesOf, ownerOf, RESTART_CONTROLLER_ANNOTATION, SECURITY_ANNOTATION } from "../../specs/naming.ts";
 import { secretOf } from "../../specs/policies.ts";
 import { chosenSecurityOf } from "../../specs/secured-cluster.ts";
 import { isDeletedWithCluster } from "../../specs/stateful-set.ts";
@@ -16,7 +17,7 @@ export interface ControlLinkOptions {
   /** What the API server refused, by what was asked. */
   readonly refusals: Map<string, string>;
   /** The cluster's controller has committed something. */
-  readonly onCommitted: () => void;
+  readonly onNews: (news: ClusterNews) => void;
   /** `spec.security` of new Clusters that do not say it. */
   readonly security: SecurityLevel;
 }
@@ -134,11 +135,13 @@ export class ControlLink {
       tokens: at.tokens,
       metadataOwner: isDeletedWithCluster(cluster) ? owner : null,
       isPaused: isPaused(cluster),
+      size: { partitions: partitionCountOf(cluster), brokers: cluster.spec.replicas },
+      restart: cluster.metadata.annotations?.[RESTART_CONTROLLER_ANNOTATION],
     });
     if (this.#control === control) return;
     this.#unsubscribe();
     this.#control = control;
-    this.#unsubscribe = control.subscribe(this.#options.onCommitted);
+    this.#unsubscribe = control.subscribe(this.#options.onNews);
   }
 }
 

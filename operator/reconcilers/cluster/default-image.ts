@@ -60,7 +60,8 @@ function hasFailed(statefulSet: KubernetesObject | null): boolean {
 export function waitsForTurn(
   cluster: ClusterResource,
   at: {
-    readonly clusters: readonly ClusterResource[];
+    /** Asked only of a Cluster that has yet to take the image. */
+    readonly clusters: () => readonly ClusterResource[];
     readonly brokersOf: (cluster: ClusterResource) => Brokers;
     readonly brokerImage: string;
   },
@@ -69,7 +70,8 @@ export function waitsForTurn(
     isByDefault(one) && !isPaused(one) && one.metadata.deletionTimestamp === undefined;
   const uptake = (one: ClusterResource): Uptake => uptakeOf(at.brokersOf(one), at.brokerImage);
   if (!inRow(cluster) || !["behind", "failed"].includes(uptake(cluster))) return null;
-  const row = at.clusters
+  const row = at
+    .clusters()
     .filter(inRow)
     .map((one) => ({ key: objectKey(objectNameOf(one)), uptake: uptake(one) }))
     .sort((a, b) => (a.key < b.key ? -1 : 1));

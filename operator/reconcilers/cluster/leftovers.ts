@@ -23,7 +23,7 @@ export async function leftoversOf(cluster: ClusterResource, kubernetes: Kubernet
   const { name, namespace = "", uid } = cluster.metadata;
   const left: KubernetesObject[] = [];
   for (const kind of LASTING) {
-    const found = await kubernetes.list(kind, { namespace, labels: { [CLUSTER_LABEL]: name } });
+    const found = await kubernetes.list(kind, { namespace, labels: { [CLUSTER_LABEL]: name }, isMetadataOnly: true });
     if (found.kind === "unreachable") return null;
     if (found.kind === "done") left.push(...found.value);
   }

@@ -36,9 +36,10 @@ export class NodeRacks {
   async of(topologyKey: string, pods: readonly BrokerPod[]): Promise<Racks> {
     const byBroker = new Map<number, string | null>();
     let failure: Failed | null = null;
-    for (const { broker, node } of pods) {
+    for (const { broker, node, labels: own } of pods) {
       if (node === "") continue;
-      const labels = await this.#labels(node);
+      // Kubernetes copies the zone and the region of a node to its pods (KEP-4742).
+      const labels = Object.hasOwn(own, topologyKey) ? own : await this.#labels(node);
       if (isFailed(labels)) failure = labels;
       else byBroker.set(broker, labels[topologyKey] ?? null);
     }

@@ -23,7 +23,9 @@ export interface BrokerPod {
   readonly restarts: number;
   /** Id of the container that was last seen to end: proof that this process is dead. */
   readonly ended: string | null;
+  /** "" until it is scheduled. */
   readonly node: string;
+  readonly labels: Readonly<Record<string, string>>;
   /** Addresses of its node and of itself; "" until it has them. */
   readonly hostIp: string;
   readonly podIp: string;
@@ -131,6 +133,7 @@ export function brokerPodOf(pod: KubernetesObject): BrokerPod | null {
     restarts: container?.restartCount ?? 0,
     ended: container?.state?.terminated?.containerID ?? container?.lastState?.terminated?.containerID ?? null,
     node: spec.nodeName ?? "",
+    labels: pod.metadata.labels ?? {},
     hostIp: status.hostIP ?? "",
     podIp: status.podIP ?? "",
     image: spec.containers?.find(({ name }) => name === "broker")?.image ?? null,

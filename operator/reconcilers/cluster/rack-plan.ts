@@ -1,7 +1,8 @@
 import type { AdminRequest, BrokerRack } from "#contract/control.ts";
-import type { ControllerStatus } from "../../../controller/status.ts";
+import type { BrokerSpread } from "../../ports/cluster-overview.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { conditionOf, type Finding, found } from "../conditions.ts";
+import { type ClusterObserved, decidingStatus } from "./cluster-observed.ts";
 import type { Racks } from "./node-racks.ts";
 
 export interface RackPlan {
@@ -14,13 +15,22 @@ export interface RackPlan {
 /** Reasons why some brokers' racks are unknown until a person acts. */
 const NEEDS_A_PERSON: ReadonlySet<string> = new Set(["NodesNotReadable", "NodesWithoutRack"]);
 
-/** Tells the controller which rack each broker is on; without spec.rack, that none is. */
-export function planRacks({ spec }: ClusterResource, racks: Racks, status: ControllerStatus | null): RackPlan {
-  const key = spec.rack?.topologyKey;
-  const brokers = status?.brokers ?? [];
-  const changes = brokers.flatMap(({ id, rack }): BrokerRack[] => {
-    const wanted = key === undefined ? null : racks.byBroker.get(id);
-    return wanted === undefined || wanted === rack ? [] : [{ broker: id, rack: wanted }];
+/**
+ * Tells the controller which rack each broker is on, and with spec.brokersPerNode which node. Without spec.rack a node
+ * counts as a rack, so that Kafka's tools keep replicas apart as well.
+ */
+export function planRacks(observed: ClusterObserved): RackPlan {
+  const { cluster, racks, pods } = observed;
+  const key = cluster.spec.rack?.topologyKey;
+  const nodes = new Map(pods.filter(({ node }) => node !== "").map(({ broker, node }) => [broker, node]));
+  const brokers = decidingStatus(observed)?.brokers ?? [];
+  const changes = brokers.flatMap((known): BrokerRack[] => {
+    // While a broker has no pod, or its node cannot be read, what the controller knows stays.
+    const node = cluster.spec.brokersPerNode === undefined ? undefined : (nodes.get(known.id) ?? known.node);
+    const seen = key === undefined ? (node ?? null) : racks.byBroker.get(known.id);
+    const rack = seen === undefined ? known.rack : seen;
+    if (rack === known.rack && node === known.node) return [];
+    return [{ broker: known.id, rack, ...(node === undefined ? {} : { node }) }];
   });
   const request = changes.length === 0 ? null : ({ kind: "setRacks", racks: changes } as const);
   if (key === undefined) return { request, finding: found("True", "NoRacks", "The Cluster has no spec.rack.") };
@@ -51,8 +61,7 @@ function findingOf(key: string, { byBroker, failure }: Racks, isPending: boolean
  * Whether a new topic should wait: replicas placed before racks are known would stay where they are. Not where only a
  * person can tell the racks: the cluster serves meanwhile.
  */
-export function awaitsRacks(cluster: ClusterResource, { brokers }: ControllerStatus): boolean {
-  const isUnknown = brokers.some(({ isFenced, rack }) => !isFenced && rack === null);
-  if (cluster.spec.rack === undefined || !isUnknown) return false;
+export function awaitsRacks(cluster: ClusterResource, { areRacksKnown }: BrokerSpread): boolean {
+  if (cluster.spec.rack === undefined || areRacksKnown) return false;
   return !NEEDS_A_PERSON.has(conditionOf(cluster, "RacksKnown")?.reason ?? "");
 }

@@ -1,5 +1,6 @@
 import { controllerEpoch } from "#base/ids.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";
+import type { ClusterNews } from "../../ports/cluster-overview.ts";
 import { type Kind, objectNameOf } from "../../ports/kubernetes.ts";
 import { type ClusterResource, isPaused } from "../../specs/custom-resources.ts";
 import { hasUsers } from "../../specs/admin-user.ts";
@@ -13,7 +14,7 @@ import { timestamp } from "../timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { ActionRunner } from "./action-runner.ts";
 import type { Action } from "./actions.ts";
-import type { ApplyMemory } from "./apply-memory.ts";
+import { ApplyMemory } from "./apply-memory.ts";
 import { AccountKeys } from "./account-keys.ts";
 import { ensureAdminUser } from "./admin-user.ts";
 import { ClusterCertificates } from "./certificates.ts";
@@ -27,7 +28,7 @@ import type { NodeRacks } from "./node-racks.ts";
 import { type CertificatesObserved, ListenerCertificates } from "./listener-certificates.ts";
 import { recoveryRefusal } from "./recovery-wish.ts";
 import { SecretWriter } from "./secret-writer.ts";
-import { replicasOf } from "./stateful-set-plan.ts";
+import { replicasOf, updateRevisionOf } from "./stateful-set-plan.ts";
 
 /** Something is under way that no watch tells of. */
 const WAITING_MS = 2000;
@@ -49,8 +50,7 @@ export interface ReconciledClusterOptions {
   readonly uid: string;
   readonly settings: OperatorSettings;
   /** The cluster's controller has committed something. */
-  readonly onCommitted: () => void;
-  readonly applied: ApplyMemory;
+  readonly onNews: (news: ClusterNews) => void;
   readonly nodeRacks: NodeRacks;
 }
 
@@ -79,19 +79,19 @@ export class ReconciledCluster {
   readonly #sinceMs: number;
 
   constructor(ports: ReconcilerPorts, caches: Caches, options: ReconciledClusterOptions) {
-    const { uid, settings, onCommitted, applied, nodeRacks } = options;
+    const { uid, settings, onNews, nodeRacks } = options;
     this.uid = uid;
     this.#ports = ports;
     this.#caches = caches;
     const { security } = settings;
-    this.#link = new ControlLink(ports, caches, { refusals: this.#refusals, onCommitted, security });
+    this.#link = new ControlLink(ports, caches, { refusals: this.#refusals, onNews, security });
     const writer = new SecretWriter(ports, caches, this.#refusals);
     this.#certificates = new ClusterCertificates(ports, caches, writer);
     this.#listenerCertificates = new ListenerCertificates(ports, caches, writer);
     this.#clientAuthority = new ClientAuthority(ports, caches, writer);
     this.#accountKeys = new AccountKeys(ports, caches, this.#refusals);
     this.#observer = new ClusterObserver(ports, caches, { nodeRacks, settings });
-    this.#runner = new ActionRunner(ports, caches, { applied, refusals: this.#refusals });
+    this.#runner = new ActionRunner(ports, caches, { applied: new ApplyMemory(), refusals: this.#refusals });
     this.#status = new StatusWriter(ports);
     this.#sinceMs = ports.clock.monotonic();
   }
@@ -99,6 +99,10 @@ export class ReconciledCluster {
   /** The controller goes on; its commits wake nobody here any more. */
   close(): void {
     this.#link.close();
+  }
+
+  async startController(cluster: ClusterResource): Promise<void> {
+    await this.#link.update(cluster);
   }
 
   async reconcile(read: ClusterResource): Promise<Reconciled> {
@@ -201,9 +205,9 @@ export class ReconciledCluster {
    * The controller that this operator has just started knows nothing yet. Until it does, the status that the operator
    * before wrote stays, so that conditions do not flap.
    */
-  #isTakingOver({ cluster, status }: ClusterObserved): boolean {
+  #isTakingOver({ cluster, status, host }: ClusterObserved): boolean {
     const hasStatus = !this.#status.hasWritten && cluster.status?.conditions !== undefined;
-    const isStarting = status === null || status.condition === "starting";
+    const isStarting = status === null || (status.condition === "starting" && host.breakdown === null);
     return hasStatus && isStarting && this.#ports.clock.monotonic() - this.#sinceMs < TAKEOVER_MS;
   }
 }
@@ -216,10 +220,12 @@ function possible(actions: readonly Action[], unread: ReadonlySet<Kind>): readon
 }
 
 /** Time until the next look, if no watch asks for one before. */
-function restOf({ unread, status, waitsFor, certificates }: ClusterObserved, { roll, scale }: ClusterFacts): number {
+function restOf(observed: ClusterObserved, { roll, scale }: ClusterFacts): number {
+  const { unread, status, waitsFor, certificates, statefulSet } = observed;
+  // The watch tells when Kubernetes has seen a template. While it does not, all Clusters would be looked at in vain.
+  const isRolling = roll.kind !== "upToDate" && updateRevisionOf(statefulSet) !== null;
   // The watch of a kind that can be read again stays silent as long as no object of that kind exists.
-  const isWaiting =
-    unread.size > 0 || roll.kind !== "upToDate" || scale.finding !== null || status?.condition !== "active";
+  const isWaiting = unread.size > 0 || isRolling || scale.finding !== null || status?.condition !== "active";
   if (isWaiting) return WAITING_MS;
   if (waitsFor !== null) return TURN_MS;
   return certificates.isForeign ? FOREIGN_MS : RESYNC_MS;

@@ -1,13 +1,12 @@
-import type { ControllerStatus } from "../../../controller/status.ts";
+import { type ClusterOverview, nameThem } from "../../ports/cluster-overview.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { namesOf, REPLACE_ANNOTATION } from "../../specs/naming.ts";
-import { isHostedBy, namedPartitions, nameThem } from "../partitions.ts";
 import type { BrokerPod } from "./pods.ts";
 import type { Claim } from "./storage-plan.ts";
 
 export interface ReplaceInput {
   readonly cluster: ClusterResource;
-  readonly status: ControllerStatus | null;
+  readonly status: ClusterOverview | null;
   readonly claims: readonly Claim[];
   readonly pods: readonly BrokerPod[];
   /** What was noted of the last replacement, on the StatefulSet. */
@@ -42,10 +41,8 @@ export function planReplace({ cluster, status, claims, pods, noted }: ReplaceInp
   // Done already, or meant for a disk that is gone.
   if (broker.storageId !== storageId) return { kind: "nothing" };
   if (!broker.isFenced) return refused(`broker ${digits} has a session, so its disk is there`);
-  const last = namedPartitions(status).filter(
-    ({ row }) => isHostedBy(row, broker.id) && ![...row.isr, ...row.elr].some((member) => member !== broker.id),
-  );
-  if (last.length > 0) return refused(`broker ${digits} may be the last with all records of ${nameThem(last)}`);
+  const last = broker.lastCopies;
+  if (last.count > 0) return refused(`broker ${digits} may be the last with all records of ${nameThem(last)}`);
   const claim = claims.find(({ name }) => name === namesOf(cluster.metadata.name).claim(broker.id)) ?? null;
   const pod = pods.find((one) => one.broker === broker.id) ?? null;
   const [notedWish, notedUid] = (noted ?? "").split(" ");

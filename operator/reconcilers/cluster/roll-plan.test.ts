@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
-import { brokerId } from "#base/ids.ts";
-import type { NamedPartition } from "../partitions.ts";
-import { partitionWith } from "../testing/fake-controls.ts";
+import { brokerId, partitionIndex } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { brokerWith, idOf, overviewWith, partitionWith, topicWith } from "../testing/fake-controls.ts";
 import type { BrokerPod } from "./pods.ts";
 import { planRoll, type RollInput } from "./roll-plan.ts";
 
@@ -24,6 +24,7 @@ const podWith = (broker: number, different: Partial<BrokerPod> = {}): BrokerPod 
   restarts: 0,
   ended: null,
   node: "n1",
+  labels: {},
   hostIp: "10.1.0.1",
   podIp: "10.0.0.1",
   image: "tidemark:1",
@@ -33,6 +34,23 @@ const podWith = (broker: number, different: Partial<BrokerPod> = {}): BrokerPod 
   hasBrokerLabel: true,
   ...different,
 });
+
+interface NamedPartition {
+  readonly name: string;
+  readonly row: PartitionRow;
+}
+
+function overviewOf(partitions: readonly NamedPartition[], pods: readonly BrokerPod[]) {
+  const rows = partitions.map(({ name, row }, index) => {
+    const [topic = "", number] = name.split("-");
+    return { ...row, topic, topicId: idOf(String(index + 1)), partition: partitionIndex(Number(number)) };
+  });
+  return overviewWith({
+    brokers: pods.map(({ broker, node }) => brokerWith(broker, { node })),
+    topics: rows.map(({ topic: name, topicId }) => topicWith({ name, topicId })),
+    partitions: rows,
+  });
+}
 
 const named = (
   name: string,
@@ -44,12 +62,16 @@ const named = (
 });
 const whole = named("orders-0", [0, 1, 2]);
 
-const roll = (different: Partial<RollInput> = {}) =>
+const roll = ({
+  pods = [0, 1, 2].map((broker) => podWith(broker)),
+  partitions = [whole],
+  ...different
+}: Partial<RollInput> & { partitions?: readonly NamedPartition[] | null } = {}) =>
   planRoll({
-    pods: [0, 1, 2].map((broker) => podWith(broker)),
+    pods,
     brokers: [0, 1, 2],
     updateRevision: NEW,
-    partitions: [whole],
+    status: partitions === null ? null : overviewOf(partitions, pods),
     alive: new Set([0, 1, 2]),
     leads: new Map([
       [0, 5],
@@ -58,6 +80,7 @@ const roll = (different: Partial<RollInput> = {}) =>
     ]),
     hasPreviousTemplate: true,
     astray: new Set(),
+    restartsNodes: false,
     wasRolling: false,
     nowMs: NOW_MS,
     ...different,
@@ -215,5 +238,29 @@ describe("a first broker that does not come back", () => {
   test("is waited for when another broker has come back with that template, or there is no other", () => {
     expect(roll(pods(podWith(0), broken, renewed(2))).kind).toBe("wait");
     expect(roll({ ...pods(podWith(0), broken, podWith(2)), hasPreviousTemplate: false }).kind).toBe("wait");
+  });
+});
+
+describe("a roll with several brokers on each node", () => {
+  const brokers = [0, 1, 2, 3, 4, 5];
+  const on = (...replicas: number[]) => named("orders-0", replicas, { replicas: replicas.map(brokerId) });
+  const next = (done: readonly number[], partitions: readonly NamedPartition[]) => {
+    const all = brokers.map((id) => (done.includes(id) ? renewed : podWith)(id, { node: `n${Math.floor(id / 2)}` }));
+    return replaced(roll({ pods: all, brokers, alive: new Set(brokers), partitions, restartsNodes: true }));
+  };
+
+  test("tries the template on one broker, then restarts a node's brokers together", () => {
+    const apart = [on(0, 2, 4), on(1, 3, 5)];
+    expect(next([], apart)).toEqual([5]);
+    expect(next([4, 5], apart)).toEqual([2, 3]);
+  });
+
+  test("restarts them one by one where a partition would fall below its min ISR", () => {
+    expect(next([4, 5], [on(0, 2, 3)])).toEqual([3]);
+    expect(next([4, 5], [on(0, 2, 3, 4)])).toEqual([2, 3]);
+  });
+
+  test("leaves a broker running whose partition lacks a replica", () => {
+    expect(next([4, 5], [named("orders-0", [1, 2])])).toEqual([3]);
   });
 });

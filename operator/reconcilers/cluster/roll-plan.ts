@@ -1,11 +1,10 @@
 import {
-  isHostedBy,
-  isUnderReplicated,
-  type NamedPartition,
+  type BrokerOverview,
+  type ClusterOverview,
+  NO_TALLY,
   nameThem,
-  settledReplicas,
-  targetFactor,
-} from "../partitions.ts";
+  type Tally,
+} from "../../ports/cluster-overview.ts";
 import { type BrokerPod, isHopeless } from "./pods.ts";
 
 export interface RollInput {
@@ -16,7 +15,7 @@ export interface RollInput {
   /** Of the StatefulSet, once it has seen its newest template; null before. */
   readonly updateRevision: string | null;
   /** Null while the controller does not decide: then nothing is known, and nobody is touched. */
-  readonly partitions: readonly NamedPartition[] | null;
+  readonly status: ClusterOverview | null;
   /** Brokers that have a session. */
   readonly alive: ReadonlySet<number>;
   /** Partitions led, by broker. */
@@ -25,6 +24,8 @@ export interface RollInput {
   readonly hasPreviousTemplate: boolean;
   /** Brokers that tell clients an address that is theirs no more: they read it at their start only. */
   readonly astray: ReadonlySet<number>;
+  /** The brokers of a node may restart together. */
+  readonly restartsNodes: boolean;
   /** It was rolling when it was last looked at, and is until everybody is back. */
   readonly wasRolling: boolean;
   /** Wall clock, for what Kubernetes says since when it is. */
@@ -53,9 +54,9 @@ const wait = (reason: "WaitingForISR" | "WaitingForBroker" | "Rolling", message:
 });
 
 /**
- * One broker at a time, and the next only when every partition it hosts, and every one that those before it host, is
- * whole. A pod is outdated when its revision is not the StatefulSet's newest. Level-based: nothing is remembered
- * between two calls.
+ * One broker or node at a time, and the next only when every partition it hosts, and every one that those before it
+ * host, is whole. A pod is outdated when its revision is not the StatefulSet's newest. Level-based: nothing is
+ * remembered between two calls.
  */
 export function planRoll(input: RollInput): RollPlan {
   const { updateRevision } = input;
@@ -79,9 +80,9 @@ export function planRoll(input: RollInput): RollPlan {
 /** Everybody has the newest template; a roll is over when the last of them is back in every ISR. */
 function planOfRest(input: RollInput, broken: BrokerPod | undefined): RollPlan {
   if (broken !== undefined) return wait("WaitingForBroker", says(broken));
-  const { pods, partitions } = input;
+  const { pods, status } = input;
   if (!input.wasRolling) return { kind: "upToDate" };
-  if (partitions === null) return wait("WaitingForISR", "The controller does not decide now.");
+  if (status === null) return wait("WaitingForISR", "The controller does not decide now.");
   const missing = missingBrokers(input);
   if (missing.length > 0) return wait("Rolling", `Broker ${missing.join(", ")} has no pod yet.`);
   const away = pods.find((pod) => !pod.isReady || !input.alive.has(pod.broker));
@@ -89,8 +90,8 @@ function planOfRest(input: RollInput, broken: BrokerPod | undefined): RollPlan {
     const isLost = input.nowMs - away.waitsSinceMs >= RETURN_MS_MAX;
     return wait(isLost ? "WaitingForBroker" : "Rolling", `Broker ${away.broker} is not ready yet.`);
   }
-  const held = partitions.filter(({ row }) => isUnderReplicated(row));
-  if (held.length > 0) return wait("Rolling", `Every broker is renewed; yet to be in sync: ${nameThem(held)}.`);
+  const held = status.partitions.underReplicated;
+  if (held.count > 0) return wait("Rolling", `Every broker is renewed; yet to be in sync: ${nameThem(held)}.`);
   return away === undefined ? { kind: "upToDate" } : wait("Rolling", `Broker ${away.broker} is not ready yet.`);
 }
 
@@ -111,7 +112,8 @@ function replaceDown(input: RollInput, outdated: readonly BrokerPod[]): RollPlan
     const message = `Replacing ${listed(idle)}, not ready on an old template.`;
     return { kind: "replace", pods: idle, message };
   }
-  const catchingUp = down.find((pod) => mayLeave(input, pod.broker) === null);
+  const { status } = input;
+  const catchingUp = down.find((pod) => status !== null && tallyOf(status, pod, "dependent").count === 0);
   if (catchingUp === undefined) return null;
   return {
     kind: "replace",
@@ -123,40 +125,32 @@ function replaceDown(input: RollInput, outdated: readonly BrokerPod[]): RollPlan
 const listed = (pods: readonly BrokerPod[]): string =>
   `broker${pods.length === 1 ? "" : "s"} ${pods.map(({ broker }) => broker).join(", ")}`;
 
-/** Why this broker may not leave now; null when no partition would fall below its min ISR through it. */
-function mayLeave({ partitions }: RollInput, broker: number): readonly NamedPartition[] | null {
-  if (partitions === null) return [];
-  const held = partitions.filter(({ row }) => {
-    const isIn = row.isr.some((member) => member === broker);
-    if (!isIn || row.isr.length - 1 >= row.minIsr) return false;
-    // With no more replicas than it needs, a partition never affords a loss: whole is the best that it will be.
-    return targetFactor(row) > row.minIsr || isUnderReplicated(row);
-  });
-  return held.length === 0 ? null : held;
-}
+const brokerOf = ({ brokers }: ClusterOverview, pod: BrokerPod): BrokerOverview | undefined =>
+  brokers.find(({ id }) => id === pod.broker);
+
+const tallyOf = (status: ClusterOverview, pod: BrokerPod, which: "underReplicated" | "behind" | "dependent"): Tally =>
+  brokerOf(status, pod)?.[which] ?? NO_TALLY;
 
 function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
-  if (input.partitions === null)
-    return wait("WaitingForISR", "The controller does not decide now; nobody is restarted.");
+  const { status } = input;
+  if (status === null) return wait("WaitingForISR", "The controller does not decide now; nobody is restarted.");
   const missing = missingBrokers(input);
   if (missing.length > 0) return wait("WaitingForBroker", `Broker ${missing.join(", ")} has no pod yet.`);
   const notReady = input.pods.find((pod) => !pod.isReady);
-  if (notReady !== undefined) return waitsForBroker(notReady, input.partitions);
+  if (notReady !== undefined) return waitsForBroker(notReady, status);
   const silent = input.pods.find((pod) => !input.alive.has(pod.broker));
   if (silent !== undefined)
     return wait("WaitingForBroker", `Broker ${silent.broker} has no session with the controller.`);
   const next = [...outdated].sort(
     (a, b) => (input.leads.get(a.broker) ?? 0) - (input.leads.get(b.broker) ?? 0) || b.broker - a.broker,
   )[0]!;
-  const renewed = input.pods.filter((pod) => !outdated.includes(pod)).map(({ broker }) => broker);
-  const held = input.partitions.filter(
-    ({ row }) => isUnderReplicated(row) && [next.broker, ...renewed].some((broker) => isHostedBy(row, broker)),
-  );
-  if (held.length > 0) {
+  const renewed = input.pods.filter((pod) => !outdated.includes(pod));
+  const held = [next, ...renewed].map((pod) => tallyOf(status, pod, "underReplicated")).find(({ count }) => count > 0);
+  if (held !== undefined) {
     return wait("WaitingForISR", `Broker ${next.broker} waits until these are in sync: ${nameThem(held)}.`);
   }
-  const short = mayLeave(input, next.broker);
-  if (short !== null) {
+  const short = tallyOf(status, next, "dependent");
+  if (short.count > 0) {
     return wait(
       "WaitingForISR",
       `Without broker ${next.broker} these were below min.insync.replicas: ${nameThem(short)}.`,
@@ -164,16 +158,29 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   }
   const why = next.revision === input.updateRevision ? ", whose address has changed" : "";
   const left = `${outdated.length} of ${input.pods.length} are left`;
-  return { kind: "replace", pods: [next], message: `Replacing broker ${next.broker}${why}; ${left}.` };
+  // The first broker tries the new template alone.
+  const mates = input.restartsNodes && renewed.length > 0 ? outdated.filter(({ node }) => node === next.node) : [];
+  const pods = together(next, mates, status);
+  return { kind: "replace", pods, message: `Replacing ${listed(pods)}${why}; ${left}.` };
 }
 
-function waitsForBroker(pod: BrokerPod, partitions: readonly NamedPartition[]): RollPlan {
+/** `first`, and those of its node's brokers that can be away with it while their partitions keep their min ISR. */
+function together(first: BrokerPod, mates: readonly BrokerPod[], status: ClusterOverview): BrokerPod[] {
+  const leaving = new Map([[first.broker, first]]);
+  // The limits are for the nodes that the controller knows, and it may not have heard of a pod's move yet.
+  const node = brokerOf(status, first)?.node;
+  for (const mate of mates.filter((one) => node !== undefined && brokerOf(status, one)?.node === node)) {
+    const isNeeded = status.stopLimits.some(
+      ({ brokers, spare }) => brokers.includes(mate.broker) && brokers.filter((id) => leaving.has(id)).length >= spare,
+    );
+    if (!isNeeded) leaving.set(mate.broker, mate);
+  }
+  return [...leaving.values()].sort((a, b) => a.broker - b.broker);
+}
+
+function waitsForBroker(pod: BrokerPod, status: ClusterOverview): RollPlan {
   if (pod.waitsFor !== null && !pod.isRunning) return wait("WaitingForBroker", says(pod));
-  const behind = partitions.filter(
-    ({ row }) =>
-      settledReplicas(row).some((replica) => replica === pod.broker) &&
-      !row.isr.some((member) => member === pod.broker),
-  );
-  if (behind.length === 0) return wait("WaitingForBroker", `Broker ${pod.broker} is not ready yet.`);
+  const behind = tallyOf(status, pod, "behind");
+  if (behind.count === 0) return wait("WaitingForBroker", `Broker ${pod.broker} is not ready yet.`);
   return wait("WaitingForISR", `Broker ${pod.broker} has yet to catch up with ${nameThem(behind)}.`);
 }

@@ -1,18 +1,18 @@
 import type { BrokerId } from "#base/ids.ts";
-import type { ControllerStatus } from "../../../controller/status.ts";
+import type { ClusterOverview } from "../../ports/cluster-overview.ts";
 import { type Finding, found } from "../conditions.ts";
-import { targetFactor } from "../partitions.ts";
-import { bytesLeft, heldBy, type MoveRequest } from "../reassignment-requests.ts";
+import { heldBy, type MoveRequest } from "../reassignment-requests.ts";
 
 export interface ScaleInput {
   /** Brokers that there are to be. */
   readonly wanted: number;
+  readonly brokersPerNode: number;
   /** Replicas of the StatefulSet; null when there is none yet. */
   readonly present: number | null;
   /** Brokers that have a pod. */
   readonly pods: ReadonlySet<number>;
   /** Null while the controller does not decide: nothing is known then, and nothing removed. */
-  readonly status: ControllerStatus | null;
+  readonly status: ClusterOverview | null;
   /** New brokers were being given their share when this was last looked at. */
   readonly wasLevelling: boolean;
   /** Partitions that levelling had left to do, as the controller said last; null when it has not been asked. */
@@ -47,17 +47,20 @@ export function planScale(input: ScaleInput): ScalePlan {
 }
 
 function planDown(
-  { wanted, present, pods }: ScaleInput,
-  { status, leaving, requests }: { status: ControllerStatus; leaving: readonly BrokerId[]; requests: MoveRequest[] },
+  { wanted, brokersPerNode, present, pods }: ScaleInput,
+  { status, leaving, requests }: { status: ClusterOverview; leaving: readonly BrokerId[]; requests: MoveRequest[] },
 ): ScalePlan {
   // A broker that holds data must run to be emptied, even if it has no pod now: a Cluster made anew may ask for fewer.
   const holders = leaving.filter((broker) => heldBy(status, broker) > 0);
   const from = Math.max(present ?? 0, wanted, ...holders.map((broker) => broker + 1));
-  const highest = Math.max(0, ...status.partitions.map(targetFactor));
-  if (highest > wanted) {
+  const highest = Math.max(0, ...status.partitions.factors);
+  // Replicas that have a node each keep one each.
+  const least = from >= highest * brokersPerNode ? highest * brokersPerNode : highest;
+  if (least > wanted) {
+    const left = least === highest ? `${wanted} brokers` : `${wanted / brokersPerNode} nodes`;
     const message =
-      `${wanted} brokers cannot hold topics of replication factor ${highest}. Lower it on those topics first, ` +
-      `or set spec.replicas to ${highest} or more.`;
+      `${left} cannot hold topics of replication factor ${highest}. Lower it on those topics first, ` +
+      `or set spec.replicas to ${least} or more.`;
     return {
       replicas: from,
       requests,
@@ -77,6 +80,8 @@ function planDown(
   let replicas = from;
   const isMarked = (id: number): boolean => status.brokers.every((broker) => broker.id !== id || broker.isDraining);
   while (replicas > wanted && heldBy(status, replicas - 1) === 0 && isMarked(replicas - 1)) replicas--;
+  // The brokers of a node leave together.
+  replicas = Math.min(from, Math.ceil(replicas / brokersPerNode) * brokersPerNode);
   const gone = leaving.filter(
     (id) =>
       id >= replicas &&
@@ -87,7 +92,7 @@ function planDown(
   );
   for (const broker of gone) requests.push({ kind: "removeBroker", broker });
   const partitions = busy.reduce((sum, one) => sum + one.partitions, 0);
-  const bytes = bytesLeft(status);
+  const bytes = status.partitions.bytesLeft;
   const message =
     busy.length === 0
       ? `Broker ${leaving.join(", ")} is empty and leaves.`
@@ -98,7 +103,7 @@ function planDown(
 
 function planLevelling(
   { wanted, present, wasLevelling, levellingLeft }: ScaleInput,
-  { status, requests }: { status: ControllerStatus; requests: MoveRequest[] },
+  { status, requests }: { status: ClusterOverview; requests: MoveRequest[] },
 ): ScalePlan {
   const base = { replicas: wanted, requests, emptied: [] };
   const registered = status.brokers.filter(({ id, isFenced }) => id < wanted && !isFenced);
@@ -107,13 +112,13 @@ function planLevelling(
     const message = `${registered.length} of ${wanted} brokers have registered.`;
     return { ...base, isLevelling: wasLevelling, finding: isGrowing ? found("True", "ScalingUp", message) : null };
   }
-  const replicas = status.partitions.reduce((sum, row) => sum + row.replicas.length, 0);
+  const replicas = status.brokers.reduce((sum, { assigned }) => sum + assigned, 0);
   const isEmpty = (id: number): boolean => heldBy(status, id) === 0;
   const newcomers = replicas < 2 * wanted ? [] : registered.filter(({ id }) => isEmpty(id));
   const isLevelling = newcomers.length > 0 || (wasLevelling && levellingLeft !== 0);
   if (!isLevelling) return { ...base, isLevelling: false, finding: null };
   requests.push({ kind: "rebalance" });
-  const bytes = bytesLeft(status);
+  const bytes = status.partitions.bytesLeft;
   const left = levellingLeft === null ? "" : `; ${levellingLeft} partitions are left`;
   const message = `New brokers receive their share${left}${bytes === null ? "" : `, ${bytes} bytes to copy`}.`;
   return { ...base, isLevelling, finding: found("True", "ScalingUp", message) };

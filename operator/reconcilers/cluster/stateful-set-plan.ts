@@ -1,4 +1,4 @@
-import type { ControllerStatus } from "../../../controller/status.ts";
+import type { ClusterOverview } from "../../ports/cluster-overview.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import type { SpecContext } from "../../specs/context.ts";
 import { hashOf } from "../../specs/hash.ts";
@@ -101,7 +101,7 @@ export const hasOldTemplate = (statefulSet: KubernetesObject | null, context: Sp
  */
 export function withCertificateOf(
   statefulSet: KubernetesObject | null,
-  status: ControllerStatus | null,
+  status: ClusterOverview | null,
   context: SpecContext,
 ): SpecContext {
   const isMounted = hasCertificateVolume(templateOf(statefulSet));

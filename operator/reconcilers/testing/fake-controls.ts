@@ -13,16 +13,21 @@ import { changeConfig } from "#contract/change-config.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import { changeOfUser, quotasOf, removalOfUser } from "#contract/managed-user.ts";
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
-import type { PartitionRow, TopicRow } from "#contract/rows.ts";
+import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { NO_SECURITY, type Security, type SecurityRows, withSecurityRows } from "#contract/security.ts";
-import type { BrokerStatus, ControllerStatus } from "../../../controller/status.ts";
+import type { BrokerStatus, ControllerCondition, ControllerStatus } from "../../../controller/status.ts";
+import type { ControllerView } from "../../../controller/view.ts";
+import { GatheredNews } from "../../inspection/gathered-news.ts";
+import { Inspector } from "../../inspection/inspector.ts";
 import type {
+  Breakdown,
   ClusterControl,
   ClusterControlOptions,
   ClusterControls,
   ClusterName,
   RecoverOutcome,
 } from "../../ports/cluster-control.ts";
+import type { ClusterNews, ClusterOverview, ClusterQuestions } from "../../ports/cluster-overview.ts";
 
 export const idOf = (digit: string) => topicId(digit.repeat(32));
 
@@ -86,6 +91,46 @@ export const statusWith = (different: Partial<ControllerStatus> = {}): Controlle
   ...different,
 });
 
+export function viewWith(
+  status: ControllerStatus,
+  { security = NO_SECURITY, quotas = NO_QUOTAS } = {},
+): ControllerView {
+  const { topics, partitions, deletions, reassignments, ...standing } = status;
+  return {
+    standing: () => standing,
+    topicCount: topics.length,
+    deletionCount: deletions.length,
+    topics: () => topics,
+    topic: (id) => topics.find((row) => row.topicId === id) ?? null,
+    topicNamed: (name) => topics.find((row) => row.name === name) ?? null,
+    partitionsOf: (id) => partitions.filter((row) => row.topicId === id),
+    defaultPartitionCount: () => 1,
+    waitsFor: (row) => partitions.find((one) => one === row)?.waitingFor ?? [],
+    reassignments: () => reassignments,
+    security,
+    quotas,
+  };
+}
+
+/** Of a cluster with the topic orders. */
+export const overviewWith = (different: Partial<ControllerStatus>): ClusterOverview =>
+  new Inspector(() => viewWith(statusWith({ topics: [topicWith()], ...different }))).overview();
+
+/** The rows that only one of the two has. */
+function rowsBetween(before: ControllerStatus, after: ControllerStatus): MetadataRows {
+  const changed = <Row>(a: readonly Row[], b: readonly Row[]): Row[] => [
+    ...a.filter((row) => !b.includes(row)),
+    ...b.filter((row) => !a.includes(row)),
+  ];
+  return {
+    brokers: changed(before.brokers, after.brokers),
+    topics: changed(before.topics, after.topics),
+    partitions: changed(before.partitions, after.partitions),
+    deletions: [],
+    brokerConfigs: [],
+  };
+}
+
 /** A cluster's controller that does as it is told, and remembers what that was. */
 export class FakeControl implements ClusterControl {
   readonly cluster: ClusterName;
@@ -98,7 +143,9 @@ export class FakeControl implements ClusterControl {
   #status: ControllerStatus = statusWith({ condition: "starting", brokers: [] });
   #security: Security = NO_SECURITY;
   #quotas: Quotas = NO_QUOTAS;
-  #listeners = new Set<() => void>();
+  breakdown: Breakdown | null = null;
+  readonly #inspector = new Inspector(() => this.#view());
+  #listeners = new Set<(news: ClusterNews) => void>();
   #nextId = 10;
 
   constructor(cluster: ClusterName, options: ClusterControlOptions) {
@@ -106,9 +153,30 @@ export class FakeControl implements ClusterControl {
     this.options = options;
   }
 
-  set(different: Partial<ControllerStatus>): void {
-    this.#status = { ...this.#status, ...different };
-    for (const listener of this.#listeners) listener();
+  set(different: Partial<ControllerStatus>, also: Partial<MetadataRows> = {}): void {
+    const before = this.#status;
+    this.#status = { ...before, ...different };
+    const rows = before.condition === this.condition ? { ...rowsBetween(before, this.#status), ...also } : null;
+    const news = new GatheredNews();
+    news.add(rows);
+    this.#inspector.onChange(rows);
+    for (const listener of this.#listeners) listener(news.toNews(this.#view()));
+  }
+
+  get condition(): ControllerCondition {
+    return this.#status.condition;
+  }
+
+  async overview(): Promise<ClusterOverview> {
+    return this.#inspector.overview();
+  }
+
+  async read<Name extends keyof ClusterQuestions>(question: Name, ...about: Parameters<ClusterQuestions[Name]>) {
+    return this.condition === "active" ? this.#inspector.answer(question, about) : null;
+  }
+
+  #view(): ControllerView {
+    return viewWith(this.#status, { security: this.#security, quotas: this.#quotas });
   }
 
   status(): ControllerStatus {
@@ -125,18 +193,15 @@ export class FakeControl implements ClusterControl {
 
   /** As a tool would, or the controller. */
   changeSecurity(rows: Partial<SecurityRows>): void {
-    this.#security = withSecurityRows(this.#security, { decoyKey: "decoys", users: [], acls: [], ...rows });
-    this.set({});
+    const security = { decoyKey: "decoys", users: [], acls: [], ...rows };
+    this.#security = withSecurityRows(this.#security, security);
+    this.set({}, { security });
   }
 
   admin(request: AdminRequest): Promise<AdminResponse> {
     this.requests.push(request);
     const answer = this.answers.get(request.kind);
     return Promise.resolve(answer ?? this.#decide(request));
-  }
-
-  moveLeadersAway(): Promise<number> {
-    return Promise.resolve(0);
   }
 
   suspect(broker: number): void {
@@ -148,7 +213,7 @@ export class FakeControl implements ClusterControl {
     return Promise.resolve({ kind: "recovered" });
   }
 
-  subscribe(listener: () => void): () => void {
+  subscribe(listener: (news: ClusterNews) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -221,10 +286,10 @@ export class FakeControl implements ClusterControl {
   }
 
   #setRacks(request: Extract<AdminRequest, { kind: "setRacks" }>): AdminResponse {
-    const racks = new Map(request.racks.map(({ broker, rack }) => [broker, rack]));
+    const racks = new Map(request.racks.map(({ broker, ...location }) => [broker, location]));
     const moved = (broker: BrokerStatus): BrokerStatus => {
-      const rack = racks.get(broker.id);
-      return rack === undefined ? broker : { ...broker, rack };
+      const { node: _, ...rest } = broker;
+      return racks.has(broker.id) ? { ...rest, ...racks.get(broker.id) } : broker;
     };
     this.set({ brokers: this.#status.brokers.map(moved) });
     return { kind: "setRacks", errorCode: 0, errorMessage: null };
@@ -267,6 +332,7 @@ export class FakeControl implements ClusterControl {
   }
 
   #configure({ kind, name, changes }: Extract<AdminRequest, { kind: "alterConfigs" }>["resources"][number]): void {
+    if (kind === "group") return;
     const change = (config: Readonly<Record<string, string>>) => {
       const outcome = changeConfig(config, changes, { kind, name });
       return outcome.kind === "changed" ? outcome.config : config;
@@ -285,6 +351,8 @@ export class FakeControl implements ClusterControl {
 
 export class FakeControls implements ClusterControls {
   readonly controls = new Map<string, FakeControl>();
+  isMemoryShort = false;
+  opened = (): Promise<void> => Promise.resolve();
 
   ensure(cluster: ClusterName, options: ClusterControlOptions): FakeControl {
     const key = `${cluster.namespace}/${cluster.name}`;

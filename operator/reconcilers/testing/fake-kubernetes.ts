@@ -117,8 +117,10 @@ export class FakeKubernetes implements Kubernetes {
   watch(options: WatchOptions): Cache {
     let isOn = true;
     this.#watchers.push({ ...options, isOn: () => isOn });
-    const { kind, labels } = options;
+    const { kind, labels, groupLabel = "" } = options;
     const isSeen = (object: KubernetesObject): boolean => hasLabels(object.metadata.labels, labels);
+    const list = (): KubernetesObject[] =>
+      this.all(kind).filter((one) => isSeen(one) && this.#unreadable(kind, one.metadata.namespace ?? "") === null);
     return {
       kind,
       isSyncedIn: (namespace) => this.#unreadable(kind, namespace) === null,
@@ -133,13 +135,12 @@ export class FakeKubernetes implements Kubernetes {
         const object = this.#unreadable(kind, namespace) === null ? this.see(kind, name, namespace) : null;
         return object === null || !isSeen(object) ? null : object;
       },
-      list: (namespace) =>
-        this.all(kind).filter(
-          (object) =>
-            isSeen(object) &&
-            this.#unreadable(kind, object.metadata.namespace ?? "") === null &&
-            (namespace ?? object.metadata.namespace) === object.metadata.namespace,
-        ),
+      get size() {
+        return list().length;
+      },
+      list,
+      group: ({ namespace, name }) =>
+        list().filter(({ metadata }) => metadata.namespace === namespace && metadata.labels?.[groupLabel] === name),
       stop: () => {
         isOn = false;
       },

@@ -58,7 +58,7 @@ export class World {
   /** Reconciles by queue and result. */
   readonly reconciles = new Map<string, number>();
   readonly caches: Caches;
-  readonly reconcilers: Reconcilers;
+  reconcilers: Reconcilers;
   /** Of the operator; its default image may change under it, as if another one came. */
   readonly version = "1.2.3";
   readonly settings = {
@@ -71,12 +71,15 @@ export class World {
   };
   /** What becomes of a new pod: ready, starting, or Kubernetes' word for why it does not run. */
   podFate: (pod: string, template: object) => string = () => "ready";
+  /** The node that a new pod is scheduled to; "" for none. */
+  nodeOf: (pod: string) => string = () => "n1";
   /** Whether load balancers get addresses. */
   hasBalancers = true;
   /** Random ids to come; after them it is always the same one. */
   readonly nextIds: string[] = [];
   /** Whether claims get volumes. */
   hasVolumes = true;
+  readonly #startReconcilers: () => Reconcilers;
   #pods = 0;
   #addresses = 0;
 
@@ -101,10 +104,19 @@ export class World {
       },
     };
     const random = { next: () => 0.5, id: () => this.nextIds.shift() ?? "f".repeat(32) };
-    this.reconcilers = startReconcilers(
-      { clock, kubernetes, controls, meter, random, issuer, logger: silent },
-      { caches: this.caches, namespaces, settings: this.settings },
-    );
+    this.#startReconcilers = () =>
+      startReconcilers(
+        { clock, kubernetes, controls, meter, random, issuer, logger: silent },
+        { caches: this.caches, namespaces, settings: this.settings },
+      );
+    this.reconcilers = this.#startReconcilers();
+  }
+
+  /** Another operator gets the Lease. */
+  async takeOver(): Promise<void> {
+    await this.reconcilers.stop();
+    this.controls.controls.clear();
+    this.reconcilers = this.#startReconcilers();
   }
 
   /** The controller of the cluster that most tests have. */
@@ -224,7 +236,7 @@ export class World {
       annotations: annotations ?? {},
     };
     const fate = this.podFate(name, template);
-    const spec = { nodeName: "n1", containers: template.spec.containers };
+    const spec = { nodeName: this.nodeOf(name), containers: template.spec.containers };
     this.kubernetes.put({ apiVersion: "v1", kind: "Pod", metadata, spec, status: this.#podStatus(name, fate) });
   }
 

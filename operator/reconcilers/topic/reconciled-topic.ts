@@ -10,7 +10,6 @@ import { isNews, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
 import { timestamp } from "../timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
-import type { ClusterIndexes } from "./cluster-index.ts";
 import { topicStatus } from "./topic-conditions.ts";
 import {
   planTopic,
@@ -21,12 +20,12 @@ import {
   topicNameOf,
 } from "./topic-plan.ts";
 
-const RESYNC_MS = 30_000;
+/** No commit tells how many bytes a reassignment has left. */
+const PROGRESS_MS = 30_000;
 const WAITING_MS = 2000;
 
 export interface TopicLinks {
   readonly caches: Caches;
-  readonly indexes: ClusterIndexes;
   readonly names: Claims<TopicResource>;
 }
 
@@ -37,8 +36,6 @@ export class ReconciledTopic {
   readonly #ports: ReconcilerPorts;
   readonly #links: TopicLinks;
   readonly #status: StatusWriter;
-  /** What the controller refused at the last look, by what was asked. */
-  readonly #refusals = new Map<string, string>();
 
   constructor(ports: ReconcilerPorts, links: TopicLinks, uid: string) {
     this.uid = uid;
@@ -48,31 +45,38 @@ export class ReconciledTopic {
   }
 
   async reconcile(read: TopicResource): Promise<Reconciled> {
-    const { caches, indexes, names } = this.#links;
     const topic = this.#status.latest(read);
-    const cluster = clusterNameOf(topic);
-    const observed: TopicObserved = {
-      topic,
-      rivals: names.rivalsOf(topic),
-      cluster: clusterIn(caches.clusters.get(cluster)),
-      status: indexes.narrowed(cluster, topicNameOf(topic)),
-      refusals: this.#refusals,
-    };
+    const before = await this.#observe(topic);
+    const isHeld = before.cluster !== null && isPaused(before.cluster);
+    const requests = isHeld ? [] : planTopic(before).requests;
+    const refusals = await this.#ask(requests, topic, clusterNameOf(topic));
+    // The status tells of what was just done, which spares the API server a second write.
+    const observed = requests.length === 0 ? before : { ...(await this.#observe(topic)), refusals };
     const plan = planTopic(observed);
-    const isHeld = observed.cluster !== null && isPaused(observed.cluster);
-    const hasFailed = isHeld ? false : await this.#ask(plan.requests, topic, cluster);
     const isWritten = await this.#writeStatus(observed, plan);
-    if (hasFailed || !isWritten) return RETRY;
-    const isWaiting = plan.bar !== null || plan.requests.length > 0;
-    return { requeueAfterMs: isWaiting ? WAITING_MS : RESYNC_MS, hasFailed: false };
+    if (refusals.size > 0 || !isWritten) return RETRY;
+    if (!isHeld && plan.requests.length > 0) return { requeueAfterMs: WAITING_MS, hasFailed: false };
+    return { requeueAfterMs: plan.partitions.reassigning > 0 ? PROGRESS_MS : null, hasFailed: false };
   }
 
-  /** @returns whether the controller refused anything. */
-  async #ask(requests: readonly TopicRequest[], topic: TopicResource, cluster: ObjectName): Promise<boolean> {
+  async #observe(topic: TopicResource): Promise<TopicObserved> {
+    const { caches, names } = this.#links;
+    const name = clusterNameOf(topic);
+    const status = (await this.#ports.controls.get(name)?.read("topic", topicNameOf(topic))) ?? null;
+    const cluster = clusterIn(caches.clusters.get(name));
+    return { topic, rivals: names.rivalsOf(topic), cluster, status, refusals: new Map() };
+  }
+
+  /** @returns what the controller refused, by what was asked. */
+  async #ask(
+    requests: readonly TopicRequest[],
+    topic: TopicResource,
+    cluster: ObjectName,
+  ): Promise<ReadonlyMap<string, string>> {
     const { controls, kubernetes, logger } = this.#ports;
     const control = controls.get(cluster);
-    this.#refusals.clear();
-    if (control === null) return false;
+    const refusals = new Map<string, string>();
+    if (control === null) return refusals;
     for (const one of requests) {
       const problem =
         one.kind === "move"
@@ -81,7 +85,7 @@ export class ReconciledTopic {
       const where = { cluster: objectKey(cluster), topic: topicNameOf(topic), what: one.key };
       if (problem !== null) {
         logger.warn("topic not changed", { ...where, why: problem });
-        this.#refusals.set(one.key, problem);
+        refusals.set(one.key, problem);
         continue;
       }
       // Moves are asked for at every look until they are done; the condition Reassigning tells of them.
@@ -89,8 +93,7 @@ export class ReconciledTopic {
       logger.info("topic changed", where);
       kubernetes.event(topic, { type: "Normal", ...EVENTS[one.key] });
     }
-    if (requests.length > 0) this.#links.indexes.drop(cluster);
-    return this.#refusals.size > 0;
+    return refusals;
   }
 
   /** @returns false when writing failed. */

@@ -1,19 +1,13 @@
+import { nameThem } from "../../ports/cluster-overview.ts";
 import type { TopicConditionType } from "../../resources/conditions.ts";
 import { isPaused } from "../../specs/custom-resources.ts";
 import { conditionsOf, type Finding, type Findings, found } from "../conditions.ts";
-import { isOffline, isReassigning, isUnderMinIsr, isUnderReplicated, targetFactor } from "../partitions.ts";
-import { bytesLeft } from "../reassignment-requests.ts";
 import type { Status } from "../status-writer.ts";
 import { summaryOf } from "../summary.ts";
 import { type TopicObserved, type TopicPlan, topicNameOf } from "./topic-plan.ts";
 
-const numbers = (rows: readonly { partition: number }[]): string => {
-  const named = rows.slice(0, 10).map(({ partition }) => partition);
-  return rows.length > named.length ? `${named.join(", ")} and ${rows.length - named.length} more` : named.join(", ");
-};
-
 function readyOf(observed: TopicObserved, plan: TopicPlan): Finding {
-  const { topic, refusals, status } = observed;
+  const { topic, refusals } = observed;
   const { bar, row, partitions, problems } = plan;
   if (bar !== null) {
     const isPassing = bar.reason === "ControllerNotReady" || bar.reason === "RacksPending";
@@ -26,20 +20,12 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): Finding {
     }
     return found("False", "Creating", "The topic is being made.");
   }
-  const offline = partitions.filter(isOffline);
-  if (offline.length > 0) {
-    const waits = [
-      ...new Set(
-        (status?.partitions ?? [])
-          .filter(({ topicId }) => topicId === row.topicId)
-          .flatMap(({ waitingFor = [] }) => waitingFor),
-      ),
-    ];
+  const { offline, waitingFor: waits, underMinIsr: below } = partitions;
+  if (offline.count > 0) {
     const whom = waits.length === 0 ? "" : ` Broker ${waits.join(", ")} must come back.`;
-    return found("False", "PartitionsOffline", `No leader: partition ${numbers(offline)}.${whom}`);
+    return found("False", "PartitionsOffline", `No leader: partition ${nameThem(offline)}.${whom}`);
   }
-  const below = partitions.filter(isUnderMinIsr);
-  if (below.length > 0) return found("False", "BelowMinIsr", `Below min ISR: partition ${numbers(below)}.`);
+  if (below.count > 0) return found("False", "BelowMinIsr", `Below min ISR: partition ${nameThem(below)}.`);
   if (problems.length > 0) {
     const message = `${problems.join("; ")}. Correct spec.config; everything else is in force.`;
     return found("False", "InvalidConfig", message);
@@ -56,11 +42,11 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): Finding {
 /** What was asked for and is not done; a lack of brokers explains why the controller refused to replicate. */
 function unfulfilled({ topic, refusals, status }: TopicObserved, { partitions }: TopicPlan): Finding | null {
   const { replicationFactor } = topic.spec;
-  const there = status?.brokers.length ?? 0;
+  const there = status?.brokers.count ?? 0;
   const isShort =
     replicationFactor !== undefined &&
     replicationFactor > there &&
-    partitions.some((one) => targetFactor(one) !== replicationFactor);
+    partitions.factors.some((one) => one !== replicationFactor);
   const refused = [...refusals].filter(([key]) => !isShort || key !== "replicate").map(([, message]) => message);
   const also = refused.length === 0 ? "" : `The controller refuses: ${refused.join("; ")}`;
   if (!isShort) return also === "" ? null : found("False", "ChangeRefused", also);
@@ -72,20 +58,20 @@ function unfulfilled({ topic, refusals, status }: TopicObserved, { partitions }:
 
 function replicatedOf({ bar, row, partitions }: TopicPlan): Finding {
   if (bar !== null || row === null) return found("Unknown", "NoTopic", "There is no topic yet; see Ready.");
-  const short = partitions.filter((one) => isOffline(one) || isUnderReplicated(one));
-  if (short.length > 0) return found("False", "UnderReplicated", `Not in sync: partition ${numbers(short)}.`);
+  const short = partitions.notWhole;
+  if (short.count > 0) return found("False", "UnderReplicated", `Not in sync: partition ${nameThem(short)}.`);
   return found("True", "InSync", "Every replica is in sync.");
 }
 
-function reassigningOf({ bar, row, partitions }: TopicPlan, bytes: number | null): Finding {
+function reassigningOf({ bar, row, partitions }: TopicPlan): Finding {
   if (bar !== null || row === null) return found("False", "NoTopic", "There is no topic yet; see Ready.");
-  const moving = partitions.filter(isReassigning);
-  if (moving.length === 0) return found("False", "Settled", "No partition is being moved.");
+  const { reassigning: moving, bytesLeft: bytes } = partitions;
+  if (moving === 0) return found("False", "Settled", "No partition is being moved.");
   const left = bytes === null ? "" : `, ${bytes} bytes to copy`;
-  return found("True", "Moving", `${moving.length} partitions are being moved${left}.`);
+  return found("True", "Moving", `${moving} partitions are being moved${left}.`);
 }
 
-/** What was asked of the controller just now shows in the next look at the topic; on a paused Cluster nobody asks. */
+/** What the controller has yet to be asked for; on a paused Cluster nobody asks. */
 function pendingOf({ cluster }: TopicObserved, { requests }: TopicPlan): Finding | null {
   if (requests.length === 0) return null;
   if (cluster === null || !isPaused(cluster)) return found("False", "Applying", "The topic is being changed.");
@@ -93,27 +79,26 @@ function pendingOf({ cluster }: TopicObserved, { requests }: TopicPlan): Finding
 }
 
 export function topicStatus(observed: TopicObserved, plan: TopicPlan, now: string): Status {
-  const { topic, status } = observed;
+  const { topic } = observed;
   const { row, partitions } = plan;
   const { generation = 0 } = topic.metadata;
-  const bytes = row === null || status === null ? null : bytesLeft(status, row.name);
-  const [ready, reassigning] = [readyOf(observed, plan), reassigningOf(plan, bytes)];
+  const [ready, reassigning] = [readyOf(observed, plan), reassigningOf(plan)];
   const findings: Findings<TopicConditionType> = {
     Ready: ready,
     FullyReplicated: replicatedOf(plan),
     Reassigning: reassigning,
     ...summaryOf(ready, [reassigning.status === "True" ? reassigning : null, pendingOf(observed, plan)]),
   };
-  const moving = partitions.filter(isReassigning).length;
+  const { reassigning: moving, bytesLeft: bytes } = partitions;
   const counts =
     row === null
       ? keptCounts(observed)
       : {
           topicId: row.topicId,
           partitions: row.partitionCount,
-          replicationFactor: Math.max(0, ...partitions.map(targetFactor)),
-          underReplicatedPartitions: partitions.filter(isUnderReplicated).length,
-          offlinePartitions: partitions.filter(isOffline).length,
+          replicationFactor: Math.max(0, ...partitions.factors),
+          underReplicatedPartitions: partitions.underReplicated.count,
+          offlinePartitions: partitions.offline.count,
           ...(moving === 0 ? {} : { reassigningPartitions: moving }),
           ...(bytes === null ? {} : { bytesLeft: bytes }),
         };

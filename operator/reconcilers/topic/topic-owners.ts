@@ -1,78 +1,85 @@
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
-import { type ObjectName, objectKey, objectNameIn } from "../../ports/kubernetes.ts";
+import type { ClusterControl } from "../../ports/cluster-control.ts";
+import { objectKey, objectNameIn } from "../../ports/kubernetes.ts";
 import { clusterIn, isPaused } from "../../specs/custom-resources.ts";
 import { problemOf } from "../admin-outcome.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
-import type { Reconciled } from "../work-queue.ts";
-import type { ClusterIndexes } from "./cluster-index.ts";
+import { NOTHING_LEFT, type Reconciled } from "../work-queue.ts";
 
-const RESYNC_MS = 30_000;
+/** A resource that the watch lacks, and whose absence is not proven, is asked for again after this. */
+const UNPROVEN_MS = 30_000;
+const ROWS_AT_ONCE = 200;
 
-export interface TopicOwnersOptions {
-  /** Namespaces that this operator serves; empty: all. Of others nothing can be said. */
-  readonly namespaces: readonly string[];
-}
+type Outcome = "done" | "unproven" | "later" | "failed";
 
 /** Deletes topics whose Topic resource is gone, if it asked for that, and keeps the others. */
 export class TopicOwners {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;
-  readonly #indexes: ClusterIndexes;
   readonly #absences: Absences;
+  /** By cluster: the topics whose resource may be gone. */
+  readonly #suspects = new Map<string, Set<string> | "all">();
 
-  constructor(ports: ReconcilerPorts, links: { caches: Caches; indexes: ClusterIndexes }, options: TopicOwnersOptions) {
+  /** @param links  `namespaces`: those that this operator serves; empty: all. Of others nothing can be said. */
+  constructor(ports: ReconcilerPorts, { caches, namespaces }: { caches: Caches; namespaces: readonly string[] }) {
     this.#ports = ports;
-    this.#caches = links.caches;
-    this.#indexes = links.indexes;
-    this.#absences = new Absences(ports, { kind: "Topic", namespaces: options.namespaces });
+    this.#caches = caches;
+    this.#absences = new Absences(ports, { kind: "Topic", namespaces });
   }
 
-  /** Looks at every topic of one cluster. */
+  /** Notes topics for the next look at their cluster. */
+  suspect(key: string, topics: readonly string[] | "all"): void {
+    const known = this.#suspects.get(key) ?? new Set<string>();
+    this.#suspects.set(key, topics === "all" ? topics : known);
+    if (topics !== "all" && known !== "all") for (const topic of topics) known.add(topic);
+  }
+
   async reconcile(key: string): Promise<Reconciled> {
     const name = objectNameIn(key);
     // Topics that could not be read yet are asked for one by one: too many at a start, and no proof.
     const areRead = this.#caches.clusters.isSyncedIn(name.namespace) && this.#caches.topics.isSyncedIn(name.namespace);
     if (!areRead) return { requeueAfterMs: CONFIRM_MS, hasFailed: false };
     const cluster = clusterIn(this.#caches.clusters.get(name));
-    if (cluster === null) return { requeueAfterMs: null, hasFailed: false };
-    const { topics } = this.#indexes.of(name);
-    let requeueAfterMs = RESYNC_MS;
-    if (isPaused(cluster)) return { requeueAfterMs, hasFailed: false };
-    let hasFailed = false;
-    for (const row of topics.values()) {
-      const { owner } = row;
-      if (owner === undefined || this.#isThere(owner)) {
-        this.#absences.forget(row.topicId);
-        continue;
+    const control = this.#ports.controls.get(name);
+    const suspects = this.#suspects.get(key) ?? [];
+    this.#suspects.delete(key);
+    // All topics are suspected anew when a Cluster goes on, and when its controller begins to decide.
+    if (cluster === null || control === null || isPaused(cluster)) return NOTHING_LEFT;
+    const names = suspects === "all" ? ((await control.read("ownedTopics")) ?? []) : [...suspects];
+    const outcomes = new Set<Outcome>();
+    for (let from = 0; from < names.length; from += ROWS_AT_ONCE) {
+      for (const row of (await control.read("topicRows", names.slice(from, from + ROWS_AT_ONCE))) ?? []) {
+        const outcome = await this.#look(control, row);
+        if (outcome !== "done") this.suspect(key, [row.name]);
+        outcomes.add(outcome);
       }
-      const outcome = await this.#look(name, row, owner);
-      if (outcome === "later") requeueAfterMs = CONFIRM_MS;
-      if (outcome === "failed") hasFailed = true;
     }
-    return { requeueAfterMs, hasFailed };
+    const requeueAfterMs = outcomes.has("later") ? CONFIRM_MS : outcomes.has("unproven") ? UNPROVEN_MS : null;
+    return { requeueAfterMs, hasFailed: outcomes.has("failed") };
   }
 
   #isThere({ namespace, name, uid }: TopicOwner): boolean {
     return this.#caches.topics.get({ namespace, name })?.metadata.uid === uid;
   }
 
-  async #look(cluster: ObjectName, row: TopicRow, owner: TopicOwner): Promise<"done" | "later" | "failed"> {
-    const { topicId } = row;
+  async #look(control: ClusterControl, row: TopicRow): Promise<Outcome> {
+    const { topicId, owner } = row;
+    if (owner === undefined || this.#isThere(owner)) {
+      this.#absences.forget(topicId);
+      return "done";
+    }
     const found = await this.#absences.look(topicId, owner);
-    if (found !== "gone") return found === "later" ? "later" : "done";
-    const control = this.#ports.controls.get(cluster);
-    if (control === null) return "failed";
+    if (found !== "gone") return found;
     const response = await control.admin(
       owner.deletionPolicy === "Delete"
         ? { kind: "deleteTopics", topics: [{ name: null, topicId }] }
         : { kind: "ownTopics", topics: [{ topicId, owner: null }] },
     );
-    this.#indexes.drop(cluster);
     const problem = problemOf(response);
     const { logger } = this.#ports;
-    const where = { cluster: objectKey(cluster), topic: row.name, resource: objectKey(owner) };
+    const where = { cluster: objectKey(control.cluster), topic: row.name, resource: objectKey(owner) };
     if (problem !== null) {
       logger.warn("a topic without its resource was left as it is", { ...where, why: problem });
       return "failed";

@@ -2,13 +2,13 @@ import { assert } from "#base/assert.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import type { AdminRequest, ConfigChange } from "#contract/control.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
-import type { PartitionRow, TopicOwner, TopicRow } from "#contract/rows.ts";
-import type { ControllerStatus } from "../../../controller/status.ts";
+import type { TopicOwner, TopicRow } from "#contract/rows.ts";
+import { NO_PARTITIONS, type PartitionHealth, type TopicOverview } from "../../ports/cluster-overview.ts";
 import { configTexts } from "../../resources/kafka-config.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
 import { awaitsRacks } from "../cluster/rack-plan.ts";
+import { awaitsNodes } from "../cluster/spread-plan.ts";
 import { type ReferenceBar, referenceBar } from "../cluster-reference.ts";
-import { targetFactor } from "../partitions.ts";
 import type { MoveRequest } from "../reassignment-requests.ts";
 
 export interface TopicObserved {
@@ -16,8 +16,8 @@ export interface TopicObserved {
   /** Every Topic that asks for the same name of the same Cluster, this one included. */
   readonly rivals: readonly TopicResource[];
   readonly cluster: ClusterResource | null;
-  /** Null while the cluster's controller does not decide. Only this topic and its partitions need be in it. */
-  readonly status: ControllerStatus | null;
+  /** Null while the cluster's controller does not decide. */
+  readonly status: TopicOverview | null;
   /** What the controller refused when it was asked last, by what was asked. */
   readonly refusals: ReadonlyMap<string, string>;
 }
@@ -42,7 +42,7 @@ export interface TopicPlan {
   readonly requests: readonly TopicRequest[];
   readonly bar: { readonly reason: Bar; readonly message: string } | null;
   readonly row: TopicRow | null;
-  readonly partitions: readonly PartitionRow[];
+  readonly partitions: PartitionHealth;
   /** Settings that are wrong, one line each. */
   readonly problems: readonly string[];
 }
@@ -61,13 +61,12 @@ export const ownerOfTopic = (topic: TopicResource): TopicOwner => ({
 export function planTopic(observed: TopicObserved): TopicPlan {
   const { topic, cluster, status } = observed;
   const name = topicNameOf(topic);
-  const row = status?.topics.find((one) => one.name === name) ?? null;
-  const partitions = row === null ? [] : (status?.partitions.filter(({ topicId }) => topicId === row.topicId) ?? []);
+  const { row = null, partitions = NO_PARTITIONS } = status ?? {};
   const barred = (reason: Bar, message: string, requests: readonly TopicRequest[] = []): TopicPlan => ({
     requests,
     bar: { reason, message },
     row: null,
-    partitions: [],
+    partitions: NO_PARTITIONS,
     problems: [],
   });
   const referred = referenceBar(topic, { rivals: observed.rivals, name, cluster });
@@ -77,8 +76,11 @@ export function planTopic(observed: TopicObserved): TopicPlan {
   if (status === null) return barred("ControllerNotReady", "The cluster's controller does not decide now.");
   const foreign = row === null ? null : foreignOwner(observed, row);
   if (foreign !== null) return barred(foreign.reason, foreign.message, foreign.requests);
-  if (row === null && awaitsRacks(cluster, status)) {
+  if (row === null && awaitsRacks(cluster, status.brokers)) {
     return barred("RacksPending", "The racks of the cluster's brokers are being looked up; the topic is made then.");
+  }
+  if (row === null && awaitsNodes(cluster.spec, status.brokers)) {
+    return barred("RacksPending", "Brokers on further nodes are starting; the topic is made once they are known.");
   }
   const { config, problems } = validConfig(topic);
   const requests = row === null ? creation(observed, config) : upkeep(observed, { row, partitions, config });
@@ -135,7 +137,7 @@ function creation({ topic }: TopicObserved, config: Record<string, string>): Top
 
 function upkeep(
   { topic }: TopicObserved,
-  present: { row: TopicRow; partitions: readonly PartitionRow[]; config: Record<string, string> },
+  present: { row: TopicRow; partitions: PartitionHealth; config: Record<string, string> },
 ): TopicRequest[] {
   const { row, partitions, config } = present;
   const { name, topicId } = row;
@@ -155,7 +157,7 @@ function upkeep(
     requests.push({ kind: "ask", key: "configure", request: { kind: "alterConfigs", resources, validateOnly: false } });
   }
   const factor = topic.spec.replicationFactor;
-  if (factor !== undefined && partitions.some((one) => targetFactor(one) !== factor)) {
+  if (factor !== undefined && partitions.factors.some((one) => one !== factor)) {
     const request: MoveRequest = { kind: "setReplicationFactor", topic: name, replicationFactor: factor };
     requests.push({ kind: "move", key: "replicate", request });
   }

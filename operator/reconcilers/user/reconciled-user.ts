@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
 import { bindingFiles, type ClientAccess } from "#contract/client-access.ts";
-import { changeOfUser, type ManagedUser, quotasOf } from "#contract/managed-user.ts";
-import { principalOf, type UserRow } from "#contract/users.ts";
+import { changeOfUser, type ManagedUser } from "#contract/managed-user.ts";
+import type { UserRow } from "#contract/users.ts";
 import { passwordChanges, saltFrom } from "#contract/verifier.ts";
 import { objectKey } from "../../ports/kubernetes.ts";
+import { aclsOf } from "../../resources/user-acls.ts";
 import { hasCertificate, hasPassword, hasSecret, OVERLAP_SECONDS, quotasIn } from "../../resources/user.ts";
 import { textIn } from "../../specs/user-secret.ts";
 import { clusterIn, isPaused, type UserResource } from "../../specs/custom-resources.ts";
@@ -18,7 +19,6 @@ import type { ReconcilerPorts } from "../ports.ts";
 import { isNews, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
 import { timestamp } from "../timestamp.ts";
-import type { ClusterIndexes } from "../topic/cluster-index.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { type UserOutcome, userStatus } from "./user-conditions.ts";
 import { isOfListener, kafkaNameOf, ownerOfUser, planUser, type UserObserved, type UserPlan } from "./user-plan.ts";
@@ -29,7 +29,6 @@ const WAITING_MS = 2000;
 
 export interface UserLinks {
   readonly caches: Caches;
-  readonly indexes: ClusterIndexes;
   readonly names: Claims<UserResource>;
 }
 
@@ -74,7 +73,7 @@ export class ReconciledUser {
   }
 
   async reconcile(read: UserResource): Promise<Reconciled> {
-    const observed = this.#observe(this.#status.latest(read));
+    const observed = await this.#observe(this.#status.latest(read));
     const plan = planUser(observed);
     const outcome =
       plan.bar === null ? await this.#putInForce(observed, plan) : await this.#whileBarred(observed, plan);
@@ -84,13 +83,18 @@ export class ReconciledUser {
     return { requeueAfterMs: isWaiting ? WAITING_MS : RESYNC_MS, hasFailed: false };
   }
 
-  #observe(user: UserResource): UserObserved {
-    const { caches, indexes, names } = this.#links;
+  async #observe(user: UserResource): Promise<UserObserved> {
+    const { caches, names } = this.#links;
     const name = clusterNameOf(user);
-    const cluster = clusterIn(caches.clusters.get(name));
-    const { status, users, quotas, aclsByPrincipal, topics } = indexes.of(name);
+    const control = this.#ports.controls.get(name);
     const kafkaName = kafkaNameOf(user);
-    const acls = aclsByPrincipal.get(principalOf(kafkaName)) ?? [];
+    const named = aclsOf(user.spec, kafkaName).flatMap((acl) => (acl.resourceType === "TOPIC" ? acl.resourceName : []));
+    const [held = null, rows = null] = await Promise.all([
+      control?.read("user", kafkaName),
+      control?.read("topicRows", [...new Set(named)]),
+    ]);
+    const topics = new Map(rows?.map((row) => [row.name, row]));
+    const cluster = clusterIn(caches.clusters.get(name));
     const { listener } = user.spec;
     const trust = caches.get("ConfigMap", { namespace: name.namespace, name: namesOf(name.name).trust });
     const { namespace } = user.metadata;
@@ -99,7 +103,7 @@ export class ReconciledUser {
       user,
       rivals: names.rivalsOf(user),
       cluster,
-      held: status === null ? null : { row: users.get(kafkaName), acls, quotas: quotasOf(quotas, kafkaName) },
+      held: rows === null ? null : held,
       isOwnTopic: (topic) => {
         const row = topics.get(topic);
         return row?.owner?.namespace === namespace && row?.madeIn === namespace;
@@ -156,7 +160,6 @@ export class ReconciledUser {
     if (bar.reason !== "NamespaceNotAllowed") return outcomeOf(null, { isBound: false });
     const name = kafkaNameOf(user);
     const problem = problemOf(await control.admin({ kind: "removeManagedUser", name, uid: this.uid }));
-    this.#links.indexes.drop(clusterNameOf(user));
     const where = { cluster: objectKey(clusterNameOf(user)), user: name };
     if (problem === null) this.#ports.logger.info("user deleted: its namespace is not allowed any more", where);
     else this.#ports.logger.warn("a user of a namespace that is not allowed was left", { ...where, why: problem });
@@ -206,7 +209,6 @@ export class ReconciledUser {
     const control = controls.get(cluster);
     if (held === null || control === null || changeOfUser(held, wanted, nowMs) === null) return null;
     const response = await control.admin({ kind: "manageUser", user: wanted, nowMs });
-    this.#links.indexes.drop(cluster);
     const problem = problemOf(response);
     const where = { cluster: objectKey(cluster), user: wanted.name };
     if (problem !== null) {

@@ -1,12 +1,10 @@
 import type { ResourceOwner } from "#contract/resource-owner.ts";
-import type { UserRow } from "#contract/users.ts";
 import { type ObjectName, objectKey, objectNameIn } from "../../ports/kubernetes.ts";
 import { clusterIn, isPaused } from "../../specs/custom-resources.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
-import type { ClusterIndexes } from "../topic/cluster-index.ts";
 import type { Reconciled } from "../work-queue.ts";
 
 const RESYNC_MS = 30_000;
@@ -15,17 +13,12 @@ const RESYNC_MS = 30_000;
 export class UserOwners {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;
-  readonly #indexes: ClusterIndexes;
   readonly #absences: Absences;
 
   /** @param links  `namespaces`: those that this operator serves; empty: all. */
-  constructor(
-    ports: ReconcilerPorts,
-    links: { caches: Caches; indexes: ClusterIndexes; namespaces: readonly string[] },
-  ) {
+  constructor(ports: ReconcilerPorts, links: { caches: Caches; namespaces: readonly string[] }) {
     this.#ports = ports;
     this.#caches = links.caches;
-    this.#indexes = links.indexes;
     this.#absences = new Absences(ports, { kind: "User", namespaces: links.namespaces });
   }
 
@@ -40,13 +33,13 @@ export class UserOwners {
     let requeueAfterMs = RESYNC_MS;
     if (isPaused(cluster)) return { requeueAfterMs, hasFailed: false };
     let hasFailed = false;
-    for (const row of this.#indexes.of(name).users.values()) {
+    for (const row of (await this.#ports.controls.get(name)?.read("ownedUsers")) ?? []) {
       const { owner } = row;
-      if (owner === undefined || owner.deletionPolicy === "Retain" || this.#isThere(owner)) {
+      if (owner.deletionPolicy === "Retain" || this.#isThere(owner)) {
         this.#absences.forget(`${key} ${row.name}`);
         continue;
       }
-      const outcome = await this.#look(name, row, owner);
+      const outcome = await this.#look(name, row.name, owner);
       if (outcome === "later") requeueAfterMs = CONFIRM_MS;
       if (outcome === "failed") hasFailed = true;
     }
@@ -57,14 +50,13 @@ export class UserOwners {
     return this.#caches.users.get({ namespace, name })?.metadata.uid === uid;
   }
 
-  async #look(cluster: ObjectName, { name }: UserRow, owner: ResourceOwner): Promise<"done" | "later" | "failed"> {
+  async #look(cluster: ObjectName, name: string, owner: ResourceOwner): Promise<"done" | "later" | "failed"> {
     // The name of a user of another cluster may be the same.
     const found = await this.#absences.look(`${objectKey(cluster)} ${name}`, owner);
     if (found !== "gone") return found === "later" ? "later" : "done";
     const control = this.#ports.controls.get(cluster);
     if (control === null) return "failed";
     const problem = problemOf(await control.admin({ kind: "removeManagedUser", name, uid: owner.uid }));
-    this.#indexes.drop(cluster);
     const where = { cluster: objectKey(cluster), user: name, resource: objectKey(owner) };
     if (problem !== null) {
       this.#ports.logger.warn("a user without its resource was left as it is", { ...where, why: problem });

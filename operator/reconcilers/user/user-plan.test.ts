@@ -68,6 +68,19 @@ describe("roles", () => {
     expect(plan.acls.every(({ principal }) => principal === "User:billing")).toBe(true);
   });
 
+  test("of a producer include transactional ids that begin with its name, unless it names some", () => {
+    const idsOf = (transactionalIds?: string[]): string[] => {
+      const access = [{ topics: ["a"], roles: ["Producer" as const], ...(transactionalIds && { transactionalIds }) }];
+      return rightsOf(planUser(observe(userWith({ access })))).granted.filter((text) => text.includes("transactional"));
+    };
+    expect([idsOf(), idsOf(["t"])]).toEqual([
+      ["Allow WRITE on transactional id billing*"],
+      ["Allow WRITE on transactional id t"],
+    ]);
+    const consumer = userWith({ access: [{ topics: ["a"], roles: ["Consumer"] }] });
+    expect(rightsOf(planUser(observe(consumer))).granted).toEqual(["Allow READ on topic a"]);
+  });
+
   test("of a thousand rights and more are refused", () => {
     const names = Array.from({ length: 32 }, (_, index) => `t${index}`);
     const access = Array.from({ length: 32 }, (_, index) => ({

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterEach, expect, jest, test } from "@jest/globals";
+import { nodeClock } from "#adapters/node-clock.ts";
 import { silent } from "#base/logging.ts";
 import { Site } from "../../../cli/up/testing/site.ts";
 import { stateOf } from "../../../controller/machine/state.ts";
@@ -44,7 +45,7 @@ test("MetadataShards with users, ACLs and quotas are read whole", async () => {
   for (const object of stored.shards) api.put(object);
   const options = { cluster: "log", labels: { "tidemark.dev/cluster": "log" } };
   const { state, version } = await new ShardStore(
-    { objects: new FakeShardObjects(api), logger: silent },
+    { objects: new FakeShardObjects(api), clock: nodeClock, logger: silent },
     options,
   ).load();
   const { security, quotas } = stateOf(state, version, {});

@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
+import { nodeClock } from "#adapters/node-clock.ts";
 import { openFolder } from "#adapters/node-disk.ts";
 import { silent } from "#base/logging.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
@@ -34,7 +35,7 @@ async function start(): Promise<Run> {
 
 async function stateInFolder(): Promise<State> {
   const folder = await openFolder(path.join(site.folder, "controller"));
-  const store = new FileStore({ disk: folder.disk, logger: silent }, {});
+  const store = new FileStore({ disk: folder.disk, clock: nodeClock, logger: silent }, {});
   const { state, version } = await store.load();
   await store.close();
   await folder.release();
@@ -45,7 +46,7 @@ async function stateInFolder(): Promise<State> {
 async function shardsOf(state: State): Promise<readonly unknown[]> {
   const api = new FakeApi();
   const options = { cluster: "log", labels: { "tidemark.dev/cluster": "log" } };
-  const store = new ShardStore({ objects: new FakeShardObjects(api), logger: silent }, options);
+  const store = new ShardStore({ objects: new FakeShardObjects(api), clock: nodeClock, logger: silent }, options);
   await store.load();
   const { security, quotas } = storedOf(state);
   if (security === undefined || quotas === undefined) throw new Error("there are no users or no quotas");

@@ -13,7 +13,8 @@ import { ShardStore } from "../../../operator/adapters/kubernetes/shard-store.ts
 import { FakeApi, FakeShardObjects } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { freePorts } from "#adapters/free-port.ts";
 import { until } from "../../../cli/up/testing/site.ts";
-import { ControllerHost } from "../../../operator/controller-host.ts";
+import type { ControllerHost } from "../../../operator/hosting/controller-host.ts";
+import { hostInOneThread, storesWith } from "../../../operator/hosting/testing/host.ts";
 import { stateOf } from "../../../controller/machine/state.ts";
 import type { ClusterControl } from "../../../operator/ports/cluster-control.ts";
 import { orderedState, type StoredShards } from "./shards.ts";
@@ -34,21 +35,19 @@ const api = new FakeApi();
 
 const storeOf = (): ShardStore => {
   const labels = { "tidemark.dev/cluster": CLUSTER.name };
-  return new ShardStore({ objects: new FakeShardObjects(api), logger: silent }, { cluster: CLUSTER.name, labels });
+  return new ShardStore(
+    { objects: new FakeShardObjects(api), clock: nodeClock, logger: silent },
+    { cluster: CLUSTER.name, labels },
+  );
 };
 
 /** Composed as an operator process composes it. */
 async function startController(): Promise<{ host: ControllerHost; control: ClusterControl; port: number }> {
   const [port = 0] = await freePorts(HOST, 1);
-  const ports = { clock: nodeClock, random: nodeRandom, logger: silent, storeOf };
-  const host = new ControllerHost(
-    {
-      ...ports,
-      setOwner: async () => true,
-      networkOf: (_, { tokens }) => httpNetwork(tokens),
-      areAllOperatorsNew: async () => false,
-    },
-    { address: { host: HOST, port }, holder: () => null },
+  const ports = { clock: nodeClock, random: nodeRandom, logger: silent, storesFor: () => storesWith(storeOf) };
+  const host = hostInOneThread(
+    { ...ports, networkOf: (_, { tokens }) => httpNetwork(tokens) },
+    { address: { host: HOST, port } },
   );
   host.activate();
   const options = { clusterId: "stored-cluster", config: {}, tokens: [TOKEN], metadataOwner: null };
@@ -88,8 +87,8 @@ async function startBrokers(controller: { host: string; port: number }): Promise
 }
 
 async function use(control: ClusterControl, bootstrap: string): Promise<void> {
-  const alive = (): number => control.status().brokers.filter(({ isFenced }) => !isFenced).length;
-  await until(() => alive() === 2);
+  const alive = async () => (await control.overview()).brokers.filter(({ isFenced }) => !isFenced).length;
+  await until(async () => (await alive()) === 2);
   const owner = { ...CLUSTER, name: "owned", uid: "uid-of-a-topic", deletionPolicy: "Retain" } as const;
   const owned = { name: "owned", partitionCount: 12, replicationFactor: 2, assignments: null, config: {}, owner };
   await control.admin({ kind: "createTopics", topics: [owned], validateOnly: false });
@@ -106,7 +105,7 @@ async function use(control: ClusterControl, bootstrap: string): Promise<void> {
   });
   // One broker is away: the other leads, and a deleted topic waits for it.
   children[1]?.kill("SIGKILL");
-  await until(() => alive() === 1);
+  await until(async () => (await alive()) === 1);
   await admin.deleteTopics({ topics: ["gone"] });
   await admin.disconnect();
 }

@@ -1,9 +1,18 @@
 import { text } from "node:stream/consumers";
 
+/** Who logs in, over TLS; see test/conformance/access.ts. */
+export interface Access {
+  readonly username: string;
+  readonly password: string;
+  readonly mechanism: "SCRAM-SHA-256" | "SCRAM-SHA-512";
+  readonly authorities: string;
+}
+
 /** What every verb is told; see test/conformance/driver.ts. */
 export interface Task {
   readonly bootstrap: string;
   readonly topic: string;
+  readonly access?: Access;
   readonly prefix: string;
   readonly count: number;
   readonly codec: string;
@@ -14,11 +23,14 @@ export interface Task {
   readonly assignor?: string;
   readonly reset?: "none";
   readonly commits?: "automatic";
+  readonly protocol?: "consumer";
   readonly config: Readonly<Record<string, string>>;
+  readonly from: string;
+  readonly isCommitted: boolean;
   readonly pairs: readonly (readonly [key: string, value: string | null])[];
 }
 
-type Name = "write" | "read" | "create" | "put" | "member" | "stream" | "make" | "drop" | "transact";
+type Name = "write" | "read" | "create" | "put" | "member" | "stream" | "make" | "drop" | "transact" | "copy";
 export type Driver = Readonly<Record<Name, Verb>>;
 type Verb = (task: Task) => Promise<void>;
 
@@ -35,15 +47,6 @@ export async function streamed(send: (value: string) => Promise<unknown>): Promi
   for (let acked = 0; isOn; ) {
     await send(`${acked}`);
     say({ acked: ++acked });
-  }
-}
-
-/** Says with what words `transact` fails; nothing when it does not. */
-export async function refusal(transact: () => Promise<unknown>): Promise<void> {
-  try {
-    await transact();
-  } catch (error) {
-    say({ refused: Error.isError(error) ? error.message : String(error) });
   }
 }
 

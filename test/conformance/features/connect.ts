@@ -1,13 +1,19 @@
+import { randomUUID } from "node:crypto";
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { freePorts } from "#adapters/free-port.ts";
-import { until } from "../cluster.ts";
+import { javaSettings } from "../access.ts";
+import { BROKERS, until } from "../cluster.ts";
 import { Program } from "../program.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 import { withFolder } from "./folder.ts";
 
 const LIMIT_MS = 500_000;
 const LINES = 100;
+const LINE_MS = 20;
+
+/** What it takes security settings for: itself, and the clients of its connectors. */
+const CLIENTS = ["", "producer.", "consumer.", "admin."];
 
 /** A worker of Kafka Connect's distributed mode. */
 interface Worker {
@@ -15,7 +21,7 @@ interface Worker {
   readonly program: Program;
 }
 
-async function startWorker({ cluster, command, topic }: Bench, folder: string): Promise<Worker> {
+async function startWorker({ cluster, command, topic, logins }: Bench, folder: string): Promise<Worker> {
   const [port] = (await freePorts("127.0.0.1", 1)) as [number];
   const url = `http://127.0.0.1:${port}`;
   const file = path.join(folder, `worker-${port}.properties`);
@@ -23,6 +29,7 @@ async function startWorker({ cluster, command, topic }: Bench, folder: string): 
     `${what}.storage.topic=${topic}-${what}`,
     `${what}.storage.replication.factor=3`,
   ]);
+  const security = Object.entries(javaSettings(logins?.user));
   const lines = [
     `bootstrap.servers=${cluster.bootstrap}`,
     `group.id=${topic}`,
@@ -30,10 +37,12 @@ async function startWorker({ cluster, command, topic }: Bench, folder: string): 
     "value.converter=org.apache.kafka.connect.storage.StringConverter",
     "offset.storage.partitions=3",
     "offset.flush.interval.ms=500",
+    "exactly.once.source.support=enabled",
     // Whose worker is gone is given to another at once.
     "scheduled.rebalance.max.delay.ms=0",
     `listeners=${url}`,
     ...storage,
+    ...CLIENTS.flatMap((client) => security.map(([name, value]) => `${client}${name}=${value}`)),
   ];
   writeFileSync(file, lines.join("\n"));
   return { url, program: new Program(command, [file], LIMIT_MS) };
@@ -82,6 +91,17 @@ async function untilArrived(file: string, lines: readonly string[]): Promise<voi
   });
 }
 
+/** Appends lines to a file for as long as a fault lasts, and returns them. */
+async function appendUntil(file: string, fault: Promise<void>): Promise<string[]> {
+  const lines: string[] = [];
+  const timer = setInterval(() => {
+    lines.push(randomUUID());
+    appendFileSync(file, `${lines.at(-1)}\n`);
+  }, LINE_MS);
+  await fault.finally(() => clearInterval(timer));
+  return lines;
+}
+
 async function distributed(bench: Bench): Promise<void> {
   await bench.cluster.makeTopic(bench.topic, { partitions: 1 });
   await withFolder(async (folder) => {
@@ -104,8 +124,11 @@ async function distributed(bench: Bench): Promise<void> {
     appendFileSync(source, `${lines.slice(LINES).join("\n")}\n`);
     await untilArrived(sink, lines);
     if ((await runnerOf(left, "source", workers)) !== left) throw new Error("the source runs on a killed worker");
-    const values = [...new Set(await bench.cluster.values(bench.topic))];
-    mustBe("what is in the topic", values, lines);
+    for (const broker of BROKERS) lines.push(...(await appendUntil(source, bench.cluster.killBroker(broker))));
+    await untilArrived(sink, lines);
+    // The sink also reads what is not committed yet.
+    await until("all is committed", async () => (await bench.cluster.values(bench.topic)).at(-1) === lines.at(-1));
+    mustBe("what is in the topic", await bench.cluster.values(bench.topic), lines);
     left.program.kill();
   });
 }
@@ -114,8 +137,9 @@ export const connect: readonly Feature[] = [
   {
     name: "a worker killed",
     what:
-      "A file goes through a topic into another file; the worker that reads it is killed, the other goes on, and " +
-      "every line arrives at least once. Offsets, configs and states are in compacted topics of the cluster.",
+      "A file goes through a topic into another file; the worker that reads it is killed, and the other goes on. " +
+      "Then each broker is killed in turn. With exactly.once.source.support every line is in the topic once. " +
+      "Offsets, configs and states are in compacted topics of the cluster.",
     run: distributed,
   },
 ];

@@ -1,3 +1,4 @@
+import type { Logins } from "../access.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Driver } from "../driver.ts";
 import type { Command } from "../program.ts";
@@ -9,6 +10,8 @@ export interface Bench {
   /** How the client's program is started: for what a driver has no verb for. */
   readonly command: Command;
   readonly topic: string;
+  /** Null where nobody has to log in. */
+  readonly logins: Logins | null;
 }
 
 /** A thing that is asked of every client. `run` throws what is wrong. */

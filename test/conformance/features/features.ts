@@ -1,6 +1,7 @@
 import { admin } from "./admin.ts";
 import { codecs } from "./codecs.ts";
 import { compacted } from "./compacted.ts";
+import { consumerProtocol } from "./consumer-protocol.ts";
 import { cooperative } from "./cooperative.ts";
 import type { Feature } from "./feature.ts";
 import { automaticCommits, group, resume } from "./groups.ts";
@@ -9,6 +10,7 @@ import { leaderKills } from "./leader-killed.ts";
 import { noReset } from "./no-reset.ts";
 import { recompressions } from "./recompression.ts";
 import { seek } from "./seek.ts";
+import { shareGroup } from "./share-group.ts";
 import { staticMember } from "./static-member.ts";
 import { transactions } from "./transactions.ts";
 
@@ -17,13 +19,15 @@ export const features: readonly Feature[] = [
   ...codecs,
   ...recompressions,
   idempotent,
-  transactions,
+  ...transactions,
   group,
   cooperative,
   staticMember,
+  ...consumerProtocol,
   resume,
   automaticCommits,
   noReset,
+  shareGroup,
   seek,
   compacted,
   admin,

@@ -1,23 +1,10 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { until } from "../cluster.ts";
-import { Program, run } from "../program.ts";
+import { messageCopier } from "./copiers.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 import { withFolder } from "./folder.ts";
-
-const LIMIT_MS = 240_000;
-const TOOLS = "org.apache.kafka.tools";
-
-/** Kafka's command, asked of the cluster, to its good end; answers what it printed. */
-async function tool(bench: Bench, name: string, ...args: readonly string[]): Promise<string> {
-  const at = ["--bootstrap-server", bench.cluster.bootstrap];
-  return (await run(bench.command, [name, ...at, ...args], LIMIT_MS)).out;
-}
-
-/** Throws what was printed when it does not say what it must. */
-function mustSay(out: string, pattern: RegExp): void {
-  if (!pattern.test(out)) throw new Error(`${pattern} is not in: ${out}`);
-}
+import { mustSay, tool, TOOLS, toolOfUser, writeLines } from "./tool.ts";
 
 const write = ({ cluster, topic }: Bench, count: number): Promise<void> =>
   cluster.write(topic, { values: valuesOf("value", count), partitions: 1 });
@@ -34,7 +21,8 @@ async function compatibility(bench: Bench): Promise<void> {
   await bench.cluster.makeTopic(bench.topic, { partitions: 1 });
   const supported = ["offsets-for-times", "cluster-id", "create-topics", "describe-configs", "idempotent-producer"];
   const args = supported.flatMap((name) => [`--${name}-supported`, "true"]);
-  const rest = ["--describe-acls-supported", "false", "--expect-record-too-large-exception", "false"];
+  // The answer that there is no authorizer counts as support.
+  const rest = ["--describe-acls-supported", "true", "--expect-record-too-large-exception", "false"];
   const nodes = ["--num-cluster-nodes", "3", "--topic", bench.topic];
   await tool(bench, `${TOOLS}.ClientCompatibilityTest`, ...args, ...rest, ...nodes);
 }
@@ -42,9 +30,9 @@ async function compatibility(bench: Bench): Promise<void> {
 async function verifiable(bench: Bench): Promise<void> {
   await bench.cluster.makeTopic(bench.topic, { partitions: 3 });
   const topic = ["--topic", bench.topic, "--max-messages", "2000"];
-  const written = await tool(bench, `${TOOLS}.VerifiableProducer`, ...topic);
+  const written = await toolOfUser(bench, `${TOOLS}.VerifiableProducer`, ...topic);
   mustSay(written, /"acked":2000/);
-  const read = await tool(bench, `${TOOLS}.VerifiableConsumer`, ...topic, "--group-id", bench.topic);
+  const read = await toolOfUser(bench, `${TOOLS}.VerifiableConsumer`, ...topic, "--group-id", bench.topic);
   const consumed = [...read.matchAll(/"name":"records_consumed".*?"count":(\d+)|"count":(\d+).*?"records_consumed"/g)];
   const count = consumed.reduce((sum, [, first, second]) => sum + Number(first ?? second), 0);
   mustBe("records consumed", [count], [2000]);
@@ -80,6 +68,10 @@ async function configs(bench: Bench): Promise<void> {
   const described = await tool(bench, command, "--describe", ...entity);
   if (described.includes("12345000")) throw new Error(`a deleted config is still there: ${described}`);
   mustSay(await tool(bench, command, "--describe", "--all", "--entity-type", "brokers", "--entity-name", "1"), /=/);
+  const group = ["--entity-type", "groups", "--entity-name", bench.topic];
+  await tool(bench, command, "--alter", ...group, "--add-config", "consumer.session.timeout.ms=50000");
+  mustSay(await tool(bench, command, "--describe", ...group), /consumer.session.timeout.ms=50000/);
+  await tool(bench, command, "--alter", ...group, "--delete-config", "consumer.session.timeout.ms");
   const user = ["--entity-type", "users", "--entity-name", bench.topic];
   await tool(bench, command, "--alter", ...user, "--add-config", "producer_byte_rate=1000000");
   mustSay(await tool(bench, command, "--describe", ...user), /producer_byte_rate=1000000/);
@@ -92,16 +84,37 @@ async function groups(bench: Bench): Promise<void> {
   await write(bench, 10);
   const command = `${TOOLS}.consumer.group.ConsumerGroupCommand`;
   const group = ["--group", topic, "--topic", topic];
-  await tool(bench, command, ...group, "--reset-offsets", "--to-offset", "4", "--execute");
-  mustSay(await tool(bench, command, "--list"), new RegExp(`^${topic}$`, "m"));
-  const described = await tool(bench, command, "--describe", "--group", topic);
+  await toolOfUser(bench, command, ...group, "--reset-offsets", "--to-offset", "4", "--execute");
+  mustSay(await toolOfUser(bench, command, "--list"), new RegExp(`^${topic}$`, "m"));
+  const described = await toolOfUser(bench, command, "--describe", "--group", topic);
   mustSay(described, new RegExp(`${topic}\\s+${topic}\\s+0\\s+4\\s+10\\s+6\\s`));
-  mustSay(await tool(bench, command, "--describe", "--state", "--group", topic), /Empty/);
+  mustSay(await toolOfUser(bench, command, "--describe", "--state", "--group", topic), /Empty/);
   await tool(bench, command, "--delete-offsets", ...group);
   await tool(bench, command, "--delete", "--group", topic).catch((error: unknown) => {
     // Its last offset gone, the group may be, too.
     if (!/GroupIdNotFound|does not exist/.test(String(error))) throw error;
   });
+  const listed = await tool(bench, command, "--list");
+  if (listed.split("\n").includes(topic)) throw new Error(`a deleted group is still there: ${listed}`);
+}
+
+async function shareGroups(bench: Bench): Promise<void> {
+  const { cluster, topic } = bench;
+  await cluster.makeTopic(topic, { partitions: 1 });
+  await write(bench, 10);
+  const command = `${TOOLS}.consumer.group.ShareGroupCommand`;
+  const [group, ofTopic] = [
+    ["--group", topic],
+    ["--topic", topic],
+  ];
+  await toolOfUser(bench, command, ...group, ...ofTopic, "--reset-offsets", "--to-latest", "--execute");
+  mustSay(await toolOfUser(bench, command, "--list"), new RegExp(`^${topic}$`, "m"));
+  const described = await toolOfUser(bench, command, "--describe", ...group);
+  mustSay(described, new RegExp(`${topic}\\s+${topic}\\s+0\\s+10\\s`));
+  mustSay(await toolOfUser(bench, command, "--describe", "--state", ...group), /Empty/);
+  await toolOfUser(bench, command, "--describe", "--members", ...group);
+  await tool(bench, command, ...group, ...ofTopic, "--delete-offsets");
+  await tool(bench, command, ...group, "--delete");
   const listed = await tool(bench, command, "--list");
   if (listed.split("\n").includes(topic)) throw new Error(`a deleted group is still there: ${listed}`);
 }
@@ -163,25 +176,37 @@ async function offsets(bench: Bench): Promise<void> {
     ["earliest", "0"],
     ["max-timestamp", "\\d"],
   ]) {
-    const out = await tool(bench, `${TOOLS}.GetOffsetShell`, "--topic", topic, "--time", `${time}`);
+    const out = await toolOfUser(bench, `${TOOLS}.GetOffsetShell`, "--topic", topic, "--time", `${time}`);
     mustSay(out, new RegExp(`${topic}:0:${offset}$`, "m"));
   }
 }
 
 async function consoleLines(bench: Bench): Promise<void> {
-  const { cluster, topic, command } = bench;
+  const { cluster, topic, logins } = bench;
   await cluster.makeTopic(topic, { partitions: 1 });
-  const at = ["--bootstrap-server", cluster.bootstrap, "--topic", topic];
-  const producer = new Program(command, [`${TOOLS}.ConsoleProducer`, ...at], LIMIT_MS);
-  producer.write(`${valuesOf("value", 100).join("\n")}\n`);
-  producer.endInput();
-  await producer.success();
-  const consumed = await tool(
+  await writeLines(bench, valuesOf("value", 100), logins?.user.properties).success();
+  const consumed = await toolOfUser(
     bench,
     `${TOOLS}.consumer.ConsoleConsumer`,
-    ...["--topic", topic, "--from-beginning", "--max-messages", "100"],
+    ...["--topic", topic, "--group", topic, "--from-beginning", "--max-messages", "100"],
   );
   mustBe("it reads", consumed.trim().split("\n"), valuesOf("value", 100));
+}
+
+async function transactions(bench: Bench): Promise<void> {
+  const { cluster, topic } = bench;
+  const command = `${TOOLS}.TransactionsCommand`;
+  await cluster.makeTopic(topic, { partitions: 1 });
+  const producer = cluster.kafka.producer({ transactionalId: topic, idempotent: true, transactionTimeout: 600_000 });
+  await producer.connect();
+  await (await producer.transaction()).send({ topic, messages: [{ value: "left open" }] });
+  await producer.disconnect();
+  await write(bench, 1);
+  mustSay(await tool(bench, command, "list"), new RegExp(`^${topic}\\s.*Ongoing`, "m"));
+  mustSay(await tool(bench, command, "describe", "--transactional-id", topic), new RegExp(`${topic}-0`));
+  mustBe("behind an open transaction another client reads", await cluster.values(topic), []);
+  await tool(bench, command, "abort", "--topic", topic, "--partition", "0", "--start-offset", "0");
+  mustBe("after the abort another client reads", await cluster.values(topic), valuesOf("value", 1));
 }
 
 const feature = (name: string, what: string, run: Feature["run"]): Feature => ({ name, what, run });
@@ -194,14 +219,17 @@ export const kafkaTools: readonly Feature[] = [
     "2,000 records written, read by a group, and each there once.",
     verifiable,
   ),
+  messageCopier,
   feature("kafka-console-producer and -consumer", "100 lines in, the same lines out.", consoleLines),
   feature("kafka-topics", "Creates, lists, enlarges, describes and deletes a topic.", topics),
   feature(
     "kafka-configs",
-    "Sets, shows and deletes a topic's config and a user's quota; shows a broker's config.",
+    "Sets, shows and deletes a topic's and a group's config and a user's quota; shows a broker's config.",
     configs,
   ),
   feature("kafka-consumer-groups", "Resets, lists, describes and deletes a group and its offsets.", groups),
+  feature("kafka-share-groups", "Resets, lists, describes and deletes a share group and its offsets.", shareGroups),
+  feature("kafka-transactions", "Lists, describes and aborts a transaction that holds up readers.", transactions),
   feature(
     "kafka-reassign-partitions",
     "Takes a replica away: executed with a throttle, verified, which takes that off, and listed.",

@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import kafkajs, { type Admin, Kafka, logLevel } from "kafkajs";
+import kafkajs, { type Admin, type Kafka } from "kafkajs";
+import { type Access, javaSettings } from "../access.ts";
 import { until } from "../cluster.ts";
 import { KafkaNode } from "../kafka-node.ts";
 import { type Command, Program } from "../program.ts";
@@ -19,6 +20,8 @@ interface Side {
   readonly admin: Admin;
   /** How many copies its topics have. */
   readonly copies: number;
+  /** Where MirrorMaker has to log in. */
+  readonly access?: Access | undefined;
 }
 
 /** Settings that a topic of long keeping has, with keys of features that only one side has. */
@@ -58,6 +61,9 @@ function mirror(java: Command, folder: string, of: { from: Side; to: Side; topic
     ...[...copies, ...stored, "status.storage.replication"].map((what) => `${what}.factor=${to.copies}`),
     ...looks.map((what) => `${what}.interval.seconds=1`),
   ];
+  for (const { name, access } of [from, to]) {
+    lines.push(...Object.entries(javaSettings(access)).map(([setting, value]) => `${name}.${setting}=${value}`));
+  }
   // Where offsets were synchronized to is kept at the source.
   writeFileSync(file, [...lines, `${from.name}.offset-syncs.topic.replication.factor=${from.copies}`].join("\n"));
   return new Program(java, ["org.apache.kafka.connect.mirror.MirrorMaker", file], LIMIT_MS);
@@ -145,13 +151,11 @@ async function move(java: Command, folder: string, of: { from: Side; to: Side; t
   mustBe(`the group reads on at ${to.name}`, await readOn(to, topic, topic, `after-${to.name}`), [`after-${to.name}`]);
 }
 
-async function thereAndBack({ cluster, command, topic }: Bench): Promise<void> {
+async function thereAndBack({ cluster, command, topic, logins }: Bench): Promise<void> {
   await withFolder(async (folder) => {
     const node = await KafkaNode.start(command, folder);
-    const { bootstrap, admin } = cluster;
-    const brokers = bootstrap.split(",");
-    const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING, retry: { retries: 20 } });
-    const here: Side = { name: "tidemark", bootstrap, admin, kafka, copies: 3 };
+    const { bootstrap, admin, kafka } = cluster;
+    const here: Side = { name: "tidemark", bootstrap, admin, kafka, copies: 3, access: logins?.user };
     const there: Side = { name: "kafka", bootstrap: node.bootstrap, admin: node.admin, kafka: node.kafka, copies: 1 };
     const entries = (config: object) => Object.entries(config).map(([name, value]) => ({ name, value: String(value) }));
     const topics = [

@@ -1,4 +1,5 @@
 import { freePorts } from "#adapters/free-port.ts";
+import { javaSettings } from "../access.ts";
 import { until } from "../cluster.ts";
 import { type Command, Program } from "../program.ts";
 import type { Bench, Feature } from "./feature.ts";
@@ -24,14 +25,16 @@ class Registry {
   }
 
   /** A process that knows nothing but where the cluster is and what its topic is called. */
-  static async start({ cluster, command }: Pick<Bench, "cluster" | "command">): Promise<Registry> {
+  static async start({ cluster, command, logins }: Bench): Promise<Registry> {
     const [port] = (await freePorts("127.0.0.1", 1)) as [number];
+    const security = Object.entries(javaSettings(logins?.user));
     const settings = {
       "apicurio.storage.kind": "kafkasql",
       "apicurio.kafkasql.bootstrap.servers": cluster.bootstrap,
       "apicurio.kafkasql.topic": SCHEMAS,
       "quarkus.http.host": "127.0.0.1",
       "quarkus.http.port": `${port}`,
+      ...Object.fromEntries(security.map(([name, value]) => [`apicurio.kafka.common.${name}`, value])),
     };
     return new Registry(new Program(withSettings(command, settings), [], LIMIT_MS), port);
   }

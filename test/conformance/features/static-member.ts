@@ -1,27 +1,38 @@
-import { type Feature, mustBe, valuesOf } from "./feature.ts";
+import type { Driven, Verbs } from "../driver.ts";
+import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 import { PARTITIONS, untilRead, untilShared, write } from "./groups.ts";
+
+/** One of two static members goes, as `end` says, and comes back without the other hearing of it. */
+export async function comesBack(
+  bench: Bench,
+  options: Pick<Verbs["member"], "protocol">,
+  end: (member: Driven) => Promise<unknown>,
+): Promise<void> {
+  const { driver, topic } = bench;
+  await bench.cluster.makeTopic(topic, { partitions: PARTITIONS });
+  const start = (instance: string): Driven => driver.start("member", { group: topic, instance, ...options });
+  const [stays, goes] = [start("stays"), start("goes")];
+  await untilShared(stays, goes);
+  const [owned, told] = [goes.owns() ?? [], stays.owned().length];
+  await end(goes);
+  await write(bench, "afterwards");
+  const again = start("goes");
+  await untilRead(valuesOf("afterwards", PARTITIONS * 10), stays, again);
+  mustBe("the partitions of the member that went", sorted(again.owns()), sorted(owned));
+  mustBe("how often the other was told of its partitions", [stays.owned().length], [told]);
+  await Promise.all([stays.finish(), again.finish()]);
+}
 
 export const staticMember: Feature = {
   name: "static member",
   what:
     "One of two static members is killed and started again with its group.instance.id: it has the partitions that it " +
     "had, and the other hears of nothing.",
-  async run(bench) {
-    const { driver, topic } = bench;
-    await bench.cluster.makeTopic(topic, { partitions: PARTITIONS });
-    const stays = driver.start("member", { group: topic, instance: "stays" });
-    const killed = driver.start("member", { group: topic, instance: "killed" });
-    await untilShared(stays, killed);
-    const [owned, told] = [killed.owns() ?? [], stays.owned().length];
-    killed.program.kill();
-    await killed.program.end();
-    await write(bench, "afterwards");
-    const again = driver.start("member", { group: topic, instance: "killed" });
-    await untilRead(valuesOf("afterwards", PARTITIONS * 10), stays, again);
-    mustBe("the partitions of the member that was killed", sorted(again.owns()), sorted(owned));
-    mustBe("how often the other was told of its partitions", [stays.owned().length], [told]);
-    await Promise.all([stays.finish(), again.finish()]);
-  },
+  run: (bench) =>
+    comesBack(bench, {}, (member) => {
+      member.program.kill();
+      return member.program.end();
+    }),
 };
 
 const sorted = (partitions: readonly number[] | null): number[] => (partitions ?? []).toSorted((a, b) => a - b);

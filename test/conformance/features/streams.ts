@@ -3,6 +3,7 @@ import { until } from "../cluster.ts";
 import { Program } from "../program.ts";
 import type { Bench, Feature } from "./feature.ts";
 import { withFolder } from "./folder.ts";
+import { smokeTest } from "./streams-smoke-test.ts";
 
 const LIMIT_MS = 300_000;
 const PARTITIONS = 2;
@@ -39,8 +40,21 @@ interface Counting {
   readonly times: number;
 }
 
-async function count(bench: Bench): Promise<void> {
-  const { cluster, command, topic } = bench;
+async function stopped(program: Program): Promise<void> {
+  program.endInput();
+  await program.success();
+}
+
+async function killed(program: Program): Promise<void> {
+  program.kill();
+  await program.end();
+}
+
+/** How often each record counts when the application fails; see `processing.guarantee`. */
+type Guarantee = "at_least_once" | "exactly_once_v2";
+
+async function count(bench: Bench, guarantee: Guarantee): Promise<void> {
+  const { cluster, command, topic, logins } = bench;
   const output = `${topic}.counts`;
   await cluster.makeTopic(topic, { partitions: PARTITIONS });
   await cluster.makeTopic(output, { partitions: PARTITIONS });
@@ -48,11 +62,12 @@ async function count(bench: Bench): Promise<void> {
     // The second life has nothing on its disk: what the first counted comes back from the changelog topic.
     for (const life of [1, 2]) {
       const state = path.join(folder, `state-${life}`);
-      const program = new Program(command, [cluster.bootstrap, topic, topic, output, state], LIMIT_MS);
+      const settings = logins === null ? [] : [logins.user.properties];
+      const args = ["WordCount", cluster.bootstrap, topic, topic, output, state, guarantee, ...settings];
+      const program = new Program(command, args, LIMIT_MS);
       await write(bench, 50);
       await untilCounted(bench, { program, output, times: 50 * life });
-      program.endInput();
-      await program.success();
+      await (guarantee === "exactly_once_v2" ? killed(program) : stopped(program));
     }
   });
   const changelog = `${topic}-counts-changelog`;
@@ -65,6 +80,12 @@ export const streams: readonly Feature[] = [
     what:
       "Words are counted at least once in a state store; the application is stopped, started with an empty disk, and " +
       "counts on from what its changelog topic gives back: the counts are exact.",
-    run: count,
+    run: (bench) => count(bench, "at_least_once"),
   },
+  {
+    name: "word count (exactly once)",
+    what: "The same with exactly_once_v2, and the application is killed: the counts are exact nevertheless.",
+    run: (bench) => count(bench, "exactly_once_v2"),
+  },
+  smokeTest,
 ];

@@ -1,17 +1,65 @@
-import { type Feature, mustBe } from "./feature.ts";
+import { until } from "../cluster.ts";
+import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 
-export const transactions: Feature = {
-  name: "no transactions",
+const COUNT = 20;
+
+/** Resolves once partition 0 ends there. The marker of a transaction comes after its client was answered. */
+async function untilEnd({ cluster, topic }: Bench, end: number): Promise<void> {
+  await until(`${topic} ends at ${end}`, async () => {
+    const [first] = await cluster.admin.fetchTopicOffsets(topic);
+    return first?.high === `${end}`;
+  });
+}
+
+async function whatIsCommitted({ cluster, driver, topic }: Bench, wanted: readonly string[]): Promise<void> {
+  mustBe("another client reads", await cluster.values(topic), wanted);
+  mustBe("it reads itself", (await driver.run("read", { count: wanted.length })).values(), wanted);
+}
+
+const endings: Feature = {
+  name: "transactions",
   what:
-    "A transactional producer is told so by its client's error, and writes nothing; librdkafka asks for a " +
-    "coordinator until the time that it was given is up.",
-  async run({ cluster, driver, topic }) {
-    await cluster.makeTopic(topic, { partitions: 1 });
-    const refusal = (await driver.run("transact", {})).refusal();
-    if (refusal === "") throw new Error("its transaction was not refused");
-    // Of what a transaction needs and there is none of; not of something else that is wrong.
-    if (!/transaction|coordinator|producer id|timed out/i.test(refusal))
-      throw new Error(`it was refused with: ${refusal}`);
-    mustBe("what is in the topic", await cluster.values(topic), []);
+    `${COUNT} records written in a transaction that is aborted, and ${COUNT} in one that is committed: all of them ` +
+    "are stored, and those of the second are read, by the client itself and by another.",
+  async run(bench) {
+    await bench.cluster.makeTopic(bench.topic, { partitions: 1 });
+    // Each ends with a marker, which takes an offset.
+    for (const [before, prefix] of ["aborted", "committed"].entries()) {
+      await bench.driver.run("transact", { prefix, count: COUNT, isCommitted: prefix === "committed" });
+      await untilEnd(bench, (before + 1) * (COUNT + 1));
+    }
+    await whatIsCommitted(bench, valuesOf("committed", COUNT));
   },
 };
+
+/** What the group has committed of the topic's only partition; −1 without a commit. */
+async function committedOf({ cluster, topic: groupId }: Bench, topic: string): Promise<number> {
+  const [read] = await cluster.admin.fetchOffsets({ groupId, topics: [topic] });
+  return Number(read?.partitions[0]?.offset ?? -1);
+}
+
+const exactlyOnce: Feature = {
+  name: "exactly once",
+  what:
+    "A member of a group reads records of one topic, writes them to another and commits its offsets, all in one " +
+    "transaction. The first is aborted; the next member begins where that one began, a third goes on: each record is " +
+    "there once.",
+  async run(bench) {
+    const from = `${bench.topic}.from`;
+    const values = valuesOf("value", 2 * COUNT);
+    await Promise.all([bench.topic, from].map((topic) => bench.cluster.makeTopic(topic, { partitions: 1 })));
+    await bench.cluster.write(from, { values, partitions: 1 });
+    for (const [before, { isCommitted, offset }] of [
+      { isCommitted: false, offset: -1 },
+      { isCommitted: true, offset: COUNT },
+      { isCommitted: true, offset: 2 * COUNT },
+    ].entries()) {
+      await bench.driver.run("copy", { from, group: bench.topic, count: COUNT, isCommitted });
+      await untilEnd(bench, (before + 1) * (COUNT + 1));
+      await until(`the group is at ${offset}`, async () => (await committedOf(bench, from)) === offset);
+    }
+    await whatIsCommitted(bench, values);
+  },
+};
+
+export const transactions: readonly Feature[] = [endings, exactlyOnce];

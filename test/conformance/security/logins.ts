@@ -50,6 +50,7 @@ export const logins: Readonly<Record<string, Login>> = {
   "login as somebody else": finally_({}, "n,a=admin,"),
   "login as oneself": finally_({}, "n,a=alice,"),
   "login with another nonce": finally_({ nonce: "clientx" }),
+  "login with its own nonce twice": finally_({ before: "client" }),
   "login with another binding": finally_({ binding: "eSws" }),
   "versions, then a login": on(async (client, password) => {
     const told = await client.ask(apiVersions, 3, { clientSoftwareName: "raw", clientSoftwareVersion: "1" });

@@ -1,6 +1,7 @@
 /*
  * The same requests of three users to a real Kafka and to Tidemark, on clusters that are closed alike: whatever is
- * answered differently has to stand in `differences.ts`, and what stands there has to differ. A plain program.
+ * answered differently has to stand in `differences.ts`, and what stands there has to differ. A plain program. With
+ * `--ci` it asks in less than a minute what one user may do, and needs Java and Maven.
  */
 import { java } from "../installers.ts";
 import { killStarted } from "../program.ts";
@@ -12,16 +13,22 @@ import { questions, type World } from "./questions.ts";
 import { RawClient } from "./raw-client.ts";
 import { type Closed, furnish, kafka, PASSWORD, tidemark } from "./systems.ts";
 
-const USERS = ["bob", "alice", "admin"] as const;
+const isCi = process.argv.includes("--ci");
+/** bob may do nothing, and admin everything; alice has rights of every kind. */
+const USERS = isCi ? ["alice"] : ["bob", "alice", "admin"];
 
 type Answers = Map<string, string>;
 
 async function ask({ bootstrap }: Closed, world: World): Promise<Answers> {
-  const answers: Answers = new Map();
-  for (const [what, login] of Object.entries(logins))
-    answers.set(what, JSON.stringify(await login(bootstrap, PASSWORD)));
+  // Each on a connection of its own, at whose end it looks for a while.
+  const tried = Object.entries(logins).map(
+    async ([what, login]) => [what, JSON.stringify(await login(bootstrap, PASSWORD))] as const,
+  );
+  const answers: Answers = new Map(await Promise.all(tried));
   for (const user of USERS) {
     for (const [what, question] of Object.entries(questions)) {
+      // Some of what differs is that Kafka says nothing, which takes its time.
+      if (isCi && differences[`${user}: ${what}`] !== undefined) continue;
       const client = await RawClient.to(bootstrap);
       await client.logIn(user, PASSWORD);
       answers.set(`${user}: ${what}`, JSON.stringify(essence(await question(client, world))));
@@ -63,13 +70,13 @@ process.once("exit", killStarted);
 const installed = await java("Driver");
 if (!installed.ok) {
   process.stdout.write(`security: not run: ${installed.reason}\n`);
-  process.exit(0);
+  process.exit(isCi ? 1 : 0);
 }
 const { command } = installed;
 const classPath = { ...command, args: command.args.slice(0, -1) };
 const theirs = await answersOf(() => kafka(classPath));
 const ours = await answersOf(tidemark);
-const complaint = await podLogin(classPath);
+const complaint = isCi ? null : await podLogin(classPath);
 const says = complaint === null ? "logs in with a token from a file" : `does not log in with a token: ${complaint}`;
-process.stdout.write(`security: Kafka's own client ${says}\n`);
+if (!isCi) process.stdout.write(`security: Kafka's own client ${says}\n`);
 process.exit(judge(theirs, ours) === 0 && complaint === null ? 0 : 1);

@@ -38,10 +38,14 @@ import { describeUserScramCredentials } from "../../../broker/wire/apis/50-descr
 import { alterUserScramCredentials } from "../../../broker/wire/apis/51-alter-user-scram-credentials.ts";
 import { describeCluster } from "../../../broker/wire/apis/60-describe-cluster.ts";
 import { describeProducers } from "../../../broker/wire/apis/61-describe-producers.ts";
+import { consumerGroupHeartbeat } from "../../../broker/wire/apis/68-consumer-group-heartbeat.ts";
+import { consumerGroupDescribe } from "../../../broker/wire/apis/69-consumer-group-describe.ts";
 import { listConfigResources } from "../../../broker/wire/apis/74-list-config-resources.ts";
 import { describeTopicPartitions } from "../../../broker/wire/apis/75-describe-topic-partitions.ts";
 import { quotaQuestions, quotasFirst } from "./quota-questions.ts";
+import type { Draft } from "../../../broker/wire/schema.ts";
 import type { RawClient } from "./raw-client.ts";
+import { shareQuestions } from "./share-questions.ts";
 
 /** What was made before anybody asks. */
 export interface World {
@@ -56,6 +60,10 @@ const P0 = 0 as PartitionIndex;
 const NO_EPOCH = -1 as LeaderEpoch;
 const START = 0 as Offset;
 const ANYBODY = -1 as BrokerId;
+
+/** Partitions are shared out a second after a member has come, and patterns are looked up beside that. */
+const TURNS = 20;
+const TURN_MS = 250;
 
 type Question = (client: RawClient, world: World) => Promise<unknown>;
 
@@ -117,6 +125,26 @@ const RULE = {
   operation: 3,
   permissionType: 3,
 };
+
+type Joining = Partial<Draft<(typeof consumerGroupHeartbeat)["request"]>> & { readonly groupId: string };
+
+/** Joins a group of KIP-848, says what it got a while later, and leaves. */
+const joined =
+  (wishes: Joining): Question =>
+  async (client) => {
+    const member = { memberId: "m", memberEpoch: 0, rebalanceTimeoutMs: 1000, topicPartitions: [] };
+    const first = await client.ask(consumerGroupHeartbeat, 1, { ...member, ...wishes });
+    if (typeof first === "string" || first.errorCode !== 0) return first;
+    let last = first;
+    for (let turn = 0; turn < TURNS && (last.assignment?.topicPartitions ?? []).length === 0; turn++) {
+      await new Promise((resolve) => setTimeout(resolve, TURN_MS));
+      const next = await client.ask(consumerGroupHeartbeat, 1, { ...member, ...wishes, memberEpoch: last.memberEpoch });
+      if (typeof next === "string" || next.errorCode !== 0) return next;
+      last = next;
+    }
+    await client.ask(consumerGroupHeartbeat, 1, { ...member, groupId: wishes.groupId, memberEpoch: -1 });
+    return last.assignment;
+  };
 
 /** One by one: Kafka answers a request with a fault in it by that fault alone. */
 const ruled =
@@ -240,6 +268,15 @@ export const questions: Readonly<Record<string, Question>> = {
     }),
   "groups described": (client) =>
     client.ask(describeGroups, 5, { groups: ["g", "other"], includeAuthorizedOperations: true }),
+  "a new group joined": joined({ groupId: "new", subscribedTopicNames: ["read"] }),
+  "a new group joined that is another's": joined({ groupId: "other-new", subscribedTopicNames: ["read"] }),
+  "a new group joined for all topics": joined({ groupId: "new-all", subscribedTopicNames: ASKED }),
+  "a new group joined by a pattern": joined({ groupId: "new-pattern", subscribedTopicRegex: "read|secret|written" }),
+  "new groups described": (client) =>
+    client.ask(consumerGroupDescribe, 1, {
+      groupIds: ["new", "other-new", "g", "none"],
+      includeAuthorizedOperations: true,
+    }),
   "groups listed": (client) => client.ask(listGroups, 4, { statesFilter: [], typesFilter: [] }),
   "an id for a producer": (client) =>
     client.ask(initProducerId, 4, { transactionalId: null, transactionTimeoutMs: 1000 }),
@@ -274,6 +311,7 @@ export const questions: Readonly<Record<string, Question>> = {
   "moves listed": (client) => client.ask(listPartitionReassignments, 0, { topics: null, timeoutMs: 1000 }),
   "tokens described": (client) => client.ask(describeDelegationToken, 3, { owners: null }),
   ...quotaQuestions,
+  ...shareQuestions,
   "users described": (client) => client.ask(describeUserScramCredentials, 0, { users: null }),
   "users described by name": (client) =>
     client.ask(describeUserScramCredentials, 0, { users: [{ name: "alice" }, { name: "nobody" }, { name: "nobody" }] }),

@@ -92,6 +92,8 @@ const RULES: readonly AclRow[] = [
   rule({ resourceName: "sec", patternType: "PREFIXED", operation: "ALL", permission: "DENY" }),
   rule({ resourceName: "alices-", patternType: "PREFIXED", operation: "CREATE" }),
   rule({ resourceType: "GROUP", resourceName: "g" }),
+  rule({ resourceType: "GROUP", resourceName: "shares", operation: "ALL" }),
+  rule({ resourceType: "GROUP", resourceName: "new", patternType: "PREFIXED" }),
   rule({ resourceName: "pre", patternType: "PREFIXED", principal: "User:carol" }),
   rule({ resourceName: "*", principal: "User:carol" }),
 ];

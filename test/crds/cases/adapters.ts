@@ -55,7 +55,7 @@ class Writer {
   static async load(client: ApiClient, cluster: string, name: string): Promise<Writer> {
     const objects = new ApiShardObjects(client, { namespace, cluster });
     const labels = { "tidemark.dev/cluster": cluster };
-    const store = new ShardStore({ objects, logger: silent }, { cluster, labels });
+    const store = new ShardStore({ objects, clock: nodeClock, logger: silent }, { cluster, labels });
     const { state, version } = await store.load();
     return new Writer({ objects, store, name, state: stateOf(state, version, {}) });
   }

@@ -443,6 +443,12 @@ export const clusterCases: readonly CreateCase[] = [
     { allowedNamespaces: { from: "Names", names: ["A"] } },
     { refused: "must be lower-case" },
   ),
+  create("brokers that fill nodes", { replicas: 6, brokersPerNode: 2 }),
+  create(
+    "brokers that fill half a node",
+    { replicas: 5, brokersPerNode: 2 },
+    { refused: "a multiple of brokersPerNode" },
+  ),
   create("a rack", { rack: { topologyKey: "topology.kubernetes.io/zone" } }),
   create("a rack without its key", { rack: {} }, { refused: "spec.rack.topologyKey: Required value" }),
   create("an image with spaces", { image: "a b" }, { refused: "must be the name of an image, without spaces" }),

@@ -69,6 +69,7 @@ export const userCases: readonly CreateCase[] = [
 
   access("a producer", { topics: ["a", "b*"], roles: ["Producer"] }),
   access("a producer that makes its topics", { topics: ["b*"], roles: ["Producer"], allow: ["Create"] }),
+  access("a producer with transactions", { topics: ["a"], transactionalIds: ["a-*"], roles: ["Producer"] }),
   access("a consumer", { topics: ["a"], groups: ["*"], roles: ["Consumer"] }),
   access("a group alone", { groups: ["a"], allow: ["Delete"] }),
   access("an id alone", { transactionalIds: ["a"], allow: ["Describe"] }),

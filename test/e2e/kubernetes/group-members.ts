@@ -1,4 +1,4 @@
-import { type Consumer, Kafka, logLevel } from "kafkajs";
+import { type Consumer, Kafka, logLevel } from "../kafkajs.ts";
 import { until } from "./cluster/shell.ts";
 import type { LoadTarget } from "./load.ts";
 

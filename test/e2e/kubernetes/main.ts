@@ -80,6 +80,8 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "closed",
     "metadata-lost",
     "hundred-brokers",
+    "hundred-clusters",
+    "large-nodes",
     "shop",
     "shop-billing",
   ];

@@ -5,7 +5,10 @@ import { isPodReady } from "./kube.ts";
 const RESTART_ANNOTATION = "tidemark.dev/restarted-at";
 
 /** Has every broker of the Cluster made anew, and waits for it; `look` runs again and again meanwhile. */
-export async function roll({ kube, cluster }: Context, look: () => Promise<void> = async () => {}): Promise<void> {
+export async function roll(
+  { kube, cluster }: Pick<Context, "kube" | "cluster">,
+  look: () => Promise<void> = async () => {},
+): Promise<void> {
   const before = new Set((await kube.brokerPods(cluster)).map(({ metadata }) => metadata?.uid));
   const annotation = `${RESTART_ANNOTATION}=${new Date().toISOString()}`;
   const where = ["--namespace", cluster.namespace, "annotate", `cluster/${cluster.name}`];

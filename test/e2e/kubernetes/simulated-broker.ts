@@ -63,8 +63,8 @@ export class SimulatedBroker {
   }
 
   #note(chunk: Uint8Array): void {
-    const head = Buffer.from(chunk.buffer, chunk.byteOffset, Math.min(chunk.byteLength, 200));
-    if (head.includes(DELTA)) this.toldAt = performance.now();
+    const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
+    if (bytes.includes(DELTA)) this.toldAt = performance.now();
   }
 }
 

@@ -2,6 +2,7 @@ import { fetch } from "../../../broker/wire/apis/01-fetch.ts";
 import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
 import { isRetriableCode, kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import type { ClusterClient, PartitionView } from "./cluster-client.ts";
+import type { AbortedTransaction } from "./committed-view.ts";
 import type { KafkaConnection } from "./connection.ts";
 import { ReaderSession, type SessionTurn } from "./reader-session.ts";
 
@@ -19,9 +20,17 @@ export interface Reading {
   readonly bytes: Uint8Array;
 }
 
+/** One of a reader that asks for what is committed. */
+export interface CommittedReading extends Reading {
+  readonly lastStableOffset: number;
+  readonly logStart: number;
+  readonly aborted: readonly AbortedTransaction[];
+}
+
 export interface ConsumerObserver {
   /** @returns the offset to read next. */
   read(reading: Reading): number;
+  readCommitted(reading: CommittedReading): number;
   /** The position is not in the log. @returns where to go on. */
   outOfRange(consumer: string, topicId: string, partition: number, position: number): "beginning" | "end";
   misbehaved(what: string): void;
@@ -33,6 +42,8 @@ export interface ConsumerOptions {
   readonly maxWaitMs: number;
   /** Fetches within a session, so that most requests name nothing. */
   readonly keepsSession: boolean;
+  /** Reads what is committed: isolation level 1. */
+  readonly isCommitted: boolean;
   /** Reads from a follower there if the leader says so; "" = from leaders. */
   readonly rack: string;
   readonly observer: ConsumerObserver;
@@ -121,6 +132,7 @@ export class SimulatedConsumer {
       maxWaitMs,
       minBytes: 1,
       maxBytes: 1 << 20,
+      isolationLevel: Number(this.#options.isCommitted),
       sessionId,
       sessionEpoch,
       topics: turn.isNamed ? named : [],
@@ -137,7 +149,7 @@ export class SimulatedConsumer {
       if (answer.preferredReadReplica >= 0) return this.#readAt(answer.preferredReadReplica);
       this.#isBusy = false;
       this.highWatermark = answer.highWatermark;
-      this.position = this.#options.observer.read({
+      const reading: Reading = {
         reader: this.name,
         topicId: view.topicId,
         partition,
@@ -147,7 +159,12 @@ export class SimulatedConsumer {
         fetchOffset: this.position,
         highWatermark: answer.highWatermark,
         bytes: answer.records ?? new Uint8Array(0),
-      });
+      };
+      const { observer, isCommitted } = this.#options;
+      const { lastStableOffset, logStartOffset: logStart, abortedTransactions } = answer;
+      this.position = isCommitted
+        ? observer.readCommitted({ ...reading, lastStableOffset, logStart, aborted: abortedTransactions ?? [] })
+        : observer.read(reading);
       this.#next();
     });
   }
@@ -185,7 +202,7 @@ export class SimulatedConsumer {
     const { topic, partition } = this.#options;
     const body = {
       replicaId: -1,
-      isolationLevel: 0,
+      isolationLevel: Number(this.#options.isCommitted),
       topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp }] }],
     } as unknown as Parameters<typeof listOffsets.writeRequest>[2];
     connection.send(listOffsets, { version: 5, body }, (response) => {

@@ -8,6 +8,9 @@ import { syncGroup } from "../../../broker/wire/apis/14-sync-group.ts";
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { KafkaConnection } from "./connection.ts";
+import type { GroupProtocol } from "./consumer-protocol.ts";
+import type { LateRepeats } from "./late-repeats.ts";
+import type { GroupIdentity } from "./transactional-producer.ts";
 
 /** What is said of one partition by one member of one generation. */
 export interface Ownership {
@@ -24,7 +27,40 @@ export interface GroupObserver {
   committing(commit: Ownership & { offset: number }): (errorCode: number | null) => void;
   /** Called when a fetch leaves; the answer is told to what is returned, −1 when nothing was committed. */
   fetching(what: Ownership): (offset: number) => void;
+  /** A member reads these partitions no more. */
+  released(group: string, member: string, partitions: readonly number[]): void;
+  /**
+   * A broker has answered a member's heartbeat, which was sent at that time. Null: one that is sure to be the
+   * coordinator.
+   */
+  alive(group: string, member: string, heartbeat: { readonly sentAtMs: number; readonly broker: number | null }): void;
   misbehaved(what: string): void;
+}
+
+/** A member of any kind, for those who have it come and go. */
+export interface GroupMember {
+  readonly name: string;
+  /** Of a member of KIP-848 its epoch. */
+  readonly generation: number;
+  /** Partitions it may work on now, and how far it is in each. */
+  readonly positions: ReadonlyMap<number, number>;
+  readonly isStable: boolean;
+  /** True once it has left, or was told to. */
+  readonly isOver: boolean;
+  start(): void;
+  /** It leaves the group when it next looks up; `isOver` follows. */
+  leave(): void;
+  /** It dies, as far as anybody can tell. */
+  kill(): void;
+  stopCommitting(): void;
+}
+
+/** What a member does with its partitions, where positions do not just grow. */
+export interface MemberWork {
+  /** Called when the coordinator is asked where partitions go on; what is returned is told the answer. */
+  positioning(partition: number): (offset: number) => void;
+  /** Works a while, as the member of this generation. False when positions are to be asked for anew. */
+  work(identity: GroupIdentity, positions: Map<number, number>): Promise<boolean>;
 }
 
 export interface MemberOptions {
@@ -34,13 +70,23 @@ export interface MemberOptions {
   readonly topic: string;
   readonly partitionCount: number;
   readonly observer: GroupObserver;
+  /** Null: it reads nothing, and commits plainly. */
+  readonly work: MemberWork | null;
+  /** How members of a classic group tell each other of partitions. */
+  readonly protocol: GroupProtocol;
+  /** Through it the network brings heartbeats of members of KIP-848 a second time. */
+  readonly repeats: LateRepeats | null;
+  /** How long a classic member may take to join the next generation. */
+  readonly rebalanceMs: number;
 }
 
-const SESSION_MS = 2500;
-const REBALANCE_MS = 1200;
+/** Of all members. Those of KIP-848 have it from their coordinator. */
+export const SESSION_MS = 2500;
+/** Longer than a session: who does not hear of the next generation is shut out no sooner than who is silent. */
+export const LONG_REBALANCE_MS = 3000;
 const HEARTBEAT_MS = 700;
 const RETRY_MS = 60;
-const PROTOCOL = { type: "consumer", name: "by turns" };
+const PROTOCOL_TYPE = "consumer";
 
 /** What a member does next: ask the same coordinator again, look for another, or nothing more. */
 type Next = "again" | "elsewhere" | "over";
@@ -49,15 +95,18 @@ type Next = "again" | "elsewhere" | "over";
  * One member of a consumer group, as a client's library is one: finds its coordinator, joins, shares partitions out
  * when it leads, fetches where it is to go on, sends heartbeats and commits. It reads no records: positions just grow.
  */
-export class SimulatedMember {
+export class SimulatedMember implements GroupMember {
   readonly name: string;
   generation = -1;
-  /** Partitions it may work on now, and how far it is in each. */
   readonly positions = new Map<number, number>();
   isStable = false;
   readonly #client: ClusterClient;
   readonly #options: MemberOptions;
   #memberId = "";
+  /** The coordinator, as somebody said. */
+  #broker = -1;
+  /** What the observer was told last. */
+  #held: { readonly member: string; readonly partitions: readonly number[] } | null = null;
   #isLeaving = false;
   #isOver = false;
   #commits = true;
@@ -68,7 +117,6 @@ export class SimulatedMember {
     this.#options = options;
   }
 
-  /** True once it has left, or was told to. */
   get isOver(): boolean {
     return this.#isOver;
   }
@@ -77,15 +125,13 @@ export class SimulatedMember {
     void this.#live();
   }
 
-  /** It leaves the group when it next looks up; `isOver` follows. */
   leave(): void {
     this.#isLeaving = true;
   }
 
-  /** It dies, as far as anybody can tell. */
   kill(): void {
     this.#isOver = true;
-    this.isStable = false;
+    this.#revoke();
     this.#client.process.end();
   }
 
@@ -122,6 +168,7 @@ export class SimulatedMember {
       if (coordinator !== undefined) this.#nextAfter(coordinator.errorCode, "FindCoordinator");
       return null;
     }
+    this.#broker = coordinator.nodeId;
     return this.#client.connectTo({ host: coordinator.host, port: coordinator.port });
   }
 
@@ -145,6 +192,10 @@ export class SimulatedMember {
   #revoke(): void {
     this.isStable = false;
     this.positions.clear();
+    if (this.#held === null) return;
+    const { member, partitions } = this.#held;
+    this.#options.observer.released(this.#options.group, member, partitions);
+    this.#held = null;
   }
 
   get #who() {
@@ -154,12 +205,13 @@ export class SimulatedMember {
 
   /** Answers the generation with its members, who are told to the leader alone; or what to do instead. */
   async #join(connection: KafkaConnection): Promise<{ generation: number; members: readonly string[] } | Next> {
+    const { name, metadata } = this.#options.protocol;
     const answer = await connection.ask(joinGroup, 9, {
       ...this.#who,
       sessionTimeoutMs: SESSION_MS,
-      rebalanceTimeoutMs: REBALANCE_MS,
-      protocolType: PROTOCOL.type,
-      protocols: [{ name: PROTOCOL.name, metadata: new Uint8Array(0) }],
+      rebalanceTimeoutMs: this.#options.rebalanceMs,
+      protocolType: PROTOCOL_TYPE,
+      protocols: [{ name, metadata }],
     });
     if (answer === null) return "elsewhere";
     const { errorCode, memberId, generationId, leader, skipAssignment, members } = answer;
@@ -174,22 +226,25 @@ export class SimulatedMember {
     connection: KafkaConnection,
     { generation, members }: { generation: number; members: readonly string[] },
   ): Promise<"owns" | Next> {
-    const { group, partitionCount, observer } = this.#options;
+    const { group, partitionCount, observer, protocol } = this.#options;
+    const sentAtMs = this.#client.process.clock.monotonic();
     const answer = await connection.ask(syncGroup, 5, {
       ...this.#who,
       generationId: generation,
-      protocolType: PROTOCOL.type,
-      protocolName: PROTOCOL.name,
+      protocolType: PROTOCOL_TYPE,
+      protocolName: protocol.name,
       assignments: members.map((memberId, at) => ({
         memberId,
-        assignment: Uint8Array.from(shareOf(at, members.length, partitionCount)),
+        assignment: protocol.write(shareOf(at, members.length, partitionCount)),
       })),
     });
     if (answer === null) return "elsewhere";
     if (answer.errorCode !== 0) return this.#nextAfter(answer.errorCode, "SyncGroup");
-    const partitions = [...answer.assignment];
+    const partitions = protocol.read(answer.assignment);
     this.generation = generation;
-    observer.assigned(group, generation, { member: this.#identity, partitions });
+    this.#held = { member: this.#identity, partitions };
+    observer.alive(group, this.#identity, { sentAtMs, broker: this.#broker });
+    observer.assigned(group, generation, this.#held);
     return this.#fetchPositions(connection, partitions);
   }
 
@@ -203,17 +258,24 @@ export class SimulatedMember {
   }
 
   async #fetchPositions(connection: KafkaConnection, partitions: readonly number[]): Promise<"owns" | Next> {
-    const { group, topic, observer } = this.#options;
-    const tell = partitions.map((partition) => observer.fetching(this.#ownership(partition)));
+    const { group, topic, observer, work } = this.#options;
+    const tell = partitions.map(
+      (partition) => work?.positioning(partition) ?? observer.fetching(this.#ownership(partition)),
+    );
     const answer = await connection.ask(offsetFetch, 9, {
       groupId: "",
       topics: [],
       groups: [{ groupId: group, topics: [{ name: topic, partitionIndexes: [...partitions] }] }],
+      requireStable: work !== null,
     });
     const told = answer?.groups[0];
     if (told === undefined) return "elsewhere";
     if (told.errorCode !== 0) return this.#nextAfter(told.errorCode, "OffsetFetch");
     const offsets = told.topics[0]?.partitions ?? [];
+    if (offsets.some(({ errorCode }) => errorCode === kafkaErrors.UNSTABLE_OFFSET_COMMIT)) {
+      await this.#pause(RETRY_MS);
+      return this.#fetchPositions(connection, partitions);
+    }
     partitions.forEach((partition, at) => {
       const offset: number = offsets[at]?.committedOffset ?? -1;
       tell[at]?.(offset);
@@ -223,10 +285,17 @@ export class SimulatedMember {
   }
 
   async #work(connection: KafkaConnection): Promise<"owns" | Next> {
+    const { group, observer, work } = this.#options;
+    const sentAtMs = this.#client.process.clock.monotonic();
     const answer = await connection.ask(heartbeat, 4, { ...this.#who, generationId: this.generation });
     if (answer === null) return "elsewhere";
     if (answer.errorCode !== 0) return this.#nextAfter(answer.errorCode, "Heartbeat");
-    return this.#commits ? this.#commit(connection) : "owns";
+    observer.alive(group, this.#identity, { sentAtMs, broker: this.#broker });
+    if (work === null) return this.#commits ? this.#commit(connection) : "owns";
+    const { groupId, memberId } = this.#who;
+    const identity = { groupId, memberId, generationIdOrMemberEpoch: this.generation };
+    const isSure = await work.work(identity, this.positions);
+    return isSure ? "owns" : this.#fetchPositions(connection, [...this.positions.keys()]);
   }
 
   async #commit(connection: KafkaConnection): Promise<"owns" | Next> {

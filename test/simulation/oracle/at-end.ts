@@ -65,7 +65,7 @@ function checkKeys(facts: Facts, partition: PartitionFacts, mirror: ReplicaMirro
     const { offset, id } = last;
     if (partition.expired.has(placeOf(last))) continue;
     const isThere = mirror.idAt(offset) === id;
-    const isRead = offset < partition.auditedFrom || partition.audited.get(key) === id;
+    const isRead = offset < partition.auditedFrom || partition.audited.has(id);
     if ((isThere && isRead) || (!isThere && mayBeGone(partition, last))) continue;
     const what = `the last record of key ${key}, at offset ${offset} on broker ${mirror.broker},`;
     facts.fail(1, `${partition.name}: ${what} ${isThere ? "was not read" : "is gone"}`);

@@ -1,5 +1,6 @@
 import { SKEW_MS_MAX, WALL_START_MS } from "../world/process.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import { standingOf } from "./outcomes.ts";
 import { GONE, type KeyedRecord } from "./record-names.ts";
 import type { GoneRecord, MirroredBatch, ReplicaMirror } from "./replica-mirror.ts";
 
@@ -24,6 +25,7 @@ export function holds(
   const held = mirror?.idAt(offset);
   if (held === id) return true;
   if (mirror === undefined || held !== GONE) return false;
+  if (standingOf(partition, partition.goneIn[offset] ?? -1, offset) === "nothing") return true;
   const last = lastOfKeys(facts, partition, mirror).get(facts.contents.record(id)?.key ?? "");
   if (last === undefined) return false;
   return mirror.idAt(last.offset) === last.id || mayBeGone(partition, last);
@@ -42,9 +44,12 @@ export function mayBeGone(partition: PartitionFacts, last: WrittenRecord): boole
   return partition.expired.has(place) || (partition.supersededBy.get(place) ?? -1) >= partition.lostFrom;
 }
 
+const counts = (partition: PartitionFacts, { leaderEpoch, offset }: WrittenRecord): boolean =>
+  standingOf(partition, leaderEpoch, offset) === "counts";
+
 const knownLasts = new WeakMap<ReplicaMirror, { version: number; lasts: ReadonlyMap<string, WrittenRecord> }>();
 
-/** The last record of each key that was ever written into what a replica holds now. */
+/** The last record of each key that was ever written into what a replica holds now, and was not aborted. */
 export function lastOfKeys(
   facts: Facts,
   partition: PartitionFacts,
@@ -56,7 +61,7 @@ export function lastOfKeys(
   const lasts = new Map<string, WrittenRecord>();
   for (const record of everWritten(partition, mirror, mirror.start)) {
     const { key } = facts.contents.record(record.id) ?? {};
-    if (key !== undefined) lasts.set(key, record);
+    if (key !== undefined && counts(partition, record)) lasts.set(key, record);
   }
   knownLasts.set(mirror, { version, lasts });
   return lasts;
@@ -84,6 +89,12 @@ export function checkGone(facts: Facts, partition: PartitionFacts, what: { mirro
   const { offset, id, batch } = gone;
   facts.counters.cleanedRecords++;
   partition.goneIn[offset] = batch.leaderEpoch;
+  const standing = standingOf(partition, batch.leaderEpoch, offset);
+  // Whether a marker went before its time is for readers to find out.
+  if (standing === "nothing") return;
+  if (standing === "open") {
+    return facts.fail(1, `${partition.name}: broker ${mirror.broker} has compacted an open transaction at ${offset}`);
+  }
   const place = placeOf({ offset, leaderEpoch: batch.leaderEpoch });
   const record = facts.contents.record(id) ?? { key: "", isTombstone: false, timestampMs: 0 };
   const { key, isTombstone } = record;
@@ -118,7 +129,7 @@ function nextOfKey(
   { mirror, key, offset }: { mirror: ReplicaMirror; key: string; offset: number },
 ): number | undefined {
   for (const record of everWritten(partition, mirror, offset + 1)) {
-    if (facts.contents.record(record.id)?.key === key) return record.offset;
+    if (facts.contents.record(record.id)?.key === key && counts(partition, record)) return record.offset;
   }
   return undefined;
 }

@@ -9,8 +9,8 @@ interface Progress {
   leaderEpoch: number;
   /** Some was gone before it could be looked at. */
   hasJumped: boolean;
-  /** By producer id: the sequence that must come next, and the offset behind its last record. */
-  readonly next: Map<number, { readonly sequence: number; readonly endOffset: number }>;
+  /** By producer id and epoch: the sequence that must come next, and the offset behind its last record. */
+  readonly next: Map<string, { readonly sequence: number; readonly endOffset: number }>;
 }
 
 const nothingSeen = (): Progress => ({ nextOffset: 0, leaderEpoch: 0, hasJumped: false, next: new Map() });
@@ -32,10 +32,12 @@ export function orderOfProducers(facts: Facts): Invariant {
     if (batch.baseOffset !== state.nextOffset) return;
     state.nextOffset += batch.count;
     state.leaderEpoch = batch.leaderEpoch;
-    if (batch.producerId < 0) return;
+    // Markers and staged offsets have none.
+    if (batch.producerId < 0 || batch.baseSequence < 0) return;
     // Where nothing of a producer is left, any sequence is taken: that is so only after a loss, or by retention.
     const first = partition.hasLost || state.hasJumped ? batch.baseSequence : 0;
-    const known = state.next.get(batch.producerId);
+    const session = `${batch.producerId}/${batch.producerEpoch}`;
+    const known = state.next.get(session);
     // What a loss left of it, retention may have deleted since.
     const logStart = partition.mirrors.get(partition.row?.leader ?? -1)?.start ?? 0;
     const isForgotten = known === undefined || (partition.hasLost && known.endOffset <= logStart);
@@ -45,7 +47,7 @@ export function orderOfProducers(facts: Facts): Invariant {
       facts.fail(5, `${partition.name}: producer ${batch.producerId} has ${what}`);
     }
     const endOffset = batch.baseOffset + batch.count;
-    state.next.set(batch.producerId, { sequence: batch.baseSequence + batch.count, endOffset });
+    state.next.set(session, { sequence: batch.baseSequence + batch.count, endOffset });
   };
   /** Of what compaction has taken out, the batches as they were written. */
   const followGone = (partition: PartitionFacts, state: Progress, to: { end: number; leaderEpoch: number | null }) => {

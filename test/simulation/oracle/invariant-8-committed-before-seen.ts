@@ -36,7 +36,7 @@ export function committedBeforeSeen(facts: Facts): Invariant {
       committedSequence.set(controllerEpoch, sequence);
     },
     controllerSaid(broker: number, message: ToBroker) {
-      if (message.type === "delta") checkRows(broker, message.rows);
+      if (message.type === "delta" || message.type === "snapshot") checkRows(broker, message.rows);
       else if (message.type === "registered") checkRows(broker, message.snapshot);
       else return;
       const { controllerEpoch, sequence } = message.version;

@@ -5,12 +5,17 @@ import {
   crcOf,
   deleteHorizonOf,
   hasValidCrc,
+  isControl,
+  isTransactional,
   lastOffsetDeltaOf,
   leaderEpochOf,
   MAGIC_V2,
   magicOf,
+  producerEpochOf,
   producerIdOf,
+  recordsCountOf,
 } from "../../../broker/wire/record-batch.ts";
+import { commitOfMarker } from "../clients/committed-view.ts";
 import { FileNode, type FolderNode } from "../world/disk-nodes.ts";
 import { GONE, type NamesOf } from "./record-names.ts";
 
@@ -19,6 +24,13 @@ export interface MirroredBatch {
   readonly count: number;
   readonly leaderEpoch: number;
   readonly producerId: number;
+  readonly producerEpoch: number;
+  /** It has records of a transaction. One that compaction has emptied belongs to none any more. */
+  readonly isTransactional: boolean;
+  /** It says how a transaction has ended. */
+  readonly isControl: boolean;
+  /** Of one that says so: whether it was committed. Otherwise null. */
+  readonly isCommit: boolean | null;
   readonly baseSequence: number;
   readonly crc: number;
   /** From then on its tombstones may go: milliseconds since 1970; null when it has no such time yet. */
@@ -32,6 +44,10 @@ export const mirroredBatch = (bytes: Uint8Array, at: number): MirroredBatch => (
   count: lastOffsetDeltaOf(bytes, at) + 1,
   leaderEpoch: leaderEpochOf(bytes, at),
   producerId: producerIdOf(bytes, at),
+  producerEpoch: producerEpochOf(bytes, at),
+  isTransactional: isTransactional(bytes, at) && recordsCountOf(bytes, at) > 0,
+  isControl: isControl(bytes, at),
+  isCommit: commitOfMarker(bytes, at),
   baseSequence: baseSequenceOf(bytes, at),
   crc: crcOf(bytes, at),
   deleteHorizonMs: deleteHorizonOf(bytes, at),

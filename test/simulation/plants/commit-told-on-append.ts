@@ -1,5 +1,5 @@
-import type { whenCommitted as original } from "../../../broker/groups/coordinator-replica.ts";
+import type { whenCommitted as original } from "../../../broker/coordination/coordinator-replica.ts";
 
-export * from "../../../broker/groups/coordinator-replica.ts";
+export * from "../../../broker/coordination/coordinator-replica.ts";
 
 export const whenCommitted: typeof original = (_replica, _lastOffset, done) => done(0);

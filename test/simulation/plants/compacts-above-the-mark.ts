@@ -4,4 +4,4 @@ import { cleanableCount as original } from "../../../broker/storage/compaction/c
 export * from "../../../broker/storage/compaction/compaction-plan.ts";
 
 export const cleanableCount: typeof original = (closed, limits) =>
-  original(closed, { ...limits, highWatermark: Number.MAX_SAFE_INTEGER as Offset });
+  original(closed, { ...limits, lastStableOffset: Number.MAX_SAFE_INTEGER as Offset });

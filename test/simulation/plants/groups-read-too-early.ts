@@ -1,6 +1,6 @@
-import type { isReadyToRead as original } from "../../../broker/groups/coordinator-replica.ts";
+import type { isReadyToRead as original } from "../../../broker/coordination/coordinator-replica.ts";
 
-export * from "../../../broker/groups/coordinator-replica.ts";
+export * from "../../../broker/coordination/coordinator-replica.ts";
 
 export const isReadyToRead: typeof original = (replica, epoch) =>
   replica.role === "leader" && replica.leaderEpoch === epoch;

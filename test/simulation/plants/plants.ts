@@ -1,15 +1,46 @@
+import type { ClientKind } from "../plan.ts";
+
 export interface Plant {
   /** Also the name of the file beside this one. */
   readonly name: string;
   readonly replaces: string;
   /** What goes wrong with it, in a sentence. */
   readonly story: string;
+  /** Seeds without these clients cannot find it, and are skipped. */
+  readonly needs?: ClientKind;
   /** Of a bug that few seeds bring out: where the search begins, since it was found soon after. */
   readonly rareFrom?: number;
+  /** The simulation that is to find it, if not that of the whole cluster. */
+  readonly program?: string;
 }
+
+const inStore = (file: string) => ({ replaces: `operator/adapters/kubernetes/${file}`, program: "./store/main.ts" });
 
 /** Bugs that the oracle must find, each by an invariant. */
 export const plants: readonly Plant[] = [
+  { name: "shards-without-undo", ...inStore("shard-fencing.ts"), story: "a shard counts as it was written last" },
+  {
+    name: "deposed-overwrites",
+    ...inStore("shard-fencing.ts"),
+    story: "a controller replaces a changed shard or page without a look at the root",
+  },
+  {
+    name: "takeover-without-fence",
+    ...inStore("shard-fencing.ts"),
+    story: "a takeover writes pages before it has written the root",
+  },
+  { name: "attempts-alike", ...inStore("shard-fencing.ts"), story: "two attempts at a commit write the same text" },
+  {
+    name: "given-up-alike",
+    ...inStore("shard-fencing.ts"),
+    story: "every commit that is given up leaves the same note on the root",
+  },
+  {
+    name: "journal-cut-too-far",
+    ...inStore("shard-journal.ts"),
+    story: "a checkpoint also drops the pages that were written while it ran",
+  },
+  { name: "index-page-reused", ...inStore("shard-journal.ts"), story: "the page with the index counts as free" },
   {
     name: "mark-over-committed-isr",
     replaces: "broker/replication/high-watermark.ts",
@@ -79,17 +110,17 @@ export const plants: readonly Plant[] = [
   },
   {
     name: "groups-read-too-early",
-    replaces: "broker/groups/coordinator-replica.ts",
+    replaces: "broker/coordination/coordinator-replica.ts",
     story: "a coordinator answers before it can know all that was committed",
   },
   {
     name: "commit-told-on-append",
-    replaces: "broker/groups/coordinator-replica.ts",
+    replaces: "broker/coordination/coordinator-replica.ts",
     story: "a consumer has the word for a commit that its coordinator's log alone has",
   },
   {
     name: "rewrite-forgets-pending",
-    replaces: "broker/groups/pending-offsets.ts",
+    replaces: "broker/groups/offsets/pending-offsets.ts",
     story: "a log of groups is rewritten without the commits that are on their way",
   },
   {
@@ -111,5 +142,153 @@ export const plants: readonly Plant[] = [
     name: "tombstones-go-at-once",
     replaces: "broker/wire/record-filter.ts",
     story: "a tombstone goes at its second compaction, whatever delete.retention.ms says",
+  },
+  {
+    name: "begins-unasked",
+    replaces: "broker/replication/verification-state.ts",
+    story: "a batch begins a transaction of which the coordinator was not asked",
+    needs: "copiers",
+  },
+  {
+    name: "staged-offsets-count",
+    replaces: "broker/groups/offsets/offsets-state.ts",
+    story: "an offset counts before its transaction is committed",
+    needs: "copiers",
+  },
+  {
+    name: "aborted-keys-count",
+    replaces: "broker/storage/compaction/run-transactions.ts",
+    story: "a record is compacted away for one that was aborted",
+    needs: "copiers",
+  },
+  {
+    name: "stable-offset-by-mark",
+    replaces: "broker/storage/producers/open-transactions-state.ts",
+    story: "open transactions do not hold back the last stable offset",
+    needs: "copiers",
+  },
+  {
+    name: "rewrite-drops-staged",
+    replaces: "broker/groups/offsets/offsets-state.ts",
+    story: "a log of groups is rewritten without what open transactions have staged",
+    needs: "copiers",
+  },
+  {
+    name: "partition-given-twice",
+    replaces: "broker/groups/consumer/reconciliation-state.ts",
+    story: "a member of KIP-848 gets a partition that another one has yet to give up",
+    needs: "members",
+  },
+  {
+    name: "rewrite-forgets-members",
+    replaces: "broker/groups/standing-records.ts",
+    story: "a log of groups is rewritten without their members",
+  },
+  {
+    name: "share-state-forgets",
+    replaces: "broker/shares/coordinator/state-batches.ts",
+    story: "a share coordinator keeps only what was acknowledged last",
+    needs: "sharers",
+  },
+  {
+    name: "answers-unasked",
+    replaces: "broker/replication/leader-check.ts",
+    story: "a coordinator that was replaced and has not heard of it tells old positions",
+    needs: "copiers",
+  },
+  {
+    name: "late-end-counts",
+    replaces: "broker/transactions/transaction-state.ts",
+    story: "an EndTxn of an earlier epoch ends the transaction that is open now",
+    needs: "copiers",
+  },
+  {
+    name: "repeated-marker-refused",
+    replaces: "broker/storage/producers/producer-state.ts",
+    story: "a leader refuses a marker that it has already, and the coordinator asks for ever",
+    needs: "copiers",
+  },
+  {
+    name: "epoch-bumped-twice",
+    replaces: "broker/transactions/transaction-state.ts",
+    story: "a new producer is told one epoch, and the next one is stored",
+    needs: "copiers",
+  },
+  {
+    name: "stuck-at-last-epoch",
+    replaces: "broker/transactions/transaction-state.ts",
+    story: "a transactional id whose epochs are used up gets no new producer id",
+    needs: "copiers",
+  },
+  {
+    name: "old-id-after-last-epoch",
+    replaces: "broker/transactions/transaction-state.ts",
+    story: "a producer whose epochs are used up is told to go on under its old producer id",
+    needs: "copiers",
+  },
+  {
+    name: "epoch-for-each-retry",
+    replaces: "broker/transactions/transaction-state.ts",
+    story: "each InitProducerId that has to be repeated uses up an epoch",
+    needs: "copiers",
+  },
+  {
+    name: "offsets-in-marker-order",
+    replaces: "broker/groups/offsets/offsets-state.ts",
+    story: "a transaction's offset replaces one that was committed after it was staged",
+    needs: "copiers",
+  },
+  {
+    name: "aborted-offsets-stay",
+    replaces: "broker/groups/offsets/offsets-state.ts",
+    story: "the offsets of an aborted transaction stay staged, and their group waits for ever",
+    needs: "copiers",
+  },
+  {
+    name: "aborted-index-unread",
+    replaces: "broker/storage/aborted-transactions.ts",
+    story: "readers hear only of the aborted transactions that are in memory",
+    needs: "copiers",
+  },
+  {
+    name: "aborted-list-cut-short",
+    replaces: "broker/storage/aborted-transactions.ts",
+    story: "the list of aborted transactions ends at the length of a fetch instead of its last offset",
+    needs: "copiers",
+  },
+  {
+    name: "snapshot-forgets-open",
+    replaces: "broker/storage/producers/producer-state.ts",
+    story: "a snapshot of producers lacks their open transactions",
+    needs: "copiers",
+  },
+  {
+    name: "repeat-told-offset-zero",
+    replaces: "broker/storage/producers/producer-state.ts",
+    story: "a batch that is sent again is acknowledged with offset 0",
+  },
+  {
+    name: "next-joins-the-ending",
+    replaces: "broker/transactions/transaction-state.ts",
+    story: "a partition may join while markers are under way, and belongs to no transaction then",
+    needs: "copiers",
+  },
+  {
+    name: "unknown-id-while-moving",
+    replaces: "broker/transactions/coordinator.ts",
+    story: "a broker that is no longer the coordinator says that the producer is unknown",
+    needs: "copiers",
+  },
+  {
+    name: "lock-given-twice",
+    replaces: "broker/shares/share-partition-state.ts",
+    story: "records that one member holds are handed out to the next",
+    needs: "sharers",
+  },
+  {
+    name: "released-records-hang",
+    replaces: "broker/shares/share-partition-state.ts",
+    story: "records whose release was being written are never handed out again",
+    needs: "sharers",
   },
 ];

@@ -1,9 +1,7 @@
-import { PendingOffsets as Original } from "../../../broker/groups/pending-offsets.ts";
-
-const nothing = new Original();
+import { PendingOffsets as Original } from "../../../broker/groups/offsets/pending-offsets.ts";
 
 export class PendingOffsets extends Original {
-  override over(committed: Parameters<Original["over"]>[0]): ReturnType<Original["over"]> {
-    return nothing.over(committed);
+  override has(): boolean {
+    return false;
   }
 }

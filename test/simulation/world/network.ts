@@ -24,6 +24,8 @@ export interface Way {
   readonly to: number;
 }
 
+const HOSTS_MAX = 128;
+
 const nameOf = (address: Address): string => `${address.host}:${address.port}`;
 
 /** What came of trying to reach a listener. */
@@ -36,9 +38,8 @@ export class SimulatedNetwork implements Wire {
   onConnection: (connection: Connection) => void = () => {};
   /** Added to every latency while the network is slow. */
   slownessUs = 0;
-  readonly #hostsMax = 64;
   #hostCount = 0;
-  readonly #cuts = new Uint8Array(64 * 64);
+  readonly #cuts = new Uint8Array(HOSTS_MAX * HOSTS_MAX);
   readonly #hostOf = new Map<string, number>();
   readonly #isDown = new Set<number>();
   readonly #listeners = new Map<string, Listener>();
@@ -56,7 +57,7 @@ export class SimulatedNetwork implements Wire {
     const known = this.#hostOf.get(name);
     if (known !== undefined) return known;
     const host = this.#hostCount++;
-    if (host >= this.#hostsMax) throw new Error(`over ${this.#hostsMax} hosts`);
+    if (host >= HOSTS_MAX) throw new Error(`over ${HOSTS_MAX} hosts`);
     this.#hostOf.set(name, host);
     return host;
   }
@@ -71,17 +72,17 @@ export class SimulatedNetwork implements Wire {
   }
 
   cut({ from, to }: Way): void {
-    this.#cuts[from * this.#hostsMax + to] = 1;
+    this.#cuts[from * HOSTS_MAX + to] = 1;
   }
 
   isCut(fromHost: number, toHost: number): boolean {
-    return this.#cuts[fromHost * this.#hostsMax + toHost] === 1;
+    return this.#cuts[fromHost * HOSTS_MAX + toHost] === 1;
   }
 
   /** These ways are free again: what was held arrives late, or the connection breaks. */
   heal(ways: readonly Way[]): void {
     const healed = ways.filter(({ from, to }) => this.isCut(from, to));
-    for (const { from, to } of healed) this.#cuts[from * this.#hostsMax + to] = 0;
+    for (const { from, to } of healed) this.#cuts[from * HOSTS_MAX + to] = 0;
     if (healed.length === 0) return;
     for (const half of this.#halves) {
       if (half.isClosed) this.#halves.delete(half);
@@ -95,7 +96,7 @@ export class SimulatedNetwork implements Wire {
   healAll(): void {
     const ways: Way[] = [];
     for (let at = 0; at < this.#cuts.length; at++) {
-      if (this.#cuts[at] === 1) ways.push({ from: Math.floor(at / this.#hostsMax), to: at % this.#hostsMax });
+      if (this.#cuts[at] === 1) ways.push({ from: Math.floor(at / HOSTS_MAX), to: at % HOSTS_MAX });
     }
     this.heal(ways);
   }

@@ -14,6 +14,9 @@ import type { SimulatedProcess } from "./process.ts";
 import type { SeededRandom } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 
+/** So few that some returning brokers get what has changed, and others a snapshot. */
+const RECENT_MAX = 5;
+
 /** What the next operations of the store do; faults set them. */
 export interface StoreMood {
   /** No operation is answered before. */
@@ -30,6 +33,7 @@ export class SimulatedStore {
   onUnknown: () => void = () => {};
   #state: State;
   #writer = "";
+  #recent: readonly StoreWrite[] = [];
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
 
@@ -55,7 +59,7 @@ export class SimulatedStore {
 
   #loaded(): Loaded {
     const copy = JSON.parse(JSON.stringify(storedOf(this.#state))) as Loaded["state"];
-    return { ...this.#newest(), state: copy };
+    return { ...this.#newest(), state: copy, recent: this.#recent };
   }
 
   #newest(): Written {
@@ -107,6 +111,7 @@ export class SimulatedStore {
     if (!isSameVersion(write.expected, this.#state.version)) return "conflict";
     this.#state = apply(this.#state, write.changes, write.version);
     this.#writer = write.writer;
+    this.#recent = [...this.#recent, write].slice(-RECENT_MAX);
     this.#scheduler.note(write.version.sequence);
     this.onCommitted(write.version, write.changes, process);
     return "committed";

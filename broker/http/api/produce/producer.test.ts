@@ -5,7 +5,7 @@ import { settle } from "#base/testing/fake-clock.ts";
 import type { Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { LATEST } from "../../../peers/offset-request.ts";
-import type { Asked } from "../../../peers/peer-link.ts";
+import type { Asked } from "../../../wire/question.ts";
 import { Peers } from "../../../peers/peers.ts";
 import { brokerRow, partitionRow, TestBroker, type TopicSpec } from "../../../testing/test-broker.ts";
 import { baseSequenceOf, producerIdOf, recordsCountOf } from "../../../wire/record-batch.ts";

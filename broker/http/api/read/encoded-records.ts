@@ -1,6 +1,7 @@
-import { batchPositions, isControl, lastOffsetOf } from "../../../wire/record-batch.ts";
+import { batchPositions, lastOffsetOf } from "../../../wire/record-batch.ts";
 import { recordsOf } from "../../../wire/record-batch-records.ts";
 import type { Format } from "../media-types.ts";
+import { type AbortedTransaction, ReadableBatches } from "../../../wire/readable-batches.ts";
 import { lineOf } from "./record-line.ts";
 
 /** Readers get an error for a batch that decompresses to more: opening it would block the event loop for too long. */
@@ -12,7 +13,7 @@ const TEXT_BYTES_MAX = 256 * 1024;
 export class EncodedRecords {
   readonly partition: number;
   readonly from: number;
-  /** The offset at which reading goes on. It lies beyond the last record when only control batches follow it. */
+  /** The offset at which reading goes on. It lies beyond the last record when nothing for readers follows it. */
   readonly next: number;
   readonly lines: Buffer;
   /** The end of each line in `lines`. */
@@ -86,21 +87,22 @@ export class EncodedRecords {
 const NEWLINE = 0x0a;
 
 /**
- * Encodes the records of whole batches, from the offset `from` on.
+ * Encodes the records of whole batches, from the offset `from` on. Those of `aborted` transactions are left out.
  * @throws MalformedError when a batch cannot be opened.
  */
 export function encodeRecords(
   bytes: Uint8Array,
-  { partition, from, format }: { partition: number; from: number; format: Format },
+  of: { partition: number; from: number; format: Format; aborted: readonly AbortedTransaction[] },
 ): EncodedRecords {
+  const { partition, from, format } = of;
+  const readable = new ReadableBatches(of.aborted);
   const ends: number[] = [];
   const nexts: number[] = [];
   let text = "";
   let end = 0;
   let next = from;
   for (const at of batchPositions(bytes)) {
-    // A control batch holds markers of transactions, and no records of producers.
-    for (const record of isControl(bytes, at) ? [] : recordsOf(bytes, at, OPENED_BYTES_MAX)) {
+    for (const record of readable.has(bytes, at) ? recordsOf(bytes, at, OPENED_BYTES_MAX) : []) {
       if (record.offset < from) continue;
       if (end >= TEXT_BYTES_MAX) return new EncodedRecords({ partition, from, next }, { text, ends, nexts });
       const line = `${lineOf(record, partition, format)}\n`;

@@ -82,16 +82,16 @@ export class PartitionFeed {
       case "refused":
         return { kind: "unreadable", why: fetched.why };
       case "records":
-        return this.#encode(fetched.chunks, offset);
+        return this.#encode(fetched, offset);
       default:
         return { kind: fetched.kind };
     }
   }
 
-  #encode(chunks: readonly Uint8Array[], from: number): Told | null {
+  #encode({ chunks, aborted }: Extract<Fetched, { kind: "records" }>, from: number): Told | null {
     const { partition, format } = this.#of;
     try {
-      const records = encodeRecords(joined(chunks), { partition, from, format });
+      const records = encodeRecords(joined(chunks), { partition, from, format, aborted });
       if (records.next === from) return null;
       this.#keep(records);
       return { kind: "records", records };

@@ -11,15 +11,21 @@ import {
 import type { BrokerContext } from "../../../handlers/context.ts";
 import { leaderOf } from "../../../peers/partition-leader.ts";
 import type { Peers } from "../../../peers/peers.ts";
-import { fetch } from "../../../wire/apis/01-fetch.ts";
+import { type FetchResponse, fetch } from "../../../wire/apis/01-fetch.ts";
 import type { BytesDraft } from "../../../wire/writer.ts";
+import type { AbortedTransaction } from "../../../wire/readable-batches.ts";
 
 /** What a fetch of one partition from an offset on has found. */
 export type Fetched =
   /**
-   * Whole batches of committed records, of which the first may begin before the offset. Empty when none came in time.
+   * Whole batches, of which the first may begin before the offset, up to the first transaction that is open. Empty when
+   * none came in time. Those of `aborted` transactions are not for readers.
    */
-  | { readonly kind: "records"; readonly chunks: readonly Uint8Array[] }
+  | {
+      readonly kind: "records";
+      readonly chunks: readonly Uint8Array[];
+      readonly aborted: readonly AbortedTransaction[];
+    }
   | { readonly kind: "outOfRange" }
   | { readonly kind: "gone" }
   /** The leader changes or cannot be reached: fetch again. */
@@ -139,12 +145,14 @@ async function fetchFrom(
   wants.forEach(({ topic, partition, resolve }, at) => {
     const found = answers[at];
     const isOurs = found?.topicId === topic && found.answer.partitionIndex === partition;
-    resolve(isOurs ? fetchedOf(found.answer.errorCode, found.answer.records) : { kind: "again" });
+    resolve(isOurs ? fetchedOf(found.answer) : { kind: "again" });
   });
 }
 
-function fetchedOf(errorCode: number, records: BytesDraft | null): Fetched {
-  if (errorCode === 0) return { kind: "records", chunks: chunksOf(records) };
+type Answer = FetchResponse["responses"][number]["partitions"][number];
+
+function fetchedOf({ errorCode, records, abortedTransactions }: Answer): Fetched {
+  if (errorCode === 0) return { kind: "records", chunks: chunksOf(records), aborted: abortedTransactions ?? [] };
   if (errorCode === kafkaErrors.OFFSET_OUT_OF_RANGE) return { kind: "outOfRange" };
   return isRetriableCode(errorCode) ? { kind: "again" } : { kind: "refused", why: kafkaErrorName(errorCode) };
 }

@@ -8,7 +8,7 @@ import type { TopicRow } from "#contract/rows.ts";
 import { partitionFor } from "../../../groups/coordinator.ts";
 import type { BrokerContext } from "../../../handlers/context.ts";
 import { leaderOf } from "../../../peers/partition-leader.ts";
-import type { Asked } from "../../../peers/peer-link.ts";
+import type { Asked } from "../../../wire/question.ts";
 import type { Peers } from "../../../peers/peers.ts";
 import { offsetCommit } from "../../../wire/apis/08-offset-commit.ts";
 import { offsetFetch } from "../../../wire/apis/09-offset-fetch.ts";
@@ -54,10 +54,11 @@ export class GroupOffsets {
       const asked = await this.#askToFetch(coordinator);
       if (asked.kind !== "answered") return kafkaErrors.COORDINATOR_NOT_AVAILABLE;
       const [group] = asked.body.groups ?? [];
-      for (const { partitionIndex, committedOffset } of group?.topics[0]?.partitions ?? []) {
-        offsets.set(partitionIndex, committedOffset);
-      }
-      return group?.errorCode ?? 0;
+      const partitions = group?.topics[0]?.partitions ?? [];
+      for (const { partitionIndex, committedOffset } of partitions) offsets.set(partitionIndex, committedOffset);
+      // A transaction may still commit an offset of its own: then this asks again.
+      const unstable = partitions.find(({ errorCode }) => errorCode !== 0);
+      return group?.errorCode || (unstable?.errorCode ?? 0);
     });
     if (refused !== null) return refused;
     return this.#partitions.map((partition) => {

@@ -14,7 +14,7 @@ function batchAt(baseOffset: number, values: readonly string[], options = {}): B
 }
 
 const encoded = (...batches: Buffer[]): EncodedRecords =>
-  encodeRecords(Buffer.concat(batches), { partition: 2, from: 10, format: "json" });
+  encodeRecords(Buffer.concat(batches), { partition: 2, from: 10, format: "json", aborted: [] });
 
 const placeOf = (isWhole: boolean): ReaderPlace => ({
   isWhole,

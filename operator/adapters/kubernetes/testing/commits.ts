@@ -52,8 +52,12 @@ export function brokerLost(state: State): Change[] {
 }
 
 /** The first write of a controller. */
-export function takeoverOf(state: State, writer: string): StoreWrite {
-  const version = versionAt(state.version.controllerEpoch + 1, 0);
+export function takeoverOf(
+  state: State,
+  writer: string,
+  usedEpoch: number = state.version.controllerEpoch,
+): StoreWrite {
+  const version = versionAt(usedEpoch + 1, 0);
   const history: Change = { kind: "history", history: withEnd(state.history, state.version) };
   const changes: Change[] = state.clusterId === "" ? [{ kind: "cluster", clusterId: "c" }, history] : [history];
   return { expected: state.version, version, writer, changes };
@@ -66,18 +70,11 @@ export function commitOf(state: State, writer: string, changes: readonly Change[
 
 export const after = (state: State, { changes, version }: StoreWrite): State => apply(state, changes, version);
 
-/** A state in an order of its own, to compare. */
-export function comparable(state: State): unknown {
-  const { topics, partitions, deletions, ...rest } = storedOf(state);
-  const byText = <T>(rows: readonly T[]): string[] => rows.map((row) => JSON.stringify(sorted(row))).sort();
-  return {
-    ...rest,
-    version: state.version,
-    topics: byText(topics),
-    partitions: byText(partitions),
-    deletions: byText(deletions),
-  };
+/** A state as lines in an order of their own, to compare. */
+export function comparable(state: State): string[] {
+  const { topics, partitions, deletions, security, quotas = [], groupConfigs = [], ...rest } = storedOf(state);
+  const { users = [], acls = [], decoyKey } = security ?? {};
+  const rows = [topics, partitions, deletions, users, acls, quotas, groupConfigs].flat();
+  const textOf = (row: object): string => JSON.stringify(Object.entries(row).sort(([a], [b]) => (a < b ? -1 : 1)));
+  return [{ ...rest, decoyKey, version: state.version }, ...rows].map(textOf).sort();
 }
-
-const sorted = (row: unknown): unknown =>
-  Object.fromEntries(Object.entries(row as Record<string, unknown>).sort(([a], [b]) => (a < b ? -1 : 1)));

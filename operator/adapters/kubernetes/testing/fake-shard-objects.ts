@@ -1,4 +1,4 @@
-import type { ShardObject, ShardObjects, ShardReply } from "../shard-objects.ts";
+import { isSameSpec, type ShardObject, type ShardObjects, type ShardReply } from "../shard-objects.ts";
 
 /**
  * What becomes of one write. `dropped`: never arrives, no answer. `landed`: arrives, the answer is lost. `stopped`:
@@ -21,6 +21,19 @@ export class FakeApi {
     return stored;
   }
 
+  /** Creates an object without a resource version, and replaces one with it. */
+  write(object: ShardObject): ShardReply<ShardObject> {
+    const { name, resourceVersion } = object.metadata;
+    const known = this.objects.get(name);
+    if (known?.metadata.resourceVersion !== resourceVersion) return { kind: known ? "conflict" : "missing" };
+    // As in a real API server, a write that changes nothing keeps the resource version.
+    const isSame =
+      known !== undefined &&
+      isSameSpec(known.spec, object.spec) &&
+      JSON.stringify(known.metadata) === JSON.stringify(object.metadata);
+    return { kind: "ok", value: isSame ? known : this.put(object) };
+  }
+
   label(name: string, value: string): void {
     const object = this.objects.get(name);
     if (object === undefined) return;
@@ -36,15 +49,17 @@ export class FakeApi {
 /** One process's access to a shared `FakeApi`. */
 export class FakeShardObjects implements ShardObjects {
   writes = 0;
+  /** Characters of data in them. */
+  writtenLength = 0;
   reads = 0;
   #isStopped = false;
   #late: () => void = () => {};
   readonly #api: FakeApi;
-  readonly #fault: (write: number) => WriteFault;
+  readonly #fault: (write: number, object: ShardObject) => WriteFault;
   /** While true nothing gets through. */
   isUnreachable = false;
 
-  constructor(api: FakeApi, fault: (write: number) => WriteFault = () => "none") {
+  constructor(api: FakeApi, fault: (write: number, object: ShardObject) => WriteFault = () => "none") {
     this.#api = api;
     this.#fault = fault;
   }
@@ -72,20 +87,16 @@ export class FakeShardObjects implements ShardObjects {
   }
 
   create(object: ShardObject): Promise<ShardReply<ShardObject>> {
-    return this.#write(object, () => (this.#api.objects.has(object.metadata.name) ? "conflict" : null));
+    return this.#write(object);
   }
 
   replace(object: ShardObject): Promise<ShardReply<ShardObject>> {
-    return this.#write(object, () => {
-      const known = this.#api.objects.get(object.metadata.name);
-      if (known === undefined) return "missing";
-      return known.metadata.resourceVersion === object.metadata.resourceVersion ? null : "conflict";
-    });
+    return this.#write(object);
   }
 
-  async #write(object: ShardObject, problem: () => "conflict" | "missing" | null): Promise<ShardReply<ShardObject>> {
+  async #write(object: ShardObject): Promise<ShardReply<ShardObject>> {
     if (this.#isStopped) return NEVER;
-    const fault = this.isUnreachable ? "dropped" : this.#fault(++this.writes);
+    const fault = this.isUnreachable ? "dropped" : this.#fault(++this.writes, object);
     if (fault === "stopped") {
       this.#isStopped = true;
       return NEVER;
@@ -95,20 +106,18 @@ export class FakeShardObjects implements ShardObjects {
     this.#late = () => {};
     if (fault === "refused") return { kind: "refused", reason: "403: exceeded quota" };
     if (fault === "late") {
-      this.#late = () => {
-        if (problem() === null) this.#api.put(object);
-      };
+      this.#late = () => void this.#api.write(object);
       return { kind: "unknown", reason: "late" };
     }
     if (fault === "label") this.#api.label(object.metadata.name, String(this.writes));
     if (fault === "dropped") return { kind: "unknown", reason: "dropped" };
-    const kind = problem();
-    const value = kind === null ? this.#api.put(object) : null;
+    const reply = this.#api.write(object);
+    this.writtenLength += object.spec.data.length;
     if (fault === "last") {
       this.#isStopped = true;
       return NEVER;
     }
     if (fault === "landed") return { kind: "unknown", reason: "the answer was lost" };
-    return value === null ? { kind: kind ?? "conflict" } : { kind: "ok", value };
+    return reply;
   }
 }

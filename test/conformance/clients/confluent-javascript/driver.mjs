@@ -13,7 +13,14 @@ const say = (line) => void process.stdout.write(`${JSON.stringify(line)}\n`);
 const isToEnd = () => text(process.stdin);
 const textOf = (bytes) => bytes?.toString() ?? null;
 
-const kafkaOf = ({ bootstrap }) => new Kafka({ kafkaJS: { brokers: bootstrap.split(","), logLevel: logLevel.ERROR } });
+/** The authority's certificate goes to librdkafka itself; for the rest there are kafkajs' names. */
+function kafkaOf({ bootstrap, access }) {
+  const common = { brokers: bootstrap.split(","), logLevel: logLevel.ERROR };
+  if (access === undefined) return new Kafka({ kafkaJS: common });
+  const { username, password, mechanism, authorities } = access;
+  const sasl = { mechanism: mechanism.toLowerCase(), username, password };
+  return new Kafka({ "ssl.ca.location": authorities, kafkaJS: { ...common, ssl: true, sasl } });
+}
 
 async function connected(client) {
   await client.connect();
@@ -81,7 +88,7 @@ async function read(task) {
 }
 
 /** What the library is configured with: its own names where its dialect of kafkajs has none. */
-function membership({ group, instance, assignor }, owned) {
+function membership({ group, instance, assignor, protocol }, owned) {
   const config = {
     "auto.offset.reset": "earliest",
     rebalance_cb: (event, partitions) => {
@@ -94,13 +101,15 @@ function membership({ group, instance, assignor }, owned) {
     kafkaJS: { groupId: group, autoCommit: true },
   };
   if (instance !== undefined) config["group.instance.id"] = instance;
+  if (protocol !== undefined) config["group.protocol"] = protocol;
   if (assignor !== undefined) config["partition.assignment.strategy"] = assignor;
   return config;
 }
 
 async function member(task) {
   const consumer = await connected(kafkaOf(task).consumer(membership(task, new Set())));
-  await consumer.subscribe({ topic: task.topic });
+  // What begins so is a pattern for librdkafka.
+  await consumer.subscribe({ topic: task.pattern === undefined ? task.topic : `^${task.pattern}` });
   await consumer.run({ eachMessage: async ({ message }) => say({ value: textOf(message.value) }) });
   await isToEnd();
   // It commits what it has handled, and leaves.
@@ -114,19 +123,41 @@ async function create({ topic, config, ...task }) {
   await admin.disconnect();
 }
 
-async function transact({ topic, ...task }) {
-  const producer = kafkaOf(task).producer({ kafkaJS: { transactionalId: topic } });
-  try {
-    await producer.connect();
-    const transaction = await producer.transaction();
-    await transaction.send({ topic, messages: [{ partition: 0, value: "in a transaction" }] });
-    await transaction.commit();
-  } catch (error) {
-    say({ refused: error.message });
-  }
+/** Has `fill` write to the topic, and ends the transaction as it is told to. */
+async function inTransaction(task, fill) {
+  const producer = await connected(kafkaOf(task).producer({ kafkaJS: { transactionalId: task.topic } }));
+  const transaction = await producer.transaction();
+  await fill(transaction);
+  await (task.isCommitted ? transaction.commit() : transaction.abort());
+  await producer.disconnect();
 }
 
-const verbs = { write, read, create, put, member, stream, transact };
+async function transact(task) {
+  const messages = Array.from({ length: task.count }, (_, n) => ({ partition: 0, value: `${task.prefix}-${n}` }));
+  await inTransaction(task, (transaction) => transaction.send({ topic: task.topic, messages }));
+}
+
+async function copy(task) {
+  const { topic, from, group: groupId, count } = task;
+  const consumer = kafkaOf(task).consumer({ kafkaJS: { groupId, fromBeginning: true, autoCommit: false } });
+  await consumer.connect();
+  await consumer.subscribe({ topic: from });
+  const read = [];
+  await new Promise((resolve) => {
+    const eachMessage = async ({ message }) => {
+      if (read.length < count && read.push(message) === count) resolve();
+    };
+    void consumer.run({ eachMessage });
+  });
+  const offset = `${Number(read.at(-1).offset) + 1}`;
+  await inTransaction(task, async (transaction) => {
+    await transaction.send({ topic, messages: read.map(({ value }) => ({ partition: 0, value })) });
+    await transaction.sendOffsets({ consumer, topics: [{ topic: from, partitions: [{ partition: 0, offset }] }] });
+  });
+  await consumer.disconnect();
+}
+
+const verbs = { write, read, create, put, member, stream, transact, copy };
 const [verb, json] = process.argv.slice(2);
 try {
   await verbs[verb](JSON.parse(json));

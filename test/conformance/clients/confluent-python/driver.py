@@ -5,7 +5,7 @@ import sys
 
 sys.path.insert(0, os.environ["DRIVERS"])
 
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, Producer, ShareConsumer, TopicPartition
 from confluent_kafka.admin import (
     AdminClient,
     AlterConfigOpType,
@@ -14,16 +14,29 @@ from confluent_kafka.admin import (
     NewPartitions,
     NewTopic,
 )
-from python_driver import drive, refusal, say, text_of, to_end, values_of
+from python_driver import drive, say, text_of, to_end, values_of
 
 POLL_S = 0.2
-TRANSACTION_S = 10
+TRANSACTION_S = 60
+
+
+def common(task):
+    config = {"bootstrap.servers": task["bootstrap"]}
+    if "access" in task:
+        access = task["access"]
+        with open(access["authorities"]) as authorities:
+            config["ssl.ca.pem"] = authorities.read()
+        config["security.protocol"] = "SASL_SSL"
+        config["sasl.mechanism"] = access["mechanism"]
+        config["sasl.username"] = access["username"]
+        config["sasl.password"] = access["password"]
+    return config
 
 
 def producer_of(task):
     return Producer(
         {
-            "bootstrap.servers": task["bootstrap"],
+            **common(task),
             "acks": "all",
             "compression.type": task.get("codec", "none"),
             "enable.idempotence": task["idempotent"],
@@ -34,13 +47,15 @@ def producer_of(task):
 
 def consumer_of(task, group):
     config = {
-        "bootstrap.servers": task["bootstrap"],
+        **common(task),
         "group.id": group,
         "auto.offset.reset": "error" if task.get("reset") == "none" else "earliest",
         "enable.auto.commit": task.get("commits") == "automatic",
     }
     if "instance" in task:
         config["group.instance.id"] = task["instance"]
+    if "protocol" in task:
+        config["group.protocol"] = task["protocol"]
     if "assignor" in task:
         config["partition.assignment.strategy"] = task["assignor"]
     return Consumer(config)
@@ -96,7 +111,9 @@ def member(task):
         owned.difference_update(each.partition for each in partitions)
         say(owns=sorted(owned))
 
-    consumer.subscribe([task["topic"]], on_assign=assigned, on_revoke=revoked)
+    # What begins so is a pattern for librdkafka.
+    wanted = f"^{task['pattern']}" if "pattern" in task else task["topic"]
+    consumer.subscribe([wanted], on_assign=assigned, on_revoke=revoked)
     while not end.is_set():
         message = consumer.poll(POLL_S)
         if message is not None:
@@ -104,6 +121,18 @@ def member(task):
             say(value=message.value().decode())
             read_up_to[message.partition()] = message.offset() + 1
     commit()
+    consumer.close()
+
+
+def share(task):
+    end = to_end()
+    consumer = ShareConsumer({**common(task), "group.id": task["group"]})
+    consumer.subscribe([task["topic"]])
+    while not end.is_set():
+        # The next poll accepts them.
+        for message in consumer.poll(POLL_S):
+            must_work(message.error(), message)
+            say(value=message.value().decode())
     consumer.close()
 
 
@@ -124,7 +153,7 @@ def done(futures):
 
 
 def make(task):
-    admin = AdminClient({"bootstrap.servers": task["bootstrap"]})
+    admin = AdminClient(common(task))
     topic = task["topic"]
     done(admin.create_topics([NewTopic(topic, 2, 3, config={"retention.ms": "3600000"})]))
     done(admin.create_partitions([NewPartitions(topic, 4)]))
@@ -141,7 +170,7 @@ def make(task):
 
 
 def create(task):
-    admin = AdminClient({"bootstrap.servers": task["bootstrap"]})
+    admin = AdminClient(common(task))
     done(admin.create_topics([NewTopic(task["topic"], 1, 3, config=task["config"])]))
 
 
@@ -153,20 +182,50 @@ def put(task):
             raise RuntimeError("not delivered")
 
 
-def transact(task):
-    producer = Producer({"bootstrap.servers": task["bootstrap"], "transactional.id": task["topic"]})
-
-    def attempt():
-        producer.init_transactions(TRANSACTION_S)
-        producer.begin_transaction()
-        producer.produce(task["topic"], b"in a transaction", partition=0)
+def in_transaction(task, fill):
+    """Has `fill` write to the topic, and ends the transaction as it is told to."""
+    producer = Producer({**common(task), "transactional.id": task["topic"]})
+    producer.init_transactions(TRANSACTION_S)
+    producer.begin_transaction()
+    fill(producer)
+    if task["isCommitted"]:
         producer.commit_transaction(TRANSACTION_S)
+    else:
+        # It would drop what it has not sent yet.
+        producer.flush()
+        producer.abort_transaction(TRANSACTION_S)
 
-    refusal(attempt)
+
+def transact(task):
+    def fill(producer):
+        for value in values_of(task):
+            producer.produce(task["topic"], value, partition=0, on_delivery=must_work)
+
+    in_transaction(task, fill)
+
+
+def copy(task):
+    consumer = consumer_of(task, task["group"])
+    consumer.subscribe([task["from"]])
+    read = []
+    while len(read) < task["count"]:
+        message = consumer.poll(POLL_S)
+        if message is not None:
+            must_work(message.error(), message)
+            read.append(message)
+
+    def fill(producer):
+        for message in read:
+            producer.produce(task["topic"], message.value(), partition=0, on_delivery=must_work)
+        offsets = [TopicPartition(task["from"], 0, read[-1].offset() + 1)]
+        producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata(), TRANSACTION_S)
+
+    in_transaction(task, fill)
+    consumer.close()
 
 
 def drop(task):
-    admin = AdminClient({"bootstrap.servers": task["bootstrap"]})
+    admin = AdminClient(common(task))
     done(admin.delete_topics([task["topic"]]))
 
 
@@ -177,9 +236,11 @@ drive(
         "create": create,
         "put": put,
         "member": member,
+        "share": share,
         "stream": stream,
         "make": make,
         "drop": drop,
         "transact": transact,
+        "copy": copy,
     }
 )

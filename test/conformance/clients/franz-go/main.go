@@ -3,6 +3,8 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -14,21 +16,41 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
+// access is who logs in, over TLS; see test/conformance/access.ts.
+type access struct {
+	Username    string `json:"username"`
+	Password    string `json:"password"`
+	Mechanism   string `json:"mechanism"`
+	Authorities string `json:"authorities"`
+}
+
 type task struct {
-	Bootstrap  string `json:"bootstrap"`
-	Topic      string `json:"topic"`
-	Prefix     string `json:"prefix"`
-	Count      int    `json:"count"`
-	Codec      string `json:"codec"`
-	Idempotent bool   `json:"idempotent"`
-	SinceMs    *int64 `json:"sinceMs"`
-	Group      string `json:"group"`
-	Instance   string `json:"instance"`
-	Assignor   string `json:"assignor"`
-	Reset      string `json:"reset"`
-	Commits    string `json:"commits"`
+	Bootstrap  string  `json:"bootstrap"`
+	Access     *access `json:"access"`
+	Topic      string  `json:"topic"`
+	Prefix     string  `json:"prefix"`
+	Count      int     `json:"count"`
+	Codec      string  `json:"codec"`
+	Idempotent bool    `json:"idempotent"`
+	SinceMs    *int64  `json:"sinceMs"`
+	Group      string  `json:"group"`
+	Instance   string  `json:"instance"`
+	Assignor   string  `json:"assignor"`
+	Reset      string  `json:"reset"`
+	Commits    string  `json:"commits"`
+	Protocol   string  `json:"protocol"`
+	Pattern    string  `json:"pattern"`
+
+	From        string `json:"from"`
+	IsCommitted bool   `json:"isCommitted"`
+
+	Name               string `json:"name"`
+	TransactionalID    string `json:"transactionalId"`
+	TransactionVersion int    `json:"transactionVersion"`
+	Partitions         int32  `json:"partitions"`
 
 	Config map[string]*string `json:"config"`
 	Pairs  [][2]*string       `json:"pairs"`
@@ -48,7 +70,8 @@ var (
 	}
 	verbs = map[string]func(context.Context, task) error{
 		"write": write, "read": read, "create": create, "put": put, "member": member, "stream": stream,
-		"make": makeTopic, "drop": drop, "transact": transact,
+		"share": share, "history": history,
+		"make": makeTopic, "drop": drop, "transact": transact, "copy": copyOnce,
 	}
 )
 
@@ -72,7 +95,31 @@ func untilEnd() context.Context {
 	return ctx
 }
 
+func (a *access) opts() ([]kgo.Opt, error) {
+	if a == nil {
+		return nil, nil
+	}
+	pem, err := os.ReadFile(a.Authorities)
+	if err != nil {
+		return nil, err
+	}
+	authorities := x509.NewCertPool()
+	if !authorities.AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("%s has no certificate", a.Authorities)
+	}
+	auth := scram.Auth{User: a.Username, Pass: a.Password}
+	mechanism := auth.AsSha256Mechanism()
+	if a.Mechanism == "SCRAM-SHA-512" {
+		mechanism = auth.AsSha512Mechanism()
+	}
+	return []kgo.Opt{kgo.DialTLSConfig(&tls.Config{RootCAs: authorities}), kgo.SASL(mechanism)}, nil
+}
+
 func client(t task, more ...kgo.Opt) (*kgo.Client, error) {
+	security, err := t.Access.opts()
+	if err != nil {
+		return nil, err
+	}
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(strings.Split(t.Bootstrap, ",")...),
 		kgo.DefaultProduceTopic(t.Topic),
@@ -83,7 +130,7 @@ func client(t task, more ...kgo.Opt) (*kgo.Client, error) {
 	if !t.Idempotent {
 		opts = append(opts, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(1))
 	}
-	return kgo.NewClient(append(opts, more...)...)
+	return kgo.NewClient(append(append(opts, security...), more...)...)
 }
 
 func write(ctx context.Context, t task) error {
@@ -92,11 +139,15 @@ func write(ctx context.Context, t task) error {
 		return err
 	}
 	defer cl.Close()
+	return cl.ProduceSync(ctx, valuesOf(t)...).FirstErr()
+}
+
+func valuesOf(t task) []*kgo.Record {
 	records := make([]*kgo.Record, t.Count)
 	for n := range records {
 		records[n] = &kgo.Record{Partition: 0, Value: fmt.Appendf(nil, "%s-%d", t.Prefix, n)}
 	}
-	return cl.ProduceSync(ctx, records...).FirstErr()
+	return records
 }
 
 // text is nil of nothing: what a key may be, and a tombstone's value is.
@@ -112,7 +163,8 @@ func read(ctx context.Context, t task) error {
 	if t.SinceMs != nil {
 		from = kgo.NewOffset().AfterMilli(*t.SinceMs)
 	}
-	cl, err := client(t, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{t.Topic: {0: from}}))
+	partition := kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{t.Topic: {0: from}})
+	cl, err := client(t, partition, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	if err != nil {
 		return err
 	}
@@ -147,7 +199,15 @@ func (o *owned) give(t task, gone map[string][]int32) {
 }
 
 func membership(t task) []kgo.Opt {
-	opts := []kgo.Opt{kgo.ConsumerGroup(t.Group), kgo.ConsumeTopics(t.Topic)}
+	opts := []kgo.Opt{kgo.ConsumerGroup(t.Group)}
+	if t.Pattern != "" {
+		opts = append(opts, kgo.ConsumeRegex(), kgo.ConsumeTopics("^"+t.Pattern+"$"))
+	} else {
+		opts = append(opts, kgo.ConsumeTopics(t.Topic))
+	}
+	if t.Protocol == "consumer" {
+		opts = append(opts, kgo.ServerSideBalancer())
+	}
 	if t.Instance != "" {
 		opts = append(opts, kgo.InstanceID(t.Instance))
 	}
@@ -191,6 +251,24 @@ func member(ctx context.Context, t task) error {
 		fetches.EachRecord(func(record *kgo.Record) { say(line{"value": string(record.Value)}) })
 	}
 	return cl.CommitUncommittedOffsets(ctx)
+}
+
+func share(_ context.Context, t task) error {
+	open := untilEnd()
+	cl, err := client(t, kgo.ShareGroup(t.Group), kgo.ConsumeTopics(t.Topic))
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	for open.Err() == nil {
+		// The next poll accepts what this one returns.
+		fetches := cl.PollFetches(open)
+		if err := fetches.Err(); err != nil && open.Err() == nil {
+			return err
+		}
+		fetches.EachRecord(func(record *kgo.Record) { say(line{"value": string(record.Value)}) })
+	}
+	return nil
 }
 
 func stream(ctx context.Context, t task) error {
@@ -291,20 +369,62 @@ func put(ctx context.Context, t task) error {
 }
 
 func transact(ctx context.Context, t task) error {
-	cl, err := client(task{Bootstrap: t.Bootstrap, Topic: t.Topic, Idempotent: true}, kgo.TransactionalID(t.Topic))
+	t.Idempotent = true
+	cl, err := client(t, kgo.TransactionalID(t.Topic))
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
 	if err := cl.BeginTransaction(); err != nil {
-		say(line{"refused": err.Error()})
-		return nil
+		return err
 	}
-	if err := cl.ProduceSync(ctx, &kgo.Record{Value: []byte("in a transaction")}).FirstErr(); err != nil {
-		say(line{"refused": err.Error()})
-		return nil
+	if err := cl.ProduceSync(ctx, valuesOf(t)...).FirstErr(); err != nil {
+		return err
 	}
-	return cl.EndTransaction(ctx, kgo.TryCommit)
+	return cl.EndTransaction(ctx, kgo.TransactionEndTry(t.IsCommitted))
+}
+
+func copyOnce(ctx context.Context, t task) error {
+	t.Idempotent = true
+	security, err := t.Access.opts()
+	if err != nil {
+		return err
+	}
+	session, err := kgo.NewGroupTransactSession(append(security,
+		kgo.SeedBrokers(strings.Split(t.Bootstrap, ",")...),
+		kgo.TransactionalID(t.Topic),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ConsumerGroup(t.Group),
+		kgo.ConsumeTopics(t.From),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+	)...)
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	if err := session.Begin(); err != nil {
+		return err
+	}
+	for left := t.Count; left > 0; {
+		// It commits what was polled: no more than is written.
+		fetches := session.PollRecords(ctx, left)
+		if err := fetches.Err(); err != nil {
+			return err
+		}
+		for _, record := range fetches.Records() {
+			written := &kgo.Record{Topic: t.Topic, Partition: 0, Value: record.Value}
+			if err := session.ProduceSync(ctx, written).FirstErr(); err != nil {
+				return err
+			}
+			left--
+		}
+	}
+	committed, err := session.End(ctx, kgo.TransactionEndTry(t.IsCommitted))
+	if err == nil && committed != t.IsCommitted {
+		return fmt.Errorf("whether it was committed: %t", committed)
+	}
+	return err
 }
 
 func drop(ctx context.Context, t task) error {

@@ -1,11 +1,16 @@
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.TreeSet;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
@@ -17,9 +22,11 @@ import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -47,10 +54,12 @@ public class Driver {
             case "create" -> driver.create();
             case "put" -> driver.put();
             case "member" -> driver.member();
+            case "share" -> driver.share();
             case "stream" -> driver.stream();
             case "make" -> driver.make();
             case "drop" -> driver.drop();
             case "transact" -> driver.transact();
+            case "copy" -> driver.copy();
             default -> throw new IllegalArgumentException(args[0]);
         }
         say(Map.of("done", true));
@@ -66,7 +75,7 @@ public class Driver {
         Thread thread = new Thread(() -> {
             try {
                 System.in.transferTo(java.io.OutputStream.nullOutputStream());
-            } catch (java.io.IOException broken) {
+            } catch (IOException broken) {
                 // No more input comes: the same as its end.
             }
         });
@@ -75,10 +84,22 @@ public class Driver {
         return thread;
     }
 
+    /** Where it has to log in, all that it needs for that stands in a file. */
     Map<String, Object> config(Map<String, ?> more) {
         Map<String, Object> config = new HashMap<>(Map.of("bootstrap.servers", task.get("bootstrap").asText()));
+        if (task.has("access")) settings().forEach((name, value) -> config.put(String.valueOf(name), value));
         config.putAll(more);
         return config;
+    }
+
+    Properties settings() {
+        Properties settings = new Properties();
+        try (var file = Files.newBufferedReader(Path.of(task.get("access").get("properties").asText()))) {
+            settings.load(file);
+        } catch (IOException broken) {
+            throw new UncheckedIOException(broken);
+        }
+        return settings;
     }
 
     KafkaProducer<String, String> producer(String codec) {
@@ -89,7 +110,8 @@ public class Driver {
     }
 
     KafkaConsumer<String, String> consumer(Map<String, ?> more) {
-        Map<String, Object> config = config(Map.of("auto.offset.reset", "earliest", "enable.auto.commit", false));
+        Map<String, Object> config = config(Map.of(
+            "auto.offset.reset", "earliest", "enable.auto.commit", false, "isolation.level", "read_committed"));
         config.putAll(more);
         return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     }
@@ -137,6 +159,7 @@ public class Driver {
         if (task.has("instance")) config.put("group.instance.id", task.get("instance").asText());
         if (task.has("reset")) config.put("auto.offset.reset", task.get("reset").asText());
         if (task.has("commits")) config.put("enable.auto.commit", true);
+        if (task.has("protocol")) config.put("group.protocol", task.get("protocol").asText());
         if (task.has("assignor")) {
             config.put("partition.assignment.strategy", List.of(ASSIGNORS.get(task.get("assignor").asText())));
         }
@@ -147,7 +170,7 @@ public class Driver {
         Thread open = untilEnd();
         try (var consumer = consumer(membership())) {
             TreeSet<Integer> owned = new TreeSet<>();
-            consumer.subscribe(List.of(topic), new ConsumerRebalanceListener() {
+            ConsumerRebalanceListener listener = new ConsumerRebalanceListener() {
                 @Override
                 public void onPartitionsRevoked(Collection<TopicPartition> gone) {
                     if (!task.has("commits")) consumer.commitSync();
@@ -168,11 +191,28 @@ public class Driver {
                         throw new RuntimeException(broken);
                     }
                 }
-            });
+            };
+            if (task.has("pattern")) {
+                consumer.subscribe(new SubscriptionPattern(task.get("pattern").asText()), listener);
+            } else {
+                consumer.subscribe(List.of(topic), listener);
+            }
             while (open.isAlive()) {
                 for (ConsumerRecord<String, String> record : consumer.poll(POLL)) say(Map.of("value", record.value()));
             }
             if (!task.has("commits")) consumer.commitSync();
+        }
+    }
+
+    void share() throws Exception {
+        Thread open = untilEnd();
+        Map<String, Object> config = config(Map.of("group.id", task.get("group").asText()));
+        try (var consumer = new KafkaShareConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of(topic));
+            while (open.isAlive()) {
+                // The next poll accepts them.
+                for (ConsumerRecord<String, String> record : consumer.poll(POLL)) say(Map.of("value", record.value()));
+            }
         }
     }
 
@@ -224,15 +264,45 @@ public class Driver {
         }
     }
 
-    void transact() throws Exception {
+    interface Filling {
+        void in(KafkaProducer<String, String> producer) throws Exception;
+    }
+
+    /** Has `filling` write to the topic, and ends the transaction as it is told to. */
+    void inTransaction(Filling filling) throws Exception {
         Map<String, Object> config = config(Map.of("transactional.id", topic));
         try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             producer.initTransactions();
             producer.beginTransaction();
-            producer.send(new ProducerRecord<>(topic, 0, null, "in a transaction"));
-            producer.commitTransaction();
-        } catch (KafkaException refused) {
-            say(Map.of("refused", String.valueOf(refused)));
+            filling.in(producer);
+            // It would drop what it has not sent yet, if it is to abort.
+            producer.flush();
+            if (task.get("isCommitted").asBoolean()) producer.commitTransaction();
+            else producer.abortTransaction();
+        }
+    }
+
+    void transact() throws Exception {
+        inTransaction(producer -> {
+            for (int n = 0; n < task.get("count").asInt(); n++) {
+                producer.send(new ProducerRecord<>(topic, 0, null, task.get("prefix").asText() + "-" + n));
+            }
+        });
+    }
+
+    void copy() throws Exception {
+        String from = task.get("from").asText();
+        int count = task.get("count").asInt();
+        try (var consumer = consumer(Map.of("group.id", task.get("group").asText(), "max.poll.records", count))) {
+            consumer.subscribe(List.of(from));
+            List<ConsumerRecord<String, String>> read = new ArrayList<>();
+            while (read.size() < count) consumer.poll(POLL).forEach(read::add);
+            List<ConsumerRecord<String, String>> mine = read.subList(0, count);
+            var end = new OffsetAndMetadata(mine.get(count - 1).offset() + 1);
+            inTransaction(producer -> {
+                for (var record : mine) producer.send(new ProducerRecord<>(topic, 0, null, record.value()));
+                producer.sendOffsetsToTransaction(Map.of(new TopicPartition(from, 0), end), consumer.groupMetadata());
+            });
         }
     }
 

@@ -5,19 +5,31 @@ import sys
 
 sys.path.insert(0, os.environ["DRIVERS"])
 
-from kafka import ConsumerRebalanceListener, KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
+from kafka import ConsumerRebalanceListener, KafkaAdminClient, KafkaConsumer, KafkaProducer, OffsetAndMetadata, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType
 from kafka.coordinator.assignors.cooperative_sticky import CooperativeStickyAssignor
-from python_driver import drive, refusal, say, text_of, to_end, values_of
+from python_driver import drive, say, text_of, to_end, values_of
 
 POLL_MS = 200
 ASSIGNORS = {"cooperative-sticky": CooperativeStickyAssignor}
 
 
+def common(task):
+    config = {"bootstrap_servers": task["bootstrap"].split(",")}
+    if "access" in task:
+        access = task["access"]
+        config["security_protocol"] = "SASL_SSL"
+        config["ssl_cafile"] = access["authorities"]
+        config["sasl_mechanism"] = access["mechanism"]
+        config["sasl_plain_username"] = access["username"]
+        config["sasl_plain_password"] = access["password"]
+    return config
+
+
 def producer_of(task):
     codec = task.get("codec", "none")
     return KafkaProducer(
-        bootstrap_servers=task["bootstrap"].split(","),
+        **common(task),
         acks="all",
         compression_type=None if codec == "none" else codec,
         enable_idempotence=task["idempotent"],
@@ -34,10 +46,11 @@ def consumer_of(task, group):
     if "assignor" in task:
         more["partition_assignment_strategy"] = [ASSIGNORS[task["assignor"]]]
     return KafkaConsumer(
-        bootstrap_servers=task["bootstrap"].split(","),
+        **common(task),
         group_id=group,
         auto_offset_reset=task.get("reset", "earliest"),
         enable_auto_commit=task.get("commits") == "automatic",
+        isolation_level="read_committed",
         **more,
     )
 
@@ -107,7 +120,7 @@ def stream(task):
 
 
 def admin_of(task):
-    return KafkaAdminClient(bootstrap_servers=task["bootstrap"].split(","))
+    return KafkaAdminClient(**common(task))
 
 
 def make(task):
@@ -146,16 +159,45 @@ def put(task):
     producer.close()
 
 
-def transact(task):
-    producer = KafkaProducer(bootstrap_servers=task["bootstrap"].split(","), transactional_id=task["topic"])
-
-    def attempt():
-        producer.init_transactions()
-        producer.begin_transaction()
-        producer.send(task["topic"], b"in a transaction", partition=0)
+def in_transaction(task, fill):
+    """Has `fill` write to the topic, and ends the transaction as it is told to."""
+    producer = KafkaProducer(**common(task), transactional_id=task["topic"])
+    producer.init_transactions()
+    producer.begin_transaction()
+    fill(producer)
+    # It would drop what it has not sent yet, if it is to abort.
+    producer.flush()
+    if task["isCommitted"]:
         producer.commit_transaction()
+    else:
+        producer.abort_transaction()
+    producer.close()
 
-    refusal(attempt)
+
+def transact(task):
+    def fill(producer):
+        for value in values_of(task):
+            producer.send(task["topic"], value, partition=0)
+
+    in_transaction(task, fill)
+
+
+def copy(task):
+    consumer = consumer_of(task, task["group"])
+    consumer.subscribe([task["from"]])
+    partition = TopicPartition(task["from"], 0)
+    read = []
+    while len(read) < task["count"]:
+        read += consumer.poll(POLL_MS, max_records=task["count"] - len(read)).get(partition, [])
+
+    def fill(producer):
+        for record in read:
+            producer.send(task["topic"], record.value, partition=0)
+        offsets = {partition: OffsetAndMetadata(read[-1].offset + 1, "", -1)}
+        producer.send_offsets_to_transaction(offsets, consumer.group_metadata())
+
+    in_transaction(task, fill)
+    consumer.close(autocommit=False)
 
 
 def drop(task):
@@ -175,5 +217,6 @@ drive(
         "make": make,
         "drop": drop,
         "transact": transact,
+        "copy": copy,
     }
 )

@@ -1,12 +1,37 @@
-import kafkajs, { CompressionTypes, type Consumer, type EachMessagePayload, Kafka, logLevel } from "kafkajs";
-import { drive, isToEnd, refusal, say, streamed, type Task } from "../node-driver.ts";
+import { readFileSync } from "node:fs";
+import kafkajs, {
+  CompressionTypes,
+  type Consumer,
+  type EachMessagePayload,
+  Kafka,
+  type KafkaMessage,
+  logLevel,
+  type SASLOptions,
+  type Transaction,
+} from "kafkajs";
+import { type Access, drive, isToEnd, say, streamed, type Task } from "../node-driver.ts";
 
 process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
 const codecs: Readonly<Record<string, CompressionTypes>> = { none: CompressionTypes.None, gzip: CompressionTypes.GZIP };
 const PATIENT = { initialRetryTime: 50, maxRetryTime: 500, retries: 1000 };
 
-const kafkaOf = ({ bootstrap }: Task): Kafka =>
-  new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.ERROR, requestTimeout: 10_000, retry: PATIENT });
+const mechanisms = { "SCRAM-SHA-256": "scram-sha-256", "SCRAM-SHA-512": "scram-sha-512" } as const;
+
+function securityOf(access: Access | undefined) {
+  if (access === undefined) return {};
+  const { username, password, mechanism, authorities } = access;
+  const sasl = { mechanism: mechanisms[mechanism], username, password } as SASLOptions;
+  return { ssl: { ca: [readFileSync(authorities, "utf8")] }, sasl };
+}
+
+const kafkaOf = ({ bootstrap, access }: Task): Kafka =>
+  new Kafka({
+    brokers: bootstrap.split(","),
+    logLevel: logLevel.ERROR,
+    requestTimeout: 10_000,
+    retry: PATIENT,
+    ...securityOf(access),
+  });
 
 async function write(task: Task): Promise<void> {
   const producer = kafkaOf(task).producer({ idempotent: task.idempotent });
@@ -100,16 +125,39 @@ async function put({ topic, pairs, ...task }: Task): Promise<void> {
   await producer.disconnect();
 }
 
-async function transact({ topic, bootstrap }: Task): Promise<void> {
-  const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING });
-  const producer = kafka.producer({ transactionalId: topic, idempotent: true, maxInFlightRequests: 1 });
+/** Has `fill` write to the topic, and ends the transaction as it is told to. */
+async function inTransaction(task: Task, fill: (transaction: Transaction) => Promise<unknown>): Promise<void> {
+  const producer = kafkaOf(task).producer({ transactionalId: task.topic, idempotent: true, maxInFlightRequests: 1 });
   await producer.connect();
-  await refusal(async () => {
-    const transaction = await producer.transaction();
-    await transaction.send({ topic, messages: [{ partition: 0, value: "in a transaction" }] });
-    await transaction.commit();
-  });
+  const transaction = await producer.transaction();
+  await fill(transaction);
+  await (task.isCommitted ? transaction.commit() : transaction.abort());
   await producer.disconnect();
+}
+
+async function transact(task: Task): Promise<void> {
+  const messages = Array.from({ length: task.count }, (_, n) => ({ partition: 0, value: `${task.prefix}-${n}` }));
+  await inTransaction(task, (transaction) => transaction.send({ topic: task.topic, messages }));
+}
+
+async function copy({ from, group, count, ...task }: Task): Promise<void> {
+  const consumer = kafkaOf({ from, group, count, ...task }).consumer({ groupId: group, retry: PATIENT });
+  await consumer.connect();
+  await consumer.subscribe({ topic: from, fromBeginning: true });
+  const read: KafkaMessage[] = [];
+  await new Promise<void>((resolve) => {
+    const eachMessage = async ({ message }: EachMessagePayload): Promise<void> => {
+      if (read.length < count && read.push(message) === count) resolve();
+    };
+    void consumer.run({ autoCommit: false, eachMessage });
+  });
+  const offset = `${Number(read.at(-1)?.offset) + 1}`;
+  await inTransaction({ from, group, count, ...task }, async (transaction) => {
+    await transaction.send({ topic: task.topic, messages: read.map(({ value }) => ({ partition: 0, value })) });
+    const topics = [{ topic: from, partitions: [{ partition: 0, offset }] }];
+    await transaction.sendOffsets({ consumerGroupId: group, topics });
+  });
+  await consumer.disconnect();
 }
 
 async function drop(task: Task): Promise<void> {
@@ -119,4 +167,4 @@ async function drop(task: Task): Promise<void> {
   await admin.disconnect();
 }
 
-await drive({ write, read, create, put, member, stream, make, drop, transact });
+await drive({ write, read, create, put, member, stream, make, drop, transact, copy });

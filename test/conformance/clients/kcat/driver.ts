@@ -1,10 +1,22 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
-import { drive, isToEnd, refusal, say, streamed, type Task } from "../node-driver.ts";
+import { drive, isToEnd, say, streamed, type Task } from "../node-driver.ts";
+
+function securityOf({ access }: Task): string[] {
+  if (access === undefined) return [];
+  const settings = {
+    "security.protocol": "SASL_SSL",
+    "ssl.ca.location": access.authorities,
+    "sasl.mechanism": access.mechanism,
+    "sasl.username": access.username,
+    "sasl.password": access.password,
+  };
+  return Object.entries(settings).flatMap(([name, value]) => ["-X", `${name}=${value}`]);
+}
 
 /** One run of kcat; its standard error is passed on, and what it prints comes by line. */
-function kcat({ bootstrap }: Task, ...args: readonly string[]): ChildProcess {
-  return spawn("kcat", ["-b", bootstrap, ...args], { stdio: ["pipe", "pipe", "pipe"] });
+function kcat(task: Task, ...args: readonly string[]): ChildProcess {
+  return spawn("kcat", ["-b", task.bootstrap, ...securityOf(task), ...args], { stdio: ["pipe", "pipe", "pipe"] });
 }
 
 /** Resolves at its good end. */
@@ -20,9 +32,9 @@ function end(child: ChildProcess): Promise<void> {
 }
 
 /** Its producer takes each line of its input as a value. */
-function produce(task: Task, codec: string, lines: readonly string[], more: readonly string[] = []): Promise<void> {
+function produce(task: Task, codec: string, lines: readonly string[]): Promise<void> {
   const options = ["-X", "acks=all", "-X", `enable.idempotence=${task.idempotent}`];
-  const child = kcat(task, "-P", "-t", task.topic, "-p", "0", "-z", codec, ...options, ...more);
+  const child = kcat(task, "-P", "-t", task.topic, "-p", "0", "-z", codec, ...options);
   child.stdin?.end(`${lines.join("\n")}\n`);
   return end(child);
 }
@@ -73,10 +85,12 @@ async function has(): Promise<void> {
   throw new Error("kcat has no commands that administer");
 }
 
-/** A run of its producer is one transaction. */
-const transact = (task: Task): Promise<void> =>
-  refusal(() =>
-    produce({ ...task, idempotent: true }, "none", ["in a transaction"], ["-X", `transactional.id=${task.topic}`]),
-  );
+async function transact(): Promise<void> {
+  throw new Error("kcat commits every run that it has written all of");
+}
 
-await drive({ write, read, create: has, put: has, member, stream, make: has, drop: has, transact });
+async function copy(): Promise<void> {
+  throw new Error("kcat reads or writes, not both");
+}
+
+await drive({ write, read, create: has, put: has, member, stream, make: has, drop: has, transact, copy });

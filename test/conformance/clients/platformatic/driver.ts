@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import {
   Admin,
   ConfigResourceTypes,
@@ -9,17 +10,26 @@ import {
   stringDeserializers,
   stringSerializers,
 } from "@platformatic/kafka";
-import { drive, isToEnd, refusal, say, streamed, type Task } from "../node-driver.ts";
+import { drive, isToEnd, say, streamed, type Task } from "../node-driver.ts";
 
-const common = ({ bootstrap }: Task) => ({
+function securityOf({ access }: Task) {
+  if (access === undefined) return {};
+  const { username, password, mechanism, authorities } = access;
+  return { tls: { ca: readFileSync(authorities, "utf8") }, sasl: { mechanism, username, password } };
+}
+
+const common = (task: Task) => ({
   clientId: "conformance",
-  bootstrapBrokers: bootstrap.split(","),
+  bootstrapBrokers: task.bootstrap.split(","),
   retries: 300,
   retryDelay: 200,
   timeout: 15_000,
+  ...securityOf(task),
 });
 
 type Text = Message<string, string, string, string>;
+type TextConsumer = Consumer<string, string, string, string>;
+type TextTransaction = Awaited<ReturnType<Producer<string, string, string, string>["beginTransaction"]>>;
 
 const producerOf = (task: Task): Producer<string, string, string, string> =>
   new Producer({
@@ -31,6 +41,7 @@ const producerOf = (task: Task): Producer<string, string, string, string> =>
 
 const consumerOf = (task: Task, groupId: string): Consumer<string, string, string, string> =>
   new Consumer({
+    ...(task.protocol === undefined ? {} : { groupProtocol: task.protocol }),
     ...common(task),
     groupId,
     ...(task.instance === undefined ? {} : { groupInstanceId: task.instance }),
@@ -72,10 +83,12 @@ async function startOf({ topic, sinceMs }: Task, consumer: Consumer<string, stri
 async function member(task: Task): Promise<void> {
   const { topic, group } = task;
   const consumer = consumerOf(task, group);
-  consumer.on("consumer:group:join", ({ assignments }) => {
+  const tell = (assignments: typeof consumer.assignments | undefined): void => {
     const mine = (assignments ?? []).filter((each) => each.topic === topic);
     say({ owns: mine.flatMap(({ partitions }) => partitions) });
-  });
+  };
+  if (task.protocol === undefined) consumer.on("consumer:group:join", ({ assignments }) => tell(assignments));
+  else onceChanged(consumer, tell);
   const fallbackMode = task.reset === "none" ? "fail" : "earliest";
   const autocommit = task.commits === "automatic" ? 5000 : false;
   const stream = await consumer.consume({ topics: [topic], mode: "committed", fallbackMode, autocommit });
@@ -85,6 +98,17 @@ async function member(task: Task): Promise<void> {
     if (autocommit === false) await message.commit();
   }
   await consumer.close();
+}
+
+/** Of groups of KIP-848 the library does not tell assignments. It has them after a heartbeat. */
+function onceChanged(consumer: TextConsumer, tell: (assignments: TextConsumer["assignments"]) => void): void {
+  let told = "[]";
+  consumer.on("consumer:heartbeat:end", () => {
+    const text = JSON.stringify(consumer.assignments ?? []);
+    if (text === told) return;
+    told = text;
+    tell(consumer.assignments);
+  });
 }
 
 async function stream(task: Task): Promise<void> {
@@ -127,21 +151,40 @@ async function put(task: Task): Promise<void> {
   await producer.close();
 }
 
-async function transact(task: Task): Promise<void> {
-  const { topic } = task;
+/**
+ * Has `fill` write to the topic, and ends the transaction as it is told to. Each run has an id of its own: the library
+ * says that its producer was number 0 before, and is taken for an old one where the id was in use.
+ */
+async function inTransaction(task: Task, fill: (transaction: TextTransaction) => Promise<unknown>): Promise<void> {
   const producer = new Producer({
     ...common(task),
-    retries: 3,
     serializers: stringSerializers,
     idempotent: true,
-    transactionalId: topic,
+    transactionalId: `${task.topic}.${process.pid}`,
   });
-  await refusal(async () => {
-    const transaction = await producer.beginTransaction();
-    await transaction.send({ messages: [{ topic, partition: 0, value: "in a transaction" }] });
-    await transaction.commit();
-  });
+  const transaction = await producer.beginTransaction();
+  await fill(transaction);
+  await (task.isCommitted ? transaction.commit() : transaction.abort());
   await producer.close();
+}
+
+async function transact({ topic, ...task }: Task): Promise<void> {
+  const values = Array.from({ length: task.count }, (_, n) => `${task.prefix}-${n}`);
+  const messages = values.map((value) => ({ topic, partition: 0, value }));
+  await inTransaction({ topic, ...task }, (transaction) => transaction.send({ messages }));
+}
+
+async function copy({ topic, from, group, ...task }: Task): Promise<void> {
+  const consumer = consumerOf({ topic, from, group, ...task }, group);
+  const stream = await consumer.consume({ topics: [from], mode: "committed", fallbackMode: "earliest" });
+  const read: Text[] = [];
+  for await (const message of stream as AsyncIterable<Text>) if (read.push(message) === task.count) break;
+  await inTransaction({ topic, from, group, ...task }, async (transaction) => {
+    await transaction.send({ messages: read.map(({ value }) => ({ topic, partition: 0, value })) });
+    await transaction.addConsumer(consumer);
+    await transaction.addOffset(read.at(-1) as Text);
+  });
+  await consumer.close(true);
 }
 
 async function drop(task: Task): Promise<void> {
@@ -150,4 +193,4 @@ async function drop(task: Task): Promise<void> {
   await admin.close();
 }
 
-await drive({ write, read, create, put, member, stream, make, drop, transact });
+await drive({ write, read, create, put, member, stream, make, drop, transact, copy });

@@ -29,7 +29,11 @@ const kubeFlags = ["-s -w", ...Object.entries(stamp).map(([name, value]) => `-X 
 const environment = { CGO_ENABLED: "0", GOFLAGS: "-mod=mod -trimpath" };
 
 /** Builds one binary beside its place and moves it there whole: a build that was cut off leaves nothing half done. */
-async function built(file: string, build: (out: string) => Promise<void>, say: (line: string) => void): Promise<void> {
+export async function built(
+  file: string,
+  build: (out: string) => Promise<void>,
+  say: (line: string) => void,
+): Promise<void> {
   if (existsSync(file)) return;
   const started = performance.now();
   say(`building ${path.basename(file)} (once a machine)`);
@@ -39,7 +43,7 @@ async function built(file: string, build: (out: string) => Promise<void>, say: (
   say(`built ${path.basename(file)} in ${((performance.now() - started) / 1000).toFixed(0)} s`);
 }
 
-async function goBuild(module: string, out: string, flags: string): Promise<void> {
+export async function goBuild(module: string, out: string, flags = "-s -w"): Promise<void> {
   const work = path.join(path.dirname(out), `${module}.${process.pid}`);
   cpSync(path.join(goFolder, module), work, { recursive: true });
   try {
@@ -62,7 +66,7 @@ async function goInstallHelm(out: string): Promise<void> {
 export async function buildFromGo(folder: string, say: (line: string) => void): Promise<void> {
   const at = (name: string): string => path.join(folder, name);
   await built(at("kube"), (out) => goBuild("kube", out, kubeFlags), say);
-  await built(at("coredns"), (out) => goBuild("coredns", out, "-s -w"), say);
+  await built(at("coredns"), (out) => goBuild("coredns", out), say);
   await built(at("helm"), goInstallHelm, say);
   // The one binary is the component by whose name it is called.
   for (const name of COMPONENTS) if (!existsSync(at(name))) symlinkSync("kube", at(name));

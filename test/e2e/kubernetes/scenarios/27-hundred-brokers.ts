@@ -40,7 +40,7 @@ class Hundred {
     this.#client = client;
     const objects = new ApiShardObjects(client, { namespace: NAMESPACE, cluster: CLUSTER });
     const store = new ShardStore(
-      { objects, logger: silent },
+      { objects, clock: nodeClock, logger: silent },
       { cluster: CLUSTER, labels: { "tidemark.dev/cluster": CLUSTER } },
     );
     this.controller = new Controller(

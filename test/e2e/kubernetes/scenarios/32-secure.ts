@@ -1,11 +1,10 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
-import { connect } from "node:tls";
-import { Kafka, type KafkaConfig, logLevel } from "kafkajs";
 import { parseAllDocuments } from "yaml";
 import { run as runToEnd, until } from "../cluster/shell.ts";
 import type { Context } from "../context.ts";
 import type { Place } from "../kube.ts";
+import { clientOf, type Settings, shownBy, writing } from "../secured-client.ts";
 
 export const name = "production's example is encrypted and closed, and gets a new certificate under load";
 
@@ -13,8 +12,6 @@ const production = path.join(import.meta.dirname, "../../../../examples/producti
 const command = path.join(import.meta.dirname, "../../../../cli/main.ts");
 const NAMESPACE = "closed";
 const ALIAS = "renewed.example.org";
-
-type Settings = Pick<KafkaConfig, "ssl" | "sasl">;
 
 interface Manifest {
   readonly kind: string;
@@ -33,7 +30,7 @@ function manifests(): { cluster: Manifest; topic: Manifest } {
   const [cluster, topic] = parseAllDocuments(readFileSync(production, "utf8")).map((one) => one.toJS() as Manifest);
   if (cluster === undefined || topic === undefined) throw new Error("the example has a Cluster and a Topic");
   const { resources: _, ...spec } = cluster.spec;
-  const small = { replicas: 3, storage: { ephemeral: true }, listeners: LISTENERS };
+  const small = { replicas: 3, brokersPerNode: 1, storage: { ephemeral: true }, listeners: LISTENERS };
   return {
     cluster: { ...cluster, spec: { ...spec, ...small } },
     topic: { ...topic, spec: { ...topic.spec, partitions: 6 } },
@@ -52,45 +49,9 @@ async function settingsOf({ kube }: Context, cluster: Place): Promise<Settings> 
   };
 }
 
-const clientOf = (bootstrap: string, settings: Settings): Kafka =>
-  new Kafka({
-    ...settings,
-    brokers: bootstrap.split(","),
-    logLevel: logLevel.NOTHING,
-    connectionTimeout: 5000,
-    // Whatever goes wrong is to be seen.
-    retry: { retries: 0 },
-  });
-
 /** Names in the certificate that a broker shows now. */
-function shownNames(host: string, ca: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const socket = connect({ host, port: 9092, ca, servername: host }, () => {
-      resolve(socket.getPeerX509Certificate()?.subjectAltName ?? "");
-      socket.destroy();
-    });
-    socket.once("error", reject);
-  });
-}
-
-/** Connects anew and writes, again and again, while `act` runs. Throws the first thing that goes wrong. */
-async function writing(kafka: Kafka, topic: string, act: () => Promise<void>): Promise<number> {
-  let isOver = false;
-  let written = 0;
-  const write = async (): Promise<void> => {
-    while (!isOver) {
-      const producer = kafka.producer({ allowAutoTopicCreation: false });
-      await producer.connect();
-      for (let count = 0; count < 20 && !isOver; count++, written++) {
-        await producer.send({ topic, acks: -1, messages: [{ value: String(written) }] });
-      }
-      await producer.disconnect();
-    }
-  };
-  const acting = act().finally(() => (isOver = true));
-  await Promise.all([write(), write(), acting]);
-  return written;
-}
+const shownNames = (host: string, ca: string): Promise<string> =>
+  shownBy({ host, port: 9092, ca }, (socket) => socket.getPeerX509Certificate()?.subjectAltName ?? "");
 
 async function usedByCommand(kubeconfig: string, cluster: string): Promise<void> {
   const tidemark = (args: readonly string[], input = ""): Promise<string> =>

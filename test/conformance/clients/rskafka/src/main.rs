@@ -7,8 +7,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use chrono::{DateTime, Utc};
 use rskafka::client::partition::{Compression, OffsetAt, PartitionClient, UnknownTopicHandling};
-use rskafka::client::{Client, ClientBuilder};
+use rskafka::client::{Client, ClientBuilder, Credentials, SaslConfig};
 use rskafka::record::Record;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+use rustls::{ClientConfig, RootCertStore};
 use serde_json::{Value, json};
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
@@ -25,7 +28,34 @@ async fn client_of(task: &Value) -> Outcome<Client> {
         .split(',')
         .map(str::to_owned)
         .collect();
-    Ok(ClientBuilder::new(brokers).build().await?)
+    let builder = ClientBuilder::new(brokers);
+    let access = &task["access"];
+    if access.is_null() {
+        return Ok(builder.build().await?);
+    }
+    let login = Credentials::new(
+        text(access, "username").to_owned(),
+        text(access, "password").to_owned(),
+    );
+    let login = match text(access, "mechanism") {
+        "SCRAM-SHA-512" => SaslConfig::ScramSha512(login),
+        _ => SaslConfig::ScramSha256(login),
+    };
+    let trust = Arc::new(trusting(text(access, "authorities"))?);
+    Ok(builder.tls_config(trust).sasl_config(login).build().await?)
+}
+
+/// Trusts the certificates of one file, and no others.
+fn trusting(file: &str) -> Outcome<ClientConfig> {
+    let mut authorities = RootCertStore::empty();
+    for certificate in CertificateDer::pem_file_iter(file)? {
+        authorities.add(certificate?)?;
+    }
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    Ok(ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(authorities)
+        .with_no_client_auth())
 }
 
 async fn partition_of(task: &Value) -> Outcome<PartitionClient> {

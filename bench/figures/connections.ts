@@ -1,0 +1,116 @@
+import { ProcessFiles } from "#adapters/process-files.ts";
+import { silent } from "#base/logging.ts";
+import type { Connection } from "../connection.ts";
+import { Crowd } from "../crowd.ts";
+import { cpuSeconds, nowMs, residentBytes, sleep } from "../machine.ts";
+import { type Pace, steadily } from "../pace.ts";
+import type { Row } from "../report.ts";
+import { recordBatch } from "../requests.ts";
+import { percentile } from "../statistics.ts";
+import { produceSurely, type RunningBroker, type System } from "../system.ts";
+import { type Context, withSystem } from "./context.ts";
+import { type About, Series } from "./series.ts";
+import { memoryOfIdleClients } from "./tls.ts";
+
+const [FEW, MANY, MOST] = [10, 10_000, 50_000];
+const COUNTS = [FEW, 100, 1000, MANY];
+const BUSY_PART = 10;
+const PROBE_MS = 2000;
+const BUSY: Pace = { rate: 2000, windowMs: 5000 };
+
+const series = (title: string): Series => new Series("connections", title);
+const about = (figure: string, unit: string): About => ({ group: "Many connections", figure, unit, better: "less" });
+const rising = (values: number[]): number[] => values.sort((one, other) => one - other);
+
+/** Milliseconds until a record is acknowledged. */
+async function timedRecord(connection: Connection): Promise<number> {
+  const batch = recordBatch({ count: 1, valueBytes: 100, timestampMs: Date.now() });
+  const startMs = nowMs();
+  await produceSurely(connection, { topic: "usable", partition: 0, batch });
+  return nowMs() - startMs;
+}
+
+/** The median of records that the first connection sends one at a time. */
+async function probe({ connections }: Crowd, windowMs: number): Promise<number> {
+  const times: number[] = [];
+  for (const endMs = nowMs() + windowMs; nowMs() < endMs; ) times.push(await timedRecord(connections[0]!));
+  return percentile(rising(times), 0.5);
+}
+
+/** A part of the connections sends records by turns, at a steady rate. Resolves to their times, rising. */
+async function keepBusy({ connections }: Crowd): Promise<number[]> {
+  return rising(await steadily(BUSY, (index) => timedRecord(connections[(index * BUSY_PART) % connections.length]!)));
+}
+
+class ConnectionCosts {
+  /** As many as the limit of open files allows, which the brokers have from this process. */
+  readonly #most = Math.min(MOST, Math.floor(new ProcessFiles(silent).connectionsMax / 1000) * 1000);
+  readonly #memory = series("Memory with idle connections");
+  readonly #added = series("Memory added");
+  readonly #overTls = series("Memory over TLS");
+  readonly #latency = series("A record beside idle connections, p50");
+  readonly #busyCost = series("Processor time of a request, a tenth busy");
+  readonly #busyLatency = series("A record with a tenth busy, p99");
+
+  async measure(system: System, warmUpMs: number): Promise<void> {
+    if (this.#most < MANY) throw new Error("a process may open too few files here: raise `ulimit -Hn` to 65536");
+    await withSystem(system, { isAlone: true }, async ({ brokers }) => {
+      const broker = brokers[0] as RunningBroker;
+      const crowd = new Crowd(broker);
+      await this.#idle(system, broker, crowd);
+      await probe(crowd, warmUpMs);
+      await this.#busy(system, broker, crowd);
+    });
+    await withSystem(system, { isAlone: true, hasTls: true }, async ({ brokers }) => {
+      this.#overTls.note({ system, count: MANY }, await memoryOfIdleClients(brokers[0] as RunningBroker, MANY));
+    });
+  }
+
+  /** Before any load, whose garbage the connections would take the place of. */
+  async #idle(system: System, { pid }: RunningBroker, crowd: Crowd): Promise<void> {
+    const megabytes = (): number => residentBytes(pid) / 1e6;
+    const before = megabytes();
+    for (const count of COUNTS) {
+      await crowd.resize(count);
+      this.#memory.note({ system, count }, megabytes());
+    }
+    this.#added.note({ system, count: MANY }, megabytes() - before);
+    await crowd.resize(this.#most);
+    this.#added.note({ system, count: MOST }, ((megabytes() - before) * MOST) / this.#most);
+  }
+
+  async #busy(system: System, { pid }: RunningBroker, crowd: Crowd): Promise<void> {
+    await keepBusy(crowd);
+    for (const count of COUNTS.toReversed()) {
+      await crowd.resize(count);
+      // The broker has to close its side.
+      await sleep(PROBE_MS);
+      this.#latency.note({ system, count }, await probe(crowd, PROBE_MS));
+      const before = cpuSeconds([pid]);
+      const times = await keepBusy(crowd);
+      this.#busyCost.note({ system, count }, ((cpuSeconds([pid]) - before) / times.length) * 1e6);
+      this.#busyLatency.note({ system, count }, percentile(times, 0.99));
+    }
+  }
+
+  rows(): Row[] {
+    const scaled = this.#most === MOST ? "" : `, scaled up from ${this.#most.toLocaleString("en-US")}`;
+    return [
+      ...this.#memory.plotted(MANY, about("memory of a broker with 10,000 idle connections", "MB")),
+      this.#added.at(MANY, { ...about("what they have added", "MB"), limit: 52 }),
+      this.#added.at(MOST, { ...about(`what 50,000 add${scaled}`, "MB"), limit: 250 }),
+      this.#overTls.at(MANY, { ...about("memory of a broker with 10,000 over TLS", "MB"), limit: 800 }),
+      ...this.#latency.plotted(MANY, about("a record at a time beside 10,000 idle connections, p50", "ms")),
+      this.#latency.share({ count: MANY, base: FEW }, about("the same, of that beside 10", "%")),
+      ...this.#busyCost.plotted(MANY, about("10,000 connections, a tenth busy: processor time of a request", "µs")),
+      ...this.#busyLatency.plotted(MANY, about("their latency, p99", "ms")),
+    ];
+  }
+}
+
+/** What connections cost one broker, idle and busy. */
+export async function connectionFigures({ systems, extent }: Context): Promise<Row[]> {
+  const costs = new ConnectionCosts();
+  for (const system of systems) await costs.measure(system, extent.clientWarmUpMs);
+  return costs.rows();
+}

@@ -1,0 +1,33 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import path from "node:path";
+import { createInterface } from "node:readline";
+import { root } from "../jars.ts";
+import type { Row } from "../report.ts";
+import { type Context, row, say } from "./context.ts";
+
+/** Figures by their names on the command line, each with its runs of `make scale`. */
+export const controlPlaneRuns: Readonly<Record<string, readonly string[]>> = {
+  "control-plane": ["idle", "medium"],
+  "hundred-brokers": ["large", "local"],
+  "topic-resources": ["topics"],
+  "hundred-clusters": ["clusters"],
+};
+
+/** Of Tidemark alone: the brokers are played, and they speak only to its controller. */
+export async function controlPlaneRows({ systems }: Context, runs: readonly string[]): Promise<Row[]> {
+  if (!systems.some(({ name }) => name === "Tidemark")) return [];
+  const program = path.join(root, "test/scale/main.ts");
+  const child = spawn(process.execPath, [program, "--json", ...runs], { stdio: ["ignore", "pipe", "inherit"] });
+  process.once("exit", () => child.kill());
+  const ended = once(child, "close");
+  const rows: Row[] = [];
+  for await (const line of createInterface({ input: child.stdout })) {
+    const { values, ...about } = JSON.parse(line) as Pick<Row, "figure" | "unit" | "limit"> & { values: number[] };
+    say(`${about.figure}: ${values.map((value) => value.toFixed(1)).join(", ")} ${about.unit}`);
+    rows.push(row({ Tidemark: values }, { ...about, group: "Control plane", better: "less" }));
+  }
+  await ended;
+  if (child.exitCode !== 0) throw new Error(`make scale ARGS="${runs.join(" ")}" has failed`);
+  return rows;
+}

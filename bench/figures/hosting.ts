@@ -1,0 +1,129 @@
+import { untilEachEnds, writeToEach } from "../every-partition.ts";
+import { cpuSeconds, nowMs, openFilesOf, residentBytes, sleep } from "../machine.ts";
+import type { Row } from "../report.ts";
+import { requestCosts } from "../request-costs.ts";
+import { isAlive, makeTopic, type RunningBroker, signal, until } from "../system.ts";
+import { type Context, folderOf, type Pair } from "./context.ts";
+import { type About, Series } from "./series.ts";
+
+const [FEW, MANY] = [100, 10_000];
+const COUNTS = [FEW, 1000, MANY];
+/** Of each topic. */
+const PARTITIONS = 100;
+/** A broker closes unused files within a minute, and gives memory back half a minute after that. */
+const REST_MS = 120_000;
+const IDLE_WINDOW_MS = 20_000;
+const SCRAPES = 5;
+const config = { "group.initial.rebalance.delay.ms": "0" };
+
+/** A lone broker that leads `count` partitions. */
+interface Host extends Pair {
+  readonly count: number;
+  readonly broker: RunningBroker;
+  readonly topics: readonly string[];
+}
+
+const series = (title: string): Series => new Series("partitions", title);
+const about = (figure: string, unit: string): About => ({ group: "Many partitions", figure, unit, better: "less" });
+
+async function writeToAll({ running, topics }: Host, sequence: number): Promise<void> {
+  for (const topic of topics) await writeToEach(running, topic, sequence);
+}
+
+async function restRows(hosts: readonly Host[]): Promise<Row[]> {
+  const [memory, idle, files] = [series("Memory at rest"), series("Processor time at rest"), series("Open files")];
+  await sleep(REST_MS);
+  const before = hosts.map(({ broker }) => cpuSeconds([broker.pid]));
+  await sleep(IDLE_WINDOW_MS);
+  for (const [at, host] of hosts.entries()) {
+    const { pid } = host.broker;
+    idle.note(host, ((cpuSeconds([pid]) - before[at]!) / (IDLE_WINDOW_MS / 1000)) * 100);
+    memory.note(host, residentBytes(pid) / 1e6);
+    files.note(host, openFilesOf(pid));
+  }
+  return [
+    ...memory.plotted(MANY, { ...about("a broker that leads 10,000 partitions: memory at rest", "MB"), limit: 150 }),
+    ...idle.plotted(MANY, { ...about("its processor time at rest", "% of a core"), limit: 1 }),
+    files.at(MANY, about("its open files and sockets at rest", "files")),
+  ];
+}
+
+async function requestRows(hosts: readonly Host[]): Promise<Row[]> {
+  const fetches = series("Processor time of a fetch of one record");
+  const [answers, heartbeats, scrapes] = [series("Metadata"), series("Heartbeat"), series("Scrape")];
+  for (const host of hosts) {
+    const costs = await requestCosts(host.broker, { topics: host.topics, partitions: PARTITIONS });
+    fetches.note(host, costs.fetch);
+    answers.note(host, costs.metadata);
+    heartbeats.note(host, costs.heartbeat);
+    const { metricsUrl } = host.broker;
+    for (let run = 0; run < SCRAPES && metricsUrl !== undefined && host.count === MANY; run++) {
+      const startMs = nowMs();
+      const text = await (await fetch(metricsUrl)).text();
+      if (!text.includes("tidemark_partition_log_end_offset")) throw new Error(`no metrics: ${text.slice(0, 200)}`);
+      scrapes.note(host, nowMs() - startMs);
+    }
+  }
+  const growth = (of: Series, what: string): Row =>
+    of.share({ count: MANY, base: FEW }, about(`processor time of ${what}, of that with 100 partitions`, "%"));
+  return [
+    scrapes.at(MANY, about("a scrape of its metrics", "ms")),
+    ...fetches.plotted(MANY, about("processor time of a fetch of one record, in a session with all partitions", "µs")),
+    growth(fetches, "that fetch"),
+    growth(answers, "the metadata of one topic"),
+    growth(heartbeats, "a member's heartbeat"),
+  ];
+}
+
+/** Ends the broker's process and has it started again. Each partition must then have `end` records. */
+async function restart(host: Host, { pid, by, end }: { pid: number; by: NodeJS.Signals; end: number }) {
+  const signalledAtMs = nowMs();
+  signal(pid, by);
+  await until("the end of the broker", { limitMs: 300_000 }, async () => (isAlive(pid) ? undefined : true));
+  const endedAtMs = nowMs();
+  const served = untilEachEnds(host.broker, { topics: host.topics, partitions: PARTITIONS, end }).then(nowMs);
+  const [next, servedAtMs] = await Promise.all([host.running.revive!(), served]);
+  return { pid: next, stopSeconds: (endedAtMs - signalledAtMs) / 1000, startSeconds: (servedAtMs - endedAtMs) / 1000 };
+}
+
+async function restartRows(hosts: readonly Host[]): Promise<Row[]> {
+  const [stops, starts, recoveries] = [
+    series("Stop"),
+    series("Start after a clean stop"),
+    series("Start after kill -9"),
+  ];
+  for (const host of hosts) {
+    await writeToAll(host, 1);
+    const stopped = await restart(host, { pid: host.broker.pid, by: "SIGTERM", end: 2 });
+    stops.note(host, stopped.stopSeconds);
+    starts.note(host, stopped.startSeconds);
+    await writeToAll(host, 2);
+    recoveries.note(host, (await restart(host, { pid: stopped.pid, by: "SIGKILL", end: 3 })).startSeconds);
+  }
+  return [
+    stops.at(MANY, about("its clean stop, with new records in every partition", "s")),
+    starts.at(MANY, { ...about("its start after that", "s"), limit: 0.7 }),
+    recoveries.at(MANY, { ...about("its start after kill -9", "s"), limit: 3 }),
+  ];
+}
+
+/** What partitions cost a broker by being there. One broker for each count runs at the same time, to rest together. */
+export async function hostingFigures(context: Context): Promise<Row[]> {
+  const hosts: Host[] = [];
+  try {
+    for (const system of context.systems) {
+      for (const count of COUNTS) {
+        const running = await system.start(`${folderOf(system)}-${count}`, { isAlone: true, config });
+        const topics = Array.from({ length: count / PARTITIONS }, (_, index) => `hosted-${index}`);
+        const host = { system, running, count, topics, broker: running.brokers[0] as RunningBroker };
+        hosts.push(host);
+        for (const name of topics) await makeTopic(host.broker, { name, partitions: PARTITIONS, replicas: 1 });
+        await writeToAll(host, 0);
+      }
+    }
+    const largest = hosts.filter(({ count }) => count === MANY);
+    return [...(await restRows(hosts)), ...(await requestRows(hosts)), ...(await restartRows(largest))];
+  } finally {
+    await Promise.all(hosts.map(({ running }) => running.stop()));
+  }
+}

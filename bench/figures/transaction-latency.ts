@@ -1,0 +1,110 @@
+import { producerEpochOf } from "../../broker/wire/record-batch.ts";
+import { Connection } from "../connection.ts";
+import { leadersOf } from "../log-ends.ts";
+import { nowMs } from "../machine.ts";
+import type { Row } from "../report.ts";
+import { fetchRecords, nextOffset } from "../requests.ts";
+import { percentile } from "../statistics.ts";
+import { makeTopic, type RunningBroker } from "../system.ts";
+import { TransactionalProducer } from "../transactional-producer.ts";
+import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+
+const topic = "transaction-latency";
+const TRANSACTIONS = 200;
+const WARM_UP_TRANSACTIONS = 300;
+const FETCH_BYTES_MAX = 1_048_576;
+
+/** Milliseconds from the request that commits. */
+interface Commit {
+  readonly answeredMs: number;
+  readonly readMs: number;
+}
+
+/** Transactions of one record each, and a reader of what is committed. */
+class Commits {
+  private readonly producer: TransactionalProducer;
+  private readonly reader: Connection;
+  private offset = 0;
+
+  private constructor(producer: TransactionalProducer, reader: Connection) {
+    this.producer = producer;
+    this.reader = reader;
+  }
+
+  static async begin({ running }: Pair): Promise<Commits> {
+    await makeTopic(running.brokers[0] as RunningBroker, { name: topic, partitions: 1 });
+    const [leader] = await leadersOf(running, topic);
+    const to = { leader: leader as RunningBroker, topic, partition: 0 };
+    return new Commits(await TransactionalProducer.begin(topic, running.brokers, to), new Connection(to.leader));
+  }
+
+  /** A transaction whose commit begins once the reader waits for it. */
+  async one(): Promise<Commit> {
+    const value = Buffer.alloc(1024);
+    await this.producer.write([value]);
+    const { epoch } = this.producer;
+    const read = this.readUntil(epoch);
+    const startMs = nowMs();
+    const [answeredMs, readMs] = await Promise.all([
+      this.producer.commit().then(() => nowMs() - startMs),
+      read.then(() => nowMs() - startMs),
+    ]);
+    return { answeredMs, readMs };
+  }
+
+  close(): void {
+    this.producer.close();
+    this.reader.close();
+  }
+
+  /** Reads on until the batch of the producer's `epoch` comes, which every transaction has for itself. */
+  private async readUntil(epoch: number): Promise<void> {
+    for (;;) {
+      const from = { topic, partition: 0, offset: this.offset, maxBytes: FETCH_BYTES_MAX, isCommittedOnly: true };
+      const { errorCode, records } = await fetchRecords(this.reader, from);
+      if (errorCode !== 0) throw new Error(`a fetch was refused with code ${errorCode}`);
+      if (records.length === 0) continue;
+      this.offset = nextOffset(records);
+      if (producerEpochOf(records, 0) === epoch) return;
+    }
+  }
+}
+
+async function several(commits: Commits, count: number): Promise<Commit[]> {
+  const seen: Commit[] = [];
+  while (seen.length < count) seen.push(await commits.one());
+  return seen;
+}
+
+const median = (values: readonly number[]): number =>
+  percentile(
+    values.toSorted((a, b) => a - b),
+    0.5,
+  );
+
+/** How long it takes to commit a transaction. */
+export async function transactionLatencyFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
+  const [answered, read]: [Figures, Figures] = [{}, {}];
+  const commits = new Map<Pair, Commits>();
+  for (const pair of pairs) {
+    const begun = await Commits.begin(pair);
+    commits.set(pair, begun);
+    await several(begun, WARM_UP_TRANSACTIONS);
+  }
+  for (let run = 0; run < context.extent.runs; run++) {
+    for (const [{ system }, begun] of commits) {
+      const seen = await several(begun, TRANSACTIONS);
+      const answeredMs = median(seen.map((commit) => commit.answeredMs));
+      const readMs = median(seen.map((commit) => commit.readMs));
+      say(`${system.name}: a commit is answered after ${answeredMs.toFixed(2)} ms, read after ${readMs.toFixed(2)} ms`);
+      note(answered, system.name, answeredMs);
+      note(read, system.name, readMs);
+    }
+  }
+  for (const begun of commits.values()) begun.close();
+  const about = { group: "Transactions", unit: "ms", better: "less", target: 0.5 } as const;
+  return [
+    row(answered, { ...about, figure: "commit of a transaction, until it is answered, p50" }),
+    row(read, { ...about, figure: "the same, until a reader of committed records has its record, p50" }),
+  ];
+}

@@ -1,0 +1,85 @@
+import { expect, test } from "@jest/globals";
+import { controllerEpoch, partitionEpoch, partitionIndex } from "#base/ids.ts";
+import type { MetadataRows } from "#contract/rows.ts";
+import { replaceFile } from "#ports/disk.ts";
+import { rowWith } from "../../controller/machine/testing/rows.ts";
+import { MemoryDisk } from "../storage/testing/memory-disk.ts";
+import { MetadataFile } from "./metadata-file.ts";
+import { type ImageUpdate, MetadataImage } from "./metadata-image.ts";
+
+const JOURNAL = "metadata.journal";
+
+/** The first partitions of one topic, changed by the commit of that number. */
+function updateOf(kind: ImageUpdate["kind"], { sequence = 0, count = 1 }): ImageUpdate {
+  const partitions = Array.from({ length: count }, (_, at) =>
+    rowWith({ partition: partitionIndex(at), partitionEpoch: partitionEpoch(sequence) }),
+  );
+  const topics =
+    kind === "snapshot" ? [{ topicId: rowWith().topicId, name: "t", config: {}, partitionCount: count }] : [];
+  const rows: MetadataRows = { brokers: [], topics, partitions, deletions: [], brokerConfigs: [] };
+  return { kind, version: { controllerEpoch: controllerEpoch(1), sequence }, writer: `w${sequence}`, rows };
+}
+
+async function brokerWith(count: number) {
+  const disk = new MemoryDisk();
+  const image = new MetadataImage();
+  const file = new MetadataFile(disk, image);
+  const tell = (update: ImageUpdate): Promise<void> => {
+    image.apply(update);
+    return file.save(update);
+  };
+  await tell(updateOf("snapshot", { count }));
+  const nextProcess = async (): Promise<ImageUpdate> => {
+    const next = new MetadataFile(disk, new MetadataImage());
+    await next.load();
+    return next.newest.asUpdate();
+  };
+  return { disk, image, file, tell, nextProcess, journalBytes: () => disk.contentOf(JOURNAL)?.length ?? 0 };
+}
+
+test.each([10, 2500])("the next process has the image of %d partitions, and knows who made it", async (count) => {
+  const { image, tell, nextProcess } = await brokerWith(count);
+  await Promise.all(
+    (["delta", "catchUp", "delta"] as const).map((kind, at) => tell(updateOf(kind, { sequence: at + 1 }))),
+  );
+  expect(await nextProcess()).toEqual({ ...image.asUpdate(), writer: "w2" });
+});
+
+test("a change of a large image writes little, and the journal does not grow for ever", async () => {
+  const { image, tell, nextProcess, journalBytes } = await brokerWith(2500);
+  const before = journalBytes();
+  await tell(updateOf("delta", { sequence: 1 }));
+  expect(journalBytes() - before).toBeLessThan(400);
+  for (let sequence = 2; sequence < 20; sequence++) await tell(updateOf("delta", { sequence, count: 2500 }));
+  expect(journalBytes()).toBeLessThan(before * 8);
+  expect(await nextProcess()).toEqual(image.asUpdate());
+});
+
+test("an update that a crash has cut off counts for nothing", async () => {
+  const { disk, image, tell, nextProcess, journalBytes } = await brokerWith(1200);
+  const [before, beforeBytes] = [JSON.stringify(image.asUpdate()), journalBytes()];
+  await tell(updateOf("delta", { sequence: 1, count: 1200 }));
+  for (let end = journalBytes() - 1; end > beforeBytes; end -= 1499) {
+    await replaceFile(disk, JOURNAL, disk.contentOf(JOURNAL)!.slice(0, end));
+    expect(JSON.stringify(await nextProcess())).toBe(before);
+  }
+});
+
+test("a journal whose snapshot is damaged is named, and one that was removed is begun anew", async () => {
+  const { disk, image, tell, nextProcess } = await brokerWith(600);
+  disk.corrupt(JOURNAL, 100);
+  await expect(nextProcess()).rejects.toThrow("metadata.journal in the data folder is unreadable");
+  await disk.remove(JOURNAL);
+  await tell(updateOf("delta", { sequence: 1 }));
+  expect(await nextProcess()).toEqual(image.asUpdate());
+});
+
+test("an earlier release finds the image after a clean stop, and what it stores then counts", async () => {
+  const { disk, image, file, nextProcess } = await brokerWith(600);
+  await file.close();
+  const stored: unknown = JSON.parse(new TextDecoder().decode(disk.contentOf("metadata.json")!));
+  expect(stored).toMatchObject({ version: image.version, rows: image.snapshot() });
+  const { version, rows } = updateOf("snapshot", { sequence: 5, count: 700 });
+  await replaceFile(disk, "metadata.json", Buffer.from(JSON.stringify({ version, rows })));
+  expect(await nextProcess()).toEqual({ kind: "snapshot", version, rows, writer: undefined });
+});

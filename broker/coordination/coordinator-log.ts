@@ -1,0 +1,243 @@
+import { assert } from "#base/assert.ts";
+import type { Clock } from "#base/clock.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
+import type { AppendResult, VerificationGuard } from "../replication/replica-answers.ts";
+import type { TransactionEnd } from "../wire/end-marker.ts";
+import { buildBatch } from "../wire/record-batch-builder.ts";
+import { type CoordinatorReplica, whenCommitted } from "./coordinator-replica.ts";
+
+const BATCH_BYTES_MAX = 512 * 1024;
+/** Size of the batch that ends a transaction. */
+const MARKER_BYTES = 78;
+
+/** Key and value of one record. */
+export interface StoredRecord {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | null;
+}
+
+/** What a coordinator hears of its records beside the answer for its client. */
+export interface Progress {
+  /** The records are in the log, the first of them at `place`. The next coordinator may not have them. */
+  readonly onAppended?: (place: Offset) => void;
+  /**
+   * The next coordinator has the records. This comes in the order of the log, also after `done` was told of an error.
+   */
+  readonly onCommitted?: () => void;
+}
+
+/** The session of a producer, and what permits its first batch in a transaction. */
+export interface ProducerSession {
+  readonly id: number;
+  readonly epoch: number;
+  readonly guard: VerificationGuard | null;
+}
+
+interface Write {
+  readonly records: readonly StoredRecord[];
+  readonly bytes: number;
+  readonly done: (errorCode: number) => void;
+  readonly progress: Progress;
+}
+
+/** What becomes of one append. */
+interface Outcome extends Progress {
+  readonly done: (errorCode: number) => void;
+  /** For transactions. */
+  readonly onUnverified?: (guard: VerificationGuard) => void;
+}
+
+interface OpenAppend {
+  readonly lastOffset: Offset;
+  readonly onCommitted: () => void;
+}
+
+/** Writes a coordinator's records. Records that come together go into one batch. */
+export class CoordinatorLog {
+  readonly #replica: CoordinatorReplica;
+  readonly #clock: Clock;
+  /** Records are appended in this leader epoch only: the coordinator of a later one has read the log without them. */
+  readonly #epoch: LeaderEpoch;
+  /** Bytes of all keys and values that were appended. */
+  appendedBytes = 0;
+  #waiting: Write[] = [];
+  #isDue = false;
+  /** Appends of which it is not known that they are committed, in the order of the log. */
+  #open: OpenAppend[] = [];
+  #isWatching = false;
+
+  constructor(replica: CoordinatorReplica, clock: Clock, epoch: LeaderEpoch) {
+    this.#replica = replica;
+    this.#clock = clock;
+    this.#epoch = epoch;
+  }
+
+  /** Calls `done` with 0 when the records are committed, otherwise with the error code for the coordinator's client. */
+  append(records: readonly StoredRecord[], done: (errorCode: number) => void, progress: Progress = {}): void {
+    const bytes = bytesOf(records);
+    this.appendedBytes += bytes;
+    this.#waiting.push({ records, bytes, done, progress });
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#clock.soon(() => {
+      this.#isDue = false;
+      this.#flush();
+    });
+  }
+
+  /**
+   * Calls `act` when everything that was given before is in the log and appends are possible. The records that `act`
+   * gives to `append` come next in the log, so they can depend on everything that is in it.
+   */
+  inTurn(act: () => void): void {
+    this.#flush();
+    this.#replica.whenReleased(() => {
+      act();
+      this.#flush();
+    });
+  }
+
+  /**
+   * Appends records in a producer's transaction: they count once the transaction is committed. If they are the first
+   * ones, nothing is appended and `onUnverified` called instead. The transaction's coordinator has to be asked then;
+   * with the guard they are appended.
+   */
+  appendInTransaction(producer: ProducerSession, records: readonly StoredRecord[], to: Required<Outcome>): void {
+    const { id, epoch, guard } = producer;
+    this.#put(
+      () => {
+        const nowMs = this.#clock.now();
+        const batch = buildBatch(
+          records.map((record) => ({ ...record, timestamp: nowMs })),
+          { producer: { id, epoch, baseSequence: -1 }, isTransactional: true },
+        );
+        return this.#replica.append(batch, { acks: -1, nowMs, ...(guard === null ? {} : { guard }) });
+      },
+      {
+        ...to,
+        onAppended: (place) => {
+          this.appendedBytes += bytesOf(records);
+          to.onAppended(place);
+        },
+        done: (errorCode) => to.done(clientError(errorCode)),
+      },
+    );
+  }
+
+  /** Appends the marker that ends a transaction. `done` gets the code for the transaction's coordinator. */
+  appendEnd(end: TransactionEnd, transactionVersion: number, to: Outcome): void {
+    this.#put(() => this.#replica.appendEnd(end, { nowMs: this.#clock.now(), transactionVersion }), {
+      ...to,
+      onAppended: (place) => {
+        this.appendedBytes += MARKER_BYTES;
+        to.onAppended?.(place);
+      },
+    });
+  }
+
+  /** Calls `done` with 0 when everything that is in the log now is committed, otherwise with an error code. */
+  whenAllCommitted(done: (errorCode: number) => void): void {
+    const last = plusRecords(this.#replica.log.logEnd, -1);
+    whenCommitted(this.#replica, last, (errorCode) => {
+      if (errorCode === 0) this.#settle(last);
+      done(errorCode);
+    });
+  }
+
+  #flush(): void {
+    let batch: Write[] = [];
+    let bytes = 0;
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const write of waiting) {
+      if (batch.length > 0 && bytes + write.bytes > BATCH_BYTES_MAX) {
+        this.#appendBatch(batch);
+        [batch, bytes] = [[], 0];
+      }
+      batch.push(write);
+      bytes += write.bytes;
+    }
+    if (batch.length > 0) this.#appendBatch(batch);
+  }
+
+  #appendBatch(writes: readonly Write[]): void {
+    const append = (): AppendResult => {
+      const nowMs = this.#clock.now();
+      const records = writes.flatMap((write) => write.records).map((record) => ({ ...record, timestamp: nowMs }));
+      return this.#replica.append(buildBatch(records), { acks: -1, nowMs });
+    };
+    this.#put(append, {
+      onAppended: (place) => {
+        let next = place;
+        for (const { records, progress } of writes) {
+          progress.onAppended?.(next);
+          next = plusRecords(next, records.length);
+        }
+      },
+      onCommitted: () => {
+        for (const { progress } of writes) progress.onCommitted?.();
+      },
+      done: (errorCode) => {
+        for (const { done } of writes) done(clientError(errorCode));
+      },
+    });
+  }
+
+  #put(append: () => AppendResult, outcome: Outcome): void {
+    if (this.#replica.leaderEpoch !== this.#epoch) return outcome.done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    const result = append();
+    if (result.kind === "held") return this.#replica.whenReleased(() => this.#put(append, outcome));
+    if (result.kind === "refused") return outcome.done(result.errorCode);
+    if (result.kind === "unverified") {
+      assert(outcome.onUnverified !== undefined, "only what belongs to a transaction is verified");
+      return outcome.onUnverified(result.guard);
+    }
+    const { baseOffset, lastOffset } = result;
+    outcome.onAppended?.(baseOffset);
+    this.#open.push({ lastOffset, onCommitted: () => outcome.onCommitted?.() });
+    whenCommitted(this.#replica, lastOffset, (errorCode) => {
+      if (errorCode === 0) this.#settle(lastOffset);
+      outcome.done(errorCode);
+      if (errorCode !== 0) this.#watch();
+    });
+  }
+
+  /** Records that were not committed in time may still be. No other append may come that tells of it. */
+  #watch(): void {
+    const last = this.#open.at(-1)?.lastOffset;
+    if (this.#isWatching || last === undefined) return;
+    this.#isWatching = true;
+    whenCommitted(this.#replica, last, (errorCode) => {
+      this.#isWatching = false;
+      if (errorCode === 0) this.#settle(last);
+      if (errorCode !== kafkaErrors.NOT_LEADER_OR_FOLLOWER) this.#watch();
+    });
+  }
+
+  /** Everything up to `lastOffset` is committed. */
+  #settle(lastOffset: Offset): void {
+    let count = 0;
+    while (count < this.#open.length && this.#open[count]!.lastOffset <= lastOffset) count++;
+    for (const { onCommitted } of this.#open.splice(0, count)) onCommitted();
+  }
+}
+
+export const bytesOf = (records: readonly StoredRecord[]): number =>
+  records.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+
+/** The error code that a client gets when the coordinator could not append. */
+function clientError(errorCode: number): number {
+  switch (errorCode) {
+    case 0:
+    // What is wrong with the producer's session or transaction: only the client can act on it.
+    case kafkaErrors.INVALID_PRODUCER_EPOCH:
+    case kafkaErrors.INVALID_TXN_STATE:
+      return errorCode;
+    case kafkaErrors.NOT_LEADER_OR_FOLLOWER:
+    case kafkaErrors.KAFKA_STORAGE_ERROR:
+      return kafkaErrors.NOT_COORDINATOR;
+    default:
+      return kafkaErrors.COORDINATOR_NOT_AVAILABLE;
+  }
+}

@@ -1,0 +1,77 @@
+import type { Clock } from "#base/clock.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import type { Replica } from "../replication/replica.ts";
+
+/** The part of a replica that a coordinator uses. */
+export type CoordinatorReplica = Pick<
+  Replica,
+  | "role"
+  | "leaderEpoch"
+  | "isReadyAsLeader"
+  | "highWatermark"
+  | "append"
+  | "appendEnd"
+  | "whenReleased"
+  | "whenCommitted"
+  | "checkLeader"
+  | "read"
+  | "deleteRecords"
+> & { readonly log: Pick<Replica["log"], "logStart" | "logEnd"> };
+
+/** Kafka's offsets.commit.timeout.ms. */
+const COMMIT_MS_MAX = 5000;
+const READ_BYTES = 1024 * 1024;
+/** Followers answer in less than a millisecond. A coordinator that was replaced soon sends its clients to the next. */
+const CHECK_MS_MAX = 1000;
+
+/**
+ * Whether the coordinator of leader epoch `epoch` can read everything that earlier coordinators acknowledged: this
+ * broker leads in that epoch, and has committed everything that was in the log when the epoch began.
+ */
+export const isReadyToRead = (replica: CoordinatorReplica, epoch: LeaderEpoch): boolean =>
+  replica.role === "leader" && replica.leaderEpoch === epoch && replica.isReadyAsLeader;
+
+/** Calls `done` with 0 once all in-sync replicas have the records up to `lastOffset`, otherwise with an error. */
+export const whenCommitted = (
+  replica: CoordinatorReplica,
+  lastOffset: Offset,
+  done: (errorCode: number) => void,
+): void => replica.whenCommitted(lastOffset, { timeoutMs: COMMIT_MS_MAX }, done);
+
+/**
+ * For answers that come from memory, without a record that followers take: calls `done` with 0 when no other broker was
+ * the coordinator before this call, otherwise with NOT_COORDINATOR. Source: docs/adr/0029.
+ */
+export function whenNotReplaced(
+  replica: CoordinatorReplica | undefined,
+  epoch: LeaderEpoch,
+  done: (errorCode: number) => void,
+): void {
+  if (replica?.leaderEpoch !== epoch) return done(kafkaErrors.NOT_COORDINATOR);
+  replica.checkLeader({ timeoutMs: CHECK_MS_MAX }, (errorCode) =>
+    done(errorCode === 0 ? 0 : kafkaErrors.NOT_COORDINATOR),
+  );
+}
+
+/**
+ * Hands everything that is committed in a coordinator's partition to `take`, which returns the offset behind the last
+ * batch that it was given, or null. Between two reads the broker serves other clients. False when `isWanted` has become
+ * false meanwhile.
+ */
+export async function readCommitted(
+  replica: CoordinatorReplica,
+  to: { clock: Clock; isWanted: () => boolean; take: (chunks: readonly Uint8Array[]) => Offset | null },
+): Promise<boolean> {
+  let at: Offset = replica.log.logStart;
+  while (at < replica.highWatermark) {
+    const result = await replica.read(at, { maxBytes: READ_BYTES, upTo: "highWatermark" });
+    if (!to.isWanted()) return false;
+    if (result.kind === "refused") throw new Error(`reading from ${at} is refused with ${result.errorCode}`);
+    const next = to.take(result.chunks);
+    if (next === null || next <= at) throw new Error(`nothing can be read at ${at}`);
+    at = next;
+    await new Promise<void>((resolve) => to.clock.soon(resolve));
+  }
+  return to.isWanted();
+}

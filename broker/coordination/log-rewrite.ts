@@ -1,0 +1,172 @@
+import type { Clock, Timer } from "#base/clock.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import type { CoordinatorReplica } from "./coordinator-replica.ts";
+import { bytesOf, type CoordinatorLog, type StoredRecord } from "./coordinator-log.ts";
+
+/** So many bytes are written at once. In between, the broker serves other clients. */
+const CHUNK_BYTES = 128 * 1024;
+const DELETION_MS_MAX = 30_000;
+/** The log is rewritten when it is so many times as large as its current records. */
+const GARBAGE_FACTOR = 4;
+/** While transactions hold too much of the log, it is looked at again after this time. */
+const HELD_LOOK_MS = 1000;
+
+/** A record that is written again. */
+export interface StandingRecord extends StoredRecord {
+  /** Its copy is committed, at `place`. */
+  onMoved?(place: Offset): void;
+}
+
+export interface RewritePorts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** A log smaller than this is never rewritten. */
+  readonly bytesMin: () => number;
+  /**
+   * The last record of each key, as it is when the iterator gets there. The copy is appended before anything else can
+   * be. Records that have to stay where they are for now are left out.
+   */
+  standing(): Iterable<StandingRecord>;
+  /** What transactions that are open keep of the log. Left out for a log without transactions. */
+  readonly kept?: KeptRecords;
+}
+
+/** Looks through the state of a coordinator whose log has transactions. Infinity stands for no record. */
+export interface KeptRecords {
+  /** The first record that has to stay where it is until a transaction ends. */
+  heldFrom(): number;
+  /** The first record that counts, or may come to count. */
+  neededFrom(): number;
+}
+
+/**
+ * Keeps a coordinator's log short (docs/adr/0014). When most of its records are outdated, the coordinator writes the
+ * current ones again at the end. When they are committed, it deletes everything before them. A coordinator that dies in
+ * between leaves some records twice, which does no harm.
+ */
+export class LogRewrite {
+  readonly #ports: RewritePorts;
+  readonly #log: CoordinatorLog;
+  readonly #replica: CoordinatorReplica;
+  /** Bytes of all records in the log. */
+  #bytes: number;
+  /** `appendedBytes` of the log when `#bytes` was counted. */
+  #countedTo: number;
+  /** Bytes of the current records, as of the last rewrite. */
+  #standingBytes = 0;
+  #isRunning = false;
+  #isStopped = false;
+  #nextLook: Timer | null = null;
+
+  constructor(ports: RewritePorts, log: CoordinatorLog, of: { replica: CoordinatorReplica; loadedBytes: number }) {
+    this.#ports = ports;
+    this.#log = log;
+    this.#replica = of.replica;
+    this.#bytes = of.loadedBytes;
+    this.#countedTo = log.appendedBytes;
+  }
+
+  /** Another broker is the coordinator: this one must not delete anything. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#nextLook?.cancel();
+  }
+
+  /** Rewrites the log if it has grown enough. To be called after appends. */
+  look(): void {
+    this.#bytes += this.#log.appendedBytes - this.#countedTo;
+    this.#countedTo = this.#log.appendedBytes;
+    if (this.#isRunning || this.#isStopped || this.#nextLook !== null || !this.#isWorthwhile(this.#bytes)) return;
+    const { logEnd } = this.#replica.log;
+    const heldFrom = this.#ports.kept?.heldFrom() ?? logEnd;
+    if (heldFrom < logEnd && !this.#isWorthwhile(this.#bytes * this.#shareBefore(heldFrom, logEnd))) {
+      return this.#lookLater();
+    }
+    this.#isRunning = true;
+    const from = { offset: logEnd, bytesBefore: this.#bytes };
+    this.#write(this.#ports.standing()[Symbol.iterator](), 0, (standingBytes) => this.#finish(from, standingBytes));
+  }
+
+  #isWorthwhile(bytes: number): boolean {
+    return bytes >= this.#ports.bytesMin() && bytes >= GARBAGE_FACTOR * this.#standingBytes;
+  }
+
+  /** How much of the log up to `end` lies before `offset`, as if all records were of one size. */
+  #shareBefore(offset: number, end: Offset): number {
+    const { logStart } = this.#replica.log;
+    return offset <= logStart ? 0 : (offset - logStart) / (end - logStart);
+  }
+
+  /** By itself: the transaction's end may be the last thing that is ever written to this log. */
+  #lookLater(): void {
+    if (this.#isStopped) return;
+    this.#nextLook = this.#ports.clock.after(HELD_LOOK_MS, () => {
+      this.#nextLook = null;
+      this.look();
+    });
+  }
+
+  /** Appends the records part by part. Each part has to be committed before the next, and the last before `done`. */
+  #write(standing: Iterator<StandingRecord>, writtenBytes: number, done: (bytes: number) => void): void {
+    this.#log.inTurn(() => {
+      if (this.#isStopped) return;
+      const chunk: StandingRecord[] = [];
+      let bytes = 0;
+      while (bytes < CHUNK_BYTES) {
+        const next = standing.next();
+        if (next.done === true) break;
+        chunk.push(next.value);
+        bytes += bytesOf([next.value]);
+      }
+      if (chunk.length === 0) return done(writtenBytes);
+      this.#appendChunk(chunk, () => this.#write(standing, writtenBytes + bytes, done));
+    });
+  }
+
+  #appendChunk(chunk: readonly StandingRecord[], next: () => void): void {
+    let first: Offset;
+    this.#log.append(chunk, (errorCode) => (errorCode === 0 ? next() : this.#giveUp("writing", errorCode)), {
+      onAppended: (place) => {
+        first = place;
+      },
+      onCommitted: () => chunk.forEach((record, at) => record.onMoved?.(plusRecords(first, at))),
+    });
+  }
+
+  /**
+   * Records that were left out because a newer one was on its way are outdated once that one is committed, so this
+   * waits for it.
+   */
+  #finish(from: { offset: Offset; bytesBefore: number }, standingBytes: number): void {
+    this.#log.whenAllCommitted((errorCode) => {
+      if (this.#isStopped) return;
+      if (errorCode !== 0) return this.#giveUp("writing", errorCode);
+      const neededFrom = this.#ports.kept?.neededFrom() ?? from.offset;
+      const offset = lowerOffset(from.offset, neededFrom as Offset);
+      const deletedBytes = Math.round(from.bytesBefore * this.#shareBefore(offset, from.offset));
+      this.#deleteBefore({ offset, deletedBytes, standingBytes, isWhole: offset === from.offset });
+    });
+  }
+
+  #deleteBefore(of: { offset: Offset; deletedBytes: number; standingBytes: number; isWhole: boolean }): void {
+    const { offset, deletedBytes, standingBytes, isWhole } = of;
+    this.#replica.deleteRecords(offset, { timeoutMs: DELETION_MS_MAX }, (errorCode) => {
+      // After a time-out the deletion stands all the same: slow followers get it later.
+      const isDone = errorCode === 0 || errorCode === kafkaErrors.REQUEST_TIMED_OUT;
+      if (!isDone) return this.#giveUp("deleting", errorCode);
+      this.#isRunning = false;
+      this.#standingBytes = standingBytes;
+      this.#bytes -= deletedBytes;
+      if (!isWhole) this.#lookLater();
+      this.#ports.logger.info("a coordinator's log was rewritten", { offset, deletedBytes, standingBytes });
+    });
+  }
+
+  /** Keeps the records that were written. The next append tries again. */
+  #giveUp(what: string, errorCode: number): void {
+    this.#isRunning = false;
+    this.#ports.logger.warn("a coordinator's log was not rewritten", { what, errorCode });
+  }
+}

@@ -1,0 +1,524 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { TopicId } from "#base/ids.ts";
+import { LinearPattern } from "#base/linear-pattern.ts";
+import { murmur2 } from "#base/murmur2.ts";
+import type { Assignor, Partitions, Subscriber } from "./assignment.ts";
+import type { ConsumerGroupChange, MemberMetadata, ResolvedRegex } from "./group-changes.ts";
+import { GroupTables } from "./group-tables-state.ts";
+import { answerOf, type ConsumerHeartbeat, type HeartbeatAnswer, isWhole, refusal } from "./heartbeat.ts";
+import {
+  type CurrentAssignment,
+  type HeldPartitions,
+  NO_PARTITIONS,
+  reconciled,
+  withoutOtherTopics,
+} from "./reconciliation-state.ts";
+
+export interface ConsumerGroupPorts {
+  topic(name: string): { readonly topicId: TopicId; readonly partitionCount: number } | undefined;
+  /** By name. The first one is taken when no member wishes for any. */
+  readonly assignors: ReadonlyMap<string, Assignor>;
+  limits(): ConsumerGroupLimits;
+}
+
+export interface ConsumerGroupLimits {
+  readonly membersMax: number;
+  readonly sessionTimeoutMs: number;
+  readonly heartbeatIntervalMs: number;
+  /** Partitions are shared out anew at most this often. */
+  readonly assignmentIntervalMs: number;
+  /** Which ways a group with members may change between this protocol and the classic one. */
+  readonly migrationPolicy: "bidirectional" | "upgrade" | "downgrade" | "disabled";
+}
+
+/** Kafka's names. */
+export type ConsumerGroupState = "Empty" | "Assigning" | "Reconciling" | "Stable";
+
+/** When the coordinator stops waiting for a member, in monotonic milliseconds. Infinity: it does not wait for that. */
+export interface Waits {
+  aliveUntilMs: number;
+  /** For the member to give up partitions. */
+  revokesUntilMs: number;
+  /** For a member of the classic protocol to join again. */
+  joinsUntilMs: number;
+  /** For a member of the classic protocol to ask for its assignment. */
+  syncsUntilMs: number;
+}
+
+const JOINS = 0;
+const LEAVES = -1;
+const PAUSES = -2;
+/** A member that waits for partitions is asked for so many times as many heartbeats. */
+const HASTE = 10;
+const NEVER = Number.POSITIVE_INFINITY;
+const NEW_MEMBER: CurrentAssignment = {
+  state: "Stable",
+  epoch: 0,
+  previousEpoch: 0,
+  assigned: NO_PARTITIONS,
+  pendingRevocation: NO_PARTITIONS,
+};
+
+/**
+ * A consumer group of the protocol of KIP-848: the coordinator shares the partitions out, and each member goes its own
+ * way from what it has to what is meant for it. The group is what its records say. So whoever calls a method writes the
+ * `changes` to the log, and then calls `keep`, or `undo` if the log refuses them. Times are in no record.
+ */
+export class ConsumerGroup {
+  /** To be read only. */
+  readonly tables = new GroupTables();
+  readonly #ports: ConsumerGroupPorts;
+  readonly #waits = new Map<string, Waits>();
+  /** Waits that may have changed since `#firstEndMs` was found. */
+  readonly #changedWaits = new Set<Waits>();
+  /** No other wait ends before. */
+  #firstEndMs = NEVER;
+  #changes: ConsumerGroupChange[] = [];
+  /** What takes each of `#changes` back. */
+  #inverses: ConsumerGroupChange[] = [];
+  #sharedOutAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(ports: ConsumerGroupPorts) {
+    this.#ports = ports;
+  }
+
+  get changes(): readonly ConsumerGroupChange[] {
+    return this.#changes;
+  }
+
+  /** The changes are in the log. */
+  keep(): void {
+    [this.#changes, this.#inverses] = [[], []];
+  }
+
+  /** The changes are not in the log and will not be. */
+  undo(): void {
+    for (const inverse of this.#inverses.toReversed()) this.tables.apply(inverse);
+    this.keep();
+    this.#sharedOutAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  change(change: ConsumerGroupChange): void {
+    this.#changes.push(change);
+    this.#inverses.push(this.tables.apply(change));
+  }
+
+  get limits(): ConsumerGroupLimits {
+    return this.#ports.limits();
+  }
+
+  get epoch(): number {
+    return this.tables.epoch;
+  }
+
+  get state(): ConsumerGroupState {
+    const { members, epoch, targetEpoch, areAllSettled } = this.tables;
+    if (members.size === 0) return "Empty";
+    if (epoch > targetEpoch) return "Assigning";
+    return areAllSettled ? "Stable" : "Reconciling";
+  }
+
+  get members(): ReadonlyMap<string, MemberMetadata> {
+    return this.tables.members;
+  }
+
+  currentOf(member: string): CurrentAssignment | undefined {
+    return this.tables.currents.get(member);
+  }
+
+  /** What is meant for a member. */
+  targetOf(member: string): Partitions {
+    return this.tables.targets.get(member) ?? NOTHING;
+  }
+
+  /** The name of the assignor that most members wish for. */
+  get assignor(): string {
+    const votes = new Map([...this.#ports.assignors.keys()].map((name) => [name, 0]));
+    for (const { assignor } of this.tables.members.values()) {
+      const count = assignor === null ? undefined : votes.get(assignor);
+      if (count !== undefined) votes.set(assignor!, count + 1);
+    }
+    let best: string | null = null;
+    for (const [name, count] of votes) if (best === null || count > votes.get(best)!) best = name;
+    return best!;
+  }
+
+  heartbeat(request: ConsumerHeartbeat, nowMs: number): HeartbeatAnswer {
+    const { memberId, memberEpoch, instanceId, owned } = request;
+    const problem = this.#problemOf(request);
+    if (problem !== null) return problem;
+    if (memberEpoch < JOINS) return this.#leave(request);
+    const former = memberEpoch === JOINS && instanceId !== null ? this.tables.instances.get(instanceId) : undefined;
+    if (former !== undefined && former !== memberId) this.replace(former, memberId);
+    const before = this.tables.currents.get(memberId);
+    const after = this.step(memberId, { metadata: this.#described(request), owned, nowMs });
+    // Nobody reads a partition from when one member gives it up until the next one's heartbeat.
+    const isWaiting = after.state === "UnreleasedPartitions" || !this.tables.targets.has(memberId);
+    const heartbeatIntervalMs = Math.ceil(this.limits.heartbeatIntervalMs / (isWaiting ? HASTE : 1));
+    const isNews = memberEpoch === JOINS || isWhole(request) || !isSame(before?.assigned, after.assigned);
+    return answerOf({ memberEpoch: after.epoch, assignment: isNews ? after.assigned : null, heartbeatIntervalMs });
+  }
+
+  #problemOf(request: ConsumerHeartbeat): HeartbeatAnswer | null {
+    const { memberId, memberEpoch, instanceId, assignor } = request;
+    const flaw = flawOf(request);
+    if (flaw !== null) return refusal(kafkaErrors.INVALID_REQUEST, flaw);
+    if (assignor !== null && !this.#ports.assignors.has(assignor)) {
+      const names = [...this.#ports.assignors.keys()].join(", ");
+      return refusal(kafkaErrors.UNSUPPORTED_ASSIGNOR, `there is no assignor ${assignor}; there are ${names}`);
+    }
+    const regexProblem = this.#regexProblem(request);
+    if (regexProblem !== null) return regexProblem;
+    const { members, currents, instances } = this.tables;
+    const holder = instanceId === null ? undefined : instances.get(instanceId);
+    if (memberEpoch === JOINS) {
+      const isTaken = holder !== undefined && holder !== memberId && members.get(holder)?.classic === null;
+      if (isTaken && currents.get(holder)?.epoch !== PAUSES) {
+        return refusal(kafkaErrors.UNRELEASED_INSTANCE_ID, `member ${holder} is instance ${instanceId}`);
+      }
+      const isNew = holder === undefined && !members.has(memberId);
+      return isNew ? this.fullProblem() : null;
+    }
+    const isNobody = instanceId !== null && holder === undefined;
+    if (!isNobody && holder !== undefined && holder !== memberId) {
+      return refusal(kafkaErrors.FENCED_INSTANCE_ID, `member ${holder} is instance ${instanceId}`);
+    }
+    const current = currents.get(memberId);
+    if (isNobody || current === undefined) {
+      return refusal(kafkaErrors.UNKNOWN_MEMBER_ID, `${memberId} is no member of the group`);
+    }
+    if (memberEpoch < JOINS || isIn(current, request)) return null;
+    const text = `the member is in epoch ${current.epoch}, not in ${memberEpoch}: it has to join again`;
+    return refusal(kafkaErrors.FENCED_MEMBER_EPOCH, text);
+  }
+
+  /** Why nobody else can join; null while there is room. */
+  fullProblem(): HeartbeatAnswer | null {
+    const { membersMax } = this.limits;
+    if (this.tables.members.size < membersMax) return null;
+    return refusal(kafkaErrors.GROUP_MAX_SIZE_REACHED, `the group has ${membersMax} members and takes no more`);
+  }
+
+  #regexProblem({ memberId, topicRegex }: ConsumerHeartbeat): HeartbeatAnswer | null {
+    if (topicRegex === null || topicRegex === "" || this.tables.regexReaders.has(topicRegex)) return null;
+    if (LinearPattern.from(topicRegex) !== null) return null;
+    const text = `${JSON.stringify(topicRegex)} of member ${memberId} is no regular expression of RE2, or too large`;
+    return refusal(kafkaErrors.INVALID_REGULAR_EXPRESSION, text);
+  }
+
+  #leave({ memberId, memberEpoch }: ConsumerHeartbeat): HeartbeatAnswer {
+    if (memberEpoch === LEAVES) this.remove([memberId]);
+    else {
+      // Its partitions wait for it until its session is over.
+      const { assigned } = this.tables.currents.get(memberId)!;
+      this.change({ kind: "current", member: memberId, value: { ...NEW_MEMBER, epoch: PAUSES, assigned } });
+      this.waitsOf(memberId).revokesUntilMs = NEVER;
+    }
+    return answerOf({ memberEpoch });
+  }
+
+  /** Takes members out of the group. The others share what they had. */
+  remove(members: readonly string[]): void {
+    if (members.length === 0) return;
+    for (const member of members) this.#drop(member);
+    this.#dropUnreadRegexes();
+    this.#bump();
+    if (this.tables.members.size === 0) this.change({ kind: "target", value: { epoch: this.tables.epoch } });
+  }
+
+  #drop(member: string): void {
+    this.change({ kind: "current", member, value: null });
+    this.change({ kind: "memberTarget", member, value: null });
+    this.change({ kind: "member", member, value: null });
+  }
+
+  #dropUnreadRegexes(): void {
+    const { regexes, regexReaders } = this.tables;
+    if (regexes.size <= regexReaders.size) return;
+    for (const regex of [...regexes.keys()]) {
+      if (!regexReaders.has(regex)) this.change({ kind: "regex", regex, value: null });
+    }
+  }
+
+  /** A static member has come back under another id. It goes on with what it had. */
+  replace(former: string, member: string): void {
+    const { members, targets, currents } = this.tables;
+    const [metadata, target, current] = [members.get(former)!, targets.get(former), currents.get(former)];
+    this.#drop(former);
+    this.change({ kind: "member", member, value: metadata });
+    if (target !== undefined) this.change({ kind: "memberTarget", member, value: target });
+    const assigned = current?.assigned ?? NO_PARTITIONS;
+    this.change({ kind: "current", member, value: { ...NEW_MEMBER, assigned } });
+  }
+
+  /** What a member says of itself, with what it said before. */
+  #described(request: ConsumerHeartbeat): MemberMetadata {
+    const { memberId, instanceId, clientId, clientHost, rebalanceTimeoutMs, topics, topicRegex } = request;
+    const before = this.tables.members.get(memberId);
+    const isAsBefore =
+      before !== undefined &&
+      before.classic === null &&
+      before.clientId === clientId &&
+      before.clientHost === clientHost &&
+      (instanceId === null || before.instanceId === instanceId) &&
+      (request.rackId === null || before.rackId === request.rackId) &&
+      (rebalanceTimeoutMs < 0 || before.rebalanceTimeoutMs === rebalanceTimeoutMs) &&
+      (topics === null || hasSame(before.topics, topics)) &&
+      (topicRegex === null || (before.topicRegex ?? "") === topicRegex) &&
+      (request.assignor === null || before.assignor === request.assignor);
+    if (isAsBefore) return before;
+    return {
+      instanceId: instanceId ?? before?.instanceId ?? null,
+      rackId: request.rackId ?? before?.rackId ?? null,
+      clientId,
+      clientHost,
+      rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? (before?.rebalanceTimeoutMs ?? 0) : rebalanceTimeoutMs,
+      topics: topics === null ? (before?.topics ?? []) : [...new Set(topics)].sort(),
+      topicRegex: topicRegex === null ? (before?.topicRegex ?? null) : topicRegex === "" ? null : topicRegex,
+      assignor: request.assignor ?? before?.assignor ?? null,
+      classic: null,
+    };
+  }
+
+  /** A member that is in, or joins, takes its next step. Partitions are shared out anew if it reads other topics. */
+  step(member: string, of: { metadata: MemberMetadata; owned: Partitions | null; nowMs: number }): CurrentAssignment {
+    const { metadata, owned, nowMs } = of;
+    const before = this.tables.members.get(member);
+    if (before !== metadata) this.change({ kind: "member", member, value: metadata });
+    if (!this.tables.currents.has(member)) this.change({ kind: "current", member, value: NEW_MEMBER });
+    this.waitsOf(member).aliveUntilMs = nowMs + this.#sessionTimeoutMs(metadata);
+    if (before !== metadata) {
+      this.#dropUnreadRegexes();
+      const isAsBefore =
+        before !== undefined && before.topicRegex === metadata.topicRegex && hasSame(before.topics, metadata.topics);
+      if (!isAsBefore) this.#bump();
+    }
+    this.#shareOut(nowMs);
+    return this.#reconcile(member, owned, nowMs);
+  }
+
+  #sessionTimeoutMs({ classic }: MemberMetadata): number {
+    return classic?.sessionTimeoutMs ?? this.limits.sessionTimeoutMs;
+  }
+
+  /** For reading and changing. */
+  waitsOf(member: string): Waits {
+    let waits = this.#waits.get(member);
+    if (waits === undefined) {
+      waits = { aliveUntilMs: NEVER, revokesUntilMs: NEVER, joinsUntilMs: NEVER, syncsUntilMs: NEVER };
+      this.#waits.set(member, waits);
+    }
+    this.#changedWaits.add(waits);
+    return waits;
+  }
+
+  #bump(): void {
+    this.change({ kind: "group", value: { epoch: this.tables.epoch + 1, topicsHash: this.#topicsHash() } });
+  }
+
+  /** Of the topics that the members read, with their ids and numbers of partitions. */
+  #topicsHash(): number {
+    const parts: string[] = [];
+    for (const name of this.tables.topicNames()) {
+      const topic = this.#ports.topic(name);
+      if (topic !== undefined) parts.push(`${topic.topicId}:${topic.partitionCount}`);
+    }
+    return parts.length === 0 ? 0 : murmur2(Buffer.from(parts.sort().join()));
+  }
+
+  /** Whether any member reads a topic of these. */
+  readsAnyOf(topics: ReadonlySet<string>): boolean {
+    const read = this.tables.topicNames();
+    for (const topic of topics) if (read.has(topic)) return true;
+    return false;
+  }
+
+  /** To be called when topics have changed, and once after the group was read. */
+  refresh(nowMs: number): void {
+    if (this.tables.members.size === 0) return;
+    if (this.tables.topicsHash !== this.#topicsHash()) this.#bump();
+    this.#shareOut(nowMs);
+  }
+
+  /** Regular expressions were resolved. */
+  resolve(found: ReadonlyMap<string, ResolvedRegex>, nowMs: number): void {
+    const { regexes, regexReaders } = this.tables;
+    let hasOthers = false;
+    for (const [regex, value] of found) {
+      const before = regexes.get(regex);
+      const isOther = (before?.topics ?? []).join() !== value.topics.join();
+      if (!regexReaders.has(regex) || (before !== undefined && !isOther)) continue;
+      this.change({ kind: "regex", regex, value });
+      hasOthers ||= isOther;
+    }
+    // Its members read other topics, even if the group as a whole reads the same.
+    if (hasOthers) this.#bump();
+    this.refresh(nowMs);
+  }
+
+  /** The sessions of all members begin anew: another coordinator has heard their last heartbeats. */
+  restart(nowMs: number): void {
+    for (const [member, metadata] of this.tables.members) {
+      const waits = this.waitsOf(member);
+      waits.aliveUntilMs = nowMs + this.#sessionTimeoutMs(metadata);
+      const revokes = metadata.classic === null && this.currentOf(member)?.state === "UnrevokedPartitions";
+      if (revokes) waits.revokesUntilMs = nowMs + metadata.rebalanceTimeoutMs;
+    }
+  }
+
+  /** Shares the partitions out anew, if anything has changed and the last time was long enough ago. */
+  #shareOut(nowMs: number): void {
+    const { epoch, targetEpoch, members, targets } = this.tables;
+    if (epoch === targetEpoch || nowMs < this.#sharedOutAtMs + this.limits.assignmentIntervalMs) return;
+    const partitionCounts = new Map<TopicId, number>();
+    for (const name of this.tables.topicNames()) {
+      const topic = this.#ports.topic(name);
+      if (topic !== undefined) partitionCounts.set(topic.topicId, topic.partitionCount);
+    }
+    // In most groups all members read the same topics. Then they share one set.
+    const subscriptions = new Map<string, ReadonlySet<TopicId>>();
+    const subscribers: Subscriber[] = [...members].map(([id, metadata]) => {
+      const said = `${metadata.topicRegex ?? ""} ${metadata.topics.join()}`;
+      const topics = subscriptions.get(said) ?? this.#topicIdsOf(metadata);
+      subscriptions.set(said, topics);
+      return { id, instanceId: metadata.instanceId, topics, partitions: targets.get(id) ?? NOTHING };
+    });
+    const shares = this.#ports.assignors.get(this.assignor)!(subscribers, partitionCounts);
+    for (const [member, value] of shares) {
+      if (!isSame(targets.get(member), value)) this.change({ kind: "memberTarget", member, value });
+    }
+    this.change({ kind: "target", value: { epoch } });
+    this.#sharedOutAtMs = nowMs;
+  }
+
+  #reconcile(member: string, owned: Partitions | null, nowMs: number): CurrentAssignment {
+    const { epoch, targetEpoch, currents, members } = this.tables;
+    // Until partitions are shared out anew, the target may have topics that the member does not read any more.
+    const read = epoch === targetEpoch ? null : this.#topicIdsOf(members.get(member)!);
+    const isRead = (topic: TopicId): boolean => read === null || read.has(topic);
+    const target = {
+      epoch: targetEpoch,
+      partitions:
+        read === null ? this.targetOf(member) : new Map([...this.targetOf(member)].filter(([id]) => isRead(id))),
+      owned,
+      isFree: (topic: TopicId, partition: number) => {
+        const holder = this.tables.holderOf(topic, partition);
+        return holder === undefined || holder === member;
+      },
+    };
+    const before = currents.get(member)!;
+    let current = read === null ? before : withoutOtherTopics(before, { isRead, owned });
+    // What the member does not read any more need not be waited for.
+    for (let next = reconciled(current, target); next !== current; next = reconciled(current, target)) current = next;
+    const { classic, rebalanceTimeoutMs } = members.get(member)!;
+    const waits = this.waitsOf(member);
+    if (current.state !== "UnrevokedPartitions" || classic !== null) waits.revokesUntilMs = NEVER;
+    else if (current !== before) waits.revokesUntilMs = nowMs + rebalanceTimeoutMs;
+    if (current !== before) this.change({ kind: "current", member, value: current });
+    return current;
+  }
+
+  #topicIdsOf(member: MemberMetadata): Set<TopicId> {
+    return new Set(this.tables.topicsOf(member).flatMap((name) => this.#ports.topic(name)?.topicId ?? []));
+  }
+
+  /**
+   * When `advance` has to be called, in monotonic milliseconds. Looks only at waits that may have changed: in a large
+   * group the others cost more than a heartbeat. So it may be too early, if a wait was prolonged.
+   */
+  get nextDeadlineMs(): number {
+    for (const waits of this.#changedWaits) this.#firstEndMs = Math.min(this.#firstEndMs, endOf(waits));
+    this.#changedWaits.clear();
+    const isDue = this.state === "Assigning";
+    return Math.min(this.#firstEndMs, isDue ? this.#sharedOutAtMs + this.limits.assignmentIntervalMs : NEVER);
+  }
+
+  /** Removes the members that were silent, or kept partitions, for too long. Shares partitions out if that is due. */
+  advance(nowMs: number): void {
+    const gone: string[] = [];
+    this.#firstEndMs = NEVER;
+    for (const [member, waits] of this.#waits) {
+      if (!this.tables.members.has(member)) {
+        this.#waits.delete(member);
+        continue;
+      }
+      const endMs = endOf(waits);
+      this.#firstEndMs = Math.min(this.#firstEndMs, endMs);
+      if (endMs <= nowMs) gone.push(member);
+    }
+    this.remove(gone);
+    if (this.tables.members.size > 0) this.#shareOut(nowMs);
+  }
+
+  /**
+   * Kafka's error code for the commit of an offset. A member may still be in an earlier epoch, as long as it had the
+   * partition there already (KIP-1251).
+   */
+  commitProblem(
+    who: { readonly memberId: string; readonly memberEpoch: number },
+    at: { readonly topic: TopicId; readonly partition: number },
+  ): number {
+    const current = this.currentOf(who.memberId);
+    if (current === undefined) return kafkaErrors.UNKNOWN_MEMBER_ID;
+    if (who.memberEpoch === current.epoch) return 0;
+    const { assigned, pendingRevocation } = current;
+    const since = assigned.get(at.topic)?.get(at.partition) ?? pendingRevocation.get(at.topic)?.get(at.partition);
+    const hadIt = since !== undefined && who.memberEpoch >= since && who.memberEpoch < current.epoch;
+    return hadIt ? 0 : this.staleCode(who.memberId);
+  }
+
+  /** Kafka's error code for a member that fetches offsets. */
+  fetchProblem({ memberId, memberEpoch }: { readonly memberId: string; readonly memberEpoch: number }): number {
+    const current = this.currentOf(memberId);
+    if (current === undefined) return kafkaErrors.UNKNOWN_MEMBER_ID;
+    return memberEpoch === current.epoch ? 0 : this.staleCode(memberId);
+  }
+
+  /** How each protocol calls an epoch that is not the member's. */
+  staleCode(member: string): number {
+    const classic = this.tables.members.get(member)?.classic ?? null;
+    return classic === null ? kafkaErrors.STALE_MEMBER_EPOCH : kafkaErrors.ILLEGAL_GENERATION;
+  }
+}
+
+const NOTHING: Partitions = new Map();
+
+const endOf = ({ aliveUntilMs, revokesUntilMs, joinsUntilMs, syncsUntilMs }: Waits): number =>
+  Math.min(aliveUntilMs, revokesUntilMs, joinsUntilMs, syncsUntilMs);
+
+/** What is wrong with a heartbeat, whatever the group. */
+function flawOf({ memberId, memberEpoch, instanceId, ...request }: ConsumerHeartbeat): string | null {
+  if (memberId === "") return "a member needs an id";
+  if (instanceId === "" || request.rackId === "") return "an instance id or rack is null or has a name";
+  if (memberEpoch < PAUSES) return `${memberEpoch} is no epoch of a member`;
+  if (memberEpoch === PAUSES && instanceId === null) return "only a static member can pause";
+  if (memberEpoch !== JOINS) return null;
+  if (request.rebalanceTimeoutMs < 0) return "a member that joins names its rebalance timeout";
+  if (request.owned === null || request.owned.size > 0) return "a member that joins owns no partitions, and says so";
+  const isSubscribed = request.topics !== null || request.topicRegex !== null;
+  return isSubscribed ? null : "a member that joins names topics or a regular expression";
+}
+
+/** Whether the member is in its epoch, or in the one before and has lost only the answer that told it the new one. */
+function isIn(current: CurrentAssignment, { memberEpoch, owned }: ConsumerHeartbeat): boolean {
+  if (memberEpoch === current.epoch) return true;
+  if (memberEpoch !== current.previousEpoch || memberEpoch > current.epoch || owned === null) return false;
+  return [...owned].every(([topic, partitions]) => {
+    return [...partitions].every((partition) => current.assigned.get(topic)?.has(partition));
+  });
+}
+
+/** Whether `topics` names the same topics as `before`, which names each once. */
+function hasSame(before: readonly string[], topics: readonly string[]): boolean {
+  const named = new Set(topics);
+  return named.size === before.length && before.every((topic) => named.has(topic));
+}
+
+const isSame = (before: Partitions | HeldPartitions | undefined, after: Partitions | HeldPartitions): boolean =>
+  before === after ||
+  (before !== undefined &&
+    before.size === after.size &&
+    [...after].every(([topic, partitions]) => {
+      const had = before.get(topic);
+      return had?.size === partitions.size && [...partitions.keys()].every((partition) => had.has(partition));
+    }));

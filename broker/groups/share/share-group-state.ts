@@ -1,0 +1,326 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { TopicId } from "#base/ids.ts";
+import { murmur2 } from "#base/murmur2.ts";
+import type { Partitions, Subscriber } from "../consumer/assignment.ts";
+import { isKept, NOTHING_KEPT, withInitialized, withInitializing } from "./kept-partitions.ts";
+import type {
+  KeptPartitions,
+  NamedPartitions,
+  ShareCurrent,
+  ShareGroupChange,
+  ShareMember,
+} from "./share-group-changes.ts";
+import { JOINS, LEAVES, type ShareHeartbeat, type ShareHeartbeatAnswer, shareRefusal } from "./share-heartbeat.ts";
+import { simplyShared } from "./simple-assignor.ts";
+
+export interface ShareGroupPorts {
+  topic(name: string): { readonly topicId: TopicId; readonly partitionCount: number } | undefined;
+  limits(): ShareGroupLimits;
+}
+
+export interface ShareGroupLimits {
+  readonly membersMax: number;
+  readonly sessionTimeoutMs: number;
+  readonly heartbeatIntervalMs: number;
+  /** Partitions are shared out anew at most this often. */
+  readonly assignmentIntervalMs: number;
+}
+
+const NEVER = Number.POSITIVE_INFINITY;
+const NO_PARTITIONS: Partitions = new Map();
+
+/**
+ * A share group (KIP-932): several members may read a partition, so nobody waits for anybody who has to give it up. The
+ * group is what its records say. So whoever calls a method writes the `changes` to the log, and then calls `keep`, or
+ * `undo` if the log refuses them. Times are in no record.
+ */
+export class ShareGroup {
+  epoch = 0;
+  targetEpoch = 0;
+  kept: KeptPartitions = NOTHING_KEPT;
+  readonly members = new Map<string, ShareMember>();
+  readonly currents = new Map<string, ShareCurrent>();
+  readonly #targets = new Map<string, Partitions>();
+  #topicsHash = 0;
+  readonly #ports: ShareGroupPorts;
+  /** When each member's session ends, in monotonic milliseconds. */
+  readonly #sessions = new Map<string, number>();
+  #changes: ShareGroupChange[] = [];
+  /** What takes each of `#changes` back. */
+  #inverses: ShareGroupChange[] = [];
+  #sharedOutAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(ports: ShareGroupPorts) {
+    this.#ports = ports;
+  }
+
+  get changes(): readonly ShareGroupChange[] {
+    return this.#changes;
+  }
+
+  /** The changes are in the log. */
+  keep(): void {
+    [this.#changes, this.#inverses] = [[], []];
+  }
+
+  /** The changes are not in the log and will not be. */
+  undo(): void {
+    for (const inverse of this.#inverses.toReversed()) this.apply(inverse);
+    this.keep();
+    this.#sharedOutAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  #change(change: ShareGroupChange): void {
+    this.#changes.push(change);
+    this.#inverses.push(this.apply(change));
+  }
+
+  /** Applies what a record says. Returns the change that takes it back. */
+  apply(change: ShareGroupChange): ShareGroupChange {
+    switch (change.kind) {
+      case "group": {
+        const value = { epoch: this.epoch, topicsHash: this.#topicsHash };
+        ({ epoch: this.epoch, topicsHash: this.#topicsHash } = change.value);
+        return { kind: "group", value };
+      }
+      case "target": {
+        const value = { epoch: this.targetEpoch };
+        this.targetEpoch = change.value.epoch;
+        return { kind: "target", value };
+      }
+      case "kept": {
+        const value = this.kept;
+        this.kept = change.value;
+        return { kind: "kept", value };
+      }
+      case "member":
+        return { ...change, value: put(this.members, change.member, change.value) };
+      case "memberTarget":
+        return { ...change, value: put(this.#targets, change.member, change.value) };
+      case "current":
+        return { ...change, value: put(this.currents, change.member, change.value) };
+    }
+  }
+
+  /** Kafka's name. */
+  get state(): "Empty" | "Stable" {
+    return this.members.size === 0 ? "Empty" : "Stable";
+  }
+
+  /** The names of the topics that the members read. */
+  topicNames(): Set<string> {
+    return new Set([...this.members.values()].flatMap(({ topics }) => topics));
+  }
+
+  /** @param request  one without a flaw (`flawOf`). */
+  heartbeat(request: ShareHeartbeat, nowMs: number): ShareHeartbeatAnswer {
+    const { memberId, memberEpoch, topics } = request;
+    const problem = this.#problemOf(request);
+    if (problem !== null) return problem;
+    if (memberEpoch === LEAVES) {
+      this.#remove([memberId]);
+      return { ...shareRefusal(0), memberEpoch };
+    }
+    const before = this.members.get(memberId);
+    const after = described(request, before);
+    if (after !== before) this.#change({ kind: "member", member: memberId, value: after });
+    const { sessionTimeoutMs, heartbeatIntervalMs } = this.#ports.limits();
+    this.#sessions.set(memberId, nowMs + sessionTimeoutMs);
+    if (before === undefined || !hasSame(before.topics, after.topics)) this.#bump();
+    this.#keepRead();
+    this.#shareOut(nowMs);
+    const isNews = this.#reconcile(memberId) || memberEpoch === JOINS || topics !== null;
+    const { epoch, assigned } = this.currents.get(memberId)!;
+    const assignment = isNews ? assigned : null;
+    return { errorCode: 0, errorMessage: null, memberEpoch: epoch, assignment, heartbeatIntervalMs };
+  }
+
+  #problemOf({ memberId, memberEpoch }: ShareHeartbeat): ShareHeartbeatAnswer | null {
+    if (memberEpoch === JOINS) {
+      const { membersMax } = this.#ports.limits();
+      if (this.members.has(memberId) || this.members.size < membersMax) return null;
+      const text = `the group has ${membersMax} members and takes no more`;
+      return shareRefusal(kafkaErrors.GROUP_MAX_SIZE_REACHED, text);
+    }
+    const current = this.currents.get(memberId);
+    if (current === undefined) {
+      return shareRefusal(kafkaErrors.UNKNOWN_MEMBER_ID, `${memberId} is no member of the group`);
+    }
+    // An answer may have been lost: then the member is still in the epoch before.
+    const isIn = memberEpoch === current.epoch || memberEpoch === current.previousEpoch;
+    if (memberEpoch === LEAVES || isIn) return null;
+    const text = `the member is in epoch ${current.epoch}, not in ${memberEpoch}: it has to join again`;
+    return shareRefusal(kafkaErrors.FENCED_MEMBER_EPOCH, text);
+  }
+
+  #remove(members: readonly string[]): void {
+    if (members.length === 0) return;
+    for (const member of members) {
+      this.#change({ kind: "current", member, value: null });
+      this.#change({ kind: "memberTarget", member, value: null });
+      this.#change({ kind: "member", member, value: null });
+    }
+    this.#bump();
+  }
+
+  /** Partitions are to be shared out anew, and whatever is begun from now on fences what was begun before. */
+  #bump(epoch = this.epoch + 1): void {
+    this.#change({ kind: "group", value: { epoch, topicsHash: this.#hashOfTopics() } });
+    // Nobody is there to whom anything could be given.
+    if (this.members.size === 0) this.#change({ kind: "target", value: { epoch } });
+  }
+
+  /** To be called when topics have changed, and once after the group was read. */
+  refresh(nowMs: number): void {
+    if (this.members.size === 0) return;
+    if (this.#topicsHash !== this.#hashOfTopics()) this.#bump();
+    this.#keepRead();
+    this.#shareOut(nowMs);
+  }
+
+  /** The sessions of all members begin anew: another coordinator has heard their last heartbeats. */
+  restart(nowMs: number): void {
+    const { sessionTimeoutMs } = this.#ports.limits();
+    for (const member of this.members.keys()) this.#sessions.set(member, nowMs + sessionTimeoutMs);
+  }
+
+  /** When `advance` has to be called, in monotonic milliseconds. */
+  get nextDeadlineMs(): number {
+    const isDue = this.members.size > 0 && this.epoch > this.targetEpoch;
+    let next = isDue ? this.#sharedOutAtMs + this.#ports.limits().assignmentIntervalMs : NEVER;
+    for (const endMs of this.#sessions.values()) next = Math.min(next, endMs);
+    return next;
+  }
+
+  /** Removes the members that were silent for too long. Shares partitions out if that is due. */
+  advance(nowMs: number): void {
+    const gone: string[] = [];
+    for (const [member, endMs] of this.#sessions) {
+      if (!this.members.has(member)) this.#sessions.delete(member);
+      else if (endMs <= nowMs) gone.push(member);
+    }
+    this.#remove(gone);
+    if (this.members.size > 0) this.#shareOut(nowMs);
+  }
+
+  /** There are states for these partitions, so that members can read them. */
+  noteInitialized(partitions: ReadonlyMap<TopicId, NamedPartitions>, nowMs: number): void {
+    this.changeKept(withInitialized(this.kept, partitions));
+    if (this.members.size === 0) return;
+    this.#bump();
+    this.#shareOut(nowMs);
+  }
+
+  changeKept(value: KeptPartitions): void {
+    this.#change({ kind: "kept", value });
+  }
+
+  /** @param least  the group's new epoch is at least this. */
+  raiseEpoch(least = 0): void {
+    this.#bump(Math.max(this.epoch + 1, least));
+  }
+
+  /** States are to be begun for everything that members read. A topic whose states are being deleted waits for that. */
+  #keepRead(): void {
+    const missing = new Map<TopicId, NamedPartitions>();
+    for (const name of this.topicNames()) {
+      const topic = this.#ports.topic(name);
+      if (topic === undefined || this.kept.deleting.has(topic.topicId)) continue;
+      const { initializing, initialized } = this.kept;
+      const known = [initializing.get(topic.topicId), initialized.get(topic.topicId)];
+      const partitions = numbersTo(topic.partitionCount).filter((at) => !known.some((one) => one?.partitions.has(at)));
+      if (partitions.length > 0) missing.set(topic.topicId, { name, partitions: new Set(partitions) });
+    }
+    if (missing.size > 0) this.changeKept(withInitializing(this.kept, missing));
+  }
+
+  /** Forgets topics that no longer exist. */
+  forget(isGone: (name: string, topicId: TopicId) => boolean): void {
+    const { initializing, initialized, deleting } = this.kept;
+    const kept = {
+      initializing: new Map([...initializing].filter(([id, { name }]) => !isGone(name, id))),
+      initialized: new Map([...initialized].filter(([id, { name }]) => !isGone(name, id))),
+      deleting: new Map([...deleting].filter(([id, name]) => !isGone(name, id))),
+    };
+    const isSame = [...initializing.keys(), ...initialized.keys(), ...deleting.keys()].every((id) => isKept(kept, id));
+    if (!isSame) this.changeKept(kept);
+  }
+
+  /** Of the topics that the members read, with their ids and numbers of partitions. */
+  #hashOfTopics(): number {
+    const parts: string[] = [];
+    for (const name of this.topicNames()) {
+      const topic = this.#ports.topic(name);
+      if (topic !== undefined) parts.push(`${topic.topicId}:${topic.partitionCount}`);
+    }
+    return parts.length === 0 ? 0 : murmur2(Buffer.from(parts.sort().join()));
+  }
+
+  /** Shares the partitions out anew, if anything has changed and the last time was long enough ago. */
+  #shareOut(nowMs: number): void {
+    const { epoch, targetEpoch, members } = this;
+    if (epoch === targetEpoch || nowMs < this.#sharedOutAtMs + this.#ports.limits().assignmentIntervalMs) return;
+    const readable = new Map<TopicId, ReadonlySet<number>>();
+    const subscribers: Subscriber[] = [...members].map(([id, { topics: names }]) => {
+      const topics = new Set<TopicId>();
+      for (const name of names) {
+        const { topicId } = this.#ports.topic(name) ?? {};
+        const partitions = topicId === undefined ? undefined : this.kept.initialized.get(topicId)?.partitions;
+        if (topicId === undefined || partitions === undefined) continue;
+        topics.add(topicId);
+        readable.set(topicId, partitions);
+      }
+      return { id, instanceId: null, topics, partitions: this.#targets.get(id) ?? NO_PARTITIONS };
+    });
+    for (const [member, value] of simplyShared(subscribers, readable)) {
+      if (!isSame(this.#targets.get(member), value)) this.#change({ kind: "memberTarget", member, value });
+    }
+    this.#change({ kind: "target", value: { epoch } });
+    this.#sharedOutAtMs = nowMs;
+  }
+
+  /** The member enters the epoch of the last assignment. Whether it has other partitions then. */
+  #reconcile(member: string): boolean {
+    const before = this.currents.get(member);
+    if (before !== undefined && before.epoch === this.targetEpoch) return false;
+    const assigned = this.#targets.get(member) ?? NO_PARTITIONS;
+    // Until partitions were shared out with the member in the group, it has none.
+    const value = { epoch: this.targetEpoch, previousEpoch: before?.epoch ?? 0, assigned };
+    this.#change({ kind: "current", member, value });
+    return before === undefined || !isSame(before.assigned, assigned);
+  }
+}
+
+function put<T>(map: Map<string, T>, key: string, value: T | null): T | null {
+  const before = map.get(key) ?? null;
+  if (value === null) map.delete(key);
+  else map.set(key, value);
+  return before;
+}
+
+/** What a member says of itself, with what it said before. */
+function described(request: ShareHeartbeat, before: ShareMember | undefined): ShareMember {
+  const { clientId, clientHost } = request;
+  const rackId = request.rackId ?? before?.rackId ?? null;
+  const topics = request.topics === null ? (before?.topics ?? []) : [...new Set(request.topics)].sort();
+  const isAsBefore =
+    before?.rackId === rackId &&
+    before.clientId === clientId &&
+    before.clientHost === clientHost &&
+    hasSame(before.topics, topics);
+  return isAsBefore ? before : { rackId, clientId, clientHost, topics };
+}
+
+const numbersTo = (end: number): number[] => Array.from({ length: end }, (_, at) => at);
+
+/** Both are sorted. */
+const hasSame = (before: readonly string[], after: readonly string[]): boolean =>
+  before.length === after.length && before.every((name, at) => name === after[at]);
+
+const isSame = (before: Partitions | undefined, after: Partitions): boolean =>
+  before !== undefined &&
+  before.size === after.size &&
+  [...after].every(([topic, partitions]) => {
+    const had = before.get(topic);
+    return had?.size === partitions.size && [...partitions].every((partition) => had.has(partition));
+  });

@@ -1,0 +1,32 @@
+import { type EndTxnRequest, type EndTxnResponse, endTxn } from "../wire/apis/26-end-txn.ts";
+import type { BrokerContext } from "./context.ts";
+import { type Call, handler } from "./handler.ts";
+import { askTransactions, findTransactions, toldTo } from "./transaction-calls.ts";
+
+/*
+ * EndTxn: 0–5, at the coordinator of the transactional id.
+ *
+ * Behaviour: answered as soon as the end is committed to `__transaction_state`: from then on it cannot fail any more.
+ * The partitions hear of it afterwards. From v5 on, version 2 of the protocol, the answer has the producer's next
+ * epoch, or its next id when the epochs are used up.
+ */
+
+const NEXT_EPOCH_SINCE = 5;
+const FENCED_SINCE = 2;
+
+function end(request: EndTxnRequest, call: Call<EndTxnResponse>, broker: BrokerContext): void {
+  const { transactionalId, producerId, producerEpoch, committed: isCommit } = request;
+  const { apiVersion } = call.header;
+  const version = apiVersion >= NEXT_EPOCH_SINCE ? 2 : 0;
+  const event = { kind: "end", producer: { producerId, producerEpoch }, isCommit, version } as const;
+  const found = findTransactions({ broker, call, operation: "WRITE" }, transactionalId);
+  askTransactions(found, { transactionalId, event }, ({ errorCode, ...next }) =>
+    call.answer({
+      throttleTimeMs: 0,
+      errorCode: toldTo(errorCode, { version: apiVersion, since: FENCED_SINCE }),
+      ...next,
+    }),
+  );
+}
+
+export const endTxnHandler = handler(endTxn, { served: { min: 0, max: 5 } }, end);

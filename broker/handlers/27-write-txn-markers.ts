@@ -1,0 +1,124 @@
+import { assert } from "#base/assert.ts";
+import type { Clock } from "#base/clock.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { NO_EPOCH, type PartitionIndex } from "#base/ids.ts";
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import {
+  type WriteTxnMarkersRequest,
+  type WriteTxnMarkersResponse,
+  writeTxnMarkers,
+} from "../wire/apis/27-write-txn-markers.ts";
+import type { TransactionEnd } from "../wire/end-marker.ts";
+import { clusterDenial, mayToAll } from "./cluster-rights.ts";
+import type { BrokerContext } from "./context.ts";
+import { type Call, handler } from "./handler.ts";
+import { findLeader, topicByName } from "./leaders.ts";
+import type { HostedReplica } from "./replicas.ts";
+
+/*
+ * WriteTxnMarkers: 1–2, at each partition's leader.
+ *
+ * Behaviour: coordinators of transactions say here how these have ended, and Kafka's tools abort transactions that
+ * hang. Each partition gets a marker in its log. The answer comes when all markers are committed, or have failed. One
+ * request has the markers of many transactions; the next one on the connection does not wait for it.
+ *
+ * In `__consumer_offsets` the coordinator of the groups writes the marker, because offsets that the transaction has
+ * staged count or vanish with it.
+ */
+
+type Marker = WriteTxnMarkersRequest["markers"][number];
+
+/** What is to be appended to one partition. */
+interface Ending {
+  readonly end: TransactionEnd;
+  readonly transactionVersion: number;
+}
+
+/** How long in-sync replicas may take, as Kafka's `request.timeout.ms`. */
+const COMMIT_MS_MAX = 30_000;
+
+const endingOf = (marker: Marker): Ending => ({
+  end: {
+    producerId: marker.producerId,
+    producerEpoch: marker.producerEpoch,
+    coordinatorEpoch: marker.coordinatorEpoch,
+    isCommit: marker.transactionResult,
+  },
+  transactionVersion: marker.transactionVersion,
+});
+
+async function write(
+  { markers }: WriteTxnMarkersRequest,
+  call: Call<WriteTxnMarkersResponse>,
+  broker: BrokerContext,
+): Promise<void> {
+  const isDenied = !mayToAll(call, "ALTER") && clusterDenial(call, "CLUSTER_ACTION") !== null;
+  const writes = markers.flatMap((marker) => {
+    const { producerId } = marker;
+    const ending = endingOf(marker);
+    return marker.topics.flatMap(({ name, partitionIndexes }) =>
+      partitionIndexes.map(async (partitionIndex) => {
+        const errorCode = isDenied
+          ? kafkaErrors.CLUSTER_AUTHORIZATION_FAILED
+          : await writeOne(broker, { topic: name, partitionIndex }, ending);
+        return { producerId, name, partitionIndex, errorCode };
+      }),
+    );
+  });
+  const written = await Promise.all(writes);
+  // Clients expect one entry for a producer.
+  const byProducer = Map.groupBy(written, ({ producerId }) => producerId);
+  call.answer({
+    markers: Array.from(byProducer, ([producerId, ofProducer]) => ({
+      producerId,
+      topics: Array.from(
+        Map.groupBy(ofProducer, ({ name }) => name),
+        ([name, partitions]) => ({ name, partitions }),
+      ),
+    })),
+  });
+}
+
+function writeOne(
+  broker: BrokerContext,
+  at: { topic: string; partitionIndex: PartitionIndex },
+  ending: Ending,
+): Promise<number> {
+  const { topic, partitionIndex } = at;
+  const { promise, resolve } = Promise.withResolvers<number>();
+  if (topic === OFFSETS_TOPIC) {
+    broker.groups.endTransaction(partitionIndex, ending.end, ending.transactionVersion, resolve);
+    return promise;
+  }
+  const found = findLeader(broker, topicByName(broker, topic), { partition: partitionIndex, leaderEpoch: NO_EPOCH });
+  if (found.kind === "refused") resolve(found.errorCode);
+  else append(found.replica, broker.clock, { ending, done: resolve });
+  return promise;
+}
+
+function append(
+  replica: HostedReplica,
+  clock: Clock,
+  to: { readonly ending: Ending; readonly done: (errorCode: number) => void },
+): void {
+  const { ending, done } = to;
+  const { transactionVersion } = ending;
+  const result = replica.appendEnd(ending.end, { nowMs: clock.now(), transactionVersion });
+  assert(result.kind !== "unverified", "the end of a transaction begins none");
+  switch (result.kind) {
+    case "held":
+      return replica.whenReleased(() => append(replica, clock, to));
+    case "refused":
+      return done(result.errorCode);
+    default:
+      return replica.whenCommitted(result.lastOffset, { timeoutMs: COMMIT_MS_MAX }, done);
+  }
+}
+
+export const writeTxnMarkersHandler = handler(
+  writeTxnMarkers,
+  { served: { min: 1, max: 2 } },
+  (request, call, broker) => {
+    write(request, call, broker).catch((error: unknown) => call.fail(error));
+  },
+);

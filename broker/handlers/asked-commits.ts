@@ -1,0 +1,95 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { CommittedOffset } from "../groups/group-records.ts";
+import type { BrokerContext } from "./context.ts";
+import { type Purpose, type TargetTopic, topicByIdFor, topicByNameFor } from "./leaders.ts";
+
+/** Offsets of a topic, as OffsetCommit and TxnOffsetCommit name them. */
+interface AskedTopic {
+  readonly name: string;
+  readonly topicId: TopicId;
+  readonly partitions: readonly AskedPartition[];
+}
+
+interface AskedPartition {
+  readonly partitionIndex: PartitionIndex;
+  readonly committedOffset: Offset;
+  readonly committedLeaderEpoch: LeaderEpoch;
+  readonly committedMetadata: string | null;
+}
+
+interface TopicAnswer {
+  readonly name: string;
+  readonly topicId: TopicId;
+  readonly partitions: readonly { readonly partitionIndex: PartitionIndex; readonly errorCode: number }[];
+}
+
+type Commit = { topic: string; partition: number; value: CommittedOffset };
+
+export interface AskedCommits {
+  /** The offsets that can be committed. */
+  readonly commits: readonly Commit[];
+  /** The answer for each partition, when `commits` have come to this error code. */
+  answers(errorCode: number): TopicAnswer[];
+}
+
+/** Looks for what keeps offsets from being committed: their topics, the client's rights, and too much metadata. */
+export function askedCommits(purpose: Purpose, topics: readonly AskedTopic[], of: { isById: boolean }): AskedCommits {
+  const { broker } = purpose;
+  const commits: Commit[] = [];
+  const nowMs = broker.clock.now();
+  const checked = topics.map(({ name, topicId, partitions }) => {
+    const target = of.isById ? topicByIdFor(purpose, topicId) : topicByNameFor(purpose, name);
+    const answers = partitions.map((partition) => {
+      const errorCode = problemOf(broker, { target, partition });
+      if (errorCode === 0) commits.push(commitOf(target.topic!, partition, nowMs));
+      return { partitionIndex: partition.partitionIndex, errorCode };
+    });
+    return { name, topicId, partitions: answers };
+  });
+  return {
+    commits,
+    answers: (errorCode) => (errorCode === 0 ? checked : checked.map((topic) => withError(topic, errorCode))),
+  };
+}
+
+function problemOf(
+  broker: BrokerContext,
+  { target, partition }: { target: TargetTopic; partition: AskedPartition },
+): number {
+  if (target.topic === undefined) return target.errorCode;
+  const isThere = broker.image.partitions(target.topic.topicId)[partition.partitionIndex] !== undefined;
+  if (!isThere) return kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION;
+  const { committedMetadata } = partition;
+  const metadataBytes = committedMetadata === null ? 0 : Buffer.byteLength(committedMetadata);
+  return metadataBytes > broker.config().offsetMetadataMaxBytes ? kafkaErrors.OFFSET_METADATA_TOO_LARGE : 0;
+}
+
+const commitOf = ({ name, topicId }: TopicRow, partition: AskedPartition, nowMs: number): Commit => ({
+  topic: name,
+  partition: partition.partitionIndex,
+  value: {
+    offset: partition.committedOffset,
+    leaderEpoch: partition.committedLeaderEpoch,
+    metadata: partition.committedMetadata ?? "",
+    commitTimestamp: nowMs,
+    topicId,
+  },
+});
+
+/** Gives the error of the whole commit to the partitions that have none of their own. */
+const withError = (topic: TopicAnswer, errorCode: number): TopicAnswer => ({
+  ...topic,
+  partitions: topic.partitions.map((partition) =>
+    partition.errorCode === 0 ? { partitionIndex: partition.partitionIndex, errorCode } : partition,
+  ),
+});
+
+/** The answer when a request is refused as a whole. */
+export const allRefused = (topics: readonly AskedTopic[], errorCode: number): TopicAnswer[] =>
+  topics.map(({ name, topicId, partitions }) => ({
+    name,
+    topicId,
+    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+  }));

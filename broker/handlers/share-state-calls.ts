@@ -1,0 +1,48 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { PartitionIndex, TopicId } from "#base/ids.ts";
+import type { ShareAnswer } from "../shares/coordinator/share-state-partition.ts";
+import type { ShareEvent } from "../shares/coordinator/share-state.ts";
+import { clusterDenial } from "./cluster-rights.ts";
+import type { BrokerContext } from "./context.ts";
+import type { Call } from "./handler.ts";
+
+/** What brokers ask about the partitions that one share group reads. */
+interface OfGroup<P> {
+  readonly groupId: string;
+  readonly topics: readonly { readonly topicId: TopicId; readonly partitions: readonly P[] }[];
+}
+
+/**
+ * Has the share coordinator of this broker decide on each partition, and answers when all that it tells is committed.
+ * The next request on the connection does not wait for it.
+ */
+export function decideOnShares<P extends { readonly partition: PartitionIndex }, R>(
+  { groupId, topics }: OfGroup<P>,
+  { call, broker }: { call: Call<{ results: { topicId: TopicId; partitions: R[] }[] }>; broker: BrokerContext },
+  { eventOf, resultOf }: { eventOf: (asked: P) => ShareEvent; resultOf: (answer: ShareAnswer, asked: P) => R },
+): void {
+  const isDenied = clusterDenial(call, "CLUSTER_ACTION") !== null;
+  const results = topics.map(async ({ topicId, partitions }) => {
+    const answers = partitions.map(async (asked) => {
+      const key = { group: groupId, topicId, partition: asked.partition };
+      return resultOf(isDenied ? DENIED : await broker.shareStates.ask(key, eventOf(asked)), asked);
+    });
+    return { topicId, partitions: await Promise.all(answers) };
+  });
+  Promise.all(results).then(
+    (all) => call.answer({ results: all }),
+    (error: unknown) => call.fail(error),
+  );
+}
+
+const DENIED: ShareAnswer = { errorCode: kafkaErrors.CLUSTER_AUTHORIZATION_FAILED, errorMessage: null, state: null };
+
+/** What every answer says of a partition. */
+export const outcomeOf = (
+  { errorCode, errorMessage }: ShareAnswer,
+  { partition }: { readonly partition: PartitionIndex },
+): { readonly partition: PartitionIndex; readonly errorCode: number; readonly errorMessage: string | null } => ({
+  partition,
+  errorCode,
+  errorMessage,
+});

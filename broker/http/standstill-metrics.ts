@@ -1,0 +1,45 @@
+import type { Metrics } from "#base/metrics.ts";
+
+/** A partition on this broker, as far as transactions hold it up. */
+interface Held {
+  readonly role: string;
+  readonly highWatermark: number;
+  /** What consumers with `read_committed` read ends here: where the oldest open transaction begins. */
+  readonly lastStableOffset: number;
+}
+
+interface Standstill {
+  readonly offset: number;
+  readonly sinceMs: number;
+}
+
+/**
+ * How long an open transaction has kept committed records from consumers with `read_committed`. Each scrape compares
+ * the partitions with what the one before it saw, so appends pay nothing for it.
+ */
+export function addStandstillMetrics(
+  metrics: Metrics,
+  { replicas, nowMs }: { readonly replicas: () => Iterable<Held>; readonly nowMs: () => number },
+): void {
+  let seen = new Map<Held, Standstill>();
+  metrics.gauge(
+    "tidemark_stable_offset_standstill_seconds",
+    "How long read_committed consumers of a partition led here have been held up by the same transaction; the longest.",
+    () => {
+      const now = nowMs();
+      const standing = new Map<Held, Standstill>();
+      let longestMs = 0;
+      for (const replica of replicas()) {
+        if (replica.role !== "leader") continue;
+        const { highWatermark, lastStableOffset: offset } = replica;
+        if (offset >= highWatermark) continue;
+        const before = seen.get(replica);
+        const standstill = before?.offset === offset ? before : { offset, sinceMs: now };
+        standing.set(replica, standstill);
+        longestMs = Math.max(longestMs, now - standstill.sinceMs);
+      }
+      seen = standing;
+      return [{ labels: {}, value: longestMs / 1000 }];
+    },
+  );
+}

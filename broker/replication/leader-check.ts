@@ -1,0 +1,105 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { BrokerId } from "#base/ids.ts";
+import { NONE, REQUEST_TIMED_OUT } from "./commit-waiters.ts";
+import type { Deadline, Deadlines } from "./deadlines.ts";
+
+interface CheckPorts {
+  readonly me: BrokerId;
+  readonly deadlines: Deadlines;
+}
+
+interface CheckedPartition {
+  /** All replicas that may lead next: in sync, proposed for the ISR, or eligible after it. */
+  heirs(): readonly BrokerId[];
+  /** Asks all followers that have a channel. */
+  ask(question: number): void;
+}
+
+interface Wait {
+  readonly question: number;
+  readonly done: (errorCode: number) => void;
+  deadline: Deadline | null;
+}
+
+/**
+ * How a leader makes sure that no other broker led before a request came. Only one of its heirs can be elected next. An
+ * heir that answers a question in this leader epoch had not heard of a later one when it did. So once all of them have
+ * answered a question that was asked after the request came, nothing newer was committed before that. One question is
+ * under way at a time, and requests that come meanwhile share the next: docs/adr/0029.
+ */
+export class LeaderCheck {
+  readonly #ports: CheckPorts;
+  readonly #partition: CheckedPartition;
+  /** Number of the newest question. */
+  #asked = 0;
+  /** The newest question that each follower has answered, in this leader epoch. */
+  readonly #answers = new Map<BrokerId, number>();
+  #waits: Wait[] = [];
+
+  constructor(ports: CheckPorts, partition: CheckedPartition) {
+    this.#ports = ports;
+    this.#partition = partition;
+  }
+
+  /**
+   * Calls `done`, maybe before this returns, with 0 when no other broker led before this call, else with
+   * NOT_LEADER_OR_FOLLOWER, or with REQUEST_TIMED_OUT after `timeoutMs`.
+   */
+  wait(options: { timeoutMs: number }, done: (errorCode: number) => void): void {
+    if (this.#answered() === ALL) return done(NONE);
+    const isFirst = this.#waits.length === 0;
+    const wait: Wait = { question: this.#asked + 1, done, deadline: null };
+    wait.deadline = this.#ports.deadlines.after(options.timeoutMs, () => {
+      this.#waits = this.#waits.filter((one) => one !== wait);
+      done(REQUEST_TIMED_OUT);
+    });
+    this.#waits.push(wait);
+    if (isFirst) this.#ask();
+  }
+
+  answered(broker: BrokerId, question: number): void {
+    if (question > (this.#answers.get(broker) ?? 0)) this.#answers.set(broker, question);
+    this.review();
+  }
+
+  /** The question that a follower has to be asked when it opens a channel; null: none is under way. */
+  get openQuestion(): number | null {
+    return this.#waits.length > 0 ? this.#asked : null;
+  }
+
+  /** Ends the waits that are over. Called when an answer came, or when other replicas may lead next. */
+  review(): void {
+    if (this.#waits.length === 0) return;
+    const answered = this.#answered();
+    const over = this.#waits.filter(({ question }) => question <= answered);
+    this.#waits = this.#waits.filter(({ question }) => question > answered);
+    if (answered >= this.#asked && this.#waits.length > 0) this.#ask();
+    for (const wait of over) end(wait, NONE);
+  }
+
+  /** The leadership ends: every wait fails. */
+  end(): void {
+    for (const wait of this.#waits.splice(0)) end(wait, kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+  }
+
+  #ask(): void {
+    this.#asked += 1;
+    this.#partition.ask(this.#asked);
+  }
+
+  /** The newest question that every heir has answered; ALL when there is none to be asked. */
+  #answered(): number {
+    let lowest = ALL;
+    for (const broker of this.#partition.heirs()) {
+      if (broker !== this.#ports.me) lowest = Math.min(lowest, this.#answers.get(broker) ?? 0);
+    }
+    return lowest;
+  }
+}
+
+const ALL = Number.POSITIVE_INFINITY;
+
+function end({ deadline, done }: Wait, errorCode: number): void {
+  deadline?.cancel();
+  done(errorCode);
+}

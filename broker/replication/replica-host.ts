@@ -1,0 +1,20 @@
+import type { Following } from "./following.ts";
+import type { LeaderPorts } from "./leadership.ts";
+import type { CheckpointSource } from "./log-store.ts";
+
+/** What a replica needs of its broker. */
+export interface ReplicaHost<Replica> extends LeaderPorts {
+  /** Copies from the leader from now on, until `unfollow`. */
+  follow(following: Following): void;
+  unfollow(following: Following): void;
+  /** Tells the leader how much of a follower's log may be acknowledged. */
+  stateLogEnd(following: Following): void;
+  /** Tells the leader that a follower has removed old records, so that it sends no consumer there for them. */
+  stateLogStart(following: Following): void;
+  /** Makes the replica's high watermark, which was just lowered, the one that a restart begins with. */
+  checkpoint(replica: CheckpointSource): Promise<void>;
+  /** Calls the replica's `tick` a few times a second, until that says "settled". */
+  keepTicking(replica: Replica): void;
+  /** A disk failed: the process must end. */
+  onStorageFailure(error: unknown): void;
+}

@@ -1,0 +1,128 @@
+import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import { type RecordRun, type RecordRuns, recordStates } from "./record-runs-state.ts";
+
+/** Batches that a group may get, by rising offsets: those with records that are neither aborted nor markers. */
+export interface OfferedBatches {
+  /** Moves to the next batch; false behind the last one. */
+  next(): boolean;
+  /** Of the current batch. */
+  readonly first: Offset;
+  readonly last: Offset;
+  /** Everything below was looked at, and what was not offered is nothing for the group. */
+  readonly end: Offset;
+}
+
+export interface HandOutLimits {
+  /** The batch that reaches this number is given whole, unless `isStrict`. */
+  readonly recordsMax: number;
+  readonly isStrict: boolean;
+  /** Stretches are cut at the next batch once they have so many records: clients acknowledge each by itself. */
+  readonly stretchRecords: number;
+  /** A record that was handed out so often is not handed out again. */
+  readonly deliveriesMax: number;
+  /** From its start on, a group's window has at most so many records. */
+  readonly windowMax: number;
+}
+
+/**
+ * Records that were handed out so often already are handed out in ever smaller numbers, and the last time each by
+ * itself: one that makes its consumers fail costs the others no further delivery.
+ */
+const slowsAt = (deliveriesMax: number): number => Math.max(2, Math.ceil(deliveriesMax / 2));
+
+/** A part of all records that have failed as often, whether they stand together or between accepted ones. */
+function togetherMax(runs: RecordRuns, { deliveryCount }: RecordRun, deliveriesMax: number): number {
+  if (deliveryCount >= deliveriesMax - 1 && deliveriesMax > 2) return 1;
+  const alike = runs.all.filter((run) => run.state === recordStates.available && run.deliveryCount === deliveryCount);
+  const count = alike.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+  return Math.max(1, count >> (deliveryCount - slowsAt(deliveriesMax) + 1));
+}
+
+/** Chooses which of the offered records one member gets. It changes nothing. */
+export class HandOut {
+  /** The first and last offset of each offered stretch up to `end`, one after the other. */
+  readonly stretches: Offset[] = [];
+  /** Where batches begin at which the acquired records are cut. */
+  readonly cuts: Offset[] = [];
+  /** The choice was made among everything below. */
+  end: Offset;
+  readonly #runs: RecordRuns;
+  readonly #limits: HandOutLimits;
+  #room: number;
+  #isStrict: boolean;
+  #count = 0;
+  #runAt: number;
+  /** The first run, when it has failed often. Then only runs that have failed just as often come with it. */
+  #slow: RecordRun | null = null;
+  #stretchFirst: Offset | null = null;
+
+  constructor(runs: RecordRuns, offered: OfferedBatches, limits: HandOutLimits) {
+    this.#runs = runs;
+    this.#limits = limits;
+    this.#room = limits.recordsMax;
+    this.#isStrict = limits.isStrict;
+    this.end = higherOffset(offered.end, runs.start);
+    this.#runAt = runs.indexOf(this.end);
+    while (this.#count < this.#room) {
+      if (!offered.next()) {
+        this.end = higherOffset(offered.end, this.end);
+        return;
+      }
+      if (offered.last < this.end) continue;
+      const first = higherOffset(offered.first, this.end);
+      const stop = this.#stopWithin(first, offered.last);
+      if (stop > first) this.#add(first, (stop - 1) as Offset);
+      this.end = stop;
+      if (stop <= offered.last) return;
+    }
+  }
+
+  #add(first: Offset, last: Offset): void {
+    this.#stretchFirst ??= first;
+    if (!this.#isStrict && first - this.#stretchFirst >= this.#limits.stretchRecords) {
+      this.cuts.push(first);
+      this.#stretchFirst = first;
+    }
+    if (this.stretches.at(-1) === first - 1) this.stretches[this.stretches.length - 1] = last;
+    else this.stretches.push(first, last);
+  }
+
+  /** Behind the last offset from `first` to `last` that belongs to this hand-out. */
+  #stopWithin(first: Offset, last: Offset): Offset {
+    const runs = this.#runs.all;
+    let at = first;
+    while (at <= last) {
+      while (this.#runAt < runs.length && runs[this.#runAt]!.last < at) this.#runAt++;
+      const run = runs[this.#runAt];
+      const runLast = run === undefined ? last : lowerOffset(run.last, last);
+      if (run === undefined ? !this.#mayLengthen(at) : !this.#admits(run)) return at;
+      if (run === undefined || run.state === recordStates.available) {
+        const count = runLast - at + 1;
+        if (this.#isStrict && this.#count + count > this.#room) {
+          const stop = (at + this.#room - this.#count) as Offset;
+          this.#count = this.#room;
+          return stop;
+        }
+        this.#count += count;
+      }
+      at = (runLast + 1) as Offset;
+    }
+    return at;
+  }
+
+  #mayLengthen(to: Offset): boolean {
+    return this.#slow === null && to - this.#runs.start < this.#limits.windowMax;
+  }
+
+  /** Whether the hand-out may go on with `run`. */
+  #admits(run: RecordRun): boolean {
+    if (run.state !== recordStates.available || run.deliveryCount === this.#slow?.deliveryCount) return true;
+    if (this.#slow !== null) return false;
+    if (run.deliveryCount < slowsAt(this.#limits.deliveriesMax)) return true;
+    if (this.#count > 0) return false;
+    this.#slow = run;
+    this.#isStrict = true;
+    this.#room = Math.min(this.#room, togetherMax(this.#runs, run, this.#limits.deliveriesMax));
+    return true;
+  }
+}

@@ -1,0 +1,307 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { higherOffset, type Offset } from "#base/ids.ts";
+import { HandOut, type HandOutLimits, type OfferedBatches } from "./hand-out-state.ts";
+import {
+  hasEnded,
+  type Lock,
+  type RecordRun,
+  RecordRuns,
+  type RecordState,
+  recordStates,
+} from "./record-runs-state.ts";
+import type { StateBatch } from "./share-state-store.ts";
+
+/** What a client says of records that it was given. The numbers are Kafka's. */
+export const acknowledgeTypes = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
+
+export interface Acknowledgement {
+  readonly firstOffset: Offset;
+  readonly lastOffset: Offset;
+  /** One for all records, or one for each. */
+  readonly acknowledgeTypes: readonly number[];
+}
+
+/** Records that a member was given, all of them as often. */
+export interface AcquiredRecords {
+  readonly firstOffset: Offset;
+  lastOffset: Offset;
+  readonly deliveryCount: number;
+}
+
+/** What is to be stored before the state changes. */
+export interface StateChange {
+  /** Every record below has ended once this is stored. */
+  readonly startOffset: Offset;
+  readonly batches: readonly StateBatch[];
+}
+
+type Next = NonNullable<RecordRun["next"]>;
+
+const { available, acquired, acknowledged, archived } = recordStates;
+
+/**
+ * What a share group has done with the records of one partition. Everything below `start` has ended. From `end` on no
+ * record was handed out yet.
+ *
+ * Records that a member gives back, or that its lock has run out for, stay acquired until that is stored: nobody else
+ * gets them while their state is being written. If writing fails, an acknowledgement counts as not made.
+ */
+export class SharePartitionState {
+  readonly #runs: RecordRuns;
+
+  constructor(start: Offset) {
+    this.#runs = new RecordRuns(start);
+  }
+
+  /** As a leader finds it. Records that no batch tells of were handed out at most, and are available. */
+  static restored(startOffset: Offset, batches: readonly StateBatch[]): SharePartitionState {
+    const state = new SharePartitionState(startOffset);
+    for (const batch of batches) {
+      if (batch.lastOffset < startOffset) continue;
+      state.#runs.extendTo(batch.lastOffset);
+      const stored = storedState(batch.deliveryState);
+      const deliveryCount = hasEnded(stored) ? 0 : batch.deliveryCount;
+      state.#runs.update(batch.firstOffset, batch.lastOffset, (run) => ({ ...run, state: stored, deliveryCount }));
+    }
+    state.#advance();
+    return state;
+  }
+
+  get start(): Offset {
+    return this.#runs.start;
+  }
+
+  get end(): Offset {
+    return this.#runs.end;
+  }
+
+  /** By rising offsets, from `start` to `end`. */
+  get runs(): readonly RecordRun[] {
+    return this.#runs.all;
+  }
+
+  /** Number of records that members have. */
+  get acquiredCount(): number {
+    return this.#runs.acquiredCount;
+  }
+
+  /** The first record that may be handed out: one that was given back, or the next of the log. */
+  get nextOffset(): Offset {
+    return this.#runs.all.find(({ state }) => state === available)?.first ?? this.end;
+  }
+
+  /** When the first lock runs out; null when there is none. */
+  get nextDueMs(): number | null {
+    let dueMs: number | null = null;
+    for (const { lock, next } of this.#runs.all) {
+      if (lock !== null && next === null && (dueMs === null || lock.dueMs < dueMs)) dueMs = lock.dueMs;
+    }
+    return dueMs;
+  }
+
+  /** Hands offered records out under `lock`. Those that were not offered are archived: the log has nothing there. */
+  acquire(lock: Lock, offered: OfferedBatches, limits: HandOutLimits): AcquiredRecords[] {
+    let at = offered.end;
+    const { stretches, cuts, end } = new HandOut(this.#runs, offered, limits);
+    if (end <= at) return [];
+    this.#runs.extendTo((end - 1) as Offset);
+    const given = new Given(cuts);
+    for (let index = 0; index < stretches.length; index += 2) {
+      const [first, last] = [stretches[index]!, stretches[index + 1]!];
+      if (first > at) this.#leaveOut(at, (first - 1) as Offset);
+      this.#runs.update(first, last, (run) => {
+        if (run.state !== available) return run;
+        const deliveryCount = run.deliveryCount + 1;
+        given.add(run, deliveryCount);
+        return { ...run, state: acquired, deliveryCount, lock };
+      });
+      at = (last + 1) as Offset;
+    }
+    if (end > at) this.#leaveOut(at, (end - 1) as Offset);
+    this.#advance();
+    this.#runs.trimEnd();
+    return given.all;
+  }
+
+  #leaveOut(first: Offset, last: Offset): void {
+    this.#runs.update(first, last, (run) =>
+      run.state === available ? { ...run, state: archived, deliveryCount: 0 } : run,
+    );
+  }
+
+  /**
+   * 0, or why nothing of it counts: INVALID_REQUEST for records that were never handed out, INVALID_RECORD_STATE for
+   * those that the member does not have, or that it has acknowledged already. What is below the start has ended, and is
+   * no error. `renewed` takes the place of the lock where the member wants to keep records.
+   */
+  acknowledge(
+    acknowledgements: readonly Acknowledgement[],
+    by: { readonly renewed: Lock; readonly deliveriesMax: number },
+  ): { readonly errorCode: number; readonly changes: readonly StateBatch[] } {
+    for (const one of acknowledgements) {
+      const errorCode = this.#check(one, by.renewed.memberId);
+      if (errorCode !== 0) return { errorCode, changes: [] };
+    }
+    const changes: StateBatch[] = [];
+    for (const { firstOffset, lastOffset, acknowledgeTypes: types } of acknowledgements) {
+      for (let from = 0; from < types.length; ) {
+        const type = types[from]!;
+        let to = from + 1;
+        while (to < types.length && types[to] === type) to++;
+        const last = types.length === 1 ? lastOffset : firstOffset + to - 1;
+        this.#runs.update((firstOffset + from) as Offset, last as Offset, (run) => {
+          if (type === acknowledgeTypes.renew) return { ...run, lock: by.renewed };
+          return ending(run, { next: nextFor(type), deliveriesMax: by.deliveriesMax, changes });
+        });
+        from = to;
+      }
+    }
+    return { errorCode: 0, changes };
+  }
+
+  #check({ firstOffset, lastOffset }: Acknowledgement, memberId: string): number {
+    const { all, start, end } = this.#runs;
+    if (lastOffset < start) return 0;
+    if (lastOffset >= end) return start === end ? kafkaErrors.INVALID_RECORD_STATE : kafkaErrors.INVALID_REQUEST;
+    for (let at = this.#runs.indexOf(firstOffset); at < all.length && all[at]!.first <= lastOffset; at++) {
+      const { lock, next } = all[at]!;
+      if (lock?.memberId !== memberId || next !== null) return kafkaErrors.INVALID_RECORD_STATE;
+    }
+    return 0;
+  }
+
+  /** A member has gone: what it has becomes available once that is stored. */
+  release(memberId: string, deliveriesMax: number): readonly StateBatch[] {
+    const over = { memberId, dueMs: Number.NEGATIVE_INFINITY };
+    return this.#letGo((lock) => (lock.memberId === memberId ? over : null), deliveriesMax);
+  }
+
+  /** Time has passed: as `release`, for every lock that has run out. */
+  timeOut(nowMs: number, deliveriesMax: number): readonly StateBatch[] {
+    return this.#letGo((lock) => (lock.dueMs <= nowMs ? lock : null), deliveriesMax);
+  }
+
+  /** `over` answers what is left of a lock that is to end; null: it stands. */
+  #letGo(over: (lock: Lock) => Lock | null, deliveriesMax: number): readonly StateBatch[] {
+    const changes: StateBatch[] = [];
+    this.#forAll((run) => {
+      const lock = run.lock === null ? null : over(run.lock);
+      if (lock === null) return run;
+      // Should storing fail, the record must not go back to the member.
+      return run.next === null
+        ? ending({ ...run, lock }, { next: available, deliveriesMax, changes })
+        : { ...run, lock };
+    });
+    return changes;
+  }
+
+  #forAll(change: (run: RecordRun) => RecordRun): void {
+    this.#runs.update(this.start, (this.end - 1) as Offset, change);
+  }
+
+  /** What to store for `changes`, which have to be all that are not stored yet. */
+  toStore(changes: readonly StateBatch[]): StateChange {
+    const first = this.#runs.all.find(({ state, next }) => !hasEnded(next ?? state));
+    const startOffset = first?.first ?? this.end;
+    return { startOffset, batches: joined(changes, startOffset) };
+  }
+
+  /** `changes` are stored, or could not be: then acknowledged records go back to those who still have the lock. */
+  settle(
+    changes: readonly StateBatch[],
+    as: { readonly isStored: boolean; readonly nowMs: number; readonly deliveriesMax: number },
+  ): void {
+    for (const { firstOffset, lastOffset } of changes) {
+      this.#runs.update(firstOffset, lastOffset, (run) => {
+        if (run.next === null || run.lock === null) return run;
+        if (!as.isStored && run.lock.dueMs > as.nowMs) return { ...run, next: null };
+        const released = run.deliveryCount >= as.deliveriesMax ? archived : available;
+        const state = as.isStored ? run.next : released;
+        return { ...run, state, deliveryCount: hasEnded(state) ? 0 : run.deliveryCount, lock: null, next: null };
+      });
+    }
+    this.#advance();
+  }
+
+  /** The log begins at `logStart`: retention or DeleteRecords has removed what was below. */
+  moveStart(logStart: Offset): void {
+    this.#runs.moveStart(logStart);
+    this.#advance();
+  }
+
+  /** The log ends at `logEnd`: what the group has done with later records is void, since others will stand there. */
+  truncate(logEnd: Offset): void {
+    this.#runs.cutTo(logEnd);
+  }
+
+  #advance(): void {
+    const first = this.#runs.all.find(({ state }) => !hasEnded(state));
+    this.#runs.moveStart(first?.first ?? this.end);
+  }
+}
+
+/** Kafka's 3 stands for records on their way to a topic for dead letters. */
+const storedState = (state: number): RecordState => (state === available || state === acknowledged ? state : archived);
+
+const nextFor = (type: number): Next => {
+  if (type === acknowledgeTypes.accept) return acknowledged;
+  return type === acknowledgeTypes.release ? available : archived;
+};
+
+/** An acquired run that is to become `next`. One that was handed out too often is archived instead of given back. */
+function ending(
+  run: RecordRun,
+  to: { readonly next: Next; readonly deliveriesMax: number; readonly changes: StateBatch[] },
+): RecordRun {
+  const { first: firstOffset, last: lastOffset, deliveryCount } = run;
+  const next = to.next === available && deliveryCount >= to.deliveriesMax ? archived : to.next;
+  to.changes.push({ firstOffset, lastOffset, deliveryState: next, deliveryCount });
+  return { ...run, next };
+}
+
+/** What a member is given, by rising offsets. Like neighbours are told together, up to the next cut. */
+class Given {
+  readonly all: AcquiredRecords[] = [];
+  readonly #cuts: readonly Offset[];
+  #nextCut = 0;
+  #isCut = false;
+
+  constructor(cuts: readonly Offset[]) {
+    this.#cuts = cuts;
+  }
+
+  add({ first, last: lastOffset }: RecordRun, deliveryCount: number): void {
+    const cuts = this.#cuts;
+    let firstOffset = first;
+    while (this.#nextCut < cuts.length && cuts[this.#nextCut]! <= lastOffset) {
+      const cut = cuts[this.#nextCut++]!;
+      if (cut > firstOffset) this.#join({ firstOffset, lastOffset: (cut - 1) as Offset, deliveryCount });
+      firstOffset = higherOffset(cut, firstOffset);
+      this.#isCut = true;
+    }
+    this.#join({ firstOffset, lastOffset, deliveryCount });
+  }
+
+  #join(more: AcquiredRecords): void {
+    const last = this.all.at(-1);
+    const goesOn = last?.lastOffset === more.firstOffset - 1 && last.deliveryCount === more.deliveryCount;
+    if (last !== undefined && goesOn && !this.#isCut) last.lastOffset = more.lastOffset;
+    else this.all.push(more);
+    this.#isCut = false;
+  }
+}
+
+/** Changes by rising offsets, from `startOffset` on, like neighbours as one. */
+function joined(changes: readonly StateBatch[], startOffset: Offset): readonly StateBatch[] {
+  const batches: StateBatch[] = [];
+  for (const change of [...changes].sort((one, other) => one.firstOffset - other.firstOffset)) {
+    if (change.lastOffset < startOffset) continue;
+    const { lastOffset, deliveryState, deliveryCount } = change;
+    const last = batches.at(-1);
+    const goesOn = last?.lastOffset === change.firstOffset - 1;
+    if (goesOn && last?.deliveryState === deliveryState && last.deliveryCount === deliveryCount) {
+      batches[batches.length - 1] = { ...last, lastOffset };
+    } else batches.push({ ...change, firstOffset: higherOffset(change.firstOffset, startOffset) });
+  }
+  return batches;
+}

@@ -1,0 +1,209 @@
+import type { Clock } from "#base/clock.ts";
+import type { Offset } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { AbortedTransactions } from "./aborted-transactions.ts";
+import type { CompactedLog } from "./compaction/log-compaction.ts";
+import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
+import { type LogConfig, mustSync } from "./log-config.ts";
+import { LogEnds } from "./log-ends.ts";
+import type { LogFolder } from "./log-folder.ts";
+import { LogPersistence } from "./log-persistence.ts";
+import { LogReader } from "./log-reader.ts";
+import type { LoadedLog } from "./log-recovery.ts";
+import { LogSyncer, type SyncedLog } from "./log-syncer.ts";
+import { LogTurns } from "./log-turns.ts";
+import { LogWriter, type WrittenLog } from "./log-writer.ts";
+import { OffsetWaiters } from "./offset-waiters.ts";
+import type { OpenOptions } from "./open-options.ts";
+import { encodeSnapshot } from "./producers/producer-snapshot.ts";
+import type { ProducerStates } from "./producers/producer-state.ts";
+import type { Segment } from "./segment.ts";
+import { isSyncLimited, SyncSchedule } from "./sync-schedule.ts";
+import { Tail, TAIL_BYTES_MAX } from "./tail.ts";
+
+/** Hears what becomes of the records that were appended to a log. */
+export interface LogListener {
+  /** `ackableEnd` rose. */
+  onAckable?(): void;
+  /** A write or sync failed: the process must end, for the page cache may no longer be true. Called once. */
+  onLogFailure?(error: unknown): void;
+}
+
+/**
+ * What the parts of one log share, and the way of its records from memory to the platter. A broker has thousands of
+ * logs. So the parts get this one object in the place of callbacks, and those that few logs need are made at first use.
+ */
+export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
+  readonly folder: LogFolder;
+  readonly clock: Clock;
+  readonly tail: Tail;
+  readonly epochs: LeaderEpochCache;
+  readonly ends: LogEnds;
+  readonly persistence: LogPersistence;
+  readonly aborted: AbortedTransactions;
+  readonly turns: LogTurns = new LogTurns(this);
+  readonly reader: LogReader = new LogReader(this);
+  readonly writer: LogWriter = new LogWriter(this);
+  listener: LogListener | null = null;
+  config: LogConfig;
+  producers: ProducerStates;
+  /** Oldest first; the last is the active one. */
+  segments: Segment[];
+  isClosed = false;
+  /** What has broken the log; null while nothing has. */
+  failure: unknown = null;
+  readonly #logger: Logger;
+  #syncer: LogSyncer | null = null;
+  #schedule: SyncSchedule | null = null;
+  #writtenWaiters: OffsetWaiters | null = null;
+
+  constructor(options: OpenOptions, { folder, loaded }: { folder: LogFolder; loaded: LoadedLog }) {
+    this.folder = folder;
+    this.clock = options.clock;
+    this.#logger = options.logger;
+    this.config = options.config;
+    // The copy has no spare room. An array that was pushed to has room for sixteen more.
+    this.segments = loaded.segments.slice();
+    this.epochs = loaded.epochs;
+    this.producers = loaded.producers;
+    this.ends = new LogEnds({
+      logStart: loaded.logStart,
+      logEnd: this.active.endOffset,
+      syncedEnd: loaded.recoveryPoint,
+      mustSync: mustSync(this.config),
+    });
+    this.persistence = new LogPersistence(folder, loaded);
+    this.tail = new Tail(folder.shared.tails, options.tailBytesMax ?? TAIL_BYTES_MAX);
+    this.aborted = new AbortedTransactions(this, this.ends.logEnd);
+  }
+
+  get active(): Segment {
+    return this.segments.at(-1)!;
+  }
+
+  configure(config: LogConfig): void {
+    this.config = config;
+    this.#raiseAckable();
+    this.syncIfDue();
+  }
+
+  /** Leaves the active segment and begins one at the log's end. Its sync follows behind. */
+  roll(): void {
+    this.active.seal();
+    this.segments.push(this.folder.newSegment(this.ends.logEnd, this.clock.now()));
+    this.later(this.#flushOfNow());
+  }
+
+  /** Runs work on the log's files when its turn comes. If it fails, the log does. */
+  later(work: () => Promise<void>): void {
+    this.turns.run(work).catch((error: unknown) => this.fail(error));
+  }
+
+  onWritten(endOffset: Offset): void {
+    this.ends.written(endOffset);
+    this.#writtenWaiters?.reached(endOffset);
+    this.#raiseAckable();
+    this.syncIfDue();
+  }
+
+  onSynced(endOffset: Offset): void {
+    this.ends.synced(endOffset);
+    this.#raiseAckable();
+  }
+
+  #raiseAckable(): void {
+    if (this.ends.raiseAckable({ mustSync: mustSync(this.config) })) this.listener?.onAckable?.();
+  }
+
+  syncIfDue(): void {
+    if (!isSyncLimited(this.config) || this.turns.isCutting) return;
+    this.#schedule ??= new SyncSchedule(this.clock, () => this.#sync());
+    this.#schedule.look(this.ends.writtenEnd - this.ends.syncedEnd, this.config);
+  }
+
+  #sync(): void {
+    if (this.turns.isCutting) return;
+    this.#syncer ??= new LogSyncer(this);
+    this.#syncer.kick();
+  }
+
+  fail(error: unknown): void {
+    if (this.failure !== null) return;
+    this.failure = error;
+    this.#writtenWaiters?.fail(error);
+    this.#logger.error("storage failed", { folder: this.folder.path, error: String(error) });
+    this.listener?.onLogFailure?.(error);
+  }
+
+  replaced(sources: readonly Segment[], next: Segment): void {
+    this.segments = this.segments.toSpliced(this.segments.indexOf(sources[0]!), sources.length, next);
+    this.reader.reset();
+    this.tail.forget(sources);
+    this.aborted.forgetBelow(next.endOffset);
+  }
+
+  /** Resolves when everything below `offset` is in the page cache. Rejects when the disk failed. */
+  async whenWritten(offset: Offset): Promise<void> {
+    if (this.failure !== null) throw this.failure;
+    if (this.ends.writtenEnd >= offset) return;
+    this.#writtenWaiters ??= new OffsetWaiters();
+    await this.#writtenWaiters.wait(offset);
+  }
+
+  /** Resolves when no write or sync is under way. */
+  async idle(): Promise<void> {
+    await this.writer.idle();
+    await this.#syncer?.idle();
+  }
+
+  /** A flush would have nothing to do. */
+  get isFlushed(): boolean {
+    return this.persistence.isComplete(this.ends.logEnd) && !this.segments.some((one) => one.isUnsynced);
+  }
+
+  async flush(): Promise<void> {
+    if (this.isFlushed) return this.ends.keepStart(this.ends.logStart);
+    try {
+      await this.turns.run(this.#flushOfNow());
+    } catch (error) {
+      this.fail(error);
+      throw error;
+    }
+  }
+
+  /** The work of syncing everything that is appended now, to be done when its turn comes. */
+  #flushOfNow(): () => Promise<void> {
+    const { logEnd: target, logStart } = this.ends;
+    const { producers } = this;
+    const snapshot = encodeSnapshot(producers);
+    return async () => {
+      // The log was truncated while this flush waited: take a new snapshot of the producers.
+      if (producers !== this.producers) return await this.#flushOfNow()();
+      await this.whenWritten(target);
+      await this.persistence.flushTo(target, { segments: [...this.segments], snapshot });
+      this.onSynced(target);
+      this.ends.keepStart(logStart);
+    };
+  }
+
+  /** See PartitionLog.close. */
+  async close({ isDoomed }: { isDoomed: boolean }): Promise<void> {
+    await this.writer.idle();
+    this.isClosed = true;
+    this.#schedule?.stop();
+    await this.#syncer?.idle();
+    try {
+      if (isDoomed) await this.turns.idle();
+      else if (this.failure === null) await this.#saveAll();
+    } finally {
+      if (this.failure === null) this.tail.clear();
+      await this.folder.closeFiles(this.segments);
+    }
+  }
+
+  async #saveAll(): Promise<void> {
+    this.active.seal();
+    await this.flush();
+    await this.turns.run(() => this.active.syncIndexes());
+  }
+}

@@ -1,0 +1,19 @@
+import { expect, test } from "@jest/globals";
+import { type Droppable, TailBudget } from "./tail-budget.ts";
+
+test("a buffer counts once and in full while a batch stands in it, and the oldest goes with all its batches", () => {
+  const budget = new TailBudget(2500);
+  const held = new Set<string>();
+  const hold = (name: string, bytes: Uint8Array): Droppable => {
+    const stretch: Droppable = { bytes, drop: () => void (held.delete(name) && budget.release(stretch)) };
+    held.add(name);
+    budget.hold(stretch);
+    return stretch;
+  };
+  const request = new Uint8Array(1000);
+  const [first] = ["a", "b", "c"].map((name, at) => hold(name, request.subarray(at, at + 1)));
+  first?.drop();
+  expect(budget.heldBytes).toBe(1000);
+  for (const name of ["d", "e"]) hold(name, new Uint8Array(1000));
+  expect([[...held], budget.heldBytes]).toEqual([["d", "e"], 2000]);
+});

@@ -1,0 +1,76 @@
+import { NO_BYTES } from "#base/nothing.ts";
+
+/** Small stretches of all logs are cut out of blocks of this size: memory of their own would cost more than a copy. */
+const BLOCK_BYTES = 256 * 1024;
+const SHARED_BYTES_MAX = 16 * 1024;
+
+/** Memory that can be given back: a stretch of a log's tail. */
+export interface Droppable {
+  readonly bytes: Uint8Array;
+  /** Gives the memory back, unless it is still needed (its write has not returned). */
+  drop(): void;
+}
+
+interface Holders {
+  /** Also those that were released. */
+  readonly stretches: Droppable[];
+  left: number;
+}
+
+/**
+ * Bounds what the tails of all logs hold together; the oldest memory goes first. A buffer counts in full while any
+ * stretch stands in it, as the batches of one request do.
+ */
+export class TailBudget {
+  readonly #bytesMax: number;
+  readonly #held = new Map<ArrayBufferLike, Holders>();
+  #bytes = 0;
+  #block: Uint8Array = NO_BYTES;
+  #blockUsedBytes = 0;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  get heldBytes(): number {
+    return this.#bytes;
+  }
+
+  /** Memory for a stretch, with any content. It is never used for another. */
+  allocate(sizeBytes: number): Uint8Array {
+    if (sizeBytes > SHARED_BYTES_MAX) return Buffer.allocUnsafeSlow(sizeBytes);
+    if (this.#blockUsedBytes + sizeBytes > this.#block.length) {
+      this.#block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+      this.#blockUsedBytes = 0;
+    }
+    this.#blockUsedBytes += sizeBytes;
+    return this.#block.subarray(this.#blockUsedBytes - sizeBytes, this.#blockUsedBytes);
+  }
+
+  hold(stretch: Droppable): void {
+    const { buffer } = stretch.bytes;
+    const holders = this.#held.get(buffer);
+    if (holders !== undefined) {
+      holders.stretches.push(stretch);
+      holders.left++;
+      return;
+    }
+    this.#held.set(buffer, { stretches: [stretch], left: 1 });
+    this.#bytes += buffer.byteLength;
+    if (this.#bytes > this.#bytesMax) this.#trim();
+  }
+
+  /** To be called once for each `hold`. */
+  release({ bytes: { buffer } }: Droppable): void {
+    if (--this.#held.get(buffer)!.left > 0) return;
+    this.#held.delete(buffer);
+    this.#bytes -= buffer.byteLength;
+  }
+
+  #trim(): void {
+    for (const { stretches } of this.#held.values()) {
+      if (this.#bytes <= this.#bytesMax) return;
+      for (const stretch of stretches) stretch.drop(); // calls release
+    }
+  }
+}

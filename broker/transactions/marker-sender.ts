@@ -1,0 +1,177 @@
+import { assert } from "#base/assert.ts";
+import type { Clock } from "#base/clock.ts";
+import type { BrokerId } from "#base/ids.ts";
+import type { Deadline, Deadlines } from "../replication/deadlines.ts";
+import {
+  type WriteTxnMarkersRequest,
+  type WriteTxnMarkersResponse,
+  writeTxnMarkers,
+} from "../wire/apis/27-write-txn-markers.ts";
+import type { AskBroker } from "../wire/question.ts";
+import { byTopic } from "./by-topic.ts";
+import { type Ending, type Leader, type MarkerBatch, MarkerState, type OwedMarker } from "./marker-state.ts";
+import type { TopicPartition } from "./partition-set.ts";
+
+export interface MarkerPorts {
+  readonly clock: Clock;
+  readonly deadlines: Deadlines;
+  readonly ask: AskBroker;
+  leaderOf(at: TopicPartition): Leader;
+}
+
+/** `written`: every partition has its marker. `fenced`: somebody newer decides. */
+export type MarkerOutcome = "written" | "fenced";
+
+/**
+ * The lanes to one broker, with one request under way on each. Markers that come when all are taken go together into
+ * the next request. A partition without its followers keeps a request waiting, and the others must not wait behind it.
+ */
+const LANES = ["markers", "markers 2", "markers 3", "markers 4"];
+/** For partitions that did not take their last marker. */
+const TROUBLED_LANES = ["late markers"];
+const REST_MS = 100;
+/** A broker answers after 30 seconds at the latest. */
+const ANSWER_MS_MAX = 40_000;
+
+/**
+ * Has the markers of ended transactions written by the leaders of their partitions. Those of many transactions go
+ * together in one request to each broker. What is not written is asked for again until it is.
+ */
+export class MarkerSender {
+  readonly #ports: MarkerPorts;
+  readonly #state = new MarkerState();
+  readonly #waiting = new Map<Ending, (outcome: MarkerOutcome) => void>();
+  /** Lanes with a request under way, by broker. */
+  readonly #taken = new Map<BrokerId, Set<string>>();
+  #isDue = false;
+  #rest: Deadline | null = null;
+  #isStopped = false;
+
+  constructor(ports: MarkerPorts) {
+    this.#ports = ports;
+  }
+
+  /** @param partitions  at least one. */
+  send(ending: Ending, partitions: Iterable<TopicPartition>, done: (outcome: MarkerOutcome) => void): void {
+    this.#state.add(ending, partitions);
+    this.#waiting.set(ending, done);
+    this.#flushSoon();
+  }
+
+  /** Another coordinator sends these markers. */
+  drop(ending: Ending): void {
+    this.#state.drop(ending);
+    this.#waiting.delete(ending);
+  }
+
+  /** The partitions that have no marker yet. */
+  partitionsOf(ending: Ending): readonly TopicPartition[] {
+    return this.#state.partitionsOf(ending);
+  }
+
+  /** To be called when partitions may have other leaders. */
+  refresh(): void {
+    if (this.#state.isResting) this.#wake();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#rest?.cancel();
+  }
+
+  #wake(): void {
+    this.#rest?.cancel();
+    this.#rest = null;
+    this.#state.wake();
+    this.#flushSoon();
+  }
+
+  #flushSoon(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#ports.clock.soon(() => {
+      this.#isDue = false;
+      if (!this.#isStopped) this.#flush();
+    });
+  }
+
+  #flush(): void {
+    const { batches, written } = this.#state.take(
+      (at) => this.#ports.leaderOf(at),
+      (broker, isTroubled) => this.#freeLane(broker, isTroubled) !== undefined,
+    );
+    for (const batch of batches) void this.#ask(batch);
+    for (const ending of written) this.#finish(ending, "written");
+    this.#restIfNeeded();
+  }
+
+  async #ask(batch: MarkerBatch): Promise<void> {
+    const { broker, isTroubled } = batch;
+    const lane = this.#freeLane(broker, isTroubled);
+    assert(lane !== undefined, "markers are taken only for a lane that is free");
+    const taken = this.#taken.get(broker) ?? new Set();
+    this.#taken.set(broker, taken.add(lane));
+    const asked = await this.#ports.ask(broker, {
+      api: writeTxnMarkers,
+      version: 2,
+      body: { markers: requestOf(batch.markers) },
+      timeoutMs: ANSWER_MS_MAX,
+      lane,
+    });
+    taken.delete(lane);
+    if (this.#isStopped) return;
+    const codes = asked.kind === "answered" ? codesIn(asked.body) : NO_CODES;
+    const { written, fenced } = this.#state.answered(batch, (marker) => codes.get(nameOf(marker)) ?? null);
+    for (const ending of written) this.#finish(ending, "written");
+    for (const ending of fenced) this.#finish(ending, "fenced");
+    this.#flushSoon();
+  }
+
+  #freeLane(broker: BrokerId, isTroubled: boolean): string | undefined {
+    const taken = this.#taken.get(broker);
+    return (isTroubled ? TROUBLED_LANES : LANES).find((lane) => taken?.has(lane) !== true);
+  }
+
+  #finish(ending: Ending, outcome: MarkerOutcome): void {
+    const done = this.#waiting.get(ending);
+    this.#waiting.delete(ending);
+    done?.(outcome);
+  }
+
+  #restIfNeeded(): void {
+    if (!this.#state.isResting || this.#rest !== null) return;
+    this.#rest = this.#ports.deadlines.after(REST_MS, () => this.#wake());
+  }
+}
+
+function requestOf(markers: readonly OwedMarker[]): WriteTxnMarkersRequest["markers"] {
+  const partitions = new Map<Ending, OwedMarker[]>();
+  for (const marker of markers) {
+    const known = partitions.get(marker.ending);
+    if (known === undefined) partitions.set(marker.ending, [marker]);
+    else known.push(marker);
+  }
+  return Array.from(partitions, ([ending, owed]) => ({
+    producerId: ending.producerId,
+    producerEpoch: ending.producerEpoch,
+    transactionResult: ending.isCommit,
+    topics: byTopic(owed).map(({ name, partitions: partitionIndexes }) => ({ name, partitionIndexes })),
+    coordinatorEpoch: ending.coordinatorEpoch,
+    transactionVersion: ending.version,
+  }));
+}
+
+const NO_CODES: ReadonlyMap<string, number> = new Map();
+
+/** Within one request a producer id stands for one transaction. */
+const nameOf = ({ topic, partition, ending }: OwedMarker): string => `${ending.producerId} ${topic} ${partition}`;
+
+function codesIn({ markers }: WriteTxnMarkersResponse): Map<string, number> {
+  const codes = new Map<string, number>();
+  for (const { producerId, topics } of markers) {
+    for (const { name, partitions } of topics) {
+      for (const one of partitions) codes.set(`${producerId} ${name} ${one.partitionIndex}`, one.errorCode);
+    }
+  }
+  return codes;
+}

@@ -1,0 +1,457 @@
+import type { Clock } from "#base/clock.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { LeaderEpoch } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { CoordinatorLog, type StoredRecord } from "../coordination/coordinator-log.ts";
+import { type CoordinatorReplica, readCommitted, whenNotReplaced } from "../coordination/coordinator-replica.ts";
+import { loadWhenReady } from "../coordination/loading.ts";
+import { LogRewrite } from "../coordination/log-rewrite.ts";
+import type { Deadline, Deadlines } from "../replication/deadlines.ts";
+import { IdRoom } from "./id-room-state.ts";
+import type { MarkerSender } from "./marker-sender.ts";
+import type { Ending } from "./marker-state.ts";
+import { partitionsIn, type TopicPartition } from "./partition-set.ts";
+import { StoredTransactions } from "./stored-transactions.ts";
+import { transactionRecord } from "./transaction-records.ts";
+import {
+  decide,
+  isExpired,
+  isOverdue,
+  isPrepared,
+  type Producer,
+  type Transaction,
+  type TransactionAnswer,
+  type TransactionEvent,
+  verified,
+} from "./transaction-state.ts";
+
+export interface TransactionPartitionPorts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly deadlines: Deadlines;
+  readonly markers: Pick<MarkerSender, "send" | "drop" | "partitionsOf">;
+  /** A producer id that was never used; null when there is none at the moment. Never rejects. */
+  takeProducerId(): Promise<number | null>;
+  /** A partition smaller than this is never rewritten. */
+  rewriteBytesMin(): number;
+  /** How many transactional ids this partition may have. */
+  idsMax(): number;
+  /** Called when a transaction is aborted because it took too long. */
+  onTimedOut(): void;
+}
+
+/** What clients ask of the coordinator. */
+export type TransactionRequest = Extract<TransactionEvent, { kind: "init" | "add" | "end" }>;
+
+interface Request {
+  readonly transactionalId: string;
+  readonly event: TransactionRequest | { readonly kind: "timeOut" };
+  readonly reply: (answer: TransactionAnswer) => void;
+  /** Until then the request waits for a change that is under way. */
+  readonly waitsUntilMs: number;
+  readonly waitsForMarkers: boolean;
+  readonly newProducerId: number | null;
+}
+
+interface WaitingRequest {
+  readonly request: Request;
+  readonly deadline: Deadline;
+}
+
+interface Entry {
+  /** Null until the first record of the id is committed. */
+  transaction: Transaction | null;
+  /** The change that is on its way to the log. Null in it deletes the id. */
+  write: { readonly next: Transaction | null } | null;
+  /** The last write failed. Its record may stand in the log all the same. */
+  isInDoubt: boolean;
+  /** The end of a transaction that partitions, or the log, have yet to take. */
+  ending: Ending | null;
+  readonly waiting: Set<WaitingRequest>;
+}
+
+/** A transactional id and its state, for whoever looks at them. */
+export interface ListedTransaction {
+  readonly transactionalId: string;
+  readonly transaction: Transaction;
+  /** It is being forgotten. */
+  readonly isExpiring: boolean;
+}
+
+/** How long clients wait while the ids are read. Most are read sooner, and some clients log an error when they wait. */
+const READING_MS_MAX = 1000;
+/** Kafka's clients ask again after 20 to 100 ms. Most transactions are complete sooner. */
+const WAIT_MS_MAX = 100;
+const WRITE_AGAIN_MS = 500;
+/** The newer coordinator is known here by then. If there is none, the markers are sent again. */
+const FENCED_MS = 30_000;
+
+/**
+ * The transactional ids of one partition of `__transaction_state`, while this broker leads it in one leader epoch. It
+ * answers nothing before it has read all of them (`isLoaded`). A state holds once its record is committed.
+ */
+export class TransactionPartition {
+  readonly epoch: LeaderEpoch;
+  readonly #ports: TransactionPartitionPorts;
+  readonly #replica: () => CoordinatorReplica | undefined;
+  readonly #entries = new Map<string, Entry>();
+  readonly #room = new IdRoom(() => this.#ports.idsMax());
+  /** Requests that came before the ids were read. */
+  readonly #early = new Set<WaitingRequest>();
+  #unreadable: ReadonlySet<string> = new Set();
+  #unread: readonly StoredRecord[] = [];
+  #log: CoordinatorLog | null = null;
+  #rewrite: LogRewrite | null = null;
+  #hasEnded = false;
+
+  constructor(ports: TransactionPartitionPorts, epoch: LeaderEpoch, replica: () => CoordinatorReplica | undefined) {
+    this.#ports = ports;
+    this.epoch = epoch;
+    this.#replica = replica;
+  }
+
+  get isLoaded(): boolean {
+    return this.#log !== null && !this.#hasEnded;
+  }
+
+  /** Reads the transactional ids, as soon as the replica is ready for it. */
+  load(): void {
+    loadWhenReady(this.#ports, {
+      what: "transactions",
+      epoch: this.epoch,
+      isWanted: () => !this.#hasEnded,
+      replica: this.#replica,
+      read: (replica) => this.#read(replica),
+    });
+  }
+
+  /** Another broker leads the partition, or this one stops. Requests that wait get NOT_COORDINATOR. */
+  end(): void {
+    this.#hasEnded = true;
+    this.#rewrite?.stop();
+    const entries = [...this.#entries.values()];
+    this.#entries.clear();
+    for (const { ending } of entries) if (ending !== null) this.#ports.markers.drop(ending);
+    for (const { request, deadline } of [...this.#early, ...entries.flatMap(({ waiting }) => [...waiting])]) {
+      deadline.cancel();
+      request.reply(refusal(kafkaErrors.NOT_COORDINATOR));
+    }
+  }
+
+  /**
+   * Answers a request once what it changes is committed. One that comes while a change is under way waits a moment for
+   * it, and then gets CONCURRENT_TRANSACTIONS.
+   * @param waitsForMarkers  false: it waits neither for the markers of the last transaction nor for the ids to be read.
+   *   That may take long, and the requests of other transactions come behind it on the same connection.
+   */
+  ask(
+    transactionalId: string,
+    event: TransactionRequest,
+    { waitsForMarkers, reply }: Pick<Request, "waitsForMarkers" | "reply">,
+  ): void {
+    const waitsUntilMs = this.#ports.clock.monotonic() + WAIT_MS_MAX;
+    this.#handle({ transactionalId, event, reply, waitsUntilMs, waitsForMarkers, newProducerId: null });
+  }
+
+  /** Calls `reply` with Kafka's code for each partition: 0 when the producer's open transaction has it. */
+  verify(
+    transactionalId: string,
+    { producer, partitions }: { readonly producer: Producer; readonly partitions: readonly TopicPartition[] },
+    reply: (errorCodes: readonly number[]) => void,
+  ): void {
+    const all = (errorCode: number): void => reply(partitions.map(() => errorCode));
+    if (!this.isLoaded) return all(kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS);
+    if (this.#unreadable.has(transactionalId)) return all(kafkaErrors.COORDINATOR_NOT_AVAILABLE);
+    const errorCodes = verified(this.#entries.get(transactionalId)?.transaction ?? null, producer, partitions);
+    this.#whenNewest((errorCode) => (errorCode === 0 ? reply(errorCodes) : all(errorCode)));
+  }
+
+  /** Calls `done` with 0 when what is known here was the newest when this was called, else with NOT_COORDINATOR. */
+  #whenNewest(done: (errorCode: number) => void): void {
+    whenNotReplaced(this.#replica(), this.epoch, done);
+  }
+
+  find(transactionalId: string): ListedTransaction | null {
+    const entry = this.#entries.get(transactionalId);
+    return entry === undefined ? null : this.#listed(transactionalId, entry);
+  }
+
+  /** Every state, for counting. */
+  *transactions(): Generator<Transaction> {
+    for (const { transaction } of this.#entries.values()) if (transaction !== null) yield transaction;
+  }
+
+  *list(): Generator<ListedTransaction> {
+    for (const [transactionalId, entry] of this.#entries) {
+      const listed = this.#listed(transactionalId, entry);
+      if (listed !== null) yield listed;
+    }
+  }
+
+  /** Aborts the transactions that take longer than their producers allowed. */
+  abortOverdue(): void {
+    const nowMs = this.#ports.clock.now();
+    for (const [transactionalId, entry] of this.#entries) {
+      const { transaction } = entry;
+      if (transaction === null || isBusy(entry) || !isOverdue(transaction, nowMs)) continue;
+      this.#handle({
+        transactionalId,
+        event: { kind: "timeOut" },
+        waitsUntilMs: Number.NEGATIVE_INFINITY,
+        waitsForMarkers: false,
+        newProducerId: null,
+        reply: ({ errorCode }) => {
+          if (errorCode !== 0) return;
+          this.#ports.onTimedOut();
+          this.#ports.logger.info("a transaction took too long and is aborted", { transactionalId });
+        },
+      });
+    }
+  }
+
+  /** Forgets the ids that nobody has used for so long. */
+  expire(expirationMs: number): void {
+    const nowMs = this.#ports.clock.now();
+    for (const [transactionalId, entry] of this.#entries) {
+      const { transaction } = entry;
+      if (transaction === null || isBusy(entry) || !isExpired(transaction, { nowMs, expirationMs })) continue;
+      this.#write(transactionalId, entry, { next: null, done: () => {} });
+    }
+  }
+
+  /** Forgets ids that have rested for `restMs`, if new ones need their room. */
+  makeRoom(restMs: number): void {
+    const { clock, logger } = this.#ports;
+    const surplus = this.#room.surplus(this.list(), { nowMs: clock.now(), restMs });
+    if (surplus.length === 0 && !this.#room.isFull) return;
+    logger.warn("too many transactional ids: use fewer, or raise transactional.id.slots", {
+      forgotten: surplus.length,
+      refusesNew: this.#room.isFull,
+    });
+    for (const transactionalId of surplus) {
+      const entry = this.#entries.get(transactionalId)!;
+      if (!isBusy(entry)) this.#write(transactionalId, entry, { next: null, done: () => {} });
+    }
+  }
+
+  #listed(transactionalId: string, { transaction, ending, write }: Entry): ListedTransaction | null {
+    if (transaction === null) return null;
+    const isExpiring = write !== null && write.next === null;
+    if (ending === null) return { transactionalId, transaction, isExpiring };
+    const left = new Map<string, Set<number>>();
+    for (const { topic, partition } of this.#ports.markers.partitionsOf(ending)) {
+      left.set(topic, (left.get(topic) ?? new Set<number>()).add(partition));
+    }
+    return { transactionalId, transaction: { ...transaction, partitions: left }, isExpiring };
+  }
+
+  #handle(request: Request): void {
+    const { transactionalId, event, reply, newProducerId } = request;
+    if (this.#hasEnded) return reply(refusal(kafkaErrors.NOT_COORDINATOR));
+    if (!this.isLoaded) return this.#holdEarly(request);
+    if (this.#unreadable.has(transactionalId)) return reply(refusal(kafkaErrors.COORDINATOR_NOT_AVAILABLE));
+    const entry = this.#entries.get(transactionalId);
+    if (entry === undefined && event.kind === "init" && this.#room.isFull) {
+      return reply(refusal(kafkaErrors.THROTTLING_QUOTA_EXCEEDED));
+    }
+    const state = { transaction: entry?.transaction ?? null, isChanging: entry !== undefined && isBusy(entry) };
+    const decision = decide(state, event, { nowMs: this.#ports.clock.now(), newProducerId });
+    if (decision.kind === "takesProducerId") return void this.#withProducerId(request);
+    const { answer } = decision;
+    if (decision.kind === "change") {
+      const { next } = decision;
+      return this.#write(transactionalId, entry ?? this.#add(transactionalId, null), {
+        next,
+        done: (errorCode) => this.#answer(request, errorCode === 0 ? answer : refusal(errorCode)),
+      });
+    }
+    // The client asks again, whoever the coordinator is.
+    if (answer.errorCode === kafkaErrors.CONCURRENT_TRANSACTIONS) return this.#answer(request, answer);
+    if (answer.errorCode !== 0 || entry?.isInDoubt !== true) {
+      return this.#whenNewest((errorCode) => reply(errorCode === 0 ? answer : refusal(errorCode)));
+    }
+    // The log may say something newer than what is answered here, so the state that holds is written once more.
+    this.#write(transactionalId, entry, {
+      next: entry.transaction,
+      done: (errorCode) => this.#answer(request, errorCode === 0 ? answer : refusal(errorCode)),
+    });
+  }
+
+  #holdEarly(request: Request): void {
+    const refuse = (): void => request.reply(refusal(kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS));
+    if (!request.waitsForMarkers) return refuse();
+    const early: WaitingRequest = {
+      request,
+      deadline: this.#ports.deadlines.after(READING_MS_MAX, () => {
+        this.#early.delete(early);
+        refuse();
+      }),
+    };
+    this.#early.add(early);
+  }
+
+  async #withProducerId(request: Request): Promise<void> {
+    const newProducerId = await this.#ports.takeProducerId();
+    if (newProducerId === null) request.reply(refusal(kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS));
+    else this.#handle({ ...request, newProducerId });
+  }
+
+  /** Answers, unless the request can wait for what is under way. */
+  #answer(request: Request, answer: TransactionAnswer): void {
+    const entry = this.#entries.get(request.transactionalId);
+    const leftMs = request.waitsUntilMs - this.#ports.clock.monotonic();
+    const isAskedAgain = answer.errorCode === kafkaErrors.CONCURRENT_TRANSACTIONS && leftMs > 0;
+    if (!isAskedAgain || entry === undefined || !isWorthWaiting(entry, request)) return request.reply(answer);
+    const waiting: WaitingRequest = {
+      request: { ...request, newProducerId: null },
+      deadline: this.#ports.deadlines.after(leftMs, () => {
+        entry.waiting.delete(waiting);
+        request.reply(answer);
+      }),
+    };
+    entry.waiting.add(waiting);
+  }
+
+  #add(transactionalId: string, transaction: Transaction | null): Entry {
+    const entry: Entry = { transaction, write: null, isInDoubt: false, ending: null, waiting: new Set() };
+    this.#entries.set(transactionalId, entry);
+    this.#room.add(transactionalId);
+    return entry;
+  }
+
+  /** Calls `done` with 0 once `next` is committed and holds, otherwise with the error code for a client. */
+  #write(
+    transactionalId: string,
+    entry: Entry,
+    { next, done }: { next: Transaction | null; done: (errorCode: number) => void },
+  ): void {
+    if (this.#log === null || this.#hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
+    entry.write = { next };
+    this.#log.append([transactionRecord(transactionalId, next)], (errorCode) => {
+      if (this.#hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
+      entry.write = null;
+      entry.isInDoubt = errorCode !== 0;
+      if (errorCode === 0) entry.transaction = next;
+      if (errorCode === 0 && next !== null && isPrepared(next)) this.#sendMarkers(transactionalId, entry, next);
+      done(errorCode);
+      this.#settle(transactionalId, entry);
+    });
+    this.#rewrite?.look();
+  }
+
+  /** Goes on with the requests that waited for what is over now. */
+  #settle(transactionalId: string, entry: Entry): void {
+    if (this.#hasEnded) return;
+    const over = [...entry.waiting].filter(({ request }) => !isWorthWaiting(entry, request));
+    for (const one of over) {
+      one.deadline.cancel();
+      entry.waiting.delete(one);
+    }
+    const isGone = entry.transaction === null && !isBusy(entry);
+    if (isGone && this.#entries.delete(transactionalId)) this.#room.remove(transactionalId);
+    for (const request of joined(over.map((one) => one.request))) this.#handle(request);
+  }
+
+  #sendMarkers(transactionalId: string, entry: Entry, transaction: Transaction): void {
+    const { producerId, producerEpoch, status, version, partitions } = transaction;
+    const isCommit = status === "PrepareCommit";
+    const ending: Ending = { producerId, producerEpoch, isCommit, coordinatorEpoch: this.epoch, version };
+    entry.ending = ending;
+    if (partitions.size === 0) return this.#complete(transactionalId, entry);
+    this.#ports.markers.send(ending, partitionsIn(partitions), (outcome) => {
+      if (this.#hasEnded) return;
+      if (outcome === "written") return this.#complete(transactionalId, entry);
+      this.#ports.logger.warn("a partition has heard of a newer end of a transaction", { transactionalId });
+      this.#ports.deadlines.after(FENCED_MS, () => {
+        if (!this.#hasEnded) this.#sendMarkers(transactionalId, entry, transaction);
+      });
+    });
+  }
+
+  /** Every partition has its marker. Only now the transaction's partitions are forgotten. */
+  #complete(transactionalId: string, entry: Entry): void {
+    if (this.#hasEnded) return;
+    const state = { transaction: entry.transaction, isChanging: false };
+    const decision = decide(state, { kind: "complete" }, { nowMs: this.#ports.clock.now(), newProducerId: null });
+    if (decision.kind !== "change") return;
+    this.#write(transactionalId, entry, {
+      next: decision.next,
+      done: (errorCode) => {
+        if (errorCode === 0) entry.ending = null;
+        else this.#ports.deadlines.after(WRITE_AGAIN_MS, () => this.#complete(transactionalId, entry));
+      },
+    });
+  }
+
+  /** The records that the next coordinator needs: one for each id, and those that this version cannot read. */
+  *#standing(): Generator<StoredRecord> {
+    for (const [transactionalId, { transaction, write }] of this.#entries) {
+      // A change on its way stands in the log already: the old state must not come behind it.
+      yield transactionRecord(transactionalId, write === null ? transaction : write.next);
+    }
+    yield* this.#unread;
+  }
+
+  async #read(replica: CoordinatorReplica): Promise<void> {
+    const { clock, logger, rewriteBytesMin: bytesMin } = this.#ports;
+    const stored = new StoredTransactions();
+    const isWanted = (): boolean => !this.#hasEnded;
+    if (!(await readCommitted(replica, { clock, isWanted, take: (chunks) => stored.apply(chunks) }))) return;
+    this.#unreadable = stored.unreadable;
+    this.#unread = [...stored.unread.values()];
+    if (this.#unread.length > 0) {
+      logger.error("records of transactions cannot be read and are kept as they are", { records: this.#unread.length });
+    }
+    this.#log = new CoordinatorLog(replica, clock, this.epoch);
+    const ports = { clock, logger, bytesMin, standing: () => this.#standing() };
+    this.#rewrite = new LogRewrite(ports, this.#log, { replica, loadedBytes: stored.sizeBytes });
+    for (const [transactionalId, transaction] of stored.transactions) this.#add(transactionalId, transaction);
+    // The coordinator before may have died between the end of a transaction and its last marker.
+    for (const [transactionalId, entry] of [...this.#entries]) {
+      const { transaction } = entry;
+      if (transaction !== null && isPrepared(transaction)) this.#sendMarkers(transactionalId, entry, transaction);
+    }
+    for (const { request, deadline } of this.#early) {
+      deadline.cancel();
+      this.#handle({ ...request, waitsUntilMs: clock.monotonic() + WAIT_MS_MAX });
+    }
+    this.#early.clear();
+  }
+}
+
+const isBusy = ({ write, ending }: Entry): boolean => write !== null || ending !== null;
+
+const isWorthWaiting = (entry: Entry, { waitsForMarkers }: Request): boolean =>
+  isBusy(entry) && (waitsForMarkers || entry.ending === null);
+
+/**
+ * Makes one request of all that add partitions to the same transaction: the leaders of its partitions ask at the same
+ * time, and each write would wait for the one before.
+ */
+function joined(requests: readonly Request[]): readonly Request[] {
+  const others: Request[] = [];
+  const additions = new Map<string, Request>();
+  for (const request of requests) {
+    const { event, reply } = request;
+    if (event.kind !== "add") {
+      others.push(request);
+      continue;
+    }
+    const { producerId, producerEpoch } = event.producer;
+    const name = `${producerId} ${producerEpoch} ${event.version}`;
+    const known = additions.get(name);
+    if (known?.event.kind !== "add") {
+      additions.set(name, request);
+      continue;
+    }
+    const partitions = [...known.event.partitions, ...event.partitions];
+    const replyToAll = (answer: TransactionAnswer): void => {
+      known.reply(answer);
+      reply(answer);
+    };
+    additions.set(name, { ...known, event: { ...event, partitions }, reply: replyToAll });
+  }
+  return [...additions.values(), ...others];
+}
+
+const refusal = (errorCode: number): TransactionAnswer => ({ errorCode, producerId: -1, producerEpoch: -1 });

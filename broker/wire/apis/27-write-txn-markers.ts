@@ -1,0 +1,40 @@
+import { defineApi } from "../api.ts";
+import type { Draft, Infer } from "../schema.ts";
+import { array, boolean, int8, int16, int32, int64, partitionIndex, string } from "../schema.ts";
+
+/*
+ * WriteTxnMarkers: the coordinator of a transaction tells the leaders of its partitions how it has ended. v1 is
+ * flexible; v2 says which version of the protocol the transaction has (KIP-1228).
+ */
+
+const request = {
+  markers: array({
+    producerId: int64,
+    producerEpoch: int16,
+    /** True: committed; false: aborted. */
+    transactionResult: boolean,
+    topics: array({ name: string, partitionIndexes: array(partitionIndex) }),
+    /** Leader epoch of the partition of `__transaction_state` that has the transaction. */
+    coordinatorEpoch: int32,
+    transactionVersion: int8.since(2).default(0).ignorable(),
+  }),
+};
+
+const response = {
+  markers: array({
+    producerId: int64,
+    topics: array({ name: string, partitions: array({ partitionIndex, errorCode: int16 }) }),
+  }),
+};
+
+export type WriteTxnMarkersRequest = Infer<typeof request>;
+export type WriteTxnMarkersResponse = Draft<typeof response>;
+
+export const writeTxnMarkers = defineApi({
+  key: 27,
+  name: "WriteTxnMarkers",
+  versions: { min: 1, max: 2 },
+  flexibleFrom: 1,
+  request,
+  response,
+});

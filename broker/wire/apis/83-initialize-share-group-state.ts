@@ -1,0 +1,44 @@
+import { defineApi } from "../api.ts";
+import type { Draft, Infer } from "../schema.ts";
+import { array, int16, int32, nullableString, offset, partitionIndex, string, topicId } from "../schema.ts";
+
+/*
+ * InitializeShareGroupState (KIP-932): the coordinator of a share group has the state of its partitions begun. Between
+ * brokers.
+ */
+
+const request = {
+  groupId: string,
+  topics: array({
+    topicId,
+    partitions: array({
+      partition: partitionIndex,
+      stateEpoch: int32,
+      /** −1: the partition's leader decides where the group begins. */
+      startOffset: offset,
+    }),
+  }),
+};
+
+const response = {
+  results: array({
+    topicId,
+    partitions: array({
+      partition: partitionIndex,
+      errorCode: int16,
+      errorMessage: nullableString.default(null),
+    }),
+  }),
+};
+
+export type InitializeShareGroupStateRequest = Infer<typeof request>;
+export type InitializeShareGroupStateResponse = Draft<typeof response>;
+
+export const initializeShareGroupState = defineApi({
+  key: 83,
+  name: "InitializeShareGroupState",
+  versions: { min: 0, max: 0 },
+  flexibleFrom: 0,
+  request,
+  response,
+});

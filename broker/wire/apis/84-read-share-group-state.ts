@@ -1,0 +1,59 @@
+import { defineApi } from "../api.ts";
+import type { Draft, Infer } from "../schema.ts";
+import {
+  array,
+  int16,
+  int32,
+  int8,
+  leaderEpoch,
+  nullableString,
+  offset,
+  partitionIndex,
+  string,
+  topicId,
+} from "../schema.ts";
+
+/*
+ * ReadShareGroupState (KIP-932): the leader of a partition reads what a share group has done with its records. Between
+ * brokers.
+ */
+
+/** Neighbouring records in the same state. Both offsets belong to the batch. */
+export const stateBatchShape = {
+  firstOffset: offset,
+  lastOffset: offset,
+  /** 0 available, 2 acknowledged, 4 archived. */
+  deliveryState: int8,
+  deliveryCount: int16,
+};
+
+const request = {
+  groupId: string,
+  topics: array({ topicId, partitions: array({ partition: partitionIndex, leaderEpoch }) }),
+};
+
+const response = {
+  results: array({
+    topicId,
+    partitions: array({
+      partition: partitionIndex,
+      errorCode: int16,
+      errorMessage: nullableString.default(null),
+      stateEpoch: int32,
+      startOffset: offset,
+      stateBatches: array(stateBatchShape),
+    }),
+  }),
+};
+
+export type ReadShareGroupStateRequest = Infer<typeof request>;
+export type ReadShareGroupStateResponse = Draft<typeof response>;
+
+export const readShareGroupState = defineApi({
+  key: 84,
+  name: "ReadShareGroupState",
+  versions: { min: 0, max: 0 },
+  flexibleFrom: 0,
+  request,
+  response,
+});

@@ -1,0 +1,220 @@
+import type {
+  Broker,
+  describeProducersV0 as producers,
+  describeTransactionsV0 as described,
+  findCoordinatorV5 as coordinator,
+  initProducerIdV5 as initialized,
+  listTransactionsV2 as listed,
+} from "@platformatic/kafka";
+import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { AdminClient, type ClusterView } from "../client/admin-client.ts";
+import { abortInPartition, askAny, askBroker, askBrokerBy, askBrokerInParts } from "../client/any-broker.ts";
+import type { ClientOptions } from "../client/broker-access.ts";
+import { refusalIn } from "../client/client-errors.ts";
+import { Patience } from "../client/patience.ts";
+import { byTopic, byTopicAndNumber, type TopicPartition } from "../client/topic-partition.ts";
+import type { KnownTransaction, OpenTransaction } from "./hanging.ts";
+
+/** A transactional id, with its last transaction. */
+export interface TransactionView extends KnownTransaction {
+  /** The broker that coordinates it. */
+  readonly coordinator: number;
+  readonly producerEpoch: number;
+  readonly timeoutMs: number;
+  /** Null while no transaction is open. */
+  readonly startMs: number | null;
+}
+
+const PATIENCE_MS = 10_000;
+const OF_TRANSACTION = 1;
+/** So that a broker's answer comes soon, however many ids there are. */
+const IDS_A_REQUEST = 1000;
+const ANY_DURATION = -1n;
+
+type Described = described.DescribeTransactionsResponse["transactionStates"][number];
+
+const viewOf = (one: Described, at: number): TransactionView => ({
+  transactionalId: one.transactionalId,
+  state: one.transactionState,
+  coordinator: at,
+  producerId: one.producerId,
+  producerEpoch: one.producerEpoch,
+  timeoutMs: one.transactionTimeoutMs,
+  startMs: one.transactionStartTimeMs < 0n ? null : Number(one.transactionStartTimeMs),
+  partitions: one.topics
+    .flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
+    .sort(byTopicAndNumber),
+});
+
+/** What the commands for transactions ask of brokers. */
+export class TransactionAdmin {
+  readonly #client: AdminClient;
+
+  constructor(client: AdminClient) {
+    this.#client = client;
+  }
+
+  static with<T>(options: ClientOptions, use: (admin: TransactionAdmin) => Promise<T>): Promise<T> {
+    return AdminClient.with(options, (client) => use(new TransactionAdmin(client)));
+  }
+
+  /** Every transactional id that the user may see, by name. Complete: fails while coordinators move or are away. */
+  list(): Promise<TransactionView[]> {
+    return patiently(async () => {
+      const before = await this.#coordinators();
+      const lists = await Promise.all([...before.brokers].map(([id, broker]) => this.#listAt(id, broker)));
+      const after = await this.#coordinators();
+      if (before.leaders.join() !== after.leaders.join()) throw isMoving();
+      return lists.flat().sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1));
+    });
+  }
+
+  /** The leaders of the topic of transactions: each coordinates the ids of its partitions. */
+  async #coordinators(): Promise<{ leaders: readonly number[]; brokers: ReadonlyMap<number, Broker> }> {
+    const view = await this.#client.cluster([TRANSACTIONS_TOPIC]);
+    // Without the topic there has never been a transaction.
+    const leaders = (view.topics.get(TRANSACTIONS_TOPIC) ?? []).map(({ leader }) => leader);
+    const brokers = new Map(leaders.map((id) => [id, brokerOf(view, id)]));
+    return { leaders, brokers };
+  }
+
+  async #listAt(id: number, broker: Broker): Promise<TransactionView[]> {
+    const { transactionStates } = await this.#client.ask((admin) =>
+      askBroker<listed.ListTransactionsRequest, listed.ListTransactionsResponse>(admin, broker, "ListTransactions", [
+        [],
+        [],
+        ANY_DURATION,
+        null,
+      ]),
+    );
+    const ids = transactionStates.map(({ transactionalId }) => transactionalId);
+    const found: TransactionView[] = [];
+    while (ids.length > 0) found.push(...(await this.#describeAt(id, broker, ids.splice(0, IDS_A_REQUEST))));
+    return found;
+  }
+
+  /** Those that expired meanwhile are left out. */
+  async #describeAt(id: number, broker: Broker, ids: string[]): Promise<TransactionView[]> {
+    const { transactionStates } = await this.#client.ask((admin) =>
+      askBrokerInParts<[string[]], described.DescribeTransactionsResponse>(admin, broker, "DescribeTransactions", [
+        ids,
+      ]),
+    );
+    const known = transactionStates.filter(({ errorCode }) => errorCode !== kafkaErrors.TRANSACTIONAL_ID_NOT_FOUND);
+    const refused = known.find(({ errorCode }) => errorCode !== 0);
+    if (refused === undefined) return known.map((one) => viewOf(one, id));
+    if (refused.errorCode !== kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED) throw isMoving();
+    throw new TidemarkError("REFUSED", `transactional id ${refused.transactionalId}: your user may not see it`);
+  }
+
+  /** @throws TidemarkError BAD_INPUT when no coordinator knows the id. */
+  async find(id: string): Promise<TransactionView> {
+    const { leaders } = await this.#coordinators();
+    // Looking for a coordinator would make the topic.
+    if (leaders.length === 0) throw noSuchId(id);
+    const [found] = await patiently(async () => {
+      const { nodeId, ...broker } = await this.#coordinatorOf(id);
+      return this.#describeAt(nodeId, broker, [id]);
+    });
+    if (found === undefined) throw noSuchId(id);
+    return found;
+  }
+
+  async #coordinatorOf(id: string): Promise<Broker & { nodeId: number }> {
+    const { coordinators } = await this.#client.ask((admin) =>
+      askAny<[number, string[]], coordinator.FindCoordinatorResponse>(admin, "FindCoordinator", [OF_TRANSACTION, [id]]),
+    );
+    const [found] = coordinators;
+    if (found === undefined) throw isMoving();
+    return { nodeId: found.nodeId, host: found.host, port: found.port };
+  }
+
+  /**
+   * Ends the open transaction of an id: its coordinator aborts it for whoever asks for a producer id under that name,
+   * and shuts the earlier producer out.
+   */
+  async abort({ transactionalId: id, timeoutMs }: TransactionView): Promise<void> {
+    await patiently(async () => {
+      const { host, port } = await this.#coordinatorOf(id);
+      await this.#client.ask((admin) =>
+        askBroker<initialized.InitProducerIdRequest, initialized.InitProducerIdResponse>(
+          admin,
+          { host, port },
+          "InitProducerId",
+          [id, timeoutMs],
+        ),
+      );
+    });
+  }
+
+  /** Transactions that are open in partitions of these topics, or of all (null). */
+  openIn(topics: readonly string[] | null): Promise<OpenTransaction[]> {
+    return patiently(async () => {
+      const view = await this.#client.cluster(topics);
+      const places = [...view.topics].flatMap(([topic, rows]) => rows.map((row) => ({ topic, ...row })));
+      const byLeader = Map.groupBy(places, ({ leader }) => leader);
+      const found = await Promise.all([...byLeader].map(([id, led]) => this.#openAt(brokerOf(view, id), led)));
+      return found.flat().sort(byTopicAndNumber);
+    });
+  }
+
+  async #openAt(broker: Broker, places: readonly TopicPartition[]): Promise<OpenTransaction[]> {
+    const asked = [...byTopic(places)].map(([name, of]) => ({
+      name,
+      partitionIndexes: of.map(({ partition }) => partition),
+    }));
+    const { topics } = await this.#client.ask((admin) =>
+      askBroker<[typeof asked], producers.DescribeProducersResponse>(admin, broker, "DescribeProducers", [asked]),
+    );
+    return topics.flatMap(({ name: topic, partitions }) =>
+      partitions.flatMap(({ partitionIndex: partition, activeProducers }) =>
+        activeProducers
+          .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0n)
+          .map((one) => ({
+            topic,
+            partition,
+            producerId: one.producerId,
+            producerEpoch: one.producerEpoch,
+            coordinatorEpoch: one.coordinatorEpoch,
+            startOffset: one.currentTxnStartOffset,
+            lastWriteMs: Number(one.lastTimestamp),
+          })),
+      ),
+    );
+  }
+
+  /** Tells a partition that a transaction is aborted, in place of the coordinator that does not know it. */
+  async abortHanging(open: OpenTransaction): Promise<void> {
+    await patiently(async () => {
+      const view = await this.#client.cluster([open.topic]);
+      const leader = view.topics.get(open.topic)?.[open.partition]?.leader ?? -1;
+      const errorCode = await this.#client.ask((admin) =>
+        askBrokerBy(admin, brokerOf(view, leader), abortInPartition, [open]),
+      );
+      if (errorCode === 0) return;
+      const says = `${open.topic}-${open.partition}: its leader does not abort it: ${kafkaErrorName(errorCode)}`;
+      throw new TidemarkError("REFUSED", says);
+    });
+  }
+}
+
+/** Again while leaders and coordinators move. */
+const patiently = <T>(attempt: () => Promise<T>): Promise<T> =>
+  new Patience(PATIENCE_MS).with(attempt, (error, isOver) => {
+    const willPass = isTidemarkError(error) && (error.isRetriable || refusalIn(error.cause)?.isRetriable === true);
+    if (isOver || !willPass) throw error;
+  });
+
+function brokerOf({ brokers }: ClusterView, id: number): Broker {
+  const broker = brokers.get(id);
+  if (broker !== undefined) return broker;
+  throw new TidemarkError("PEER_UNREACHABLE", "some partitions have no leader; `tidemark topics list` names them");
+}
+
+const isMoving = (): TidemarkError =>
+  new TidemarkError("PEER_UNREACHABLE", "the coordinators of transactions are moving; try again");
+
+const noSuchId = (id: string): TidemarkError =>
+  new TidemarkError("BAD_INPUT", `no transaction has the id ${id}; \`tidemark transactions list\` lists them`);

@@ -1,0 +1,149 @@
+import { TidemarkError } from "#base/errors.ts";
+import type { ClientOptions } from "../client/broker-access.ts";
+import { endWithReader } from "../terminal/exit.ts";
+import { type Output, print } from "../terminal/table.ts";
+import { spanText } from "../terminal/units.ts";
+import { hangingOf, type OpenTransaction, ownerOf } from "./hanging.ts";
+import { TransactionAdmin, type TransactionView } from "./transaction-admin.ts";
+
+interface TransactionOptions extends ClientOptions {
+  readonly output: Output;
+}
+
+export interface AbortOptions extends TransactionOptions {
+  readonly topic?: string;
+  readonly partition?: number;
+}
+
+const ONGOING = "Ongoing";
+
+/** A transaction that has begun, and whose partitions have not all heard how it ended. */
+const isOpen = ({ state }: TransactionView): boolean => state === ONGOING || state.startsWith("Prepare");
+
+const ageOf = (sinceMs: number | null): string =>
+  sinceMs === null ? "-" : spanText(Math.max(0, Date.now() - sinceMs) / 1000);
+
+/** Producer ids are strings: they may exceed what JSON readers keep exact. */
+const jsonOf = ({ producerId, startMs, partitions: _, ...others }: TransactionView) => ({
+  ...others,
+  producerId: String(producerId),
+  startedAtMs: startMs,
+});
+
+/** `tidemark transactions list`: every transactional id, with the state of its transaction. */
+export async function listTransactions(options: TransactionOptions & { readonly open?: boolean }): Promise<void> {
+  endWithReader();
+  const all = await TransactionAdmin.with(options, (admin) => admin.list());
+  const shown = options.open === true ? all.filter(isOpen) : all;
+  const rows = shown.map((one) => {
+    const age = isOpen(one) ? ageOf(one.startMs) : "-";
+    return [one.transactionalId, one.state, age, String(one.producerId), String(one.coordinator)];
+  });
+  print(options.output, {
+    json: shown.map(jsonOf),
+    rows: [["ID", "STATE", "OPEN FOR", "PRODUCER", "COORDINATOR"], ...rows],
+  });
+}
+
+/** `tidemark transactions show`: the transaction of one id, with its partitions. */
+export async function showTransaction(id: string, options: TransactionOptions): Promise<void> {
+  endWithReader();
+  const one = await TransactionAdmin.with(options, (admin) => admin.find(id));
+  if (options.output === "table") {
+    const age = isOpen(one) ? `, open for ${ageOf(one.startMs)} of at most ${spanText(one.timeoutMs / 1000)}` : "";
+    const who = `producer ${one.producerId}, epoch ${one.producerEpoch}; broker ${one.coordinator} coordinates it`;
+    process.stdout.write(`${id}: ${one.state}${age}; ${who}\n`);
+  }
+  const rows = one.partitions.map(({ topic, partition }) => [topic, String(partition)]);
+  print(options.output, {
+    json: { ...jsonOf(one), partitions: one.partitions },
+    rows: [["TOPIC", "PARTITION"], ...rows],
+  });
+}
+
+const HANGING = ["TOPIC", "PARTITION", "PRODUCER", "SINCE OFFSET", "LAST WRITE"];
+
+const shownHanging = (hanging: readonly OpenTransaction[]) => ({
+  json: hanging.map(({ topic, partition, producerId, producerEpoch, startOffset, lastWriteMs }) => ({
+    topic,
+    partition,
+    producerId: String(producerId),
+    producerEpoch,
+    startOffset: String(startOffset),
+    lastWriteMs,
+  })),
+  rows: [
+    HANGING,
+    ...hanging.map((one) => [
+      one.topic,
+      String(one.partition),
+      String(one.producerId),
+      String(one.startOffset),
+      `${ageOf(one.lastWriteMs)} ago`,
+    ]),
+  ],
+});
+
+/** `tidemark transactions hanging`: those that nobody will end. */
+export async function listHanging(options: TransactionOptions & { readonly topic: string[] }): Promise<void> {
+  endWithReader();
+  const topics = options.topic.length === 0 ? null : options.topic;
+  const { hanging } = await TransactionAdmin.with(options, (admin) => look(admin, topics));
+  print(options.output, shownHanging(hanging));
+}
+
+interface Found {
+  readonly hanging: readonly OpenTransaction[];
+  /** What is open in the partitions, and whose coordinator will end it. */
+  readonly known: readonly TransactionView[];
+  readonly after: readonly OpenTransaction[];
+}
+
+/** The order is what makes the finding sure. */
+async function look(admin: TransactionAdmin, topics: readonly string[] | null): Promise<Found> {
+  const before = await admin.openIn(topics);
+  if (before.length === 0) return { hanging: [], known: [], after: [] };
+  const known = (await admin.list()).filter(isOpen);
+  const after = await admin.openIn(topics);
+  return { hanging: hangingOf({ before, known, after }), known, after };
+}
+
+/** `tidemark transactions abort`: ends the open transaction of an id, or what hangs in a partition. */
+export async function abortTransactions(id: string | undefined, options: AbortOptions): Promise<void> {
+  const { topic, partition, output } = options;
+  if ((id === undefined) === (topic === undefined) || (topic === undefined) !== (partition === undefined)) {
+    throw new TidemarkError("BAD_INPUT", "name a transactional id, or --topic and --partition of one that hangs");
+  }
+  await TransactionAdmin.with(options, async (admin) => {
+    if (id !== undefined) return abortOpen(admin, id, output);
+    await abortHanging(admin, { topic: topic!, partition: partition! }, output);
+  });
+}
+
+async function abortOpen(admin: TransactionAdmin, id: string, output: Output): Promise<void> {
+  const one = await admin.find(id);
+  if (one.state !== ONGOING) {
+    const why = isOpen(one) ? `is ending already (${one.state})` : `has no open transaction (${one.state})`;
+    throw new TidemarkError("REFUSED", `${id} ${why}; nothing was changed`);
+  }
+  await admin.abort(one);
+  const says = `the transaction of ${id} is aborted; its producer is shut out and has to begin anew`;
+  print(output, { json: { aborted: id }, rows: [[says]] });
+}
+
+async function abortHanging(
+  admin: TransactionAdmin,
+  place: { readonly topic: string; readonly partition: number },
+  output: Output,
+): Promise<void> {
+  const { hanging, known, after } = await look(admin, [place.topic]);
+  const isHere = (one: OpenTransaction): boolean => one.partition === place.partition;
+  const found = hanging.filter(isHere);
+  if (found.length === 0) {
+    const owner = after.filter(isHere).flatMap((open) => ownerOf(open, known) ?? [])[0]?.transactionalId;
+    const hint = owner === undefined ? "" : `; the one of ${owner} is open: \`tidemark transactions abort ${owner}\``;
+    throw new TidemarkError("REFUSED", `no transaction hangs in ${place.topic}-${place.partition}${hint}`);
+  }
+  for (const one of found) await admin.abortHanging(one);
+  print(output, shownHanging(found));
+}

@@ -1,0 +1,25 @@
+/** A broker serves transactions, and knows what they leave in its partitions. */
+export const TRANSACTIONS = "transactions";
+
+/** A broker coordinates consumer groups of KIP-848, and keeps their records when it rewrites its log. */
+export const CONSUMER_GROUPS = "consumer-groups";
+
+/** A broker serves share groups (KIP-932), and keeps their records when it rewrites its log. */
+export const SHARE_GROUPS = "share-groups";
+
+/**
+ * What a broker of this version can do beyond those of the first release, as far as it takes the whole cluster: clients
+ * are told of it only once every broker can.
+ */
+export const ABILITIES: readonly string[] = [TRANSACTIONS, CONSUMER_GROUPS, SHARE_GROUPS];
+
+/** Absent in what a broker of an earlier version says of itself, and in what an earlier controller says of any. */
+export interface Able {
+  readonly abilities?: readonly string[];
+}
+
+export const can = ({ abilities }: Able, ability: string): boolean => abilities?.includes(ability) ?? false;
+
+/** Whether every broker of a cluster can do something, dead ones too: they may come back as they were. */
+export const canAll = (brokers: readonly Able[], ability: string): boolean =>
+  brokers.length > 0 && brokers.every((broker) => can(broker, ability));

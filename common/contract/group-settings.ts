@@ -1,0 +1,26 @@
+import { type Check, object, text, textMap } from "../base/shape.ts";
+import type { ConfigMap } from "./config-values.ts";
+
+/** Settings of one group. In a change of metadata a row without any says that the group has none any more. */
+export interface GroupConfigRow {
+  readonly group: string;
+  readonly config: ConfigMap;
+}
+
+/** By the group's id. Replaced, never changed: the same map has the same content. */
+export type GroupConfigs = ReadonlyMap<string, GroupConfigRow>;
+
+export const NO_GROUP_CONFIGS: GroupConfigs = new Map();
+
+/** The settings of all groups after one commit. */
+export function withGroupConfigRows(before: GroupConfigs, rows: readonly GroupConfigRow[]): GroupConfigs {
+  if (rows.length === 0) return before;
+  const after = new Map(before);
+  for (const row of rows) {
+    if (Object.keys(row.config).length > 0) after.set(row.group, row);
+    else after.delete(row.group);
+  }
+  return after;
+}
+
+export const groupConfigRowShape: Check = object({ group: text, config: textMap });

@@ -1,0 +1,27 @@
+import { expect, test } from "@jest/globals";
+import { ids, rowWith } from "../../controller/machine/testing/rows.ts";
+import { topicId } from "../base/ids.ts";
+import { packedPartitions, packPartitions, unpackPartitions } from "./packed-partitions.ts";
+
+test("rows come back as they were and in their order, with fields of later versions", () => {
+  const lists = { adding: ids(3), removing: ids(1), removed: ids(4), isr: ids(), elr: ids(2), lost: ids(1) };
+  const rows = [
+    rowWith(),
+    rowWith({ ...lists, synced: true }),
+    rowWith({ topicId: topicId("b".repeat(32)), isr: ids(3, 2, 1) }),
+    { ...rowWith(), later: [] },
+  ];
+  const packed = JSON.parse(JSON.stringify(packPartitions(rows)));
+  expect(packedPartitions(packed)).toBe(true);
+  expect(unpackPartitions(packed)).toEqual(rows);
+});
+
+test.each([
+  [[0, 1, 0, 0, 1]],
+  [[-1, 1, 0, 0, 1, [1]]],
+  [[0, 1, 0, 0, 1, [1], null]],
+  [[0, 1, 0, 0, 1, [1], { isr: "1" }]],
+  [[0, 1, 0, 0, 1, [1], { partition: -5 }]],
+])("%j is no packed row", (row) => {
+  expect(packedPartitions([["a".repeat(32), [row]]])).toBe(false);
+});

@@ -1,0 +1,36 @@
+import { type BrokerId, NO_BROKER } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+
+/** Sums over all partitions. They are kept up with every change, so that a new topic need not read all rows. */
+export interface Holdings {
+  readonly partitionCount: number;
+  /** Replicas that each broker has or is getting, without those that it gives up. */
+  readonly replicas: ReadonlyMap<BrokerId, number>;
+  /** Online partitions of which each broker is the preferred leader. Who leads now depends on who was away. */
+  readonly preferred: ReadonlyMap<BrokerId, number>;
+}
+
+export class HoldingsDraft implements Holdings {
+  partitionCount: number;
+  readonly replicas: Map<BrokerId, number>;
+  readonly preferred: Map<BrokerId, number>;
+
+  constructor(from?: Holdings) {
+    this.partitionCount = from?.partitionCount ?? 0;
+    this.replicas = new Map(from?.replicas);
+    this.preferred = new Map(from?.preferred);
+  }
+
+  /** Counts a row in, or out. */
+  count({ replicas, removing, leader }: PartitionRow, step: 1 | -1): void {
+    this.partitionCount += step;
+    for (const broker of replicas) if (!removing.includes(broker)) add(this.replicas, broker, step);
+    if (leader !== NO_BROKER) add(this.preferred, replicas[0] ?? leader, step);
+  }
+}
+
+function add(counts: Map<BrokerId, number>, broker: BrokerId, step: number): void {
+  const count = (counts.get(broker) ?? 0) + step;
+  if (count === 0) counts.delete(broker);
+  else counts.set(broker, count);
+}

@@ -1,0 +1,43 @@
+import { expect, test } from "@jest/globals";
+import { TestCluster } from "../testing/cluster.ts";
+
+const fencedIn = ({ metadata }: TestCluster): number[] =>
+  [...metadata.state.brokers.values()].filter(({ isFenced }) => isFenced).map(({ id }) => id);
+
+test("a controller that is busy for most of a session time-out blames nobody", async () => {
+  const cluster = new TestCluster({ config: { "broker.session.timeout.ms": "1000" } });
+  await cluster.start(3);
+  await cluster.pass(500);
+  for (const id of [2, 3]) cluster.broker(id).heartbeat();
+  await cluster.clock.advance(0);
+  cluster.clock.jump(500);
+  // Its timers run before it reads the heartbeat of broker 1.
+  await cluster.clock.advance(0);
+  await cluster.pass(2000);
+  expect(fencedIn(cluster)).toEqual([]);
+});
+
+test("when no heartbeat gets through, only brokers that answer no probe are lost", async () => {
+  const cluster = new TestCluster();
+  await cluster.start(3);
+  cluster.broker(3).process = "silent";
+  await cluster.clock.advance(20_000);
+  expect(fencedIn(cluster)).toEqual([3]);
+});
+
+test.each([
+  { answers: "the announcement", probeMs: 60_000 },
+  { answers: "probes slowly", probeMs: 1000, namesItself: false },
+])("after a takeover a broker that answers $answers has more time to register", async (manner) => {
+  const cluster = new TestCluster();
+  await cluster.start(3);
+  Object.assign(cluster.broker(1), manner);
+  await cluster.controller.stop();
+  cluster.controller = cluster.newController();
+  await cluster.controller.start();
+  for (const id of [2, 3]) cluster.broker(id).dial(cluster.controller);
+  await cluster.pass(13_000);
+  expect(fencedIn(cluster)).toEqual([]);
+  await cluster.pass(4000);
+  expect(fencedIn(cluster)).toEqual([1]);
+});

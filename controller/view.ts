@@ -1,0 +1,61 @@
+import type { BrokerId, TopicId } from "#base/ids.ts";
+import type { Reassignment } from "#contract/control.ts";
+import type { Quotas } from "#contract/quotas.ts";
+import type { PartitionRow, TopicRow } from "#contract/rows.ts";
+import type { Security } from "#contract/security.ts";
+import { waitsFor } from "./machine/offline-partitions.ts";
+import {
+  clusterConfigOf,
+  EMPTY_STORED_STATE,
+  FIRST_VERSION,
+  type State,
+  stateOf,
+  topicByName,
+} from "./machine/state.ts";
+import { type ControllerCondition, type ControllerStanding, type Runtime, standingOf } from "./status.ts";
+
+/** How the process that hosts a controller reads what is committed. It is valid until the next commit. */
+export interface ControllerView {
+  /** Costs by the number of brokers. */
+  standing(): ControllerStanding;
+  readonly topicCount: number;
+  readonly deletionCount: number;
+  topics(): Iterable<TopicRow>;
+  topic(topicId: TopicId): TopicRow | null;
+  topicNamed(name: string): TopicRow | null;
+  /** Later commits change neither the list nor its rows. */
+  partitionsOf(topicId: TopicId): readonly PartitionRow[];
+  /** Partitions of a new topic that names no number. */
+  defaultPartitionCount(): number;
+  /** Brokers without which the partition can get no leader. */
+  waitsFor(row: PartitionRow): readonly BrokerId[];
+  reassignments(): readonly Reassignment[];
+  readonly security: Security;
+  readonly quotas: Quotas;
+}
+
+export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
+  standing: () => standingOf(state, runtime),
+  topicCount: state.topics.size,
+  deletionCount: state.deletions.size,
+  topics: () => state.topics.values(),
+  topic: (topicId) => state.topics.get(topicId) ?? null,
+  topicNamed: (name) => topicByName(state, name),
+  partitionsOf: (topicId) => state.partitions.get(topicId) ?? [],
+  defaultPartitionCount: () => clusterConfigOf(state).numPartitions,
+  waitsFor: (row) => waitsFor(state, row),
+  reassignments: runtime.reassignments,
+  security: state.security,
+  quotas: state.quotas,
+});
+
+/** Of a cluster that has no controller now. */
+export const emptyView = (condition: ControllerCondition): ControllerView =>
+  viewOf(stateOf(EMPTY_STORED_STATE, FIRST_VERSION, {}), {
+    condition,
+    reason: null,
+    problem: null,
+    uncleanElections: 0,
+    reassignments: () => [],
+    silenceMs: () => null,
+  });

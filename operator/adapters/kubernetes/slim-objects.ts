@@ -1,0 +1,38 @@
+import type { Kind, KubernetesObject } from "../../ports/kubernetes.ts";
+
+/** kubectl keeps a second copy of the whole object in it. */
+const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+const CONDITIONS_KNOWN_MAX = 2000;
+
+/** Makes objects of one kind as small as a cache can hold them. */
+export class SlimObjects {
+  readonly #type: { readonly kind: Kind; readonly apiVersion: string };
+  /** Thousands of Topics say the same in their conditions, often since the same second. */
+  readonly #conditions = new Map<string, unknown>();
+
+  constructor({ kind, apiVersion }: { kind: Kind; apiVersion: string }) {
+    this.#type = { kind, apiVersion };
+  }
+
+  /** @param object  freshly parsed: it is changed in place. */
+  of(object: KubernetesObject): KubernetesObject {
+    // Nobody here reads who wrote which field, and it is half of many an object.
+    const { managedFields: _, ...metadata } = object.metadata as typeof object.metadata & { managedFields?: unknown };
+    if (this.#type.kind !== "Topic" && this.#type.kind !== "User")
+      return Object.assign(object, this.#type, { metadata });
+    if (metadata.annotations !== undefined) {
+      const { [LAST_APPLIED]: _copy, ...annotations } = metadata.annotations;
+      metadata.annotations = annotations;
+    }
+    const status = object["status"] as { conditions?: unknown } | undefined;
+    if (Array.isArray(status?.conditions)) status.conditions = status.conditions.map((one) => this.#shared(one));
+    return Object.assign(object, this.#type, { metadata });
+  }
+
+  #shared(condition: unknown): unknown {
+    const text = JSON.stringify(condition);
+    if (this.#conditions.size === CONDITIONS_KNOWN_MAX) this.#conditions.clear();
+    if (!this.#conditions.has(text)) this.#conditions.set(text, condition);
+    return this.#conditions.get(text);
+  }
+}

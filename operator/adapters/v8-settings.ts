@@ -1,0 +1,41 @@
+import v8 from "node:v8";
+
+/**
+ * Node's flags for the operator; the chart has the same. Unlike a broker's, its heap is large and lives long, so it may
+ * grow only by half between two collections.
+ */
+export const OPERATOR_NODE_FLAGS: readonly string[] = [
+  "--single-threaded-gc",
+  "--max-semi-space-size=4",
+  "--no-allocation-site-pretenuring",
+  "--heap-growing-percent=50",
+  "--external-memory-accounted-in-global-limit",
+  "--external-memory-max-growing-factor=1.5",
+  "--disable-warning=ExperimentalWarning",
+];
+
+/** From this much resident memory on, a process has enough work for the optimizing compilers. */
+const OPTIMIZED_BYTES_LEAST = 96 * 2 ** 20;
+const LOOK_MS = 1000;
+
+const optimize = (): void => v8.setFlagsFromString("--maglev --turbofan --no-memory-saver-mode");
+
+/**
+ * Has V8 prefer memory to speed until the process has grown. The optimizing compilers alone bring 10 MiB into memory,
+ * and an operator with a few small Clusters spends its time waiting for the API server.
+ */
+export function optimizeLater(): void {
+  v8.setFlagsFromString("--no-maglev --no-turbofan --memory-saver-mode");
+  const timer = setInterval(() => {
+    if (process.memoryUsage.rss() < OPTIMIZED_BYTES_LEAST) return;
+    clearInterval(timer);
+    optimize();
+  }, LOOK_MS).unref();
+}
+
+/** To be called before a controller's thread starts. */
+export function prepareThread(): void {
+  optimize();
+  // V8 gives this flag's limit to every heap, whatever a thread asks for. The main thread has read it at its start.
+  v8.setFlagsFromString("--max-old-space-size=0");
+}

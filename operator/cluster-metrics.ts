@@ -1,0 +1,90 @@
+import type { Labels, Metrics, Sample } from "#base/metrics.ts";
+import type { SupervisedController } from "./hosting/supervised-controller.ts";
+import type { ClusterOverview } from "./ports/cluster-overview.ts";
+
+/** A cluster whose controller runs here. */
+export type MeasuredCluster = Pick<SupervisedController, "cluster" | "lastOverview" | "heap" | "restarts">;
+
+const CONDITIONS = ["starting", "active", "storeUnreachable", "blocked", "recovering", "ended"] as const;
+
+const labelsOf = ({ cluster: { namespace, name } }: MeasuredCluster): Labels => ({
+  tidemark_namespace: namespace,
+  tidemark_cluster: name,
+});
+
+/**
+ * What the controllers here know of their clusters, read when somebody asks. `namespace` and `cluster` are names that
+ * Prometheus and its users give to other things: hence the longer labels.
+ */
+export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<MeasuredCluster>): void {
+  const each = (measure: (status: ClusterOverview) => number) =>
+    function* (): Generator<Sample> {
+      for (const cluster of clusters()) yield { labels: labelsOf(cluster), value: measure(cluster.lastOverview) };
+    };
+  const gauge = (name: string, help: string, measure: (status: ClusterOverview) => number): void =>
+    metrics.gauge(name, help, each(measure));
+
+  metrics.gauge("tidemark_controller_condition", "1 for what the controller of a cluster is doing.", function* () {
+    for (const cluster of clusters()) {
+      for (const condition of CONDITIONS) {
+        const value = cluster.lastOverview.condition === condition ? 1 : 0;
+        yield { labels: { ...labelsOf(cluster), condition }, value };
+      }
+    }
+  });
+  gauge("tidemark_controller_epoch", "How many controllers the cluster has had.", ({ version }) =>
+    Math.max(0, version.controllerEpoch),
+  );
+  metrics.gauge("tidemark_controller_brokers", "Registered brokers, by whether they have a session.", function* () {
+    for (const cluster of clusters()) {
+      const { brokers } = cluster.lastOverview;
+      const fenced = brokers.filter(({ isFenced }) => isFenced).length;
+      yield { labels: { ...labelsOf(cluster), state: "alive" }, value: brokers.length - fenced };
+      yield { labels: { ...labelsOf(cluster), state: "fenced" }, value: fenced };
+    }
+  });
+  gauge("tidemark_controller_topics", "Topics.", (one) => one.topicCount);
+  gauge("tidemark_controller_partitions", "Partitions.", (one) => one.partitions.count);
+  gauge(
+    "tidemark_controller_partitions_offline",
+    "Partitions without a leader.",
+    (one) => one.partitions.offline.count,
+  );
+  gauge(
+    "tidemark_controller_partitions_under_replicated",
+    "Partitions with replicas not in sync.",
+    (one) => one.partitionsOutOfSync,
+  );
+  gauge(
+    "tidemark_controller_partitions_under_min_isr",
+    "Partitions that refuse acks=all.",
+    (one) => one.partitions.underMinIsr.count,
+  );
+  gauge(
+    "tidemark_controller_partitions_moving",
+    "Partitions whose replicas are being changed.",
+    (one) => one.partitions.reassigning,
+  );
+  gauge("tidemark_controller_deletions", "Topics that are gone and whose data is not yet.", (one) => one.deletionCount);
+  metrics.countersOf(
+    "tidemark_controller_unclean_elections_total",
+    "Elections of replicas that may lack acknowledged records, since this controller took over.",
+    each(({ uncleanElections }) => uncleanElections),
+  );
+  addHostingMetrics(metrics, clusters);
+}
+
+function addHostingMetrics(metrics: Metrics, clusters: () => Iterable<MeasuredCluster>): void {
+  const heaps = (field: "usedBytes" | "limitBytes") =>
+    function* (): Generator<Sample> {
+      for (const one of clusters()) if (one.heap !== null) yield { labels: labelsOf(one), value: one.heap[field] };
+    };
+  metrics.gauge("tidemark_controller_heap_bytes", "Heap of a controller with its own thread.", heaps("usedBytes"));
+  metrics.gauge("tidemark_controller_heap_limit_bytes", "Heap at which such a controller ends.", heaps("limitBytes"));
+  const help = "Controllers that were given up and started anew: outOfMemory, standstill, bug, requested.";
+  metrics.countersOf("tidemark_controller_restarts_total", help, function* () {
+    for (const one of clusters()) {
+      for (const [reason, value] of Object.entries(one.restarts)) yield { labels: { ...labelsOf(one), reason }, value };
+    }
+  });
+}

@@ -1,0 +1,169 @@
+import { within } from "#base/clock.ts";
+import type { Random } from "#base/random.ts";
+import type { Address, ExchangeServer } from "#ports/network.ts";
+import type { Tokens } from "#ports/tokens.ts";
+import type { ClusterControl, ClusterControlOptions, ClusterControls, ClusterName } from "../ports/cluster-control.ts";
+import { objectKey } from "../ports/kubernetes.ts";
+import { StartTurns } from "./start-turns.ts";
+import { SupervisedController, type SupervisorPorts } from "./supervised-controller.ts";
+
+export interface HostPorts extends SupervisorPorts {
+  readonly random: Random;
+}
+
+/** The answer to a GET: a small value, or JSON in pieces. */
+export type Page = { readonly status: number; readonly body: unknown } | { readonly pieces: AsyncIterable<string> };
+
+export interface ControllerHostOptions {
+  /** Where brokers reach this process. */
+  readonly address: Address;
+  /** `host:port` of the operator that holds the Lease; null while it is not known. */
+  readonly holder: () => string | null;
+  readonly isMemoryShort: () => boolean;
+  /** Every controller here stands still, although it was started anew: another process may do better. */
+  readonly onStandstill: () => void;
+}
+
+/** A scrape shows what a busy controller said last, and does not wait for it. */
+const SCRAPE_MS_MAX = 500;
+
+export const prefixOf = ({ namespace, name }: ClusterName): string => `/clusters/${namespace}/${name}`;
+
+/** Which cluster a path is about, and the rest of it; null when about none. */
+export function clusterInPath(path: string): { cluster: ClusterName; rest: string } | null {
+  const [, namespace, name, rest] = /^\/clusters\/([^/]+)\/([^/]+)(\/.*)$/.exec(path) ?? [];
+  if (namespace === undefined || name === undefined || rest === undefined) return null;
+  return { cluster: { namespace, name }, rest };
+}
+
+/** The controllers of all clusters behind one HTTP server, while this process is the one that has them. */
+export class ControllerHost implements ClusterControls {
+  readonly exchangeServer: ExchangeServer;
+  readonly #ports: HostPorts;
+  readonly #options: ControllerHostOptions;
+  readonly #hosted = new Map<string, SupervisedController>();
+  readonly #turns: StartTurns;
+  #isActive = false;
+
+  constructor(ports: HostPorts, options: ControllerHostOptions) {
+    this.#ports = ports;
+    this.#options = options;
+    this.#turns = new StartTurns(ports.clock);
+    this.exchangeServer = {
+      incarnation: ports.random.id(),
+      onExchange: (path, accept, refuse) => {
+        const found = this.#find(path);
+        if ("status" in found) refuse(found.status, found.text);
+        else found.hosted.onExchange(found.rest, accept, refuse);
+      },
+      onPost: async (path, body) => {
+        const found = this.#find(path);
+        if ("status" in found) return { status: found.status, body: { error: found.text } };
+        return found.hosted.onPost(found.rest, body);
+      },
+    };
+  }
+
+  get clusters(): readonly SupervisedController[] {
+    return [...this.#hosted.values()];
+  }
+
+  get isMemoryShort(): boolean {
+    return this.#options.isMemoryShort();
+  }
+
+  /** From here on `ensure` makes controllers. */
+  activate(): void {
+    this.#isActive = true;
+  }
+
+  /** Ends every controller: another process has them now. */
+  async deactivate(): Promise<void> {
+    this.#isActive = false;
+    const hosted = this.clusters;
+    this.#hosted.clear();
+    await Promise.all(hosted.map((one) => one.stop()));
+  }
+
+  ensure(cluster: ClusterName, options: ClusterControlOptions): ClusterControl {
+    const known = this.#hosted.get(objectKey(cluster));
+    if (known !== undefined) {
+      known.update(options);
+      return known;
+    }
+    const address = { ...this.#options.address, path: prefixOf(cluster) };
+    const onBreakdown = (): void => this.#onBreakdown();
+    const made = new SupervisedController(this.#ports, options, { cluster, address, onBreakdown });
+    // After the Lease was lost, callers get a controller that has already ended.
+    if (!this.#isActive) return made;
+    this.#hosted.set(objectKey(cluster), made);
+    made.start(this.#turns);
+    return made;
+  }
+
+  get(cluster: ClusterName): ClusterControl | null {
+    return this.#hosted.get(objectKey(cluster)) ?? null;
+  }
+
+  async opened(): Promise<void> {
+    await Promise.all(this.clusters.map((one) => one.opened));
+  }
+
+  /** All controllers, with their `lastOverview` renewed. */
+  async measured(): Promise<readonly SupervisedController[]> {
+    await within(this.#ports.clock, SCRAPE_MS_MAX, Promise.all(this.clusters.map((one) => one.overview())));
+    return this.clusters;
+  }
+
+  async release(cluster: ClusterName): Promise<void> {
+    const known = this.#hosted.get(objectKey(cluster));
+    this.#hosted.delete(objectKey(cluster));
+    await known?.stop();
+  }
+
+  /** Whom a request must show a token of; null when nothing is there that could be asked. */
+  tokensAt(path: string): Tokens | null {
+    const found = this.#find(path);
+    return "status" in found ? null : found.hosted.tokens;
+  }
+
+  /** A request at this path may come without TLS. */
+  allowsPlaintextAt(path: string): boolean {
+    const found = this.#find(path);
+    return "status" in found || found.hosted.allowsPlaintext;
+  }
+
+  /** Answers GET of a path below a cluster's: its status, or where else to ask. */
+  pageAt(path: string): Page {
+    const found = this.#find(path);
+    if ("status" in found) return { status: found.status, body: { error: found.text } };
+    if (found.rest !== "/v1/status")
+      return { status: 404, body: { error: `there is no ${found.rest}; see /v1/status` } };
+    const pieces = found.hosted.statusPieces();
+    return pieces === null ? { status: 503, body: { error: "this controller is starting" } } : { pieces };
+  }
+
+  /** While one controller works, the Lease stays: a takeover would make its cluster pay for the others. */
+  #onBreakdown(): void {
+    const isStuck = ({ breakdown, condition }: SupervisedController): boolean =>
+      breakdown?.kind === "standstill" && breakdown.isRepeated && condition !== "active";
+    if (this.clusters.every(isStuck)) this.#options.onStandstill();
+  }
+
+  #find(path: string): { hosted: SupervisedController; rest: string } | { status: number; text: string } {
+    const named = clusterInPath(path);
+    if (named === null) return { status: 404, text: "no such path; see /clusters/NAMESPACE/NAME/v1/control" };
+    if (!this.#isActive) return this.#elsewhere(named.cluster);
+    const hosted = this.#hosted.get(objectKey(named.cluster));
+    if (hosted === undefined) return { status: 503, text: `no controller of Cluster ${objectKey(named.cluster)} yet` };
+    return { hosted, rest: named.rest };
+  }
+
+  /** 421 with the holder's address, which brokers follow. */
+  #elsewhere(cluster: ClusterName): { status: number; text: string } {
+    const holder = this.#options.holder();
+    const [, host, port] = /^(.+):(\d+)$/.exec(holder ?? "") ?? [];
+    if (host === undefined) return { status: 503, text: "nobody holds the Lease now" };
+    return { status: 421, text: JSON.stringify({ host, port: Number(port), path: prefixOf(cluster) }) };
+  }
+}

@@ -1,0 +1,327 @@
+import { reasonOf } from "#adapters/process-end.ts";
+import { type Clock, every, type Timer } from "#base/clock.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
+import { jsonPieces } from "#base/json-pieces.ts";
+import type { Logger } from "#base/logging.ts";
+import type { Random } from "#base/random.ts";
+import { type AdminRequest, type AdminResponse, CONTROL_PATH } from "#contract/control.ts";
+import type { MetadataRows } from "#contract/rows.ts";
+import type { Address, ByteStream, Network } from "#ports/network.ts";
+import { Controller, type ControllerEnd, type ControllerOptions } from "../../controller/controller.ts";
+import { MetadataReports } from "../../controller/recovery/metadata-reports.ts";
+import type { ControllerStanding, MetadataProblem } from "../../controller/status.ts";
+import type { MetadataStore } from "../../controller/store/metadata-store.ts";
+import { GatheredNews } from "../inspection/gathered-news.ts";
+import { Inspector } from "../inspection/inspector.ts";
+import type { ClusterControlOptions, MetadataOwner, RecoverOutcome } from "../ports/cluster-control.ts";
+import type { ClusterOverview } from "../ports/cluster-overview.ts";
+import { isLarge, rowsAddedBy, SHARED_STORE_BYTES_MAX } from "./cluster-size.ts";
+import {
+  type ControllerCalls,
+  MOVING,
+  notController,
+  type RunEvents,
+  STARTING,
+  type Vitals,
+} from "./controller-run.ts";
+import { RestartDelays } from "./restart-delays.ts";
+
+/** What a hosted controller asks of the API server. */
+export interface StorePorts {
+  /** Every process that could host this controller speaks TLS with brokers. */
+  areAllOperatorsNew(): Promise<boolean>;
+  storeOf(options: {
+    owner: () => MetadataOwner | null;
+    isRecovering: boolean;
+    /** Whether stored metadata of this size may be unpacked in this thread. */
+    mayRead: (sizeBytes: number) => boolean;
+  }): MetadataStore;
+  /** Says who owns the metadata objects that are there; false = try again. */
+  setOwner(owner: MetadataOwner | null): Promise<boolean>;
+}
+
+export interface HostedPorts extends StorePorts, Pick<ControllerOptions, "claimLookMs"> {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly network: Network;
+}
+
+export interface Hosting extends Omit<RunEvents, "onBreakdown"> {
+  readonly address: Address;
+}
+
+/** A controller is made anew over a damaged store too, in case somebody has put it right. */
+const DAMAGED_AGAIN_MS = 5000;
+const OWNER_AGAIN_MS = 2000;
+/** So long after an upgrade `helm rollback` still works without further steps. */
+const TLS_SETTLE_MS = 3_600_000;
+/** What changes within this time is told once. */
+const TELL_MS = 50;
+/** A controller does not tell when its store ceases to answer. */
+const LOOK_MS = 500;
+
+/** The controller of one cluster, inside the thread that runs it. It is made anew whenever it ends by itself. */
+export class HostedController implements ControllerCalls {
+  readonly #ports: HostedPorts;
+  readonly #hosting: Hosting;
+  readonly #reports: MetadataReports;
+  readonly #delays: RestartDelays;
+  readonly #looking: Timer;
+  readonly #inspector = new Inspector(() => this.#controller.view());
+  readonly #statusReaders = new Map<number, Iterator<string, undefined>>();
+  readonly #deciding = new Set<Promise<unknown>>();
+  #options: ClusterControlOptions;
+  #controller: Controller;
+  #problem: MetadataProblem | null = null;
+  #vitals = STARTING;
+  #news = new GatheredNews();
+  #hasState = false;
+  #isOutgrown = false;
+  #isStopped = false;
+  #again: Timer | null = null;
+  #ownerTimer: Timer | null = null;
+  #telling: Timer | null = null;
+
+  constructor(ports: HostedPorts, options: ClusterControlOptions, hosting: Hosting) {
+    this.#ports = ports;
+    this.#options = options;
+    this.#hosting = hosting;
+    this.#delays = new RestartDelays(ports.clock);
+    this.#reports = new MetadataReports({
+      reason: () => this.#problem?.reason ?? "this controller is starting",
+      onNewest: () => this.#tell(),
+    });
+    this.#controller = this.#start(false);
+    this.#looking = every(ports.clock, LOOK_MS, () => this.#look());
+    // The takeover has the API server first.
+    this.#ownerTimer = ports.clock.after(OWNER_AGAIN_MS, () => this.#own());
+  }
+
+  update(options: ClusterControlOptions): void {
+    const before = this.#options;
+    this.#options = options;
+    if (JSON.stringify(before.config) !== JSON.stringify(options.config)) {
+      this.#controller.configure(options.config);
+      this.#look(this.#controller.allowsPlaintext);
+    }
+    if (before.isPaused === true || before.metadataOwner?.uid !== options.metadataOwner?.uid) this.#own();
+  }
+
+  overview(): ClusterOverview {
+    this.#look();
+    return this.#withProblem(this.#inspector.overview());
+  }
+
+  read(...[question, about]: Parameters<ControllerCalls["read"]>): unknown {
+    return this.#look().condition === "active" ? this.#inspector.answer(question, about) : null;
+  }
+
+  readStatus(reader: number): string | null {
+    const pieces = this.#statusReaders.get(reader) ?? jsonPieces(this.#withProblem(this.#controller.status()));
+    this.#statusReaders.set(reader, pieces);
+    return pieces.next().value ?? null;
+  }
+
+  closeStatus(reader: number): void {
+    this.#statusReaders.delete(reader);
+  }
+
+  async admin(request: AdminRequest): Promise<AdminResponse> {
+    return this.#problem === null ? this.#controller.admin(request) : notController(this.#problem.reason);
+  }
+
+  async finishRequests(): Promise<void> {
+    await Promise.all(this.#deciding);
+  }
+
+  suspect(broker: BrokerId): void {
+    this.#controller.suspect(broker);
+  }
+
+  async recover(epoch: ControllerEpoch): Promise<RecoverOutcome> {
+    const { problem } = this.overview();
+    if (problem === null || this.#isStopped) return { kind: "notNeeded" };
+    const reported = problem.newestReported?.controllerEpoch;
+    if (reported !== epoch) {
+      const says = reported === undefined ? "no broker has reported one yet" : `brokers report epoch ${reported}`;
+      return { kind: "wrongEpoch", reason: `epoch ${epoch} was named, but ${says}` };
+    }
+    this.#ports.logger.warn("recovering the metadata, as a person says", { epoch });
+    await this.#end();
+    if (this.#isStopped) return { kind: "failed", reason: "the controller has ended" };
+    this.#problem = null;
+    this.#controller = this.#start(true);
+    this.#onChange(null);
+    return { kind: "recovered" };
+  }
+
+  onExchange(path: string, accept: () => ByteStream, refuse: (status: number, text: string) => void): void {
+    if (this.#problem !== null && path === CONTROL_PATH) return this.#reports.accept(accept());
+    this.#controller.exchangeServer.onExchange(path, accept, refuse);
+  }
+
+  post(path: string, body: unknown): Promise<{ status: number; body: unknown }> {
+    return this.#controller.exchangeServer.onPost(path, body);
+  }
+
+  retire(): Promise<void> {
+    this.#isStopped = true;
+    return this.#controller.retire();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#looking.cancel();
+    this.#telling?.cancel();
+    this.#ownerTimer?.cancel();
+    await this.#end();
+  }
+
+  async #end(): Promise<void> {
+    this.#hasState = false;
+    this.#again?.cancel();
+    this.#reports.stop();
+    await this.#controller.stop();
+  }
+
+  #start(isRecovering: boolean): Controller {
+    const { clock, random, network, logger } = this.#ports;
+    const owner = (): MetadataOwner | null => this.#options.metadataOwner;
+    const mayRead = (sizeBytes: number): boolean =>
+      isRecovering || this.#hasState || this.#fits(() => sizeBytes <= SHARED_STORE_BYTES_MAX);
+    const store = this.#ports.storeOf({ owner, isRecovering, mayRead });
+    const controller: Controller = new Controller(
+      { clock, random, network, logger, store },
+      {
+        clusterId: this.#options.clusterId,
+        config: this.#options.config,
+        address: () => this.#hosting.address,
+        isRecovering,
+        tls: { isSpokenByAll: () => this.#ports.areAllOperatorsNew(), settleMs: TLS_SETTLE_MS },
+        claimLookMs: this.#ports.claimLookMs,
+        onEnd: (end) => this.#onEnd(controller, end),
+        onChange: (rows) => {
+          this.#hasState = true;
+          this.#onChange(rows);
+        },
+        aroundAdmin: (request, decide) => this.#aroundAdmin(request, decide),
+      },
+    );
+    this.#delays.onStart();
+    controller.start().then(
+      () => {
+        if (this.#controller === controller) this.#onStarted();
+      },
+      (error: unknown) => this.#onEnd(controller, { kind: "failed", error }),
+    );
+    return controller;
+  }
+
+  #onStarted(): void {
+    this.#problem = null;
+    this.#reports.stop();
+    this.#look();
+  }
+
+  #onEnd(controller: Controller, end: ControllerEnd): void {
+    if (this.#isStopped || this.#controller !== controller) return;
+    const problem = end.kind === "failed" ? problemOf(end.error) : null;
+    if (end.kind === "failed" && problem === null) {
+      this.#ports.logger.error("the controller ended; it is made anew", { error: reasonOf(end.error) });
+    }
+    if (problem !== null && this.#problem?.reason !== problem.reason) {
+      this.#ports.logger.error("nothing is decided any more", { reason: problem.reason });
+    }
+    this.#problem = problem;
+    void controller.stop();
+    this.#hasState = false;
+    this.#inspector.onChange(null);
+    this.#look();
+    this.#tell();
+    const againMs = this.#delays.nextMs();
+    this.#again?.cancel();
+    this.#again = this.#ports.clock.after(problem === null ? againMs : DAMAGED_AGAIN_MS, () => {
+      if (!this.#isStopped) this.#controller = this.#start(false);
+    });
+  }
+
+  #own(): void {
+    this.#ownerTimer?.cancel();
+    if (this.#options.isPaused === true) return;
+    const wanted = this.#options.metadataOwner;
+    void this.#ports.setOwner(wanted).then((isDone) => {
+      const isOver =
+        this.#isStopped || this.#options.isPaused === true || this.#options.metadataOwner?.uid !== wanted?.uid;
+      if (isDone || isOver) return;
+      this.#ownerTimer = this.#ports.clock.after(OWNER_AGAIN_MS, () => this.#own());
+    });
+  }
+
+  #withProblem<Standing extends ControllerStanding>(standing: Standing): Standing {
+    if (this.#problem === null) return standing;
+    const problem = { ...this.#problem, newestReported: this.#reports.newest };
+    return { ...standing, condition: "blocked", reason: problem.reason, problem };
+  }
+
+  async #aroundAdmin(request: AdminRequest, decide: () => Promise<AdminResponse>): Promise<AdminResponse> {
+    if (!this.#fits(() => this.#isSmallWith(rowsAddedBy(request, this.#controller.view())))) return MOVING;
+    const answer = decide();
+    this.#deciding.add(answer);
+    return answer.finally(() => this.#deciding.delete(answer));
+  }
+
+  /** Whether the cluster may go on in this thread. If not, it is moved to one of its own. */
+  #fits(isSmall: () => boolean): boolean {
+    if (this.#hosting.onOutgrown === null || (!this.#isOutgrown && isSmall())) return true;
+    this.#isOutgrown = true;
+    this.#hosting.onOutgrown();
+    return false;
+  }
+
+  #isSmallWith(moreRows: number): boolean {
+    const { brokers } = this.#controller.view().standing();
+    return !isLarge({ rows: this.#inspector.rowCount() + moreRows, brokers: brokers.length });
+  }
+
+  #onChange(rows: MetadataRows | null): void {
+    this.#inspector.onChange(rows);
+    this.#news.add(rows);
+    this.#look(this.#controller.allowsPlaintext);
+    this.#tell();
+  }
+
+  /** Tells the main thread of changed vitals at once. Reconcilers that have seen one condition hear of the next. */
+  #look(allowsPlaintext = this.#vitals.allowsPlaintext): Vitals {
+    const before = this.#vitals;
+    const condition = this.#problem === null ? this.#controller.condition : "blocked";
+    const isOpen = this.#hasState || condition === "blocked" || condition === "recovering";
+    if (condition === before.condition && isOpen === before.isOpen && allowsPlaintext === before.allowsPlaintext) {
+      return before;
+    }
+    this.#vitals = { condition, isOpen, allowsPlaintext };
+    this.#hosting.onVitals(this.#vitals);
+    if ((condition === "active") !== (before.condition === "active")) this.#news.add(null);
+    this.#tell();
+    return this.#vitals;
+  }
+
+  #tell(): void {
+    if (this.#telling !== null || this.#isStopped) return;
+    this.#telling = this.#ports.clock.after(TELL_MS, () => {
+      const news = this.#news.toNews(this.#controller.view());
+      this.#news = new GatheredNews();
+      this.#telling = null;
+      if (this.#vitals.condition === "active") this.#fits(() => this.#isSmallWith(0));
+      this.#hosting.onNews(news);
+    });
+  }
+}
+
+/** A store that a person has to see to; null for everything else. */
+function problemOf(error: unknown): MetadataProblem | null {
+  if (!isTidemarkError(error)) return null;
+  const kind = ({ STORE_LOST: "lost", STORE_CORRUPT: "rolledBack" } as const)[error.code as "STORE_LOST"] ?? null;
+  return kind === null ? null : { kind, reason: error.message, newestReported: null };
+}

@@ -1,0 +1,61 @@
+import { expect, test } from "@jest/globals";
+import { silent } from "#base/logging.ts";
+import { FakeClock } from "#base/testing/fake-clock.ts";
+import { MemoryWatch } from "./memory-watch.ts";
+
+const MIB = 2 ** 20;
+
+/** A process of 500 MiB with a small cluster and two large ones. */
+function watched() {
+  const clock = new FakeClock();
+  const used = { resident: 200, main: 20, large: 40, larger: 60 };
+  const events: string[] = [];
+  const heapOf = (name: keyof typeof used) => ({ usedBytes: used[name] * MIB, limitBytes: 100 * MIB });
+  const watch = new MemoryWatch({
+    clock,
+    logger: silent,
+    limitBytes: 500 * MIB,
+    residentBytes: () => used.resident * MIB,
+    mainHeap: () => heapOf("main"),
+    controllers: () =>
+      (["small", "large", "larger"] as const).map((name) => ({
+        heap: name === "small" ? null : heapOf(name),
+        giveUp: (kind) => events.push(`${name} ${kind}`),
+        tell: () => events.push(`${name} told`),
+      })),
+  });
+  watch.start();
+  return { clock, used, events, watch };
+}
+
+test.each([
+  ["resident", 450],
+  ["main", 90],
+  ["large", 90],
+] as const)("memory is short once %s stays high, and not for a peak", async (name, high) => {
+  const { clock, used, events, watch } = watched();
+  await clock.advance(1000);
+  used[name] = high;
+  await clock.advance(10_000);
+  expect([watch.isShort, events]).toEqual([false, []]);
+  await clock.advance(15_000);
+  expect([watch.isShort, watch.share, events]).toEqual([true, 0.9, ["small told", "large told", "larger told"]]);
+  used[name] = high / 2;
+  await clock.advance(1000);
+  expect(watch.isShort).toBe(false);
+});
+
+test("at the container's limit the largest controller ends, and no other while its memory is given back", async () => {
+  const { clock, used, events } = watched();
+  await clock.advance(1000);
+  used.resident = 505;
+  await clock.advance(2000);
+  expect(events).toEqual(["larger outOfMemory"]);
+});
+
+test("a new thread gets the heap that the others leave, and always enough to start", () => {
+  const { used, watch } = watched();
+  expect(watch.roomForThread() / MIB).toBe(500 - 112 - 20 - 40 - 60);
+  used.larger = 400;
+  expect(watch.roomForThread() / MIB).toBe(32);
+});

@@ -1,0 +1,88 @@
+import { type Clock, every, type Timer } from "#base/clock.ts";
+import type { Logger } from "#base/logging.ts";
+import { NO_NEWS } from "../ports/cluster-overview.ts";
+import type { Heap } from "./controller-run.ts";
+import type { SupervisedController } from "./supervised-controller.ts";
+
+const MIB = 2 ** 20;
+const LOOK_MS = 250;
+/** The least of so many looks counts: what is collected in between is not in use. */
+const LOOKS = 80;
+/** Memory is short from the first share on, until less than the second is in use. */
+const SHORT_SHARE = 0.8;
+const ENOUGH_SHARE = 0.75;
+/** Node's own code, young objects, buffers and sockets. The chart leaves as much beside the main thread's heap. */
+const BESIDE_HEAPS_BYTES = 112 * MIB;
+const THREAD_HEAP_BYTES_LEAST = 32 * MIB;
+const THREAD_HEAP_BYTES_MAX = 4096 * MIB;
+/** A thread that was ended needs a moment to give its memory back. */
+const RELEASE_MS = 3000;
+
+type Watched = Pick<SupervisedController, "heap" | "giveUp" | "tell">;
+
+export interface MemoryPorts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Of the container. */
+  readonly limitBytes: number;
+  /** What the kernel cannot take back. */
+  residentBytes(): number;
+  mainHeap(): Heap;
+  controllers(): readonly Watched[];
+}
+
+const usedBy = ({ heap }: Watched): number => heap?.usedBytes ?? 0;
+const shareOf = (heap: Heap | null): number => (heap === null ? 0 : heap.usedBytes / heap.limitBytes);
+
+/**
+ * Shares the container's memory out among threads, and says when it runs short. At the limit it ends the largest
+ * controller: the kernel would end all of them.
+ */
+export class MemoryWatch {
+  /** Of the container's limit, or of the fullest heap if that is more: the least of the last 20 seconds. */
+  share = 0;
+  isShort = false;
+  readonly #ports: MemoryPorts;
+  readonly #shares: number[] = [];
+  #endedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(ports: MemoryPorts) {
+    this.#ports = ports;
+  }
+
+  start(): Timer {
+    return every(this.#ports.clock, LOOK_MS, () => this.#look());
+  }
+
+  /** The heap limit of a thread that starts now: what the other heaps leave. */
+  roomForThread(): number {
+    const ports = this.#ports;
+    const usedBytes = ports.controllers().reduce((sum, one) => sum + usedBy(one), ports.mainHeap().usedBytes);
+    const leftBytes = ports.limitBytes - BESIDE_HEAPS_BYTES - usedBytes;
+    return Math.min(THREAD_HEAP_BYTES_MAX, Math.max(THREAD_HEAP_BYTES_LEAST, leftBytes));
+  }
+
+  #look(): void {
+    const ports = this.#ports;
+    const controllers = ports.controllers();
+    const ofProcess = ports.residentBytes() / ports.limitBytes;
+    if (ofProcess >= 1) this.#endLargest(controllers);
+    const now = Math.max(ofProcess, shareOf(ports.mainHeap()), ...controllers.map(({ heap }) => shareOf(heap)));
+    if (this.#shares.push(now) > LOOKS) this.#shares.shift();
+    this.share = Math.min(...this.#shares);
+    const isShort = this.share >= (this.isShort ? ENOUGH_SHARE : SHORT_SHARE);
+    if (isShort === this.isShort) return;
+    this.isShort = isShort;
+    const percent = Math.round(this.share * 100);
+    if (isShort) ports.logger.warn("memory is nearly used up; raise capacity in the chart's values", { percent });
+    for (const controller of controllers) controller.tell(NO_NEWS);
+  }
+
+  #endLargest(controllers: readonly Watched[]): void {
+    const nowMs = this.#ports.clock.monotonic();
+    const [largest] = controllers.filter(({ heap }) => heap !== null).sort((a, b) => usedBy(b) - usedBy(a));
+    if (largest === undefined || nowMs - this.#endedAtMs < RELEASE_MS) return;
+    this.#endedAtMs = nowMs;
+    largest.giveUp("outOfMemory", "the process is at its limit, and this is its largest controller");
+  }
+}

@@ -1,0 +1,76 @@
+import { totalmem } from "node:os";
+import v8 from "node:v8";
+import { httpNetwork } from "#adapters/http-network.ts";
+import { nodeClock as clock } from "#adapters/node-clock.ts";
+import { nodeRandom as random } from "#adapters/node-random.ts";
+import type { Logger } from "#base/logging.ts";
+import { ApiClient } from "../adapters/kubernetes/api-client.ts";
+import type { ApiAccess } from "../adapters/kubernetes/credentials.ts";
+import type { ClusterCredentials } from "../cluster-credentials.ts";
+import type { OperatorOptions } from "../options.ts";
+import type { Election } from "../ports/election.ts";
+import { ControllerHost, type HostPorts } from "./controller-host.ts";
+import type { Heap } from "./controller-run.ts";
+import { MemoryWatch } from "./memory-watch.ts";
+import { SharedRun } from "./shared-run.ts";
+import { storePorts } from "./store-ports.ts";
+import { THREAD_PROGRAM, ThreadRun } from "./thread-run.ts";
+
+/** Some 50 MiB of the resident memory are pages of Node's program. The kernel drops most of them before it kills. */
+const DROPPABLE_BYTES = 24 * 2 ** 20;
+/** Of all small clusters together. The Lease tells sooner of another operator, and every commit is fenced anyway. */
+const CLAIM_LOOKS_A_SECOND = 10;
+
+interface Parts {
+  readonly logger: Logger;
+  readonly access: ApiAccess;
+  readonly credentials: ClusterCredentials;
+  readonly election: Election;
+}
+
+/** Puts together what hosts controllers in a real process. */
+export function startHosting(
+  { podIp, httpPort, podName, podNamespace, memoryLimitBytes }: OperatorOptions,
+  { logger, access, credentials, election }: Parts,
+): { host: ControllerHost; memory: MemoryWatch } {
+  const pod = { podName, podNamespace };
+  // Each store bounds its own requests. Under one limit for all, writes that hang would hold up other clusters.
+  const client = new ApiClient(access, { socketsMax: Number.POSITIVE_INFINITY });
+  const memory: MemoryWatch = new MemoryWatch({
+    clock,
+    logger,
+    limitBytes: memoryLimitBytes ?? Math.min(totalmem(), process.constrainedMemory() || totalmem()),
+    residentBytes: () => process.memoryUsage.rss() - DROPPABLE_BYTES,
+    mainHeap,
+    controllers: () => host.clusters,
+  });
+  const ports: HostPorts = {
+    clock,
+    random,
+    logger,
+    networkOf: (cluster, { tokens, allowsPlaintext }) =>
+      httpNetwork(tokens, { tls: { certificates: credentials.of(cluster), allowsPlaintext } }),
+    runIn(thread, own, setup) {
+      if (thread === "own") {
+        const heapLimitBytes = memory.roomForThread();
+        return new ThreadRun({ ...own, clock, access }, { ...setup, pod, program: THREAD_PROGRAM, heapLimitBytes });
+      }
+      const stores = storePorts({ client, logger: own.logger }, { cluster: setup.cluster, pod });
+      const claimLookMs = (): number => (1000 * host.clusters.length) / CLAIM_LOOKS_A_SECOND;
+      return new SharedRun({ ...own, ...stores, clock, random, claimLookMs }, setup);
+    },
+  };
+  const host = new ControllerHost(ports, {
+    address: { host: podIp, port: httpPort },
+    holder: () => election.holder,
+    isMemoryShort: () => memory.isShort,
+    onStandstill: () => election.standAside(),
+  });
+  memory.start();
+  return { host, memory };
+}
+
+function mainHeap(): Heap {
+  const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = v8.getHeapStatistics();
+  return { usedBytes, limitBytes };
+}

@@ -1,0 +1,43 @@
+import { nodeClock } from "#adapters/node-clock.ts";
+import type { Logger } from "#base/logging.ts";
+import type { ApiClient } from "../adapters/kubernetes/api-client.ts";
+import { ApiShardObjects } from "../adapters/kubernetes/api-shard-objects.ts";
+import { olderOperator } from "../adapters/kubernetes/operator-pods.ts";
+import { ShardStore } from "../adapters/kubernetes/shard-store.ts";
+import type { StorePorts } from "./hosted-controller.ts";
+import type { ThreadData } from "./thread-calls.ts";
+
+type Client = Pick<ApiClient, "request">;
+
+/** One cluster's metadata in the API server. */
+export function storePorts(
+  { client, logger }: { client: Client; logger: Logger },
+  { cluster: { namespace, name: cluster }, pod }: Pick<ThreadData, "cluster" | "pod">,
+): StorePorts {
+  const objectsBy = (through: Client): ApiShardObjects => new ApiShardObjects(through, { namespace, cluster });
+  const whoIsOlder = () => olderOperator(client, pod);
+  return {
+    areAllOperatorsNew: async () => (await whoIsOlder()) === null,
+    storeOf: ({ owner, isRecovering, mayRead }) =>
+      new ShardStore(
+        { objects: objectsBy(rationed(client, mayRead)), clock: nodeClock, logger },
+        { cluster, labels: { "tidemark.dev/cluster": cluster }, owner, isRecovering, whoIsOlder },
+      ),
+    setOwner: (owner) => objectsBy(client).setOwner(owner),
+  };
+}
+
+/** Holds back pages of a list that may not be read, before the store unpacks them. */
+function rationed(client: Client, mayRead: (sizeBytes: number) => boolean): Client {
+  let listedBytes = 0;
+  return {
+    async request(request) {
+      const answer = await client.request(request);
+      if (answer.status !== 200 || !Object.hasOwn(answer.body ?? {}, "items")) return answer;
+      listedBytes = (/[?&]continue=[^&]/.test(request.path) ? listedBytes : 0) + (answer.sizeBytes ?? 0);
+      return mayRead(listedBytes)
+        ? answer
+        : { status: 0, body: null, message: "the metadata needs a thread of its own" };
+    },
+  };
+}

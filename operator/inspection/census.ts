@@ -1,0 +1,97 @@
+import type { BrokerId, TopicId } from "#base/ids.ts";
+import { misplacedReplica, shareNode } from "#contract/failure-domains.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { RegisteredBroker } from "../../controller/status.ts";
+import type { StopLimit } from "../ports/cluster-overview.ts";
+import { isUnderReplicated, isUnsettled, targetFactor } from "./partition-health.ts";
+
+type Step = 1 | -1;
+
+/** How often each key occurs. A key that does not occur is absent. */
+class Counts<Key> extends Map<Key, number> {
+  step(key: Key, step: Step): void {
+    const count = (this.get(key) ?? 0) + step;
+    if (count === 0) this.delete(key);
+    else this.set(key, count);
+  }
+}
+
+/** All that a census depends on of the brokers. Clusters that do not ask for their nodes have none. */
+const locationsOf = (brokers: readonly RegisteredBroker[]): string =>
+  brokers.every(({ node }) => node === undefined)
+    ? ""
+    : JSON.stringify(brokers.map(({ id, rack, node, isDraining }) => [id, rack, node, isDraining]));
+
+/**
+ * Sums over all partitions of a cluster. A changed row is counted out and its successor in, so the work follows what
+ * was committed. The rows are the controller's own, not copies.
+ */
+export class Census {
+  partitionCount = 0;
+  readonly leads = new Counts<BrokerId>();
+  readonly assigned = new Counts<BrokerId>();
+  readonly unconfirmed = new Counts<BrokerId>();
+  readonly factors = new Counts<number>();
+  readonly unsettled = new Set<PartitionRow>();
+  readonly misplaced = new Set<PartitionRow>();
+  readonly crowded = new Set<PartitionRow>();
+  /** By their JSON. */
+  readonly #stopLimits = new Counts<string>();
+  readonly #counted = new Map<TopicId, readonly PartitionRow[]>();
+  readonly #brokers: ReadonlyMap<BrokerId, RegisteredBroker>;
+  readonly #staying: readonly RegisteredBroker[];
+  readonly #locations: string;
+
+  constructor(brokers: readonly RegisteredBroker[]) {
+    this.#brokers = new Map(brokers.map((broker) => [broker.id, broker]));
+    this.#staying = brokers.filter(({ isDraining }) => !isDraining);
+    this.#locations = locationsOf(brokers);
+  }
+
+  /** False when a broker has moved to another node: then everything has to be counted anew. */
+  holdsFor(brokers: readonly RegisteredBroker[]): boolean {
+    return this.#locations === locationsOf(brokers);
+  }
+
+  stopLimits(): StopLimit[] {
+    return [...this.#stopLimits.keys()].sort().map((text) => JSON.parse(text) as StopLimit);
+  }
+
+  /** @param rows  all that the topic has now; none when it was deleted. */
+  count(topicId: TopicId, rows: readonly PartitionRow[]): void {
+    const before = this.#counted.get(topicId) ?? [];
+    for (const [index, row] of before.entries()) if (rows[index] !== row) this.#step(row, -1);
+    for (const [index, row] of rows.entries()) if (before[index] !== row) this.#step(row, 1);
+    if (rows.length === 0) this.#counted.delete(topicId);
+    else this.#counted.set(topicId, rows);
+  }
+
+  #step(row: PartitionRow, step: Step): void {
+    this.partitionCount += step;
+    this.leads.step(row.leader, step);
+    for (const broker of row.replicas) this.assigned.step(broker, step);
+    for (const broker of row.removed) this.unconfirmed.step(broker, step);
+    this.factors.step(targetFactor(row), step);
+    if (isUnsettled(row)) mark(this.unsettled, row, step);
+    if (this.#locations !== "") this.#stepNodes(row, step);
+  }
+
+  #stepNodes(row: PartitionRow, step: Step): void {
+    const hosts = row.replicas.map((id) => this.#brokers.get(id)).filter((host) => host !== undefined);
+    // A new replica counts once its reassignment is complete.
+    const holders = hosts.filter(({ id }) => !row.adding.includes(id));
+    if (misplacedReplica(holders, this.#staying) !== null) mark(this.misplaced, row, step);
+    if (shareNode(holders)) mark(this.crowded, row, step);
+    const spare = isUnderReplicated(row) ? 0 : Math.max(0, row.isr.length - row.minIsr);
+    if (spare > 0 && !shareNode(hosts)) return;
+    for (const mates of Map.groupBy(hosts, ({ node, id }) => node ?? id).values()) {
+      const limit: StopLimit = { brokers: mates.map(({ id }) => id).sort((a, b) => a - b), spare };
+      if (mates.length > spare) this.#stopLimits.step(JSON.stringify(limit), step);
+    }
+  }
+}
+
+function mark(rows: Set<PartitionRow>, row: PartitionRow, step: Step): void {
+  if (step === 1) rows.add(row);
+  else rows.delete(row);
+}

@@ -1,0 +1,33 @@
+import type { TopicId } from "#base/ids.ts";
+import type { MetadataRows } from "#contract/rows.ts";
+import type { ControllerView } from "../../controller/view.ts";
+import type { ClusterNews } from "../ports/cluster-overview.ts";
+
+/** What several commits have touched, so that reconcilers look at that and at nothing else. */
+export class GatheredNews {
+  #isEverything = false;
+  #hasBrokers = false;
+  #hasAccess = false;
+  readonly #topics = new Set<string>();
+  readonly #partitionsOf = new Set<TopicId>();
+
+  /** @param rows  of one commit; null: anything may have changed. */
+  add(rows: MetadataRows | null): void {
+    this.#isEverything ||= rows === null;
+    if (rows === null) return;
+    this.#hasBrokers ||= rows.brokers.length > 0 || rows.removedBrokers !== undefined;
+    this.#hasAccess ||= rows.security !== undefined || rows.quotas !== undefined;
+    for (const { name } of [...rows.topics, ...rows.deletions]) this.#topics.add(name);
+    for (const { topicId } of rows.partitions) this.#partitionsOf.add(topicId);
+  }
+
+  toNews(view: ControllerView): ClusterNews {
+    return {
+      isEverything: this.#isEverything,
+      topics: [...this.#topics],
+      partitionsOf: [...this.#partitionsOf].flatMap((topicId) => view.topic(topicId)?.name ?? []),
+      hasBrokers: this.#hasBrokers,
+      hasAccess: this.#hasAccess,
+    };
+  }
+}

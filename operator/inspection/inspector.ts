@@ -1,0 +1,111 @@
+import type { TopicId } from "#base/ids.ts";
+import type { AclRow } from "#contract/acls.ts";
+import { type HeldUser, quotasOf } from "#contract/managed-user.ts";
+import type { MetadataRows, TopicRow } from "#contract/rows.ts";
+import { principalOf } from "#contract/users.ts";
+import type { ControllerCondition } from "../../controller/status.ts";
+import { type ControllerView, emptyView } from "../../controller/view.ts";
+import type { BrokerSpread, ClusterOverview, ClusterQuestions, TopicOverview } from "../ports/cluster-overview.ts";
+import { Census } from "./census.ts";
+import { overviewOf, topicHealthOf } from "./overview.ts";
+
+/** Answers the reconcilers' questions about one cluster. It runs in the controller's thread, and only when asked. */
+export class Inspector implements ClusterQuestions {
+  readonly #view: () => ControllerView;
+  #census: Census | null = null;
+  /** Topics whose partitions have changed since the census counted them. */
+  readonly #uncounted = new Set<TopicId>();
+  #spread: BrokerSpread | null = null;
+  #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
+
+  constructor(view: () => ControllerView) {
+    this.#view = view;
+  }
+
+  /** @param rows  of one commit; null: the whole state may be another one. */
+  onChange(rows: MetadataRows | null): void {
+    this.#spread = null;
+    if (rows === null || rows.security !== undefined) this.#aclsByPrincipal = null;
+    if (rows === null) this.#census = null;
+    if (rows === null || this.#census === null) return;
+    for (const some of [rows.partitions, rows.topics, rows.deletions]) {
+      for (const { topicId } of some) this.#uncounted.add(topicId);
+    }
+  }
+
+  answer<Name extends keyof ClusterQuestions>(
+    question: Name,
+    about: Parameters<ClusterQuestions[Name]>,
+  ): ReturnType<ClusterQuestions[Name]> {
+    return Reflect.apply(this[question], this, about);
+  }
+
+  overview(): ClusterOverview {
+    const view = this.#view();
+    return overviewOf(view, this.#counted(view));
+  }
+
+  /** Partitions, users and ACLs: what the memory and the work of a controller grow with. */
+  rowCount(): number {
+    const view = this.#view();
+    return this.#counted(view).partitionCount + view.security.users.size + view.security.acls.size;
+  }
+
+  topic(name: string): TopicOverview {
+    const view = this.#view();
+    const row = view.topicNamed(name);
+    this.#spread ??= spreadOf(view);
+    const partitions = topicHealthOf(row === null ? [] : view.partitionsOf(row.topicId), view);
+    return { row, partitions, brokers: this.#spread };
+  }
+
+  topicRows(names: readonly string[]): readonly TopicRow[] {
+    const view = this.#view();
+    return names.flatMap((name) => view.topicNamed(name) ?? []);
+  }
+
+  ownedTopics(): readonly string[] {
+    return [...this.#view().topics()].filter(({ owner }) => owner !== undefined).map(({ name }) => name);
+  }
+
+  user(name: string): HeldUser {
+    const { security, quotas } = this.#view();
+    this.#aclsByPrincipal ??= Map.groupBy(security.acls.values(), ({ principal }) => principal);
+    const acls = this.#aclsByPrincipal.get(principalOf(name)) ?? [];
+    return { row: security.users.get(name), acls, quotas: quotasOf(quotas, name) };
+  }
+
+  ownedUsers(): ReturnType<ClusterQuestions["ownedUsers"]> {
+    const { users } = this.#view().security;
+    return [...users.values()].flatMap(({ name, owner }) => (owner === undefined ? [] : [{ name, owner }]));
+  }
+
+  #counted(view: ControllerView): Census {
+    const { brokers } = view.standing();
+    if (this.#census === null || !this.#census.holdsFor(brokers)) {
+      this.#census = new Census(brokers);
+      for (const { topicId } of view.topics()) this.#uncounted.add(topicId);
+    }
+    for (const topicId of this.#uncounted) {
+      // Rows count only once their topic is committed.
+      this.#census.count(topicId, view.topic(topicId) === null ? [] : view.partitionsOf(topicId));
+    }
+    this.#uncounted.clear();
+    return this.#census;
+  }
+}
+
+/** Of a cluster that has no controller now. */
+export const blankOverview = (condition: ControllerCondition): ClusterOverview =>
+  overviewOf(emptyView(condition), new Census([]));
+
+function spreadOf(view: ControllerView): BrokerSpread {
+  const { brokers } = view.standing();
+  const alive = brokers.filter(({ isFenced }) => !isFenced);
+  return {
+    count: brokers.length,
+    nodeCount: new Set(brokers.map(({ node }) => node)).size,
+    areRacksKnown: alive.every(({ rack }) => rack !== null),
+    areNodesKnown: alive.every(({ node }) => node !== undefined),
+  };
+}

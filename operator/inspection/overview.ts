@@ -1,0 +1,92 @@
+import type { BrokerId } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { RegisteredBroker } from "../../controller/status.ts";
+import type { ControllerView } from "../../controller/view.ts";
+import {
+  type BrokerOverview,
+  type ClusterOverview,
+  NO_TALLY,
+  type PartitionHealth,
+  type Tally,
+} from "../ports/cluster-overview.ts";
+import type { Census } from "./census.ts";
+import {
+  brokersIn,
+  dependsOn,
+  isBrittle,
+  isMissing,
+  isUnderReplicated,
+  isUnsettled,
+  targetFactor,
+  troublesOf,
+} from "./partition-health.ts";
+
+/** Partitions that one message names; the rest is counted. */
+const NAMES_MAX = 5;
+const NUMBERS_MAX = 10;
+
+/** Costs by the brokers, and by the partitions that something is wrong with. */
+export function overviewOf(view: ControllerView, census: Census): ClusterOverview {
+  const standing = view.standing();
+  const unsettled = [...census.unsettled];
+  const tally = (rows: Iterable<PartitionRow>): Tally => tallyOf(rows, view);
+  const hosted = new Map<BrokerId, PartitionRow[]>(standing.brokers.map(({ id }) => [id, []]));
+  for (const row of unsettled) for (const broker of row.replicas) hosted.get(broker)?.push(row);
+  const brokerOf = (broker: RegisteredBroker): BrokerOverview => {
+    const { id } = broker;
+    const rows = hosted.get(id) ?? [];
+    const isLastCopy = ({ isr, elr }: PartitionRow): boolean =>
+      isr.every((member) => member === id) && elr.every((member) => member === id);
+    return {
+      ...broker,
+      leads: census.leads.get(id) ?? 0,
+      assigned: census.assigned.get(id) ?? 0,
+      unconfirmed: census.unconfirmed.get(id) ?? 0,
+      underReplicated: tally(rows.filter(isUnderReplicated)),
+      behind: tally(rows.filter((row) => isMissing(row, id))),
+      dependent: tally(rows.filter((row) => dependsOn(row, id))),
+      lastCopies: broker.isFenced ? tally(rows.filter(isLastCopy)) : NO_TALLY,
+    };
+  };
+  return {
+    ...standing,
+    brokers: standing.brokers.map(brokerOf),
+    topicCount: view.topicCount,
+    deletionCount: view.deletionCount,
+    partitions: {
+      count: census.partitionCount,
+      factors: [...census.factors.keys()].sort((a, b) => a - b),
+      ...troublesOf(unsettled, { view, tally }),
+    },
+    partitionsOutOfSync: unsettled.filter(({ isr, replicas }) => isr.length < replicas.length).length,
+    urgentlyMissed: brokersIn(unsettled.filter(isBrittle), (row) => row.replicas.filter((id) => isMissing(row, id))),
+    stopLimits: census.stopLimits(),
+    misplaced: tally(census.misplaced),
+    crowded: tally(census.crowded),
+  };
+}
+
+export function topicHealthOf(rows: readonly PartitionRow[], view: ControllerView): PartitionHealth {
+  const tally = (some: readonly PartitionRow[]): Tally => ({
+    count: some.length,
+    names: some.slice(0, NUMBERS_MAX).map(({ partition }) => String(partition)),
+  });
+  const factors = [...new Set(rows.map(targetFactor))];
+  return { count: rows.length, factors, ...troublesOf(rows.filter(isUnsettled), { view, tally }) };
+}
+
+/** Names the first in alphabetical order, so that a message does not change with the order of commits. */
+function tallyOf(rows: Iterable<PartitionRow>, view: ControllerView): Tally {
+  const first: { topic: string; partition: number }[] = [];
+  let count = 0;
+  for (const { topicId, partition } of rows) {
+    count++;
+    const topic = view.topic(topicId)?.name ?? topicId;
+    const place =
+      first.findLastIndex((one) => (one.topic === topic ? one.partition < partition : one.topic < topic)) + 1;
+    if (place === NAMES_MAX) continue;
+    first.splice(place, 0, { topic, partition });
+    first.length = Math.min(first.length, NAMES_MAX);
+  }
+  return count === 0 ? NO_TALLY : { count, names: first.map(({ topic, partition }) => `${topic}-${partition}`) };
+}

@@ -1,0 +1,68 @@
+import type { BrokerId } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { ControllerView } from "../../controller/view.ts";
+import type { PartitionHealth, Tally } from "../ports/cluster-overview.ts";
+
+/** The replica is to stay and is no newcomer, and yet it is not in sync. */
+export const isMissing = (row: PartitionRow, replica: BrokerId): boolean =>
+  !row.isr.includes(replica) && !row.adding.includes(replica) && !row.removing.includes(replica);
+
+/** How many replicas a partition is to have. */
+export const targetFactor = (row: PartitionRow): number => row.replicas.length - row.removing.length;
+
+export const isUnderReplicated = (row: PartitionRow): boolean => row.replicas.some((one) => isMissing(row, one));
+const isOffline = (row: PartitionRow): boolean => row.leader < 0;
+const isUnderMinIsr = (row: PartitionRow): boolean => row.isr.length < row.minIsr;
+const isReassigning = (row: PartitionRow): boolean => row.adding.length > 0 || row.removing.length > 0;
+
+/** Only these partitions show in any tally of `PartitionHealth`. */
+export const isUnsettled = (row: PartitionRow): boolean =>
+  isOffline(row) || row.isr.length < row.replicas.length || isUnderMinIsr(row) || isReassigning(row);
+
+/**
+ * Whether a partition could not lose one more broker that it has in sync: it is below what it needs already, or would
+ * be then though it has replicas enough. One that can never afford a loss (a single replica) bars nothing while it is
+ * whole: waiting would not help it.
+ */
+export const isBrittle = (row: PartitionRow): boolean =>
+  isOffline(row) || (row.isr.length <= row.minIsr && isUnderReplicated(row));
+
+/** With no more replicas than it needs, a partition never affords a loss: whole is the best that it will be. */
+export const dependsOn = (row: PartitionRow, broker: BrokerId): boolean =>
+  row.isr.length <= row.minIsr &&
+  row.isr.includes(broker) &&
+  (targetFactor(row) > row.minIsr || isUnderReplicated(row));
+
+/** The brokers that `pick` names for any of the rows, in ascending order. */
+export function brokersIn(
+  rows: readonly PartitionRow[],
+  pick: (row: PartitionRow) => readonly BrokerId[],
+): readonly BrokerId[] {
+  const brokers = new Set<BrokerId>();
+  for (const row of rows) for (const broker of pick(row)) brokers.add(broker);
+  return [...brokers].sort((a, b) => a - b);
+}
+
+/** @param rows  at least the unsettled ones among the partitions in question. */
+export function troublesOf(
+  rows: readonly PartitionRow[],
+  { view, tally }: { view: ControllerView; tally: (rows: readonly PartitionRow[]) => Tally },
+): Omit<PartitionHealth, "count" | "factors"> {
+  const offline = rows.filter(isOffline);
+  const reassigning = rows.filter(isReassigning);
+  return {
+    offline: tally(offline),
+    waitingFor: brokersIn(offline, (row) => view.waitsFor(row)),
+    underReplicated: tally(rows.filter(isUnderReplicated)),
+    notWhole: tally(rows.filter((row) => isOffline(row) || isUnderReplicated(row))),
+    underMinIsr: tally(rows.filter(isUnderMinIsr)),
+    reassigning: reassigning.length,
+    bytesLeft: reassigning.length === 0 ? null : bytesLeftOf(reassigning, view),
+  };
+}
+
+function bytesLeftOf(rows: readonly PartitionRow[], view: ControllerView): number | null {
+  const topics = new Set(rows.map(({ topicId }) => topicId));
+  const told = view.reassignments().flatMap((one) => (topics.has(one.topicId) ? (one.missingBytes ?? []) : []));
+  return told.length === 0 ? null : told.reduce((sum, bytes) => sum + bytes, 0);
+}

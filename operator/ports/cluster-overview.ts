@@ -1,0 +1,132 @@
+import type { BrokerId } from "#base/ids.ts";
+import type { HeldUser } from "#contract/managed-user.ts";
+import type { ResourceOwner } from "#contract/resource-owner.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { BrokerStatus, ControllerStanding } from "../../controller/status.ts";
+
+/** Some partitions: how many, and the first few for a message. */
+export interface Tally {
+  readonly count: number;
+  /** In a cluster orders-3, in a topic 3. */
+  readonly names: readonly string[];
+}
+
+/** What is wrong with the partitions of a cluster or of a topic, or under way. */
+export interface PartitionHealth {
+  readonly count: number;
+  readonly offline: Tally;
+  /** Brokers that offline partitions wait for. */
+  readonly waitingFor: readonly BrokerId[];
+  /** A replica that is to stay, and is no newcomer, is not in sync. */
+  readonly underReplicated: Tally;
+  /** Offline or under-replicated. */
+  readonly notWhole: Tally;
+  readonly underMinIsr: Tally;
+  readonly reassigning: number;
+  /** What copies under way still lack; null when no leader has told yet. */
+  readonly bytesLeft: number | null;
+  /** The replication factors that partitions are to have, each once. */
+  readonly factors: readonly number[];
+}
+
+export interface BrokerOverview extends BrokerStatus {
+  /** Under-replicated partitions that it hosts. */
+  readonly underReplicated: Tally;
+  /** Partitions that it has yet to catch up with. */
+  readonly behind: Tally;
+  /** Partitions that would fall below their min ISR without it, and for which waiting would help. */
+  readonly dependent: Tally;
+  /** Partitions of which no other broker is known to have every record. Only of a fenced broker. */
+  readonly lastCopies: Tally;
+}
+
+/** Of these brokers, which share a node, only `spare` may stop together: some partition needs the others. */
+export interface StopLimit {
+  readonly brokers: readonly number[];
+  readonly spare: number;
+}
+
+/** A cluster as its reconciler sees it. The size depends on the brokers, not on topics or partitions. */
+export interface ClusterOverview extends Omit<ControllerStanding, "brokers"> {
+  readonly brokers: readonly BrokerOverview[];
+  readonly topicCount: number;
+  readonly deletionCount: number;
+  readonly partitions: PartitionHealth;
+  /** Partitions with any replica outside the ISR, also one that is being added or removed. */
+  readonly partitionsOutOfSync: number;
+  /** Brokers that are missing in partitions which cannot lose another one. */
+  readonly urgentlyMissed: readonly BrokerId[];
+  readonly stopLimits: readonly StopLimit[];
+  /** Partitions that could be on more nodes or racks. */
+  readonly misplaced: Tally;
+  /** Partitions with two replicas on one node. */
+  readonly crowded: Tally;
+}
+
+/** One name of a topic, and what a new topic needs to know of the brokers. */
+export interface TopicOverview {
+  /** Null: there is no such topic. */
+  readonly row: TopicRow | null;
+  readonly partitions: PartitionHealth;
+  readonly brokers: BrokerSpread;
+}
+
+export interface BrokerSpread {
+  readonly count: number;
+  readonly nodeCount: number;
+  /** Of every broker with a session. */
+  readonly areRacksKnown: boolean;
+  readonly areNodesKnown: boolean;
+}
+
+/** What a controller that decides can be asked. Arguments and answers may pass between threads. */
+export interface ClusterQuestions {
+  topic(name: string): TopicOverview;
+  /** Those of them that exist. */
+  topicRows(names: readonly string[]): readonly TopicRow[];
+  /** Names of the topics that a Topic resource manages. */
+  ownedTopics(): readonly string[];
+  user(name: string): HeldUser;
+  ownedUsers(): readonly { readonly name: string; readonly owner: ResourceOwner }[];
+}
+
+/** What has changed in a cluster since its reconcilers were last told. */
+export interface ClusterNews {
+  /** The controller has begun or ceased to decide: anything may differ. */
+  readonly isEverything: boolean;
+  /** Topics that were made, changed or deleted. */
+  readonly topics: readonly string[];
+  /** Topics with a changed partition. */
+  readonly partitionsOf: readonly string[];
+  readonly hasBrokers: boolean;
+  /** Users, their rights or their quotas. */
+  readonly hasAccess: boolean;
+}
+
+export const NO_NEWS: ClusterNews = {
+  isEverything: false,
+  topics: [],
+  partitionsOf: [],
+  hasBrokers: false,
+  hasAccess: false,
+};
+
+export const NO_TALLY: Tally = { count: 0, names: [] };
+
+export const NO_PARTITIONS: PartitionHealth = {
+  count: 0,
+  offline: NO_TALLY,
+  waitingFor: [],
+  underReplicated: NO_TALLY,
+  notWhole: NO_TALLY,
+  underMinIsr: NO_TALLY,
+  reassigning: 0,
+  bytesLeft: null,
+  factors: [],
+};
+
+/** orders-0, orders-1 and 7 more. */
+export function nameThem({ count, names }: Tally): string {
+  const others = count - names.length;
+  return others === 0 ? names.join(", ") : `${names.join(", ")} and ${others} more`;
+}

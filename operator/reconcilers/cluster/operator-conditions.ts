@@ -1,0 +1,51 @@
+import type { Breakdown } from "../../ports/cluster-control.ts";
+import { type Finding, found } from "../conditions.ts";
+
+/** What one operator serves, in the terms of the chart's value `capacity`. */
+export interface Capacity {
+  readonly clusters: number;
+  readonly partitions: number;
+  readonly topics: number;
+}
+
+/** How the operator's process fares with a Cluster. */
+export interface HostObserved {
+  readonly breakdown: Breakdown | null;
+  /** What the operator serves, while its memory is not enough for that; else null. */
+  readonly shortOf: Capacity | null;
+}
+
+/** Rounded up to two digits, so that the conditions of all Clusters are not written anew for each new topic. */
+function roughly(count: number): number {
+  const unit = 10 ** Math.max(0, String(count).length - 2);
+  return Math.ceil(count / unit) * unit;
+}
+
+function advice({ clusters, partitions, topics }: Capacity): string {
+  const values = `clusters: ${roughly(clusters)}, partitions: ${roughly(partitions)}, topics: ${roughly(topics)}`;
+  return `In the chart's values set capacity above what is served now (${values}), or raise resources.limits.memory.`;
+}
+
+export function operatorMemoryOf({ breakdown, shortOf }: HostObserved): Finding {
+  if (shortOf === null) return found("True", "Sufficient", "The operator has memory enough.");
+  if (breakdown?.kind === "outOfMemory") {
+    return found("False", "ControllerOutOfMemory", `The cluster's controller ran out of memory. ${advice(shortOf)}`);
+  }
+  return found("False", "MemoryNearLimit", `The operator's memory is nearly used up. ${advice(shortOf)}`);
+}
+
+/** `Ready` of a Cluster whose controller is starting. */
+export function startingOf(host: HostObserved): Finding {
+  const { kind } = host.breakdown ?? {};
+  if (kind === undefined) return found("Unknown", "Starting", "The cluster's controller is starting.");
+  const meanwhile = "Until the next one has started brokers serve, but nothing fails over.";
+  if (kind === "outOfMemory") {
+    return found("Unknown", "ControllerOutOfMemory", `${operatorMemoryOf(host).message} ${meanwhile}`);
+  }
+  const what = kind === "bug" ? "has failed" : "stood still";
+  return found(
+    "Unknown",
+    "ControllerRestarting",
+    `The cluster's controller ${what}; see the operator's log. ${meanwhile}`,
+  );
+}

@@ -1,0 +1,55 @@
+import { type BrokerSpread, type ClusterOverview, nameThem } from "../../ports/cluster-overview.ts";
+import type { ClusterSpec } from "../../resources/cluster.ts";
+import { type Finding, found } from "../conditions.ts";
+import type { BrokerPod } from "./pods.ts";
+
+export interface SpreadPlan {
+  /** The controller is to move replicas apart. */
+  readonly isRebalanceDue: boolean;
+  /** Whether a lost node takes at most one replica of each partition. */
+  readonly finding: Finding;
+}
+
+/** Nodes that a topic of the usual replication factor needs. */
+const NODES_FOR_TOPICS = 3;
+
+const atRest = (finding: Finding): SpreadPlan => ({ isRebalanceDue: false, finding });
+
+/** Finds replicas that a rescheduled pod has brought together. `status` is null while no controller decides. */
+export function planSpread(spec: ClusterSpec, status: ClusterOverview | null): SpreadPlan {
+  if (spec.brokersPerNode === undefined) {
+    return atRest(found("Unknown", "NotChecked", "The Cluster has no spec.brokersPerNode."));
+  }
+  if (status === null) return atRest(found("Unknown", "NotDeciding", "The controller does not decide now."));
+  if (status.brokers.some(({ node, isFenced }) => node === undefined && !isFenced)) {
+    return atRest(found("Unknown", "NodesPending", "The nodes of brokers are being looked up."));
+  }
+  const { misplaced, crowded } = status;
+  if (misplaced.count > 0) {
+    const message = `Replicas that share a node or a rack are being moved apart: ${nameThem(misplaced)}.`;
+    return { isRebalanceDue: true, finding: found("False", "MovingApart", message) };
+  }
+  if (crowded.count === 0) return atRest(found("True", "Spread", "No node has two replicas of a partition."));
+  const next = "Raise spec.replicas, or lower spec.brokersPerNode.";
+  return atRest(
+    found("False", "TooFewNodes", `These have more replicas than there are nodes: ${nameThem(crowded)}. ${next}`),
+  );
+}
+
+/**
+ * How many pods there may be now. The brokers of the next node are made once those before them are scheduled. So a node
+ * has consecutive brokers, and becomes free when the StatefulSet gives up its highest ones.
+ */
+export function schedulableBrokers({ brokersPerNode = 1 }: ClusterSpec, pods: readonly BrokerPod[]): number {
+  if (brokersPerNode === 1) return Number.POSITIVE_INFINITY;
+  const scheduled = pods.filter(({ node }) => node !== "");
+  const groups = Map.groupBy(scheduled, ({ broker }) => Math.floor(broker / brokersPerNode));
+  const ends = [...groups].map(([index, { length }]) => (length === brokersPerNode ? (index + 1) * length : 0));
+  return Math.max(0, ...ends) + brokersPerNode;
+}
+
+/** Whether a new topic should wait: the first brokers of a new cluster are all on one node. */
+export function awaitsNodes({ replicas, brokersPerNode }: ClusterSpec, brokers: BrokerSpread): boolean {
+  if (brokersPerNode === undefined) return false;
+  return !brokers.areNodesKnown || (brokers.count < replicas && brokers.nodeCount < NODES_FOR_TOPICS);
+}

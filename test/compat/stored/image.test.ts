@@ -1,0 +1,13 @@
+import { expect, test } from "@jest/globals";
+import { NodeDisk } from "#adapters/node-disk.ts";
+import { MetadataFile } from "../../../broker/control/metadata-file.ts";
+import { MetadataImage } from "../../../broker/control/metadata-image.ts";
+import { storedUpdates } from "./image.ts";
+
+test("a broker's metadata.journal is read whole", async () => {
+  const told = new MetadataImage();
+  for (const update of storedUpdates()) told.apply(update);
+  const file = new MetadataFile(new NodeDisk(import.meta.dirname), new MetadataImage());
+  expect((await file.load())?.partitions).toHaveLength(501);
+  expect(file.newest.asUpdate()).toEqual(told.asUpdate());
+});

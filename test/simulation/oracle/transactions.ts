@@ -1,0 +1,147 @@
+import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
+import type { PositionObserver } from "../clients/assigned-copier.ts";
+import type { CommittedReading } from "../clients/consumer.ts";
+import type { CopyObserver, Move } from "../clients/copier.ts";
+import type { Ack } from "../clients/producer.ts";
+import type { TransactionRequest } from "../clients/transaction-reactions.ts";
+import type { IdHolder, TransactionalObserver } from "../clients/transactional-producer.ts";
+import { CopiedTransactions } from "./copied-transactions.ts";
+import type { Facts, PartitionFacts } from "./facts.ts";
+import { committedReads } from "./invariant-6-committed-reads.ts";
+import { AllOrNone } from "./invariant-11-all-or-none.ts";
+import { stableOffsetAsSeen } from "./invariant-12-stable-offset.ts";
+import { checkNoOrphans, transactionsLeftOpen } from "./invariant-13-no-orphans.ts";
+import { CommittedOffsets } from "./invariant-14-committed-offsets.ts";
+import { EpochsWithCause } from "./invariant-15-epochs-with-cause.ts";
+
+/** What no copier may ever hear: its requests are right, and of versions that know no member epochs. */
+const neverTold: ReadonlySet<number> = new Set([
+  kafkaErrors.UNKNOWN_SERVER_ERROR,
+  kafkaErrors.UNSUPPORTED_VERSION,
+  kafkaErrors.INVALID_REQUEST,
+  kafkaErrors.STALE_MEMBER_EPOCH,
+  kafkaErrors.INVALID_TRANSACTION_TIMEOUT,
+]);
+
+export interface TransactionOracleParts {
+  acked(ack: Ack): void;
+  said(text: () => string): void;
+  misbehaved(what: string): void;
+}
+
+/** Hears what copiers and readers of their outputs are told, and holds it against the invariants of transactions. */
+export class TransactionOracle implements TransactionalObserver, CopyObserver, PositionObserver {
+  readonly #facts: Facts;
+  readonly #parts: TransactionOracleParts;
+  readonly #transactions: CopiedTransactions;
+  readonly #six: ReturnType<typeof committedReads>;
+  readonly #eleven: AllOrNone;
+  readonly #twelve: ReturnType<typeof stableOffsetAsSeen>;
+  readonly #fourteen: CommittedOffsets;
+  readonly #fifteen: EpochsWithCause;
+
+  constructor(facts: Facts, parts: TransactionOracleParts) {
+    this.#facts = facts;
+    this.#parts = parts;
+    const transactions = new CopiedTransactions(facts);
+    this.#transactions = transactions;
+    this.#six = committedReads(transactions);
+    this.#eleven = new AllOrNone(facts, transactions);
+    this.#twelve = stableOffsetAsSeen(facts);
+    this.#fourteen = new CommittedOffsets(facts, transactions);
+    this.#fifteen = new EpochsWithCause(facts, transactions);
+  }
+
+  /** A coordinator that has lost its log gives epochs again: then a new batch may be taken for one of before. */
+  acked(ack: Ack): void {
+    if (!this.#transactions.isExcused) this.#parts.acked(ack);
+  }
+
+  said(text: () => string): void {
+    this.#parts.said(text);
+  }
+
+  refused(transactionalId: string, request: TransactionRequest, errorCode: number): void {
+    const { counters } = this.#facts;
+    if (errorCode === kafkaErrors.PRODUCER_FENCED || errorCode === kafkaErrors.INVALID_PRODUCER_EPOCH) {
+      counters.fencedRequests++;
+    }
+    if (errorCode === kafkaErrors.INVALID_PRODUCER_ID_MAPPING) this.#fifteen.toldUnknown(transactionalId, request);
+    if (!neverTold.has(errorCode) || this.#transactions.isExcused) return;
+    this.#parts.misbehaved(`${transactionalId}: ${request} was answered ${kafkaErrorName(errorCode)}`);
+  }
+
+  usedEpochs(client: IdHolder, count: number): void {
+    this.#fifteen.usedEpochs(client, count);
+  }
+
+  toldEpoch(client: IdHolder, session: { producerId: number; epoch: number }): void {
+    this.#fifteen.toldEpoch(client, session);
+  }
+
+  committing(transaction: string, moves: readonly Move[]): void {
+    this.#transactions.ask(transaction);
+    this.#eleven.committing(transaction, moves);
+  }
+
+  ended(transaction: string, isCommitted: boolean): void {
+    const text = `its coordinator says that it was ${isCommitted ? "committed" : "aborted"}`;
+    this.#transactions.settle(transaction, { isCommitted, witness: "coordinator", text });
+  }
+
+  positioning(group: string, partition: number): (offset: number) => void {
+    return this.#eleven.positioning(group, partition);
+  }
+
+  /** No broker tells a position in partition 0 that the group had passed when it was asked. */
+  watching({ group, topic }: { group: string; topic: string }): (offset: number) => void {
+    const passed = this.consumedTo(group, 0);
+    return (offset) => {
+      if (Math.max(0, offset) >= passed) return;
+      // A group goes back when its input has lost records.
+      const input = [...this.#facts.topics.values()].find(({ name }) => name === topic);
+      if (input === undefined || !this.isTrusted(this.#facts.partition(input.topicId, 0))) return;
+      this.#facts.fail(9, `group ${group} is told to go on at ${offset}, after ${passed} was committed`);
+    };
+  }
+
+  consumedTo(group: string, partition: number): number {
+    return this.#eleven.consumedTo(group, partition);
+  }
+
+  marking(group: string): (offset: number | null) => void {
+    return this.#fourteen.marking(group);
+  }
+
+  marked(group: string, offset: number): void {
+    this.#fourteen.marked(group, offset);
+  }
+
+  /** Somebody has read what is committed, up to `end`. */
+  read(partition: PartitionFacts, reading: CommittedReading, end: number): void {
+    this.#twelve(partition, reading, end);
+    this.#six(partition, reading);
+  }
+
+  /** True once coordinators may have forgotten what they knew. */
+  get isExcused(): boolean {
+    return this.#transactions.isExcused;
+  }
+
+  /** Whether everything that readers wait for may be expected to come. */
+  isTrusted(partition: PartitionFacts): boolean {
+    return this.#transactions.isTrusted(partition);
+  }
+
+  /** Which transaction is still open, once nobody writes any more; null when none is. */
+  leftOpen(): string | null {
+    for (const { partition, producerId, firstOffset } of transactionsLeftOpen(this.#facts, this.#transactions)) {
+      return `${partition.name} has a transaction of producer ${producerId} open since offset ${firstOffset}`;
+    }
+    return null;
+  }
+
+  checkNoOrphans(of: { sinceMs: number; limitMs: number }): void {
+    checkNoOrphans(this.#facts, this.#transactions, of);
+  }
+}

@@ -1,0 +1,9 @@
+import { Verification as Original } from "../../../broker/replication/verification-state.ts";
+
+export * from "../../../broker/replication/verification-state.ts";
+
+export class Verification extends Original {
+  override begin(): ReturnType<Original["begin"]> {
+    return null;
+  }
+}

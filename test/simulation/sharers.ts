@@ -1,0 +1,121 @@
+import { sleep } from "#base/clock.ts";
+import { OFFSETS_TOPIC, SHARES_TOPIC } from "#contract/internal-topics.ts";
+import { describeShareGroupOffsets } from "../../broker/wire/apis/90-describe-share-group-offsets.ts";
+import type { SimulatedConsumer } from "./clients/consumer.ts";
+import { Routes } from "./clients/routes.ts";
+import { ShareMember } from "./clients/share-member.ts";
+import { SharedRecords } from "./oracle/invariant-16-shared-records.ts";
+import type { SimulatedClient, TopicPlan } from "./workload.ts";
+import type { SimulatedCluster } from "./world/cluster.ts";
+import type { SeededRandom } from "./world/random.ts";
+
+/** Coordinators' topics of a simulated cluster are small. */
+const LOG_PARTITIONS = 1;
+const GROUP = "sharers-of-all";
+const LOOK_MS = 500;
+const MEMBERS = 3;
+/** Mean time between two members that die. */
+const CHANGE_MS = 4000;
+
+/** A share group of a run, whose members die and are replaced beside all faults. */
+export class SimulatedSharers {
+  readonly #cluster: SimulatedCluster;
+  readonly #client: SimulatedClient;
+  readonly #topic: TopicPlan;
+  readonly #random: SeededRandom;
+  readonly #records: SharedRecords;
+  readonly #members: ShareMember[] = [];
+  /** By partition: every record below has ended. */
+  readonly #starts = new Map<number, number>();
+  #serial = 0;
+  #isOver = false;
+
+  constructor(cluster: SimulatedCluster, what: { client: SimulatedClient; topic: TopicPlan }, random: SeededRandom) {
+    this.#cluster = cluster;
+    this.#client = what.client;
+    this.#topic = what.topic;
+    this.#random = random;
+    const { oracle } = cluster;
+    const misbehaved = (text: string): void => oracle.misbehaved(text);
+    const leadershipOf = (partition: number): string | null => this.#leadershipOf(partition);
+    this.#records = new SharedRecords(oracle.facts, { topic: what.topic.name, misbehaved, leadershipOf });
+  }
+
+  #leadershipOf(partition: number): string | null {
+    const leaders = this.#cluster.brokers.flatMap(({ life }) => {
+      const replica = life?.broker.gateway?.broker.replicas.getByName(this.#topic.name, partition);
+      return replica?.role === "leader" ? [`${life?.broker.incarnation} ${replica.leaderEpoch}`] : [];
+    });
+    return leaders.length === 1 ? leaders[0]! : null;
+  }
+
+  /** No member dies any more, and an administrator watches how far the group is. */
+  stopChanges(): void {
+    this.#isOver = true;
+    void this.#watch();
+  }
+
+  async #watch(): Promise<never> {
+    const client = this.#client.newClient("share-admin", [this.#topic.name]);
+    const [routes, place] = [new Routes(client), { kind: "group", key: GROUP } as const];
+    const request = { groups: [{ groupId: GROUP, topics: null }] };
+    for (;;) {
+      const told = (await (await routes.to(place))?.ask(describeShareGroupOffsets, 1, request))?.groups[0];
+      if (told?.errorCode !== 0) routes.forget(place);
+      for (const { partitionIndex, startOffset, errorCode } of told?.topics[0]?.partitions ?? []) {
+        if (errorCode === 0) this.#starts.set(partitionIndex, startOffset);
+      }
+      await sleep(client.process.clock, LOOK_MS);
+    }
+  }
+
+  /** Where records have yet to be accepted, rejected or given up, once nobody writes any more; null: nowhere. */
+  notIdle(): string | null {
+    const { facts, transactions } = this.#cluster.oracle;
+    if (transactions.isExcused) return null;
+    const topic = [...facts.topics.values()].find(({ name }) => name === this.#topic.name);
+    for (let index = 0; index < (topic?.partitionCount ?? 0); index++) {
+      const { name, leaderEnd } = facts.partition(topic?.topicId ?? "", index);
+      const start = this.#starts.get(index) ?? -1;
+      if (start >= leaderEnd || this.#records.isExcused(index)) continue;
+      return `the share group is through with ${name} up to ${start} of ${leaderEnd}`;
+    }
+    return null;
+  }
+
+  start(): void {
+    for (let place = 0; place < MEMBERS; place++) this.#members[place] = this.#member();
+    this.#nextChange();
+  }
+
+  /** All members die. */
+  stop(): void {
+    for (const member of this.#members) member.kill();
+  }
+
+  /** Readers of coordinators' logs of which nobody reads yet. */
+  addAuditors(hasGroups: boolean): SimulatedConsumer[] {
+    const logs = hasGroups ? [SHARES_TOPIC] : [OFFSETS_TOPIC, SHARES_TOPIC];
+    return logs.flatMap((name) => this.#client.addConsumers({ name, partitionCount: LOG_PARTITIONS }, "auditor"));
+  }
+
+  #member(): ShareMember {
+    const name = `sharer-${this.#serial++}`;
+    const { name: topic } = this.#topic;
+    const options = { group: GROUP, topic, memberId: name, observer: this.#records };
+    const member = new ShareMember(name, this.#client.newClient(name, [topic]), options);
+    member.start();
+    return member;
+  }
+
+  #nextChange(): void {
+    const delayMs = CHANGE_MS * (0.1 - Math.log(1 - this.#random.next() * 0.999));
+    this.#cluster.scheduler.after(delayMs * 1000, null, () => {
+      if (this.#isOver) return;
+      const place = this.#random.below(MEMBERS);
+      this.#members[place]?.kill();
+      this.#members[place] = this.#member();
+      this.#nextChange();
+    });
+  }
+}
