@@ -54,7 +54,8 @@ export async function libraryModule(root: string, source: string): Promise<Uint8
 const settings = (root: string, programs: Set<string>) =>
   ({
     absWorkingDir: root,
-    entryPoints: Object.fromEntries([...programs].map((source) => [builtName(source), source])),
+    // The build finds programs in the order in which it reads files, and the names of chunks follow this order.
+    entryPoints: Object.fromEntries([...programs].sort().map((source) => [builtName(source), source])),
     outdir: "dist",
     write: false,
     metafile: true,
