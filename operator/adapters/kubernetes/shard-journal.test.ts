@@ -86,6 +86,8 @@ test.each(["demo-page0", "demo-page1"])("%s, changed or gone, is said, and a per
 
 describe("for operators of earlier releases", () => {
   const old: OtherOperator = { reason: "pod x is older", isSeen: true };
+  /** The chart of the first release has no right to read the operator's own pods. */
+  const unseen: OtherOperator = { reason: "pods is forbidden", isSeen: false };
 
   test("the journal begins when the last of their pods is gone, and is emptied when one comes", async () => {
     let other: OtherOperator | null = old;
@@ -105,6 +107,7 @@ describe("for operators of earlier releases", () => {
     { says: "few shards leaves no journal", shardRowsMax: 1000, comes: null, left: 1 },
     { says: "many shards leaves its journal", shardRowsMax: 50, comes: null, left: 6 },
     { says: "many shards leaves none when one of their pods has come", shardRowsMax: 50, comes: old, left: 1 },
+    { says: "many shards leaves none when it may not see pods any more", shardRowsMax: 50, comes: unseen, left: 1 },
   ])("a controller that stops with $says", async ({ shardRowsMax, comes, left }) => {
     let other: OtherOperator | null = null;
     const limits = { ...SHARD_LIMITS, shardRowsMax };
@@ -112,5 +115,14 @@ describe("for operators of earlier releases", () => {
     other = comes;
     await writer.store.handOn();
     expect([format(), await isWhole()]).toEqual([left, true]);
+  });
+
+  test("a controller that stops during the commit that begins a journal leaves none", async () => {
+    const api = new FakeApi();
+    const writer = await tookOver(api, "w");
+    await writer.commit(topicMade(1, 1500));
+    await Promise.all([writer.commit(brokerLost(writer.state)), writer.store.handOn()]);
+    expect(decodeRoot(api.objects.get("demo-root")!).format).toBe(1);
+    expect(comparable(await stateIn(api))).toEqual(comparable(writer.state));
   });
 });

@@ -130,9 +130,13 @@ export class ShardStore implements MetadataStore {
 
   /** Empties the journal where that is quick, or where the next controller may be of another version. */
   async handOn(): Promise<void> {
-    if (!this.#isInCharge || !this.#layout.hasJournal) return;
+    if (!this.#mayHaveJournal) return;
+    // A commit that is under way may begin the journal.
+    await this.#turn.pass(async () => {});
+    if (!this.#layout.hasJournal) return;
     const isQuick = rowCountOf(this.#layout.newest.state) <= QUICK_SHARDS_MAX * this.#options.limits.shardRowsMax;
-    if (isQuick || !(await this.#askAboutOperators())) await this.#emptyJournal();
+    // Pods that cannot be seen count as others: a rollback of the chart may take the right to read them away first.
+    if (isQuick || ((await this.#options.whoIsOlder?.()) ?? null) !== null) await this.#emptyJournal();
   }
 
   async close(): Promise<void> {
@@ -150,6 +154,10 @@ export class ShardStore implements MetadataStore {
   get #writer(): ShardWriter {
     assert(this.#loaded !== null, "the store is loaded before it is written");
     return this.#loaded.writer;
+  }
+
+  get #mayHaveJournal(): boolean {
+    return this.#isInCharge && (this.#layout.hasJournal || !this.#layout.isSmall);
   }
 
   readonly #nextAttempt = (): number => ++this.#attempts;
@@ -258,7 +266,7 @@ export class ShardStore implements MetadataStore {
 
   /** Earlier releases do not read a journal, and `helm rollback` starts their pods before it stops this one. */
   readonly #look = (): void => {
-    if (!this.#isInCharge || (this.#layout.isSmall && !this.#layout.hasJournal)) return;
+    if (!this.#mayHaveJournal) return;
     void this.#askAboutOperators().then((areAlike) => (areAlike ? null : this.#emptyJournal()));
   };
 
