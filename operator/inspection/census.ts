@@ -82,7 +82,9 @@ export class Census {
     const holders = hosts.filter(({ id }) => !row.adding.includes(id));
     if (misplacedReplica(holders, this.#staying) !== null) mark(this.misplaced, row, step);
     if (shareNode(holders)) mark(this.crowded, row, step);
-    const spare = isUnderReplicated(row) ? 0 : Math.max(0, row.isr.length - row.minIsr);
+    // A reassignment may end while the brokers shut down, and leaves no more replicas in sync than its target has.
+    const inSync = Math.min(row.isr.length, targetFactor(row));
+    const spare = isUnderReplicated(row) ? 0 : Math.max(0, inSync - row.minIsr);
     if (spare > 0 && !shareNode(hosts)) return;
     for (const mates of Map.groupBy(hosts, ({ node, id }) => node ?? id).values()) {
       const limit: StopLimit = { brokers: mates.map(({ id }) => id).sort((a, b) => a - b), spare };

@@ -260,6 +260,12 @@ describe("a roll with several brokers on each node", () => {
     expect(next([4, 5], [on(0, 2, 3, 4)])).toEqual([2, 3]);
   });
 
+  test("does not count on a replica that is about to leave its partition", () => {
+    const { row } = on(0, 2, 3, 4);
+    const handingOver = { ...row, adding: [brokerId(0)], removing: [brokerId(4)], leader: brokerId(4) };
+    expect(next([4, 5], [{ name: "orders-0", row: handingOver }])).toEqual([3]);
+  });
+
   test("leaves a broker running whose partition lacks a replica", () => {
     expect(next([4, 5], [named("orders-0", [1, 2])])).toEqual([3]);
   });
