@@ -8,7 +8,7 @@ import { idOf, partitionRow, TestBroker } from "../testing/test-broker.ts";
 import type { TestClient } from "../testing/test-client.ts";
 import { findCoordinator } from "../wire/apis/10-find-coordinator.ts";
 import { initProducerId } from "../wire/apis/22-init-producer-id.ts";
-import { addPartitionsToTxn } from "../wire/apis/24-add-partitions-to-txn.ts";
+import { type AddPartitionsToTxnRequest, addPartitionsToTxn } from "../wire/apis/24-add-partitions-to-txn.ts";
 import { addOffsetsToTxn } from "../wire/apis/25-add-offsets-to-txn.ts";
 import { endTxn } from "../wire/apis/26-end-txn.ts";
 import { type WriteTxnMarkersRequest, writeTxnMarkers } from "../wire/apis/27-write-txn-markers.ts";
@@ -298,6 +298,15 @@ describe("a transaction of version 2", () => {
     expect(await Promise.all([0, 1, 2].map((partition) => scene.add(producer, partition)))).toEqual([0, 0, 0]);
     expect(await scene.state()).toMatchObject({ topics: [{ topic: "t", partitions: [0, 1, 2] }] });
     expect(scene.log.kept.length - before).toBe(2);
+  });
+
+  test("may be named any number of times in one request", async () => {
+    const scene = new Scene();
+    const topics = [{ name: "t", partitions: [0 as PartitionIndex] }];
+    const one = { transactionalId: "id", ...pick(await scene.init()), verifyOnly: false, topics };
+    const request = { transactions: Array(20_000).fill(one) } as AddPartitionsToTxnRequest;
+    const { resultsByTransaction: results } = await scene.settled(scene.client.request(addPartitionsToTxn, 5, request));
+    expect(results.at(-1)?.topicResults[0]?.resultsByPartition[0]?.partitionErrorCode).toBe(0);
   });
 
   test("has no partition that does not exist, and tells which it has", async () => {

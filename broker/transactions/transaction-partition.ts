@@ -429,29 +429,21 @@ const isWorthWaiting = (entry: Entry, { waitsForMarkers }: Request): boolean =>
  * time, and each write would wait for the one before.
  */
 function joined(requests: readonly Request[]): readonly Request[] {
-  const others: Request[] = [];
-  const additions = new Map<string, Request>();
-  for (const request of requests) {
-    const { event, reply } = request;
-    if (event.kind !== "add") {
-      others.push(request);
-      continue;
-    }
-    const { producerId, producerEpoch } = event.producer;
-    const name = `${producerId} ${producerEpoch} ${event.version}`;
-    const known = additions.get(name);
-    if (known?.event.kind !== "add") {
-      additions.set(name, request);
-      continue;
-    }
-    const partitions = [...known.event.partitions, ...event.partitions];
+  const additions = Map.groupBy(requests.filter(isAddition), ({ event: { producer, version } }) =>
+    [producer.producerId, producer.producerEpoch, version].join(" "),
+  );
+  const together = Array.from(additions.values(), (same): Request => {
+    const first = same[0]!;
+    const partitions = same.flatMap(({ event }) => event.partitions);
     const replyToAll = (answer: TransactionAnswer): void => {
-      known.reply(answer);
-      reply(answer);
+      for (const { reply } of same) reply(answer);
     };
-    additions.set(name, { ...known, event: { ...event, partitions }, reply: replyToAll });
-  }
-  return [...additions.values(), ...others];
+    return { ...first, event: { ...first.event, partitions }, reply: replyToAll };
+  });
+  return [...together, ...requests.filter((request) => !isAddition(request))];
 }
+
+const isAddition = (request: Request): request is Request & { readonly event: { readonly kind: "add" } } =>
+  request.event.kind === "add";
 
 const refusal = (errorCode: number): TransactionAnswer => ({ errorCode, producerId: -1, producerEpoch: -1 });
