@@ -18,7 +18,8 @@ import type { Purpose } from "./leaders.ts";
  * DescribeShareGroupOffsets: 0–1, at the groups' coordinator, which asks the share coordinators.
  *
  * Behaviour: below the start offset every record has ended. −1: the group has not begun there, or does not exist. The
- * lag leaves out the records behind the start that have ended, too; −1 when it is not known.
+ * lag leaves out the records behind the start that have ended, too; −1 when it is not known. A group, topic or
+ * partition that is named more than once is told once.
  */
 
 type Asked = DescribeShareGroupOffsetsRequest["groups"][number];
@@ -32,8 +33,25 @@ async function describe(
   broker: BrokerContext,
 ): Promise<void> {
   const purpose = { broker, call, operation: "DESCRIBE" } as const;
-  call.answer({ throttleTimeMs: 0, groups: await Promise.all(groups.map((group) => describeOne(purpose, group))) });
+  const told = eachOnce(groups).map((group) => describeOne(purpose, group));
+  call.answer({ throttleTimeMs: 0, groups: await Promise.all(told) });
 }
+
+/** Questions about one state go to its share coordinator one after the other, and each looks at all that wait. */
+const eachOnce = (groups: readonly Asked[]): Asked[] =>
+  Array.from(
+    Map.groupBy(groups, ({ groupId }) => groupId),
+    ([groupId, same]) => {
+      const wantsAll = same.some(({ topics }) => topics === null);
+      return { groupId, topics: wantsAll ? null : eachTopicOnce(same.flatMap(({ topics }) => topics ?? [])) };
+    },
+  );
+
+const eachTopicOnce = (topics: readonly AskedTopic[]): AskedTopic[] =>
+  Array.from(
+    Map.groupBy(topics, ({ topicName }) => topicName),
+    ([topicName, same]) => ({ topicName, partitions: [...new Set(same.flatMap(({ partitions }) => partitions))] }),
+  );
 
 async function describeOne(purpose: Purpose, { groupId, topics }: Asked): Promise<Group> {
   const found = findGroup(purpose, groupId);

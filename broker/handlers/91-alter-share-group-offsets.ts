@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
+import { NO_TOPIC_ID, partitionKey, type TopicId } from "#base/ids.ts";
 import {
   type AlterShareGroupOffsetsRequest,
   type AlterShareGroupOffsetsResponse,
@@ -8,12 +8,14 @@ import {
 import type { BrokerContext } from "./context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";
 import { type Call, handler } from "./handler.ts";
+import { repeated } from "./repeated.ts";
 
 /*
  * AlterShareGroupOffsets: 0, at the group's coordinator, which tells the share coordinators.
  *
  * Behaviour: the group begins anew at these offsets, and what it has done behind them is forgotten. It may not have
- * members (NON_EMPTY_GROUP). A group that does not exist is made.
+ * members (NON_EMPTY_GROUP). A group that does not exist is made. A partition that is named more than once gets
+ * INVALID_REQUEST.
  */
 
 type AskedPartition = AlterShareGroupOffsetsRequest["topics"][number]["partitions"][number];
@@ -29,10 +31,15 @@ function alter(
   if (found.kind === "refused") return refuse(found.errorCode);
   if (!broker.servesShareGroups) return refuse(kafkaErrors.UNSUPPORTED_VERSION);
   const denied = new Set(topics.map(({ topicName }) => topicName).filter((name) => !call.may("READ", "TOPIC", name)));
+  const twice = repeated(
+    topics.flatMap(({ topicName, partitions }) => partitions.map((asked) => nameOf(broker, topicName, asked))),
+  );
   const problems = topics.map(({ topicName, partitions }) =>
-    partitions.map((asked) =>
-      denied.has(topicName) ? kafkaErrors.TOPIC_AUTHORIZATION_FAILED : problemOf(broker, topicName, asked),
-    ),
+    partitions.map((asked) => {
+      if (denied.has(topicName)) return kafkaErrors.TOPIC_AUTHORIZATION_FAILED;
+      const isRepeated = twice.has(nameOf(broker, topicName, asked));
+      return problemOf(broker, topicName, asked) || (isRepeated ? kafkaErrors.INVALID_REQUEST : 0);
+    }),
   );
   const starts = topics.flatMap(({ topicName: name, partitions }, topic) => {
     const topicId = topicIdOf(broker, name);
@@ -59,6 +66,9 @@ function alter(
 
 const topicIdOf = ({ image }: BrokerContext, name: string): TopicId => image.topicByName(name)?.topicId ?? NO_TOPIC_ID;
 
+const nameOf = (broker: BrokerContext, topic: string, { partitionIndex: partition }: AskedPartition): string =>
+  partitionKey({ topicId: topicIdOf(broker, topic), partition });
+
 function problemOf(broker: BrokerContext, topic: string, { partitionIndex, startOffset }: AskedPartition): number {
   const isThere = broker.image.partitions(topicIdOf(broker, topic))[partitionIndex] !== undefined;
   if (!isThere) return kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION;
@@ -69,7 +79,7 @@ const messages: ReadonlyMap<number, string> = new Map([
   [kafkaErrors.NON_EMPTY_GROUP, "the group has members"],
   [kafkaErrors.GROUP_ID_NOT_FOUND, "the group is no share group"],
   [kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, "there is no such partition"],
-  [kafkaErrors.INVALID_REQUEST, "an offset is not negative"],
+  [kafkaErrors.INVALID_REQUEST, "a partition has one offset, which is not negative"],
 ]);
 
 export const alterShareGroupOffsetsHandler = handler(

@@ -315,6 +315,28 @@ describe("where a share group begins", () => {
     expect((await at.alter(7, 0, "other")).responses[0]?.partitions[0]?.errorCode).toBe(UNKNOWN);
   });
 
+  test("cannot be set twice in one request", async () => {
+    const at = await scene();
+    const to = (partition: number, offset: number) => ({
+      topicName: "t",
+      partitions: [{ partitionIndex: partition as PartitionIndex, startOffset: offset as Offset }],
+    });
+    const request = { groupId: "g", topics: [to(0, 7), to(1, 8), to(0, 9)] };
+    const { responses } = await at.settled(at.client.request(alterShareGroupOffsets, 0, request));
+    const INVALID = kafkaErrors.INVALID_REQUEST;
+    expect(responses.map(({ partitions }) => partitions[0]?.errorCode)).toEqual([INVALID, 0, INVALID]);
+    expect(await at.starts()).toEqual({ 1: 8 });
+  });
+
+  test("is told once, however often a request names a partition", async () => {
+    const at = await scene();
+    await at.alter(7);
+    const topic = { topicName: "t", partitions: Array<PartitionIndex>(40_000).fill(0 as PartitionIndex) };
+    const group = { groupId: "g", topics: [topic, topic] };
+    const { groups } = await at.settled(at.client.request(describeShareGroupOffsets, 1, { groups: [group, group] }));
+    expect(groups).toMatchObject([{ topics: [{ partitions: [{ partitionIndex: 0, startOffset: 7 }] }] }]);
+  });
+
   test("is set above the epochs of states that the group does not remember", async () => {
     const at = await scene();
     const key = { group: "g", topicId: TOPIC_ID, partition: 0 };

@@ -191,6 +191,18 @@ describe("the way to the coordinator", () => {
     expect([scene.asked, scene.log.kept.length - before]).toEqual([[writeShareGroupState.key], 1]);
   });
 
+  test("refuses a partition that one request names more than once", async () => {
+    const scene = new Scene();
+    await scene.initialize(key(1));
+    const of = (partition: number) => ({ partition: partition as PartitionIndex, leaderEpoch: LEADER });
+    const topics = [{ topicId: TOPIC_ID, partitions: [of(1), ...Array.from({ length: 160_000 }, () => of(0))] }];
+    const { results } = await scene.settled(scene.client.request(readShareGroupState, 0, { groupId: "g", topics }));
+    expect([...new Set(results[0]?.partitions.map(({ errorCode }) => errorCode))]).toEqual([
+      0,
+      kafkaErrors.INVALID_REQUEST,
+    ]);
+  });
+
   test("is looked for again while the coordinator is away, or reads", async () => {
     const scene = new Scene();
     await scene.initialize();
