@@ -13,7 +13,7 @@ export interface OfferedBatches {
 }
 
 export interface HandOutLimits {
-  /** The batch that reaches this number is given whole, unless `isStrict`. */
+  /** The batch that reaches this number is given whole, unless `isStrict` or it is huge. */
   readonly recordsMax: number;
   readonly isStrict: boolean;
   /** Stretches are cut at the next batch once they have so many records: clients acknowledge each by itself. */
@@ -23,6 +23,12 @@ export interface HandOutLimits {
   /** From its start on, a group's window has at most so many records. */
   readonly windowMax: number;
 }
+
+/**
+ * A larger batch is handed out in parts. Its producer chooses the number of records, up to billions, and a member may
+ * say something else of each: the window would have a run for each of them.
+ */
+const BATCH_RECORDS_MAX = 10_000;
 
 /**
  * Records that were handed out so often already are handed out in ever smaller numbers, and the last time each by
@@ -70,7 +76,7 @@ export class HandOut {
       }
       if (offered.last < this.end) continue;
       const first = higherOffset(offered.first, this.end);
-      const stop = this.#stopWithin(first, offered.last);
+      const stop = this.#stopWithin(first, lowerOffset(offered.last, (first + BATCH_RECORDS_MAX - 1) as Offset));
       if (stop > first) this.#add(first, (stop - 1) as Offset);
       this.end = stop;
       if (stop <= offered.last) return;

@@ -143,6 +143,13 @@ describe("records are handed out", () => {
     expect(walk.acquire("b", { windowMax: 25 })).toBe("");
   });
 
+  test("in parts of a huge batch: a member may say something else of each record", () => {
+    const walk = new Walk();
+    const offer = (): string =>
+      walk.offer("a", new Offered(walk.state.nextOffset, [[0, 999_999]]), { windowMax: 16_000 });
+    expect([offer(), offer(), offer()]).toEqual(["0-9999x1", "10000-19999x1", ""]);
+  });
+
   test("in smaller numbers from half the limit on, and the last time one by one", () => {
     const walk = new Walk();
     for (const count of [1, 2, 3]) {
