@@ -25,7 +25,7 @@ function commit(request: OffsetCommitRequest, call: Call<OffsetCommitResponse>, 
     return call.answer({ throttleTimeMs: 0, topics: allRefused(topics, found.errorCode) });
   }
   const version = call.header.apiVersion;
-  const { commits, answers } = askedCommits(purpose, topics, { isById: version >= BY_ID_SINCE });
+  const { commits, answers } = askedCommits(purpose, topics, { groupId, isById: version >= BY_ID_SINCE });
   const done = (errorCode: number): void => call.answer({ throttleTimeMs: 0, topics: answers(errorCode) });
   const problem = problemOf(request, version, found.partition);
   if (problem !== 0) return done(problem);

@@ -65,6 +65,17 @@ class Scene {
     return answer.topics[0]!.partitions[0]!.errorCode;
   }
 
+  /** Commits one offset very often, in a group with a long name. Returns the error codes. */
+  async commitHuge({ isInTransaction }: { isInTransaction: boolean }): Promise<number[]> {
+    const one = { partitionIndex: 0 as PartitionIndex, committedOffset: 1 as Offset, committedMetadata: "" };
+    const topics = [{ name: "t", partitions: Array.from({ length: 4300 }, () => one) }];
+    const request = { groupId: "g".repeat(32_000), memberId: "", generationIdOrMemberEpoch: -1, topics };
+    const answer = isInTransaction
+      ? await this.#settled(this.client.request(txnOffsetCommit, 5, { ...PRODUCER, ...request }))
+      : await this.#settled(this.client.request(offsetCommit, 8, request));
+    return [...new Set(answer.topics[0]!.partitions.map(({ errorCode }) => errorCode))];
+  }
+
   async commit(offset: number): Promise<void> {
     const partitions = [
       { partitionIndex: 0 as PartitionIndex, committedOffset: offset as Offset, committedMetadata: "" },
@@ -142,6 +153,16 @@ test("a member of an earlier generation, or of none, cannot commit in a transact
   expect(await scene.stage(5, 5, { memberId: "gone", generation: 3 })).toBe(kafkaErrors.UNKNOWN_MEMBER_ID);
   expect(scene.asked).toEqual([]);
 });
+
+test.each([true, false])(
+  "offsets too large for one batch are refused; in a transaction: %s",
+  async (isInTransaction) => {
+    const scene = new Scene();
+    const errorCodes = await scene.commitHuge({ isInTransaction });
+    expect(scene.log.kept.map(({ bytes }) => bytes.length)).toEqual([]);
+    expect(errorCodes).toEqual([kafkaErrors.INVALID_COMMIT_OFFSET_SIZE]);
+  },
+);
 
 test("the end of a transaction is refused where no group is coordinated", async () => {
   const scene = new Scene();

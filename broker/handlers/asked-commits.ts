@@ -34,8 +34,23 @@ export interface AskedCommits {
   answers(errorCode: number): TopicAnswer[];
 }
 
-/** Looks for what keeps offsets from being committed: their topics, the client's rights, and too much metadata. */
-export function askedCommits(purpose: Purpose, topics: readonly AskedTopic[], of: { isById: boolean }): AskedCommits {
+/**
+ * The offsets of a request are one batch, and each of its records repeats the group's name: a small request can make a
+ * huge batch. Above 128 MiB no follower takes it, and recovery takes it for damage.
+ */
+const COMMIT_BYTES_MAX = 100 * 1024 * 1024;
+/** A record takes no more than this besides its group, topic and metadata. */
+const RECORD_BYTES_MAX = 80;
+
+/**
+ * Looks for what keeps offsets from being committed: their topics, the client's rights, and too much metadata. All get
+ * INVALID_COMMIT_OFFSET_SIZE when they are too large together.
+ */
+export function askedCommits(
+  purpose: Purpose,
+  topics: readonly AskedTopic[],
+  of: { groupId: string; isById: boolean },
+): AskedCommits {
   const { broker } = purpose;
   const commits: Commit[] = [];
   const nowMs = broker.clock.now();
@@ -48,10 +63,24 @@ export function askedCommits(purpose: Purpose, topics: readonly AskedTopic[], of
     });
     return { name, topicId, partitions: answers };
   });
+  if (bytesOf(of.groupId, commits) > COMMIT_BYTES_MAX) {
+    const { INVALID_COMMIT_OFFSET_SIZE } = kafkaErrors;
+    return {
+      commits: [],
+      answers: (errorCode) => checked.map((topic) => withError(topic, errorCode || INVALID_COMMIT_OFFSET_SIZE)),
+    };
+  }
   return {
     commits,
     answers: (errorCode) => (errorCode === 0 ? checked : checked.map((topic) => withError(topic, errorCode))),
   };
+}
+
+/** At least the size of their records. */
+function bytesOf(groupId: string, commits: readonly Commit[]): number {
+  let bytes = commits.length * (Buffer.byteLength(groupId) + RECORD_BYTES_MAX);
+  for (const { topic, value } of commits) bytes += topic.length + Buffer.byteLength(value.metadata);
+  return bytes;
 }
 
 function problemOf(
