@@ -7,7 +7,12 @@ import type { TransactionEnd } from "../wire/end-marker.ts";
 import { buildBatch } from "../wire/record-batch-builder.ts";
 import { type CoordinatorReplica, whenCommitted } from "./coordinator-replica.ts";
 
+/** Writes that come together share a batch up to this size. */
 const BATCH_BYTES_MAX = 512 * 1024;
+/** One write is one batch, whatever its size. Above 128 MiB followers refuse it, and recovery takes it for damage. */
+const WRITE_BYTES_MAX = 120 * 1024 * 1024;
+/** What a batch adds to the key and the value of a record, at most. */
+const RECORD_OVERHEAD_BYTES = 24;
 /** Size of the batch that ends a transaction. */
 const MARKER_BYTES = 78;
 
@@ -76,6 +81,7 @@ export class CoordinatorLog {
   /** Calls `done` with 0 when the records are committed, otherwise with the error code for the coordinator's client. */
   append(records: readonly StoredRecord[], done: (errorCode: number) => void, progress: Progress = {}): void {
     const bytes = bytesOf(records);
+    if (bytes + records.length * RECORD_OVERHEAD_BYTES > WRITE_BYTES_MAX) return done(kafkaErrors.UNKNOWN_SERVER_ERROR);
     this.appendedBytes += bytes;
     this.#waiting.push({ records, bytes, done, progress });
     if (this.#isDue) return;

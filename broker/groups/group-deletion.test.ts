@@ -44,3 +44,22 @@ test("old offsets of a group that has just become empty stay while a client is a
   await life.committed();
   expect(life.partition.offsets(GROUP)?.isEmpty).toBe(false);
 });
+
+test("a group stays whose deletion would make a batch that no follower takes", async () => {
+  const life = await ConsumerLife.begin();
+  const id = "g".repeat(32_000);
+  const value = { offset: 1 as Offset, leaderEpoch: 0 as LeaderEpoch, metadata: "", topicId: NO_TOPIC_ID };
+  for (const topic of ["one", "other"]) {
+    const commits = Array.from({ length: 2200 }, (_, partition) => ({
+      topic,
+      partition,
+      value: { ...value, commitTimestamp: life.clock.now() },
+    }));
+    life.partition.commit(id, { memberId: "", instanceId: null, generationId: -1 }, { commits, done: () => {} });
+    await life.committed();
+  }
+  const told: number[] = [];
+  life.partition.delete(id, (errorCode) => told.push(errorCode));
+  await life.committed();
+  expect([told, life.partition.offsets(id)?.isEmpty]).toEqual([[kafkaErrors.UNKNOWN_SERVER_ERROR], false]);
+});
