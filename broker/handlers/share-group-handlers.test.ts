@@ -16,6 +16,7 @@ import type { AskBroker } from "../wire/question.ts";
 
 const TOPIC_ID = idOf(1);
 const INITIALIZE = 83;
+const DELETE = 86;
 
 interface Options {
   readonly config?: Record<string, string>;
@@ -343,6 +344,18 @@ describe("where a share group begins", () => {
     await at.settled(at.broker.context.shareStore.initialize(key, { stateEpoch: 50, startOffset: 1 as Offset }));
     expect((await at.alter(7)).responses[0]?.partitions[0]?.errorCode).toBe(0);
     expect((await at.read()).state).toMatchObject({ startOffset: 7, stateEpoch: 51 });
+  });
+
+  test("is not set while a deletion is to be tried again, which would wipe it", async () => {
+    const at = await scene();
+    await at.alter(7);
+    at.lost.add(DELETE);
+    await at.settled(at.client.request(deleteShareGroupOffsets, 0, { groupId: "g", topics: [{ topicName: "t" }] }));
+    expect((await at.alter(3)).errorCode).toBe(kafkaErrors.COORDINATOR_NOT_AVAILABLE);
+    at.lost.clear();
+    await at.pass(10_000);
+    await at.alter(3);
+    expect(await at.starts()).toEqual({ 0: 3 });
   });
 
   test("is forgotten on demand", async () => {

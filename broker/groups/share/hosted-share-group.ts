@@ -158,6 +158,9 @@ export class HostedShareGroup implements HostedGroup {
    */
   begin(starts: readonly ShareStart[], done: (errors: number | readonly number[]) => void): void {
     if (!this.isEmpty) return done(kafkaErrors.NON_EMPTY_GROUP);
+    // A deletion that has failed is tried again, and would wipe these offsets.
+    const { deleting } = this.group.kept;
+    if (starts.some(({ topicId }) => deleting.has(topicId))) return done(kafkaErrors.COORDINATOR_NOT_AVAILABLE);
     this.#beginAbove(0, starts, (errors) => {
       if (typeof errors === "number" || !errors.includes(kafkaErrors.FENCED_STATE_EPOCH)) return done(errors);
       // The group has begun anew itself since the states were made: it goes on above their epochs.
