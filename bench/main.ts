@@ -10,7 +10,7 @@ import { kafkaSystem } from "./kafka-system.ts";
 import { describeMachine, nowMs } from "./machine.ts";
 import { holdMemory } from "./memory.ts";
 import { plotsOf } from "./plots.ts";
-import { tableOf } from "./report.ts";
+import { type Row, tableOf } from "./report.ts";
 import { killStartedAtExit } from "./system.ts";
 import { tidemarkSystem } from "./tidemark-system.ts";
 
@@ -24,7 +24,11 @@ const help = `Usage: node bench/main.ts [--quick] [--figures LIST] [--system NAM
                    ${figureNames.join(",")}
   --system NAME    tidemark or kafka alone
   --out FILE       where to write the table, with its plots beside it
-                   (default: docs/benchmarks.md, only for a whole bench that is not quick)`;
+                   (default: docs/benchmarks.md, only for a whole bench that is not quick)
+A run that is broken off leaves what it has measured in .cache/bench/benchmarks.md.`;
+
+const cache = path.join(root, ".cache", "bench");
+const draft = path.join(cache, "benchmarks.md");
 
 const full: Extent = {
   runs: 5,
@@ -99,16 +103,19 @@ async function main(): Promise<number> {
   };
   say(`${describeMachine()}; client: ${context.client.name}`);
   const startMs = nowMs();
-  const held = await holdMemory(path.join(root, ".cache", "bench"));
+  const held = await holdMemory(cache);
   say(held.says);
-  const { rows, failed } = await allFigures(context, wanted).finally(held.release);
+  const write = (page: string, rows: readonly Row[]): void => {
+    const minutes = Math.round((nowMs() - startMs) / 60_000);
+    writeFileSync(page, documentOf(context, { command: typed(), rows, held, minutes }));
+    for (const { file, svg } of plotsOf(rows)) writeFileSync(path.join(path.dirname(page), file), svg);
+  };
+  const { rows, failed } = await allFigures(context, wanted, (soFar) => write(draft, soFar)).finally(held.release);
   console.log(`\n${tableOf(rows)}\n`);
   const isWhole = !values.quick && wanted.size === figureNames.length && context.systems.length === 2;
   const out = values.out ?? (isWhole ? path.join(root, "docs", "benchmarks.md") : undefined);
   if (out !== undefined) {
-    const minutes = Math.round((nowMs() - startMs) / 60_000);
-    writeFileSync(out, documentOf(context, { command: typed(), rows, held, minutes }));
-    for (const { file, svg } of plotsOf(rows)) writeFileSync(path.join(path.dirname(out), file), svg);
+    write(out, rows);
     say(`written: ${out}`);
   }
   if (failed.length > 0) console.error(`bench: without ${failed.join(", ")}`);

@@ -138,8 +138,15 @@ export interface Measured {
   readonly failed: readonly string[];
 }
 
-/** The rows of the figures that are asked for, of {@link figureNames}. One that fails costs no other. */
-export async function allFigures(context: Context, asked: ReadonlySet<string>): Promise<Measured> {
+/**
+ * The rows of the figures that are asked for, of {@link figureNames}. One that fails costs no other.
+ * @param onProgress  Called after each part with all rows so far.
+ */
+export async function allFigures(
+  context: Context,
+  asked: ReadonlySet<string>,
+  onProgress: (rows: readonly Row[]) => void,
+): Promise<Measured> {
   const wanted = new Wanted(asked);
   const hasTidemark = context.systems.some(({ name }) => name === "Tidemark");
   const compaction = (pairs: readonly Pair[]): Promise<Row[]> => measureAll(ofCompaction, wanted, { context, pairs });
@@ -166,6 +173,9 @@ export async function allFigures(context: Context, asked: ReadonlySet<string>): 
     })),
   ];
   const rows: Row[] = [];
-  for (const { names, measure } of parts) rows.push(...(await wanted.rowsOf(names, measure)));
+  for (const { names, measure } of parts) {
+    rows.push(...(await wanted.rowsOf(names, measure)));
+    onProgress(rows);
+  }
   return { rows, failed: wanted.failed };
 }
