@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { untilEachEnds, writeToEach } from "../every-partition.ts";
 import { cpuSeconds, nowMs, openFilesOf, residentBytes, sleep } from "../machine.ts";
 import type { Row } from "../report.ts";
@@ -114,7 +115,8 @@ export async function hostingFigures(context: Context): Promise<Row[]> {
     for (const system of context.systems) {
       for (const count of COUNTS) {
         const running = await system.start(`${folderOf(system)}-${count}`, { isAlone: true, config });
-        const topics = Array.from({ length: count / PARTITIONS }, (_, index) => `hosted-${index}`);
+        // Numbered names collide in the hash table of Kafka's fetch sessions: opening one then takes many minutes.
+        const topics = Array.from({ length: count / PARTITIONS }, () => randomUUID());
         const host = { system, running, count, topics, broker: running.brokers[0] as RunningBroker };
         hosts.push(host);
         for (const name of topics) await makeTopic(host.broker, { name, partitions: PARTITIONS, replicas: 1 });
