@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
-import type { Context } from "./figures/context.ts";
+import type { Context, Extent } from "./figures/context.ts";
 import { describeMachine } from "./machine.ts";
 import type { Held } from "./memory.ts";
 import { plotsOf } from "./plots.ts";
@@ -142,6 +142,12 @@ export interface Told {
   readonly minutes: number;
 }
 
+function warmUpOf({ warmUpWindowMs, warmUpRunsMax }: Extent): string {
+  const length = `${warmUpWindowMs / 1000} s`;
+  if (warmUpRunsMax === 1) return `after one run of ${length} that warms up`;
+  return `after runs of ${length} that warm up, until two in a row differ by less than 10 % (at most ${warmUpRunsMax})`;
+}
+
 /** The page of a whole bench: the table of one run, then how it is measured. */
 export function documentOf({ extent, client }: Context, { command, rows, held, minutes }: Told): string {
   const date = new Date().toISOString().slice(0, 10);
@@ -162,8 +168,7 @@ export function documentOf({ extent, client }: Context, { command, rows, held, m
     paragraph(
       "- Figures are medians (least … greatest); min.insync.replicas is 2. Load, latency, tail and commits:",
       `${extent.runs} runs of ${extent.windowMs / 1000} s for each system, by turns,`,
-      `on brokers warmed until two successive runs of ${extent.warmUpWindowMs / 1000} s`,
-      `differed by less than 10 % (at most ${extent.warmUpRunsMax} of them); the first`,
+      `${warmUpOf(extent)}; the first`,
       `${extent.clientWarmUpMs / 1000} s of a client are left out.`,
     ),
     paragraph(
