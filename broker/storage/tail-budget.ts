@@ -23,7 +23,13 @@ interface Holders {
  */
 export class TailBudget {
   readonly #bytesMax: number;
-  readonly #held = new Map<ArrayBufferLike, Holders>();
+  /** The oldest first. */
+  readonly #held = new Set<Holders>();
+  /**
+   * A Map leaves its keys in the tables that it outgrows. Once one of these is in V8's old generation, they keep the
+   * buffers alive until a full collection, and V8 needs many more of those.
+   */
+  readonly #holdersOf = new WeakMap<ArrayBufferLike, Holders>();
   #bytes = 0;
   #block: Uint8Array = NO_BYTES;
   #blockUsedBytes = 0;
@@ -49,26 +55,30 @@ export class TailBudget {
 
   hold(stretch: Droppable): void {
     const { buffer } = stretch.bytes;
-    const holders = this.#held.get(buffer);
+    const holders = this.#holdersOf.get(buffer);
     if (holders !== undefined) {
       holders.stretches.push(stretch);
       holders.left++;
       return;
     }
-    this.#held.set(buffer, { stretches: [stretch], left: 1 });
+    const first = { stretches: [stretch], left: 1 };
+    this.#held.add(first);
+    this.#holdersOf.set(buffer, first);
     this.#bytes += buffer.byteLength;
     if (this.#bytes > this.#bytesMax) this.#trim();
   }
 
   /** To be called once for each `hold`. */
   release({ bytes: { buffer } }: Droppable): void {
-    if (--this.#held.get(buffer)!.left > 0) return;
-    this.#held.delete(buffer);
+    const holders = this.#holdersOf.get(buffer)!;
+    if (--holders.left > 0) return;
+    this.#held.delete(holders);
+    this.#holdersOf.delete(buffer);
     this.#bytes -= buffer.byteLength;
   }
 
   #trim(): void {
-    for (const { stretches } of this.#held.values()) {
+    for (const { stretches } of this.#held) {
       if (this.#bytes <= this.#bytesMax) return;
       for (const stretch of stretches) stretch.drop(); // calls release
     }
