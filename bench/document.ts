@@ -138,6 +138,8 @@ export interface Told {
   /** What was typed, so that others can repeat it. */
   readonly command: string;
   readonly rows: readonly Row[];
+  /** Names of figures that have failed, or that the run did not come to. */
+  readonly missing: readonly string[];
   readonly held: Held;
   readonly minutes: number;
 }
@@ -149,7 +151,7 @@ function warmUpOf({ warmUpWindowMs, warmUpRunsMax }: Extent): string {
 }
 
 /** The page of a whole bench: the table of one run, then how it is measured. */
-export function documentOf({ extent, client }: Context, { command, rows, held, minutes }: Told): string {
+export function documentOf({ extent, client }: Context, { command, rows, missing, held, minutes }: Told): string {
   const date = new Date().toISOString().slice(0, 10);
   return [
     "# Benchmarks",
@@ -157,6 +159,7 @@ export function documentOf({ extent, client }: Context, { command, rows, held, m
       "Three brokers on one machine together with the client, replication factor 3, acks=all.",
       `Written by \`${command}\` in ${minutes} minutes on ${date}:`,
       `${describeMachine()}, Apache Kafka ${KAFKA_VERSION}.`,
+      ...(missing.length === 0 ? [] : [`It lacks \`--figures ${missing.join()}\`.`]),
     ),
     "",
     "Only ratios of one run on one machine mean anything: run it on yours.",

@@ -3,14 +3,14 @@ import path from "node:path";
 import { parseArgs } from "node:util";
 import { javaClient, nodeClient } from "./client.ts";
 import { documentOf } from "./document.ts";
-import { allFigures, figureNames } from "./figures/all.ts";
+import { allFigures, figureNames, type Measured } from "./figures/all.ts";
 import { type Context, type Extent, say } from "./figures/context.ts";
 import { kafkaJars, root } from "./jars.ts";
 import { kafkaSystem } from "./kafka-system.ts";
 import { describeMachine, nowMs } from "./machine.ts";
 import { holdMemory } from "./memory.ts";
 import { plotsOf } from "./plots.ts";
-import { type Row, tableOf } from "./report.ts";
+import { tableOf } from "./report.ts";
 import { killStartedAtExit } from "./system.ts";
 import { tidemarkSystem } from "./tidemark-system.ts";
 
@@ -105,17 +105,18 @@ async function main(): Promise<number> {
   const startMs = nowMs();
   const held = await holdMemory(cache);
   say(held.says);
-  const write = (page: string, rows: readonly Row[]): void => {
+  const write = (page: string, { rows, failed, left }: Measured): void => {
     const minutes = Math.round((nowMs() - startMs) / 60_000);
-    writeFileSync(page, documentOf(context, { command: typed(), rows, held, minutes }));
+    writeFileSync(page, documentOf(context, { command: typed(), rows, missing: [...failed, ...left], held, minutes }));
     for (const { file, svg } of plotsOf(rows)) writeFileSync(path.join(path.dirname(page), file), svg);
   };
-  const { rows, failed } = await allFigures(context, wanted, (soFar) => write(draft, soFar)).finally(held.release);
+  const measured = await allFigures(context, wanted, (soFar) => write(draft, soFar)).finally(held.release);
+  const { rows, failed } = measured;
   console.log(`\n${tableOf(rows)}\n`);
   const isWhole = !values.quick && wanted.size === figureNames.length && context.systems.length === 2;
   const out = values.out ?? (isWhole ? path.join(root, "docs", "benchmarks.md") : undefined);
   if (out !== undefined) {
-    write(out, rows);
+    write(out, measured);
     say(`written: ${out}`);
   }
   if (failed.length > 0) console.error(`bench: without ${failed.join(", ")}`);

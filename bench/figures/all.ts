@@ -136,16 +136,18 @@ async function httpFigures(context: Context, wanted: Wanted): Promise<Row[]> {
 export interface Measured {
   readonly rows: readonly Row[];
   readonly failed: readonly string[];
+  /** Asked for, and not begun yet. */
+  readonly left: readonly string[];
 }
 
 /**
  * The rows of the figures that are asked for, of {@link figureNames}. One that fails costs no other.
- * @param onProgress  Called after each part with all rows so far.
+ * @param onProgress  Called after each part with all that is measured so far.
  */
 export async function allFigures(
   context: Context,
   asked: ReadonlySet<string>,
-  onProgress: (rows: readonly Row[]) => void,
+  onProgress: (measured: Measured) => void,
 ): Promise<Measured> {
   const wanted = new Wanted(asked);
   const hasTidemark = context.systems.some(({ name }) => name === "Tidemark");
@@ -173,9 +175,11 @@ export async function allFigures(
     })),
   ];
   const rows: Row[] = [];
+  const left = new Set(asked);
   for (const { names, measure } of parts) {
     rows.push(...(await wanted.rowsOf(names, measure)));
-    onProgress(rows);
+    for (const name of names) left.delete(name);
+    onProgress({ rows, failed: wanted.failed, left: [...left] });
   }
-  return { rows, failed: wanted.failed };
+  return { rows, failed: wanted.failed, left: [] };
 }
