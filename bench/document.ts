@@ -16,6 +16,10 @@ const paragraph = (...lines: string[]): string => lines.join(" ");
 /** How each figure is measured, as far as no number of the run is in it. */
 const notes: readonly string[] = [
   paragraph(
+    "- Kafka's JVM gets faster for minutes. After short warm-ups the ratios per CPU-second are higher than against a",
+    "Kafka that has run for long.",
+  ),
+  paragraph(
     "- Over many partitions: one topic and one producer, which fills a batch for each partition by turns; one run",
     "each, on brokers that are warm. Every partition has got a record before, so that the making of its files is",
     "left out.",
