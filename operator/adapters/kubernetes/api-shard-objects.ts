@@ -17,6 +17,11 @@ const PASSING: readonly number[] = [401, 408, 429];
 /** What etcd and its client say of a write that is too large; the API server passes it on as an error of its own. */
 const TOO_LARGE = /request is too large|message larger than max/;
 
+interface Listing {
+  readonly accept: string;
+  readonly notOlderThan: string | undefined;
+}
+
 /** `MetadataShard` objects of one cluster in a real API server. */
 export class ApiShardObjects implements ShardObjects {
   readonly #client: Pick<ApiClient, "request">;
@@ -33,8 +38,8 @@ export class ApiShardObjects implements ShardObjects {
     return replyOf(await this.#client.request({ method: "GET", path: `${this.#path}/${name}`, timeoutMs: TIMEOUT_MS }));
   }
 
-  list(): Promise<ShardReply<readonly ShardObject[]>> {
-    return this.#list("application/json");
+  list(notOlderThan?: string): Promise<ShardReply<readonly ShardObject[]>> {
+    return this.#list({ accept: "application/json", notOlderThan });
   }
 
   create(object: ShardObject): Promise<ShardReply<ShardObject>> {
@@ -47,46 +52,49 @@ export class ApiShardObjects implements ShardObjects {
 
   /** Says who owns the objects, so that they go with it; none with null. Best effort: false = not all of them. */
   async setOwner(owner: object | null): Promise<boolean> {
-    const listed = await this.#list<Pick<ShardObject, "metadata">>(withoutSpec("List"));
+    const rootsName = rootName(this.#cluster);
+    const root = await this.get(rootsName);
+    if (root.kind !== "ok" && root.kind !== "missing") return false;
+    const notOlderThan = root.kind === "ok" ? root.value.metadata.resourceVersion : undefined;
+    const listed = await this.#list<Pick<ShardObject, "metadata">>({ accept: withoutSpec("List"), notOlderThan });
     if (listed.kind !== "ok") return false;
     const wanted = owner === null ? [] : [owner];
-    const others = listed.value.filter(
-      ({ metadata }) => JSON.stringify(metadata.ownerReferences ?? []) !== JSON.stringify(wanted),
-    );
+    const others = listed.value
+      .filter(({ metadata }) => JSON.stringify(metadata.ownerReferences ?? []) !== JSON.stringify(wanted))
+      .map(({ metadata }) => metadata.name);
     const turnstile = new Turnstile(PATCHES_MAX);
-    const answers = await Promise.all(
-      others.map(({ metadata }) =>
-        turnstile.pass(() =>
-          this.#client.request({
-            method: "PATCH",
-            accept: withoutSpec(),
-            path: `${this.#path}/${metadata.name}`,
-            contentType: "application/merge-patch+json",
-            body: { metadata: { ownerReferences: wanted } },
-            timeoutMs: TIMEOUT_MS,
-          }),
-        ),
-      ),
-    );
-    const hasRoot = listed.value.some(({ metadata }) => metadata.name === rootName(this.#cluster));
-    return hasRoot && answers.every(({ status }) => status === 200);
+    const patch = async (name: string): Promise<boolean> => {
+      const { status } = await this.#client.request({
+        method: "PATCH",
+        accept: withoutSpec(),
+        path: `${this.#path}/${name}`,
+        contentType: "application/merge-patch+json",
+        body: { metadata: { ownerReferences: wanted } },
+        timeoutMs: TIMEOUT_MS,
+      });
+      return status === 200;
+    };
+    const parts = others.filter((name) => name !== rootsName);
+    const outcomes = await Promise.all(parts.map((name) => turnstile.pass(() => patch(name))));
+    // The root comes last: a list that is as new as the root then shows all of these patches.
+    if (others.includes(rootsName)) outcomes.push(await patch(rootsName));
+    return listed.value.some(({ metadata }) => metadata.name === rootsName) && outcomes.every(Boolean);
   }
 
-  /** Without a resource version, so that it is a quorum read. The API server gives all pages as of the first one. */
-  async #list<T>(accept: string): Promise<ShardReply<readonly T[]>> {
-    const query = new URLSearchParams({
-      labelSelector: `tidemark.dev/cluster=${this.#cluster}`,
-      limit: `${LISTED_MAX}`,
-    });
+  /** The API server gives all pages as of the first one. */
+  async #list<T>({ accept, notOlderThan }: Listing): Promise<ShardReply<readonly T[]>> {
+    const selection = { labelSelector: `tidemark.dev/cluster=${this.#cluster}`, limit: `${LISTED_MAX}` };
     const items: T[] = [];
+    let page: Record<string, string> =
+      notOlderThan === undefined ? {} : { resourceVersion: notOlderThan, resourceVersionMatch: "NotOlderThan" };
     do {
-      const path = `${this.#path}?${query}`;
+      const path = `${this.#path}?${new URLSearchParams({ ...selection, ...page })}`;
       const answer = await this.#client.request({ method: "GET", path, accept, timeoutMs: LIST_TIMEOUT_MS });
       const reply = replyOf<{ items: readonly T[] | null; metadata?: { continue?: string } }>(answer);
       if (reply.kind !== "ok") return reply;
       items.push(...(reply.value.items ?? []));
-      query.set("continue", reply.value.metadata?.continue ?? "");
-    } while (query.get("continue") !== "");
+      page = { continue: reply.value.metadata?.continue ?? "" };
+    } while (page["continue"] !== "");
     return { kind: "ok", value: items };
   }
 

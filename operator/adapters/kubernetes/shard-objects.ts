@@ -37,11 +37,16 @@ export type ShardReply<T> =
   | { readonly kind: "unknown"; readonly reason: string }
   | { readonly kind: "refused"; readonly reason: string };
 
-/** The `MetadataShard` objects of one cluster. Reads are quorum reads. Never rejects. */
+/** The `MetadataShard` objects of one cluster. Never rejects. */
 export interface ShardObjects {
+  /** A quorum read. */
   get(name: string): Promise<ShardReply<ShardObject>>;
-  /** Every one that carries the cluster's label, all as of one moment. */
-  list(): Promise<ShardReply<readonly ShardObject[]>>;
+  /**
+   * Every one that carries the cluster's label, all as of one moment: now, or any since the write with the resource
+   * version `notOlderThan`. The API server answers the latter from its cache. For the former it may have to read and
+   * decode the objects of every cluster in the namespace.
+   */
+  list(notOlderThan?: string): Promise<ShardReply<readonly ShardObject[]>>;
   /** `conflict`: there is one of that name. */
   create(object: ShardObject): Promise<ShardReply<ShardObject>>;
   /** Compare-and-swap on `metadata.resourceVersion`. */

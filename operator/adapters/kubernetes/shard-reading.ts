@@ -33,6 +33,11 @@ interface ReadOptions {
   readonly isRecovering?: boolean;
 }
 
+interface Listed {
+  readonly root: ShardObject | null;
+  readonly listed: readonly ShardObject[];
+}
+
 interface Read extends Contents {
   /** See `Loaded.recent`. */
   readonly recent: readonly Commit[];
@@ -46,7 +51,8 @@ export async function readShards(
   { objects, clock }: { objects: ShardObjects; clock: Clock },
   options: ReadOptions,
 ): Promise<Read & Found> {
-  const { root, listed } = await listWithRoot(objects, rootName(options.cluster));
+  const name = rootName(options.cluster);
+  const { root, listed } = (await listFromCache(objects, name)) ?? (await listWithRoot(objects, name));
   const parts = listed.filter((object) => object !== root);
   const reader = new Reader(clock, parts, options);
   const read = await reader.counted(root).catch((error: unknown) => {
@@ -56,11 +62,21 @@ export async function readShards(
   return { ...read, root, parts: parts.map(({ metadata }) => metadata) };
 }
 
+/**
+ * The API server's cache counts if it has the newest root; else null. It may lack later writes of shards and pages.
+ * These do not count yet, and the store treats them as it treats late writes of a deposed controller.
+ */
+async function listFromCache(objects: ShardObjects, name: string): Promise<Listed | null> {
+  const newest = valueOf(await objects.get(name))?.metadata.resourceVersion;
+  if (newest === undefined) return null;
+  const reply = await objects.list(newest);
+  if (reply.kind !== "ok") return null;
+  const root = reply.value.find(({ metadata }) => metadata.name === name && metadata.resourceVersion === newest);
+  return root === undefined ? null : { root, listed: reply.value };
+}
+
 /** A root that has lost its label is not listed. It belongs to the list if it is the same before and after it. */
-async function listWithRoot(
-  objects: ShardObjects,
-  name: string,
-): Promise<{ root: ShardObject | null; listed: readonly ShardObject[] }> {
+async function listWithRoot(objects: ShardObjects, name: string): Promise<Listed> {
   let before: string | undefined;
   for (let attempt = 0; attempt < READS_MAX; attempt++) {
     const listed = valueOf(await objects.list()) ?? [];

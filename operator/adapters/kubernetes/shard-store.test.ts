@@ -17,6 +17,14 @@ test("an empty namespace is a new store, and what was committed is read back", a
   expect(await first.store.newest()).toEqual({ version: first.state.version, writer: "w1" });
 });
 
+test("a takeover does not make the API server read the objects of other clusters", async () => {
+  const api = new FakeApi();
+  const first = await tookOver(api, "w1");
+  await first.commit(topicMade(1, 3));
+  const second = await tookOver(api, "w2");
+  expect([second.objects.quorumLists, second.state.topics.size]).toEqual([0, 1]);
+});
+
 test("no object comes near what etcd takes: rows that grow move to other shards", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");

@@ -19,6 +19,7 @@ import {
   comparable,
   topicMade,
 } from "../../../operator/adapters/kubernetes/testing/commits.ts";
+import { until } from "../../e2e/kubernetes/cluster/shell.ts";
 import type { ApiServer } from "../api-server.ts";
 import { faultOf } from "../judge.ts";
 import type { Behaviour } from "./behaviour.ts";
@@ -87,10 +88,13 @@ async function someOwner(server: ApiServer): Promise<object> {
   return { apiVersion, kind, name, uid };
 }
 
+/** Resolves when the API server's cache has lost it too: until then a reader gets the metadata whole. */
 async function removeShard(server: ApiServer, name: string): Promise<void> {
   const path = `/apis/tidemark.dev/v1alpha1/namespaces/${namespace}/metadatashards/${name}`;
   const fault = faultOf(await server.call({ method: "DELETE", path }), undefined);
   if (fault !== null) throw new Error(`${name} ${fault}`);
+  const cached = () => server.call({ method: "GET", path: `${path}?resourceVersion=0` });
+  await until(`the cache has lost ${name}`, async () => (await cached()).status === 404);
 }
 
 async function judgeLease(client: ApiClient): Promise<string | null> {

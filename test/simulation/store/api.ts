@@ -54,7 +54,7 @@ export class SimulatedApi {
     const write = (object: ShardObject) => this.#write(process, object, { ...this.faults, ...spared });
     return {
       get: (name) => read(() => objects.get(name)),
-      list: () => read(() => [...objects.values()]),
+      list: (notOlderThan) => read(() => this.content.list(this.#random.chance(0.5) ? notOlderThan : undefined)),
       create: write,
       replace: write,
     };

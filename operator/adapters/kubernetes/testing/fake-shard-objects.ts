@@ -13,6 +13,8 @@ const NEVER = new Promise<never>(() => {});
 /** The objects of one namespace; outlives the processes that use it. */
 export class FakeApi {
   readonly objects = new Map<string, ShardObject>();
+  /** For each object that a store has written, the one that it replaced. */
+  readonly #replaced = new WeakMap<ShardObject, ShardObject | null>();
   #resourceVersion = 0;
 
   put(object: ShardObject): ShardObject {
@@ -31,7 +33,20 @@ export class FakeApi {
       known !== undefined &&
       isSameSpec(known.spec, object.spec) &&
       JSON.stringify(known.metadata) === JSON.stringify(object.metadata);
-    return { kind: "ok", value: isSame ? known : this.put(object) };
+    if (isSame) return { kind: "ok", value: known };
+    const stored = this.put(object);
+    this.#replaced.set(stored, known ?? null);
+    return { kind: "ok", value: stored };
+  }
+
+  /** With a resource version it is a cache that has missed every later write of a store. */
+  list(notOlderThan?: string): ShardObject[] {
+    const cached = (object: ShardObject): ShardObject[] => {
+      const before = this.#replaced.get(object);
+      if (before === undefined || !(Number(object.metadata.resourceVersion) > Number(notOlderThan))) return [object];
+      return before === null ? [] : cached(before);
+    };
+    return [...this.objects.values()].flatMap(cached);
   }
 
   label(name: string, value: string): void {
@@ -52,6 +67,8 @@ export class FakeShardObjects implements ShardObjects {
   /** Characters of data in them. */
   writtenLength = 0;
   reads = 0;
+  /** Lists for which an API server reads the objects of all clusters. */
+  quorumLists = 0;
   #isStopped = false;
   #late: () => void = () => {};
   readonly #api: FakeApi;
@@ -78,12 +95,13 @@ export class FakeShardObjects implements ShardObjects {
     return object === undefined ? { kind: "missing" } : { kind: "ok", value: object };
   }
 
-  async list(): Promise<ShardReply<readonly ShardObject[]>> {
+  async list(notOlderThan?: string): Promise<ShardReply<readonly ShardObject[]>> {
     if (this.#isStopped) return NEVER;
     this.reads++;
+    if (notOlderThan === undefined) this.quorumLists++;
     await Promise.resolve();
     if (this.isUnreachable) return { kind: "unknown", reason: "unreachable" };
-    return { kind: "ok", value: [...this.#api.objects.values()] };
+    return { kind: "ok", value: this.#api.list(notOlderThan) };
   }
 
   create(object: ShardObject): Promise<ShardReply<ShardObject>> {
