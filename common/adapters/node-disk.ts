@@ -263,7 +263,7 @@ class NodeFile implements DiskFile {
 
   writeNow(chunks: readonly Uint8Array[], position: number): boolean {
     const startedAtMs = performance.now();
-    if (this.#slowWrites.isRecent(startedAtMs) || chunks.length > WRITE_PARTS_MAX) return false;
+    if (!this.#slowWrites.allows(startedAtMs) || chunks.length > WRITE_PARTS_MAX) return false;
     let rest = chunks;
     let at = position;
     while (rest.length > 0) {

@@ -1,0 +1,35 @@
+import { expect, test } from "@jest/globals";
+import { processorWaitMs } from "./processor-waits.ts";
+import { SlowWrites } from "./slow-writes.ts";
+
+/** `write` says whether the next write, right behind it, may be made in the calling thread. */
+function disk() {
+  let waitedMs = 0;
+  const writes = new SlowWrites(() => waitedMs);
+  const write = (atMs: number, { diskMs = 0, waitMs = 0 }): boolean => {
+    expect(writes.allows(atMs)).toBe(true);
+    waitedMs += waitMs;
+    writes.note(atMs, atMs + diskMs + waitMs);
+    return writes.allows(atMs + diskMs + waitMs);
+  };
+  return { writes, write };
+}
+
+test("after a write that has waited for the disk, the pool writes for twenty times as long", () => {
+  const { writes, write } = disk();
+  expect([write(0, { diskMs: 1 }), write(100, { diskMs: 10 })]).toEqual([true, false]);
+  expect([writes.allows(309), writes.allows(310)]).toEqual([false, true]);
+});
+
+test("on a busy machine, time without a processor does not count as the disk's", () => {
+  const { write } = disk();
+  write(0, { waitMs: 10 });
+  expect(write(1000, { diskMs: 1, waitMs: 30 })).toBe(true);
+  expect(write(2000, { diskMs: 10, waitMs: 30 })).toBe(false);
+});
+
+test("what a thread has waited for a processor never falls", () => {
+  const before = processorWaitMs();
+  expect(before).toBeGreaterThanOrEqual(0);
+  expect(processorWaitMs()).toBeGreaterThanOrEqual(before);
+});
