@@ -78,7 +78,7 @@ export class RunningBroker {
     const { disk, random, logger } = base.ports;
     const { clusterId, brokerId } = base.setup;
     const folder = await DataFolder.open({ disk, random, logger, clusterId, brokerId });
-    const earlier = await base.metadata.load();
+    const earlier = await base.metadata.load(logger);
     const partitions = earlier?.partitions.filter(({ replicas }) => replicas.includes(brokerId)) ?? [];
     const broker = new RunningBroker(base, folder, earlier && { ...earlier, partitions });
     const damaged = await undisturbed(disk, () => broker.replicas.recover());

@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { controllerEpoch, partitionEpoch, partitionIndex } from "#base/ids.ts";
+import { silent } from "#base/logging.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import { replaceFile } from "#ports/disk.ts";
 import { rowWith } from "../../controller/machine/testing/rows.ts";
@@ -63,6 +64,27 @@ test("an update that a crash has cut off counts for nothing", async () => {
     await replaceFile(disk, JOURNAL, disk.contentOf(JOURNAL)!.slice(0, end));
     expect(JSON.stringify(await nextProcess())).toBe(before);
   }
+});
+
+test("damage behind the snapshot is told, and the updates before it count", async () => {
+  const { disk, tell, journalBytes } = await brokerWith(600);
+  await tell(updateOf("delta", { sequence: 1 }));
+  const damageAt = journalBytes() + 50;
+  for (const sequence of [2, 3]) await tell(updateOf("delta", { sequence }));
+  disk.corrupt(JOURNAL, damageAt);
+  const warnings: string[] = [];
+  const next = new MetadataFile(disk, new MetadataImage());
+  await next.load({ ...silent, warn: (line) => void warnings.push(line) });
+  expect([next.newest.version?.sequence, warnings]).toEqual([1, [expect.stringContaining("journal is damaged")]]);
+});
+
+test("a clean stop leaves a journal without updates", async () => {
+  const { image, file, tell, nextProcess, journalBytes } = await brokerWith(600);
+  await tell(updateOf("delta", { sequence: 1, count: 600 }));
+  const before = journalBytes();
+  await file.close();
+  expect(journalBytes()).toBeLessThan(before);
+  expect(await nextProcess()).toEqual(image.asUpdate());
 });
 
 test("a journal whose snapshot is damaged is named, and one that was removed is begun anew", async () => {

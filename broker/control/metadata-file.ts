@@ -1,6 +1,7 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { controllerEpoch } from "#base/ids.ts";
 import { jsonPieces } from "#base/json-pieces.ts";
+import { type Logger, silent } from "#base/logging.ts";
 import { object, optional, text } from "#base/shape.ts";
 import { Turnstile } from "#base/turnstile.ts";
 import { compactRow } from "#contract/packed-partitions.ts";
@@ -52,8 +53,8 @@ export class MetadataFile {
    * Reads what an earlier process stored; null when there is nothing.
    * @throws TidemarkError LOG_CORRUPT
    */
-  async load(): Promise<MetadataRows | null> {
-    const journaled = await this.#journal.read();
+  async load(logger: Logger = silent): Promise<MetadataRows | null> {
+    const journaled = await this.#journal.read(logger);
     this.#hasJournal = journaled !== null;
     this.#earlier = journaled === null || (await this.#isJsonNewer(journaled)) ? await this.#readJson() : journaled;
     return this.#earlier?.snapshot() ?? null;
@@ -65,14 +66,17 @@ export class MetadataFile {
     if (this.#unsaved.push(update) === 1) await this.#turn.pass(() => this.#write());
   }
 
-  /** After the last update of a process that stops cleanly. */
+  /** After the last update of a process that stops cleanly. The next one then has no updates to replay. */
   close(): Promise<void> {
     return this.#turn.pass(async () => {
       try {
-        if (this.#hasJournal) await this.#writeJson(this.newest.asUpdate());
+        if (!this.#hasJournal) return;
+        const whole = this.newest.asUpdate();
+        await this.#writeJson(whole);
+        await this.#journal.begin(whole);
       } catch (error) {
         if (!isTidemarkError(error) || error.code !== "DISK_FULL") throw error;
-        await this.#disk.remove(`${JSON_FILE}.tmp`);
+        for (const file of METADATA_FILES) await this.#disk.remove(`${file}.tmp`);
       }
     });
   }

@@ -1,5 +1,6 @@
 import { encodeRecord, readRecord } from "#base/checked-record.ts";
 import { TidemarkError } from "#base/errors.ts";
+import type { Logger } from "#base/logging.ts";
 import { object, oneOf, optional, text } from "#base/shape.ts";
 import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";
 import { metadataRows, metadataVersion } from "#contract/row-shapes.ts";
@@ -38,10 +39,11 @@ export class MetadataJournal {
   }
 
   /**
-   * The image as of the last update that is whole; null when there is no file.
+   * The image as of the last update that is whole; null when there is no file. Damage behind the snapshot does not keep
+   * the broker from starting: a power cut can leave it, and the controller sends what is lacking.
    * @throws TidemarkError LOG_CORRUPT
    */
-  async read(): Promise<MetadataImage | null> {
+  async read(logger: Logger): Promise<MetadataImage | null> {
     const file = await this.#disk.readFile(JOURNAL_FILE);
     if (file === null) return null;
     const image = new MetadataImage();
@@ -50,10 +52,15 @@ export class MetadataJournal {
       if (!updateShape(value)) throw unreadable(JOURNAL_FILE);
       return value as ImageUpdate;
     };
-    for (let read = readRecord(file, 0); read.kind === "record"; read = readRecord(file, read.end)) {
+    let read = readRecord(file, 0);
+    for (; read.kind === "record"; read = readRecord(file, read.end)) {
       for (const update of joiner.push([read.value], parse)) image.apply(update);
     }
     if (image.version === null) throw unreadable(JOURNAL_FILE);
+    if (read.kind === "corrupt") {
+      const fields = { why: read.reason, version: image.version };
+      logger.warn(`${JOURNAL_FILE} is damaged; the updates from there on are left to the controller`, fields);
+    }
     return image;
   }
 
