@@ -4,6 +4,7 @@ import { LineDecoder } from "#base/json-lines.ts";
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
 import type { Registered, ToBroker } from "#contract/control.ts";
 import { PieceJoiner } from "#contract/row-pieces.ts";
+import type { MetadataVersion } from "#contract/rows.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { MetadataImage } from "../../broker/control/metadata-image.ts";
 import { parseToBroker } from "../../broker/control/parse.ts";
@@ -31,7 +32,7 @@ class World {
     this.feed.publish({ type: "delta", version, rows: rowsOf(changes) }, changes, this.sessions);
   }
 
-  join({ isOld = false } = {}) {
+  join({ isOld = false, metadataVersion = null as MetadataVersion | null } = {}) {
     const [near, far] = streamPair();
     if (isOld) Object.assign(far, { features: new Set() });
     const chunks: Uint8Array[] = [];
@@ -45,7 +46,7 @@ class World {
     const { state } = this;
     const epochs = { controllerEpoch: controllerEpoch(0), brokerEpoch: brokerEpoch(1), version: state.version };
     const answer = { type: "registered", clusterId: "c", sessionTimeoutMs: 1, ...epochs } as const;
-    this.feed.welcome(session, answer, { state, told: { metadataVersion: null } });
+    this.feed.welcome(session, answer, { state, told: { metadataVersion, metadataWriter: "w" } });
     const lines = () => new LineDecoder(1e9).push(Buffer.concat(chunks)) as ToBroker[];
     return { near, far, chunks, lines, messages: () => new PieceJoiner().push(lines(), parseToBroker) };
   }
@@ -79,12 +80,28 @@ test("brokers that come at different versions share one snapshot, and get what h
   world.commit(brokerLost(world.state).slice(0, 1));
   const second = world.join();
   await settle();
-  expect(second.chunks.length).toBeGreaterThan(3);
-  expect(second.chunks.filter((chunk) => !first.chunks.includes(chunk))).toHaveLength(1);
+  expect(second.chunks.length).toBeGreaterThan(4);
+  // The changed row, and the answer.
+  expect(second.chunks.filter((chunk) => !first.chunks.includes(chunk))).toHaveLength(2);
   expect(second.messages()).toMatchObject([
     { type: "snapshot", version: { sequence: 1 }, rows: { partitions: { length: 5000 } } },
     { type: "registered", since: { sequence: 1 }, snapshot: { topics: [], partitions: [{ leader: 2 }] } },
   ]);
+});
+
+test("brokers that lack the same changes get the same bytes, until the next commit", async () => {
+  const world = new World();
+  world.commit(topicMade(1, 1));
+  const metadataVersion = world.state.version;
+  world.commit(topicMade(2, 5000));
+  const [first, second] = [world.join({ metadataVersion }), world.join({ metadataVersion })];
+  await settle();
+  expect(second.chunks.length).toBeGreaterThan(2);
+  expect(second.chunks.filter((chunk) => !first.chunks.includes(chunk))).toHaveLength(1);
+  world.commit(topicMade(3, 1));
+  const third = world.join({ metadataVersion });
+  await settle();
+  expect(third.messages()).toMatchObject([{ since: metadataVersion, snapshot: { partitions: { length: 5001 } } }]);
 });
 
 test("a broker that reads slowly is given little at a time, and gets everything in order", async () => {

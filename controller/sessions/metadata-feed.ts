@@ -6,11 +6,12 @@ import { inRowPieces, piecesOf, withoutPieces } from "#contract/row-pieces.ts";
 import { isSameVersion, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
 import { type State, snapshotRows } from "../machine/state.ts";
 import type { Change } from "../machine/changes.ts";
+import type { Written } from "../store/metadata-store.ts";
 import type { ChangeIndex } from "./change-index.ts";
 import type { Session } from "./session.ts";
 import { SharedText } from "./shared-text.ts";
 
-/** A snapshot is kept for so long: brokers that need one tend to come together. */
+/** A snapshot or a catch-up is kept for so long: brokers that need one tend to come together. */
 const KEPT_MS = 30_000;
 /** About what a row takes as JSON, or in memory. */
 const ROW_BYTES = 250;
@@ -23,12 +24,20 @@ interface Kept {
   readonly expiry: Timer;
 }
 
-function* linesOf(...parts: readonly Iterable<object>[]): Generator<string> {
-  for (const values of parts) {
-    for (const value of values) {
-      yield* jsonPieces(value);
-      yield "\n";
-    }
+/** What has changed between two versions. */
+interface CatchUp {
+  readonly since: Written;
+  readonly version: MetadataVersion;
+  /** Topics and partitions. */
+  readonly pieces: SharedText;
+  readonly rest: MetadataRows;
+  readonly expiry: Timer;
+}
+
+function* linesOf(values: Iterable<object>): Generator<string> {
+  for (const value of values) {
+    yield* jsonPieces(value);
+    yield "\n";
   }
 }
 
@@ -39,6 +48,7 @@ export class MetadataFeed {
   readonly #writer: string;
   /** `whole`: for brokers of earlier releases. */
   readonly #kept = new Map<"pieces" | "whole", Kept>();
+  #lastCatchUp: CatchUp | null = null;
 
   /** @param options.writer  this controller's incarnation. */
   constructor(ports: { clock: Clock }, options: { changes: ChangeIndex; writer: string }) {
@@ -62,34 +72,54 @@ export class MetadataFeed {
   ): void {
     if (!receiver.readsPieces) return this.#sendWhole(receiver, answer, state);
     const { metadataVersion: version, metadataWriter: writer = "" } = told;
-    const rows = version === null ? null : this.#changes.rowsSince({ version, writer }, state);
-    const lacking = version === null || rows === null ? this.#sendSnapshot(receiver, state) : { since: version, rows };
-    const snapshot = withoutPieces(lacking.rows);
-    const message: Registered = { ...answer, writer: this.#writer, since: lacking.since, snapshot };
-    receiver.sendChunks(new SharedText(linesOf(piecesOf(lacking.rows), [message])), 0);
+    const lacking = version === null ? null : this.#catchUpSince({ version, writer }, state);
+    const { since, pieces, rest } = lacking ?? this.#sendSnapshot(receiver, state);
+    const message: Registered = { ...answer, writer: this.#writer, since: since.version, snapshot: rest };
+    for (const part of [pieces, new SharedText(linesOf([message]))]) receiver.sendChunks(part, 0);
   }
 
   stop(): void {
     for (const { expiry } of this.#kept.values()) expiry.cancel();
     this.#kept.clear();
+    this.#forgetCatchUp();
+  }
+
+  /** After a takeover all brokers lack the same, so they share it. Null when the version is not known. */
+  #catchUpSince(since: Written, state: State): CatchUp | null {
+    const last = this.#lastCatchUp;
+    if (last?.since.writer === since.writer && isSameVersion(last.since.version, since.version)) {
+      if (isSameVersion(last.version, state.version)) return last;
+    }
+    const rows = this.#changes.rowsSince(since, state);
+    if (rows === null) return null;
+    this.#forgetCatchUp();
+    const expiry = this.#clock.after(KEPT_MS, () => this.#forgetCatchUp());
+    const pieces = new SharedText(linesOf(piecesOf(rows)));
+    this.#lastCatchUp = { since, version: state.version, pieces, rest: withoutPieces(rows), expiry };
+    return this.#lastCatchUp;
+  }
+
+  #forgetCatchUp(): void {
+    this.#lastCatchUp?.expiry.cancel();
+    this.#lastCatchUp = null;
   }
 
   /**
    * Each registration of a new process is a commit, so no two brokers would get the same version. They share an earlier
    * one. @returns what has changed since.
    */
-  #sendSnapshot(receiver: Receiver, state: State): { since: MetadataVersion; rows: MetadataRows } {
-    const rowsSince = ({ version }: Kept) => this.#changes.rowsSince({ version, writer: this.#writer }, state);
+  #sendSnapshot(receiver: Receiver, state: State): CatchUp {
+    const since = ({ version }: Kept) => this.#catchUpSince({ version, writer: this.#writer }, state);
     let kept = this.#kept.get("pieces");
-    let rows = kept === undefined ? null : rowsSince(kept);
-    if (kept === undefined || rows === null) {
+    let catchUp = kept === undefined ? null : since(kept);
+    if (kept === undefined || catchUp === null) {
       const snapshot: Snapshot = { type: "snapshot", version: state.version, rows: snapshotRows(state) };
       kept = this.#keep("pieces", state.version, linesOf(inRowPieces(snapshot)));
-      rows = rowsSince(kept);
-      assert(rows !== null, "the index has seen every commit of this controller");
+      catchUp = since(kept);
+      assert(catchUp !== null, "the index has seen every commit of this controller");
     }
     receiver.sendChunks(kept.text, 0);
-    return { since: kept.version, rows };
+    return catchUp;
   }
 
   /** One line with all rows. Only its beginning differs between brokers. */
