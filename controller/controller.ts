@@ -186,6 +186,11 @@ export class Controller {
     return statusOf(this.#state(), this.#runtime());
   }
 
+  /** It has taken over, and every broker has a stream or is lost. */
+  get areBrokersBack(): boolean {
+    return this.#active?.detector.isAwaiting === false;
+  }
+
   view(): ControllerView {
     return viewOf(this.#state(), this.#runtime());
   }

@@ -134,6 +134,11 @@ export class FailureDetector {
     this.#entries.delete(broker);
   }
 
+  /** Some broker has no stream, and is not known to be dead. */
+  get isAwaiting(): boolean {
+    return this.#entries.values().some(({ brokenAtMs }) => brokenAtMs !== null);
+  }
+
   /** Milliseconds since the last sign of life; null when not watched. */
   silenceMs(broker: BrokerId): number | null {
     const entry = this.#entries.get(broker);

@@ -129,6 +129,25 @@ test("brokers register under the path, and are told of a takeover with it", asyn
   expect(next.posts[0]).toMatchObject({ path: "/v1/controller", token: "now", body: { controllerEpoch: 2, http } });
 });
 
+test("a takeover is settled only when the brokers are back", async () => {
+  const first = new Fixture();
+  const broker = new FakeBroker(1);
+  const next = new Fixture(first.metadata);
+  const settled: boolean[] = [];
+  for (const fixture of [first, next]) {
+    fixture.host.activate();
+    fixture.host.ensure(shop, OPTIONS);
+    let isSettled = false;
+    void fixture.host.settled().then(() => (isSettled = true));
+    await fixture.clock.advance(1000);
+    settled.push(isSettled);
+    fixture.join(broker);
+    await fixture.clock.advance(1000);
+    settled.push(isSettled);
+  }
+  expect(settled).toEqual([true, true, false, true]);
+});
+
 test("what the brokers are started with may change while the controller runs", async () => {
   const fixture = new Fixture();
   const { host, clock } = fixture;

@@ -105,8 +105,8 @@ export class ControllerHost implements ClusterControls {
     return this.#hosted.get(objectKey(cluster)) ?? null;
   }
 
-  async opened(): Promise<void> {
-    await Promise.all(this.clusters.map((one) => one.opened));
+  async settled(): Promise<void> {
+    await Promise.all(this.clusters.map((one) => one.settled));
   }
 
   /** All controllers, with their `lastOverview` renewed. */

@@ -32,10 +32,12 @@ export interface Vitals {
   readonly condition: ControllerCondition;
   /** It has something to say to brokers. Until then it has not read whether they may use plaintext. */
   readonly isOpen: boolean;
+  /** Every broker that lived at the takeover has registered or is lost, or nothing can be decided. It stays so. */
+  readonly isSettled: boolean;
   readonly allowsPlaintext: boolean;
 }
 
-export const STARTING: Vitals = { condition: "starting", isOpen: false, allowsPlaintext: true };
+export const STARTING: Vitals = { condition: "starting", isOpen: false, isSettled: false, allowsPlaintext: true };
 
 export interface Heap {
   readonly usedBytes: number;

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { reasonOf } from "#adapters/process-end.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
@@ -297,10 +298,10 @@ export class HostedController implements ControllerCalls {
     const before = this.#vitals;
     const condition = this.#problem === null ? this.#controller.condition : "blocked";
     const isOpen = this.#hasState || condition === "blocked" || condition === "recovering";
-    if (condition === before.condition && isOpen === before.isOpen && allowsPlaintext === before.allowsPlaintext) {
-      return before;
-    }
-    this.#vitals = { condition, isOpen, allowsPlaintext };
+    const isSettled = before.isSettled || (isOpen && (!this.#hasState || this.#controller.areBrokersBack));
+    const vitals = { condition, isOpen, isSettled, allowsPlaintext };
+    if (isDeepStrictEqual(vitals, before)) return before;
+    this.#vitals = vitals;
     this.#hosting.onVitals(this.#vitals);
     if ((condition === "active") !== (before.condition === "active")) this.#news.add(null);
     this.#tell();

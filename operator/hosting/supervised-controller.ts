@@ -81,6 +81,7 @@ export class SupervisedController implements ClusterControl {
   #move: Promise<void> | null = null;
   #vitals: Vitals = { ...STARTING, condition: "ended" };
   #opened = Promise.withResolvers<void>();
+  readonly #settled = Promise.withResolvers<void>();
   #onDial: () => void = () => {};
   #breakdown: (Breakdown & { readonly atMs: number }) | null = null;
   #again: Timer | null = null;
@@ -120,6 +121,11 @@ export class SupervisedController implements ClusterControl {
   /** Resolves when the controller answers brokers, or has ended. */
   get opened(): Promise<void> {
     return this.#opened.promise;
+  }
+
+  /** Resolves when the first controller is settled (see `Vitals`), or has ended. */
+  get settled(): Promise<void> {
+    return this.#settled.promise;
   }
 
   /** Starts the first controller. That of a small cluster with brokers takes a turn, until one of them has dialled. */
@@ -247,6 +253,7 @@ export class SupervisedController implements ClusterControl {
   #onVitals(vitals: Vitals): void {
     this.#vitals = vitals.isOpen ? vitals : { ...vitals, allowsPlaintext: this.allowsPlaintext };
     if (vitals.isOpen) this.#opened.resolve();
+    if (vitals.isSettled) this.#settled.resolve();
   }
 
   #onOutgrown(): void {
@@ -283,6 +290,7 @@ export class SupervisedController implements ClusterControl {
     this.#again?.cancel();
     this.#onVitals({ ...STARTING, condition });
     this.#opened.resolve();
+    this.#settled.resolve();
     if (condition === "starting") this.#opened = Promise.withResolvers();
     await Promise.all([run?.stop(), next?.stop()]);
   }

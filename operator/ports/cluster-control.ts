@@ -79,8 +79,8 @@ export interface ClusterControl {
 export interface ClusterControls {
   /** The process, or one of its threads, is near the memory that it may have. */
   readonly isMemoryShort: boolean;
-  /** Resolves when all controllers that there are now answer their brokers, or have ended. */
-  opened(): Promise<void>;
+  /** Resolves when all controllers that there are now have their living brokers back, or have ended. */
+  settled(): Promise<void>;
   /** Makes the cluster's controller, or tells the one there is what has changed. */
   ensure(cluster: ClusterName, options: ClusterControlOptions): ClusterControl;
   get(cluster: ClusterName): ClusterControl | null;

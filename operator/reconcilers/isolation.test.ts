@@ -66,11 +66,11 @@ test("controllers that do not answer hold up neither the Topics nor the status o
 
 test("after a takeover the controllers start first, and reconciles wait a while for them", async () => {
   const world = await withTopics();
-  world.controls.opened = () => new Promise(() => {});
+  world.controls.settled = () => new Promise(() => {});
   await world.takeOver();
   await world.pass(4000);
   expect([world.control.condition, world.reconciles.size]).toEqual(["starting", 0]);
-  await world.pass(2000);
+  await world.pass(4000);
   expect(world.reconciles.size).toBeGreaterThan(0);
 });
 

@@ -31,9 +31,9 @@ const CLUSTERS_AT_ONCE = 4;
 const CLUSTER_REST_MS = 200;
 /** Every change wakes the Topics that it concerns; this is for what was missed all the same. */
 const RESYNC_MS = 600_000;
-/** After a takeover reconciles wait so long at most for the controllers to start. */
-const STARTS_MS_MAX = 5000;
-/** Then brokers register, and leaders are elected for those that have died meanwhile. */
+/** After a takeover reconciles wait so long at most for the controllers to start and have their brokers back. */
+const STARTS_MS_MAX = 7000;
+/** Then brokers are sent what they lack, with the new leaders for those that have died meanwhile. */
 const ELECTIONS_MS = 500;
 
 /** Starts everything that makes the world what Clusters and Topics ask for. Only the holder of the Lease may. */
@@ -94,7 +94,7 @@ async function electFirst({ clock, controls }: ReconcilerPorts, clusters: Cluste
   const starts = clusters.resumeControllers();
   if (starts.length === 0) return;
   // A start that fails is tried again by its Cluster's reconcile, which tells why.
-  const opened = Promise.allSettled(starts).then(() => controls.opened());
-  await within(clock, STARTS_MS_MAX, opened);
+  const settled = Promise.allSettled(starts).then(() => controls.settled());
+  await within(clock, STARTS_MS_MAX, settled);
   await sleep(clock, ELECTIONS_MS);
 }

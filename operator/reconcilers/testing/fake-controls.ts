@@ -352,7 +352,7 @@ export class FakeControl implements ClusterControl {
 export class FakeControls implements ClusterControls {
   readonly controls = new Map<string, FakeControl>();
   isMemoryShort = false;
-  opened = (): Promise<void> => Promise.resolve();
+  settled = (): Promise<void> => Promise.resolve();
 
   ensure(cluster: ClusterName, options: ClusterControlOptions): FakeControl {
     const key = `${cluster.namespace}/${cluster.name}`;
