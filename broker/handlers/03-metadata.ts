@@ -4,6 +4,7 @@ import { isInternalTopic, isReservedTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } f
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import { type MetadataRequest, type MetadataResponse, metadata } from "../wire/apis/03-metadata.ts";
+import { askedOnce } from "./asked-once.ts";
 import { NOT_ASKED, operationsOn, operationsOnCluster } from "./authorized-operations.ts";
 import { mayToAll } from "./cluster-rights.ts";
 import type { BrokerContext } from "./context.ts";
@@ -79,7 +80,9 @@ function answer(
         .topics()
         .filter(({ name }) => call.sees("DESCRIBE", "TOPIC", name))
         .map(describe)
-    : (request.topics ?? []).map((asked) => describeAsked(asked, { broker, call, describe, creationErrors }));
+    : askedOnce(request.topics ?? [], keyOf).map((asked) =>
+        describeAsked(asked, { broker, call, describe, creationErrors }),
+      );
   call.answer({
     throttleTimeMs: 0,
     brokers: listed.map(({ row, host, port }) => ({ nodeId: row.id, host, port, rack: row.rack })),
@@ -89,6 +92,9 @@ function answer(
     clusterAuthorizedOperations: request.includeClusterAuthorizedOperations ? operationsOnCluster(call) : NOT_ASKED,
   });
 }
+
+/** No topic has a space in its name. */
+const keyOf = ({ name, topicId }: Asked): string | null => (topicId === NO_TOPIC_ID ? name : `id ${topicId}`);
 
 function describeAsked(
   { name, topicId }: Asked,

@@ -3,6 +3,7 @@ import { type LeaderEpoch, NO_OFFSET, NO_TOPIC_ID, type PartitionIndex, type Top
 import type { CommittedOffsets, TopicPartition } from "../groups/offsets/committed-offsets.ts";
 import type { CommittedOffset } from "../groups/group-records.ts";
 import { type OffsetFetchRequest, type OffsetFetchResponse, offsetFetch } from "../wire/apis/09-offset-fetch.ts";
+import { askedOnce, partitionsAskedOnce } from "./asked-once.ts";
 import type { BrokerContext } from "./context.ts";
 import { findGroup, onceRead, replacedAmong } from "./group-calls.ts";
 import { type Call, handler } from "./handler.ts";
@@ -72,7 +73,7 @@ function answer(request: OffsetFetchRequest, { call, broker, replaced }: Asking)
   const { requireStable } = request;
   const purpose = { broker, call, operation: "DESCRIBE" } as const;
   if (version >= SEVERAL_SINCE) {
-    const groups = request.groups.map(({ groupId, topics, memberId, memberEpoch }) => {
+    const groups = groupsOnce(request.groups).map(({ groupId, topics, memberId, memberEpoch }) => {
       return offsetsOf(purpose, {
         groupId,
         topics,
@@ -100,6 +101,14 @@ function answer(request: OffsetFetchRequest, { call, broker, replaced }: Asking)
   call.answer({ throttleTimeMs: 0, topics: named, errorCode, groups: [] });
 }
 
+const groupsOnce = (groups: OffsetFetchRequest["groups"]): OffsetFetchRequest["groups"] =>
+  askedOnce(
+    groups,
+    ({ groupId }) => groupId,
+    (same) =>
+      same.find(({ topics }) => topics === null) ?? { ...same[0]!, topics: same.flatMap(({ topics }) => topics ?? []) },
+  );
+
 function offsetsOf(purpose: Purpose, { groupId, topics, isById, requireStable, isReplaced, who }: AskedGroup): Group {
   const { broker, call } = purpose;
   const found = findGroup(purpose, groupId, { mayBeUnnamed: true });
@@ -110,7 +119,8 @@ function offsetsOf(purpose: Purpose, { groupId, topics, isById, requireStable, i
   const offsets = found.partition.offsets(groupId);
   const isUnstable: IsUnstable = (at) => requireStable && found.partition.isUnstable(groupId, at);
   if (topics === null) return { groupId, errorCode: 0, topics: everything(purpose, { offsets, isById, isUnstable }) };
-  const told = topics.map(({ name, topicId, partitionIndexes }) => {
+  const asked = partitionsAskedOnce(topics, ({ name, topicId }) => (isById ? topicId : name));
+  const told = asked.map(({ name, topicId, partitionIndexes }) => {
     const topic = isById ? broker.image.topic(topicId) : (broker.image.topicByName(name) ?? { name, topicId: null });
     const isDenied = topic !== undefined && !call.may("DESCRIBE", "TOPIC", topic.name);
     const partitions = partitionIndexes.map((partition) => {

@@ -23,7 +23,7 @@ type Described = DescribeGroupsResponse["groups"][number];
 const NOT_FOUND_SINCE = 6;
 
 function describe(request: DescribeGroupsRequest, call: Call<DescribeGroupsResponse>, broker: BrokerContext): void {
-  const groups = request.groups.map((groupId) => {
+  const groups = [...new Set(request.groups)].map((groupId) => {
     const described = describeOne({ broker, call, operation: "DESCRIBE" }, groupId, call.header.apiVersion);
     const isShown = request.includeAuthorizedOperations && described.errorCode === 0;
     return isShown ? { ...described, authorizedOperations: operationsOn(call, "GROUP", groupId) } : described;

@@ -13,6 +13,7 @@ import {
   type DescribeConfigsResponse,
   describeConfigs,
 } from "../wire/apis/32-describe-configs.ts";
+import { askedOnce } from "./asked-once.ts";
 import { configDenial, isResourceType, resourceKind, unknownResourceType } from "./config-resources.ts";
 import type { BrokerContext } from "./context.ts";
 import { type Call, handler } from "./handler.ts";
@@ -35,9 +36,20 @@ export const describeConfigsHandler = handler(
   (request, call, broker) =>
     call.answer({
       throttleTimeMs: 0,
-      results: request.resources.map((asked) => describe({ broker, call }, asked, request)),
+      results: resourcesOnce(request.resources).map((asked) => describe({ broker, call }, asked, request)),
     }),
 );
+
+const resourcesOnce = (resources: readonly Asked[]): readonly Asked[] =>
+  askedOnce(
+    resources,
+    ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`,
+    (same) =>
+      same.find(({ configurationKeys }) => configurationKeys === null) ?? {
+        ...same[0]!,
+        configurationKeys: same.flatMap(({ configurationKeys }) => configurationKeys ?? []),
+      },
+  );
 
 function describe(
   { broker, call }: { broker: BrokerContext; call: Call<unknown> },

@@ -52,6 +52,8 @@ export const describeTransactionsHandler = handler(
   ({ transactionalIds }, call, broker) =>
     call.answer({
       throttleTimeMs: 0,
-      transactionStates: transactionalIds.map((id) => describe({ broker, call, operation: "DESCRIBE" }, id)),
+      transactionStates: [...new Set(transactionalIds)].map((id) =>
+        describe({ broker, call, operation: "DESCRIBE" }, id),
+      ),
     }),
 );

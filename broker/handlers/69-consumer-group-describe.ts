@@ -31,7 +31,7 @@ function describe(
   call: Call<ConsumerGroupDescribeResponse>,
   broker: BrokerContext,
 ): void {
-  const groups = groupIds.map((groupId) => {
+  const groups = [...new Set(groupIds)].map((groupId) => {
     const described = describeOne({ broker, call, operation: "DESCRIBE" }, groupId);
     const isShown = includeAuthorizedOperations && described.errorCode === 0;
     return isShown ? { ...described, authorizedOperations: operationsOn(call, "GROUP", groupId) } : described;

@@ -1,0 +1,56 @@
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
+import { NO_TOPIC_ID } from "#base/ids.ts";
+import { MemoryDisk } from "../storage/testing/memory-disk.ts";
+import { Alone } from "../testing/alone.ts";
+import { metadata } from "../wire/apis/03-metadata.ts";
+import { offsetFetch } from "../wire/apis/09-offset-fetch.ts";
+import { describeGroups } from "../wire/apis/15-describe-groups.ts";
+import { describeConfigs } from "../wire/apis/32-describe-configs.ts";
+import { describeProducers } from "../wire/apis/61-describe-producers.ts";
+import { describeTransactions } from "../wire/apis/65-describe-transactions.ts";
+import { consumerGroupDescribe } from "../wire/apis/69-consumer-group-describe.ts";
+import { shareGroupDescribe } from "../wire/apis/77-share-group-describe.ts";
+
+let alone: Alone;
+
+beforeEach(async () => {
+  alone = new Alone(new MemoryDisk());
+  await alone.start(1);
+});
+
+afterEach(() => alone.stop());
+
+type Times = <T>(item: T) => T[];
+
+const cases: [name: string, api: unknown, version: number, body: (times: Times) => object][] = [
+  ["Metadata", metadata, 12, (times) => ({ topics: times({ name: "t", topicId: NO_TOPIC_ID }) })],
+  ["OffsetFetch", offsetFetch, 8, (times) => ({ groups: times({ groupId: "g", topics: null }) })],
+  ["DescribeGroups", describeGroups, 5, (times) => ({ groups: times("g") })],
+  [
+    "DescribeConfigs",
+    describeConfigs,
+    4,
+    (times) => ({ resources: times({ resourceType: 2, resourceName: "t", configurationKeys: null }) }),
+  ],
+  [
+    "DescribeProducers",
+    describeProducers,
+    0,
+    (times) => ({ topics: times({ name: "t", partitionIndexes: times(0) }) }),
+  ],
+  ["DescribeTransactions", describeTransactions, 0, (times) => ({ transactionalIds: times("id") })],
+  ["ConsumerGroupDescribe", consumerGroupDescribe, 0, (times) => ({ groupIds: times("g") })],
+  ["ShareGroupDescribe", shareGroupDescribe, 1, (times) => ({ groupIds: times("g") })],
+];
+
+test.each(cases)("%s answers once what it is asked three times", async (_, api, version, body) => {
+  const ask = (times: Times) => alone.client.request(api as never, version, body(times) as never);
+  expect(await ask((item) => [item, item, item])).toEqual(await ask((item) => [item]));
+});
+
+test("settings that two entries ask of one topic are all there", async () => {
+  const keys = ["retention.ms", "segment.bytes"];
+  const resources = keys.map((key) => ({ resourceType: 2, resourceName: "t", configurationKeys: [key] }));
+  const { results } = await alone.client.request(describeConfigs, 4, { resources });
+  expect(results.map(({ configs }) => configs.map(({ name }) => name).sort())).toEqual([keys]);
+});
