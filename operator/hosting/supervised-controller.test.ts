@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { silent } from "#base/logging.ts";
-import { FakeClock } from "#base/testing/fake-clock.ts";
+import { FakeClock, settle } from "#base/testing/fake-clock.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { FakeBroker } from "../../controller/testing/cluster.ts";
 import { MemoryMetadata, MemoryStore } from "../../controller/testing/memory-store.ts";
@@ -14,6 +14,8 @@ class Fixture {
   readonly clock = new FakeClock();
   /** Each controller that was started: "shop shared". */
   readonly runs: string[] = [];
+  /** Each controller that has prepared its store for another process. */
+  readonly handedOn: string[] = [];
   readonly #metadata = new Map<string, MemoryMetadata>();
   storedBytes = 0;
   standstills = 0;
@@ -29,6 +31,7 @@ class Fixture {
         this.#metadata.set(name, metadata);
         return storesWith(({ mayRead }) => {
           const store = new MemoryStore({ clock: this.clock }, { metadata });
+          Object.assign(store, { handOn: async () => void this.handedOn.push(`${name} ${thread}`) });
           const load = store.load.bind(store);
           store.load = () => load().then((loaded) => (mayRead(this.storedBytes) ? loaded : new Promise(() => {})));
           return store;
@@ -98,6 +101,15 @@ test("a request that makes a cluster large is decided in its own thread, and non
   expect(await answers).toMatchObject(requests.map(() => ({ topics: [{ errorCode: 0 }] })));
   expect(fixture.runs).toEqual(["shop shared", "shop own"]);
   expect((await control.overview()).partitions.count).toBe(SHARED_ROWS_MAX + 3);
+});
+
+test("an operator that stops while a controller changes threads has the new one hand the store on", async () => {
+  const fixture = new Fixture();
+  const { control } = await fixture.start("shop");
+  void control.admin(creationOf("huge", SHARED_ROWS_MAX + 1));
+  await settle();
+  await Promise.all([control.retire(), fixture.clock.advance(100)]);
+  expect(fixture.handedOn).toEqual(["shop own"]);
 });
 
 test("a broker that sends such a request is told to ask the next controller", async () => {

@@ -158,9 +158,9 @@ export class SupervisedController implements ClusterControl {
     this.#supervision.onBreakdown();
   }
 
-  /** See `Controller.retire`. */
+  /** See `Controller.retire`. A controller that changes its thread does that first. */
   async retire(): Promise<void> {
-    await this.#run?.call("retire");
+    await this.#call("retire");
   }
 
   async stop(): Promise<void> {
