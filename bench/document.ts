@@ -51,6 +51,10 @@ const notes: readonly string[] = [
     "waiting. The client shares their cores. What counts is how the log ends grow.",
   ),
   paragraph(
+    "- The floor: three processes in C (`bench/floor.c`) that only receive, sum up, append, pass on and acknowledge.",
+    "They and Tidemark get the same requests for one partition, over one connection of a client in Node, by turns.",
+  ),
+  paragraph(
     "- Over TLS: clients and brokers speak TLS 1.3 with P-256 certificates. Tidemark is started as",
     "`tidemark up --secure`, with logins. Each run is divided by the one in plaintext just before it. Idle",
     "connections have agreed on keys by X25519, as Java clients do.",

@@ -63,7 +63,8 @@ export class SteadyProducer {
     const batch = recordBatch({ count: records, valueBytes: recordBytes, timestampMs: Date.now() });
     for (let dueMs = nowMs(); !this.isOver && this.failure === undefined; dueMs += periodMs) {
       await sleep(Math.max(0, dueMs - nowMs()));
-      const one = this.send(batch, dueMs).finally(() => this.pending.delete(one));
+      // A timer may also come early.
+      const one = this.send(batch, Math.min(dueMs, nowMs())).finally(() => this.pending.delete(one));
       this.pending.add(one);
     }
   }

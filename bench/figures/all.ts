@@ -10,6 +10,7 @@ import { coreFigures } from "./cores.ts";
 import { controlPlaneRows, controlPlaneRuns } from "./control-plane.ts";
 import { endToEndFigures } from "./end-to-end.ts";
 import { failoverFigures } from "./failover.ts";
+import { floorFigures } from "./floor.ts";
 import { hostingFigures } from "./hosting.ts";
 import { eventReaderFigures, httpProduceFigures } from "./http.ts";
 import { idleFigures } from "./idle.ts";
@@ -39,6 +40,7 @@ const onWarmBrokers: Readonly<Record<string, Measure>> = {
   "transaction-latency": transactionLatencyFigures,
   share: shareFigures,
   cores: coreFigures,
+  floor: floorFigures,
   // Last: their topics leave files and metrics behind for a while.
   partitions: partitionFigures,
 };

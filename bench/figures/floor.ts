@@ -1,0 +1,111 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import path from "node:path";
+import type { Connection } from "../connection.ts";
+import { root, run } from "../jars.ts";
+import { leadersOf } from "../log-ends.ts";
+import { cpuSeconds, nowMs } from "../machine.ts";
+import { rateOf } from "../pace.ts";
+import type { Row } from "../report.ts";
+import { deleteTopic, produce, recordBatch } from "../requests.ts";
+import { percentile } from "../statistics.ts";
+import { endsWithBench, makeTopic, produceSurely, type Running, withConnection } from "../system.ts";
+import { type Context, type Pair, row, say } from "./context.ts";
+
+const FOLDER = path.join(root, ".cache", "bench");
+const PROGRAM = path.join(FOLDER, "floor");
+const WINDOW_MS_MAX = 3000;
+
+interface Load {
+  readonly topic: string;
+  /** Of 1 KB, in each request. */
+  readonly records: number;
+  readonly inFlight: number;
+  readonly windowMs: number;
+}
+
+interface Outcome {
+  readonly recordsPerCpuSecond: number;
+  readonly p50: number;
+  readonly p99: number;
+}
+
+const batchOf = (count: number): Buffer => recordBatch({ count, valueBytes: 1024, timestampMs: Date.now() });
+
+async function measure(connection: Connection, pids: readonly number[], load: Load): Promise<Outcome> {
+  const to = { topic: load.topic, partition: 0, batch: batchOf(load.records) };
+  const tookMs: number[] = [];
+  const cpu = cpuSeconds(pids);
+  await rateOf(load.windowMs, load.inFlight, async () => {
+    const startMs = nowMs();
+    const code = await produce(connection, to);
+    if (code !== 0) throw new Error(`a produce was refused with code ${code}`);
+    tookMs.push(nowMs() - startMs);
+  });
+  const recordsPerCpuSecond = (tookMs.length * load.records) / (cpuSeconds(pids) - cpu);
+  tookMs.sort((a, b) => a - b);
+  return { recordsPerCpuSecond, p50: percentile(tookMs, 0.5), p99: percentile(tookMs, 0.99) };
+}
+
+async function measureFloor(load: Load): Promise<Outcome> {
+  const child = spawn(PROGRAM, [FOLDER], { stdio: ["ignore", "pipe", "inherit"] });
+  endsWithBench(child);
+  const ended = once(child, "close");
+  const [told] = await Promise.race([once(child.stdout, "data"), ended]);
+  const [port = 0, ...pids] = String(told).split(" ").map(Number);
+  const outcome = await withConnection({ host: "127.0.0.1", port }, (connection) => measure(connection, pids, load));
+  await ended;
+  return outcome;
+}
+
+async function measureBrokers(running: Running, load: Load): Promise<Outcome> {
+  const { topic } = load;
+  await makeTopic(running.brokers[0]!, { name: topic, partitions: 1 });
+  const [leader] = await leadersOf(running, topic);
+  return withConnection(leader!, async (connection) => {
+    await produceSurely(connection, { topic, partition: 0, batch: batchOf(1) });
+    const outcome = await measure(connection, running.pids, load);
+    await deleteTopic(connection, topic);
+    return outcome;
+  });
+}
+
+const told = ({ recordsPerCpuSecond, p50, p99 }: Outcome): string =>
+  `${Math.round(recordsPerCpuSecond)} records per CPU-second, p50 ${p50.toFixed(2)} ms, p99 ${p99.toFixed(2)} ms`;
+
+/** For each run, Tidemark's figure over the floor's. The first run warms up. */
+async function ratiosOf(running: Running, runs: number, load: Load): Promise<(figure: keyof Outcome) => number[]> {
+  const outcomes: (readonly [Outcome, Outcome])[] = [];
+  for (let made = 0; made <= runs; made++) {
+    const ours = await measureBrokers(running, { ...load, topic: `${load.topic}-${made}` });
+    const floor = await measureFloor(load);
+    say(`requests of ${load.records} KB: Tidemark ${told(ours)}; the floor ${told(floor)}`);
+    outcomes.push([ours, floor]);
+  }
+  return (figure) => outcomes.slice(1).map(([ours, floor]) => ours[figure] / floor[figure]);
+}
+
+/** How near Tidemark is to what this machine can do at all (floor.c). */
+export async function floorFigures({ extent }: Context, pairs: readonly Pair[]): Promise<Row[]> {
+  const running = pairs.find(({ system }) => system.name === "Tidemark")?.running;
+  if (running === undefined) return [];
+  const built = await run("gcc", ["-O3", "-march=native", "-o", PROGRAM, "bench/floor.c"]);
+  if (built.status !== 0) throw new Error(`bench/floor.c needs gcc: ${built.output}`);
+  const windowMs = Math.min(extent.windowMs, WINDOW_MS_MAX);
+  const large = await ratiosOf(running, extent.runs, { topic: "floor-large", records: 127, inFlight: 5, windowMs });
+  const single = await ratiosOf(running, extent.runs, { topic: "floor-single", records: 1, inFlight: 1, windowMs });
+  const cost = (what: string, values: number[]): Row => {
+    const figure = `${what}, per broker CPU-second, of the floor's`;
+    return row({ Tidemark: values }, { group: "Produce", figure, unit: "×", better: "more" });
+  };
+  const latency = (which: "p50" | "p99"): Row => {
+    const figure = `a record at a time, ${which}, over the floor's`;
+    return row({ Tidemark: single(which) }, { group: "Latency", figure, unit: "×", better: "less" });
+  };
+  return [
+    cost("1 KB records in 128 KiB batches", large("recordsPerCpuSecond")),
+    cost("a record at a time", single("recordsPerCpuSecond")),
+    latency("p50"),
+    latency("p99"),
+  ];
+}
