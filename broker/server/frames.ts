@@ -111,7 +111,7 @@ export class FrameCutter {
       target.set(gathered.subarray(0, this.#gatheredBytes));
       this.#gathered = target;
     }
-    target.set(chunk.subarray(this.#at, this.#at + taken), this.#gatheredBytes);
+    target.set(taken === chunk.length ? chunk : chunk.subarray(this.#at, this.#at + taken), this.#gatheredBytes);
     this.#at += taken;
     this.#gatheredBytes = needed;
     if (needed < size) {
