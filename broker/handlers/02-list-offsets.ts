@@ -51,15 +51,13 @@ async function list(
   call: Call<ListOffsetsResponse>,
   broker: BrokerContext,
 ): Promise<void> {
-  const twice = repeated(
-    request.topics.flatMap(({ name, partitions }) => partitions.map((one) => `${name} ${one.partitionIndex}`)),
-  );
+  const twice = repeatedPartitions(request);
   const readsCommitted = request.isolationLevel === READ_COMMITTED;
   const topics: { name: string; partitions: PartitionAnswer[] }[] = [];
   for (const { name, partitions } of request.topics) {
     const answers: PartitionAnswer[] = [];
     for (const partition of partitions) {
-      const isRepeated = twice.has(`${name} ${partition.partitionIndex}`);
+      const isRepeated = twice.get(name)!.has(partition.partitionIndex);
       answers.push(
         isRepeated
           ? refusal(partition.partitionIndex, kafkaErrors.INVALID_REQUEST)
@@ -69,6 +67,14 @@ async function list(
     topics.push({ name, partitions: answers });
   }
   call.answer({ throttleTimeMs: 0, topics });
+}
+
+/** By topic. A key of name and number would copy a name of 32 kB for each partition. */
+function repeatedPartitions({ topics }: ListOffsetsRequest): Map<string, Set<number>> {
+  const indexesIn = (same: typeof topics) =>
+    same.flatMap(({ partitions }) => partitions.map((one) => one.partitionIndex));
+  const byName = Map.groupBy(topics, ({ name }) => name);
+  return new Map(Array.from(byName, ([name, same]) => [name, repeated(indexesIn(same))]));
 }
 
 async function listOne(purpose: Purpose, name: string, partition: Partition): Promise<PartitionAnswer> {

@@ -25,10 +25,11 @@ function list(
     return { throttleTimeMs: 0, errorCode: kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS, groups: [] };
   }
   const seesAll = mayToAll(call, "DESCRIBE");
+  const [isState, isType] = [filterOf(statesFilter), filterOf(typesFilter)];
   const groups = partitions
     .flatMap(groupsOf)
     .filter(({ groupId }) => seesAll || call.sees("DESCRIBE", "GROUP", groupId))
-    .filter(({ groupState = "", groupType = "" }) => names(statesFilter, groupState) && names(typesFilter, groupType));
+    .filter(({ groupState = "", groupType = "" }) => isState(groupState) && isType(groupType));
   return { throttleTimeMs: 0, errorCode: 0, groups };
 }
 
@@ -46,8 +47,10 @@ const groupsOf = (partition: GroupPartition): Listed[] =>
     return share === undefined ? [] : { groupId, protocolType: "share", groupState: share.state, groupType: "share" };
   });
 
-const names = (filter: readonly string[], value: string): boolean =>
-  filter.length === 0 || filter.some((name) => name.toLowerCase() === value.toLowerCase());
+function filterOf(names: readonly string[]): (value: string) => boolean {
+  const wanted = new Set(names.map((name) => name.toLowerCase()));
+  return (value) => wanted.size === 0 || wanted.has(value.toLowerCase());
+}
 
 export const listGroupsHandler = handler(
   listGroups,

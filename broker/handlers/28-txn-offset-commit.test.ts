@@ -9,6 +9,8 @@ import type { Participation, TakePart } from "../transactions/participation.ts";
 import { offsetCommit } from "../wire/apis/08-offset-commit.ts";
 import { offsetFetch } from "../wire/apis/09-offset-fetch.ts";
 import { txnOffsetCommit } from "../wire/apis/28-txn-offset-commit.ts";
+import { offsetDelete } from "../wire/apis/47-offset-delete.ts";
+import { recordsCountOf } from "../wire/record-batch.ts";
 
 const PRODUCER = { transactionalId: "x", producerId: 7, producerEpoch: 3 };
 const [INVALID_STATE, ABORTABLE] = [kafkaErrors.INVALID_TXN_STATE, kafkaErrors.TRANSACTION_ABORTABLE];
@@ -65,10 +67,15 @@ class Scene {
     return answer.topics[0]!.partitions[0]!.errorCode;
   }
 
-  /** Commits one offset very often, in a group with a long name. Returns the error codes. */
+  /** Commits offsets of very many partitions, in a group with a long name. Returns the error codes. */
   async commitHuge({ isInTransaction }: { isInTransaction: boolean }): Promise<number[]> {
-    const one = { partitionIndex: 0 as PartitionIndex, committedOffset: 1 as Offset, committedMetadata: "" };
-    const topics = [{ name: "t", partitions: Array.from({ length: 4300 }, () => one) }];
+    this.broker.addTopic({ name: "wide", id: 2, partitions: 4300 });
+    const partitions = Array.from({ length: 4300 }, (_, at) => ({
+      partitionIndex: at as PartitionIndex,
+      committedOffset: 1 as Offset,
+      committedMetadata: "",
+    }));
+    const topics = [{ name: "wide", partitions }];
     const request = { groupId: "g".repeat(32_000), memberId: "", generationIdOrMemberEpoch: -1, topics };
     const answer = isInTransaction
       ? await this.#settled(this.client.request(txnOffsetCommit, 5, { ...PRODUCER, ...request }))
@@ -76,13 +83,21 @@ class Scene {
     return [...new Set(answer.topics[0]!.partitions.map(({ errorCode }) => errorCode))];
   }
 
-  async commit(offset: number): Promise<void> {
-    const partitions = [
-      { partitionIndex: 0 as PartitionIndex, committedOffset: offset as Offset, committedMetadata: "" },
-    ];
+  /** All offsets are of one partition. */
+  async commit(...offsets: number[]): Promise<void> {
+    const partitions = offsets.map((offset) => ({
+      partitionIndex: 0 as PartitionIndex,
+      committedOffset: offset as Offset,
+      committedMetadata: "",
+    }));
     await this.#settled(
       this.client.request(offsetCommit, 8, { groupId: "g", memberId: "", topics: [{ name: "t", partitions }] }),
     );
+  }
+
+  async remove(times: number): Promise<void> {
+    const partitions = Array.from({ length: times }, () => ({ partitionIndex: 0 as PartitionIndex }));
+    await this.#settled(this.client.request(offsetDelete, 0, { groupId: "g", topics: [{ name: "t", partitions }] }));
   }
 
   end(isCommit: boolean): Promise<number> {
@@ -163,6 +178,15 @@ test.each([true, false])(
     expect(errorCodes).toEqual([kafkaErrors.INVALID_COMMIT_OFFSET_SIZE]);
   },
 );
+
+test("a partition that a commit or a deletion names several times is one record, with the last offset", async () => {
+  const scene = new Scene();
+  await scene.commit(3, 9, 5);
+  expect(await scene.fetch(false)).toEqual([5, 0]);
+  await scene.remove(3);
+  expect(await scene.fetch(false)).toEqual([-1, 0]);
+  expect(scene.log.kept.map(({ bytes }) => recordsCountOf(bytes, 0))).toEqual([1, 1]);
+});
 
 test("the end of a transaction is refused where no group is coordinated", async () => {
   const scene = new Scene();

@@ -1,9 +1,11 @@
 import type { Reassignment } from "#contract/control.ts";
+import { topicNameProblem } from "#contract/topic-name.ts";
 import {
   type ListPartitionReassignmentsRequest,
   type ListPartitionReassignmentsResponse,
   listPartitionReassignments,
 } from "../wire/apis/46-list-partition-reassignments.ts";
+import { partitionsAskedOnce } from "./asked-once.ts";
 import { clusterDenial } from "./cluster-rights.ts";
 import type { BrokerContext } from "./context.ts";
 import { askController } from "./controller-calls.ts";
@@ -20,10 +22,14 @@ async function list(
   call: Call<ListPartitionReassignmentsResponse>,
   broker: BrokerContext,
 ): Promise<void> {
+  // The controller would be sent a name of any length for each partition.
+  const topics = request.topics?.filter(({ name }) => topicNameProblem(name) === null);
   const partitions =
-    request.topics?.flatMap(({ name: topic, partitionIndexes }) =>
-      partitionIndexes.map((partition) => ({ topic, partition })),
-    ) ?? null;
+    topics === undefined
+      ? null
+      : partitionsAskedOnce(topics, ({ name }) => name).flatMap(({ name: topic, partitionIndexes }) =>
+          partitionIndexes.map((partition) => ({ topic, partition })),
+        );
   const response =
     clusterDenial(call, "DESCRIBE") ??
     (await askController(broker, { kind: "listReassignments", partitions }, request.timeoutMs));

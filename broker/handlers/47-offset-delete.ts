@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicPartition } from "../groups/offsets/committed-offsets.ts";
 import { type OffsetDeleteRequest, type OffsetDeleteResponse, offsetDelete } from "../wire/apis/47-offset-delete.ts";
+import { askedOnce } from "./asked-once.ts";
 import type { BrokerContext } from "./context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";
 import { type Call, handler } from "./handler.ts";
@@ -29,15 +30,18 @@ function remove(request: OffsetDeleteRequest, call: Call<OffsetDeleteResponse>, 
     const row = denied.has(topic) ? undefined : topicByName(broker, topic).topic;
     return row !== undefined && broker.image.partitions(row.topicId)[partition] !== undefined;
   };
-  const known = asked.filter(isThere);
+  const known = askedOnce(asked.filter(isThere), ({ topic, partition }) => `${topic}/${partition}`);
   found.partition.deleteOffsets(groupId, known, (errors) => {
     if (typeof errors === "number") return refuse(errors);
-    const byName = new Map(known.map(({ topic, partition }, at) => [`${topic}/${partition}`, errors[at] ?? 0]));
+    const codes = new Map(known.map(({ topic, partition }, at) => [`${topic}/${partition}`, errors[at] ?? 0]));
+    const names = new Set(known.map(({ topic }) => topic));
+    const codeOf = (name: string, partition: number): number =>
+      (names.has(name) ? codes.get(`${name}/${partition}`) : undefined) ?? (denied.has(name) ? DENIED : UNKNOWN);
     const told = topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map(({ partitionIndex }) => ({
         partitionIndex,
-        errorCode: byName.get(`${name}/${partitionIndex}`) ?? (denied.has(name) ? DENIED : UNKNOWN),
+        errorCode: codeOf(name, partitionIndex),
       })),
     }));
     call.answer({ errorCode: 0, throttleTimeMs: 0, topics: told });

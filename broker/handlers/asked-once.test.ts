@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from "@jest/globals";
 import { NO_TOPIC_ID } from "#base/ids.ts";
 import { MemoryDisk } from "../storage/testing/memory-disk.ts";
 import { Alone } from "../testing/alone.ts";
+import { listOffsets } from "../wire/apis/02-list-offsets.ts";
 import { metadata } from "../wire/apis/03-metadata.ts";
 import { offsetFetch } from "../wire/apis/09-offset-fetch.ts";
 import { describeGroups } from "../wire/apis/15-describe-groups.ts";
@@ -53,4 +54,11 @@ test("settings that two entries ask of one topic are all there", async () => {
   const resources = keys.map((key) => ({ resourceType: 2, resourceName: "t", configurationKeys: [key] }));
   const { results } = await alone.client.request(describeConfigs, 4, { resources });
   expect(results.map(({ configs }) => configs.map(({ name }) => name).sort())).toEqual([keys]);
+});
+
+test("ListOffsets answers for many partitions of a topic with a huge name", async () => {
+  const partitions = Array.from({ length: 5000 }, (_, partitionIndex) => ({ partitionIndex, timestamp: -1 }));
+  const request = { replicaId: -1, isolationLevel: 0, topics: [{ name: "n".repeat(20_000), partitions }] };
+  const { topics } = await alone.client.request(listOffsets, 2, request as never);
+  expect(topics[0]?.partitions.filter(({ errorCode }) => errorCode !== 0)).toHaveLength(5000);
 });
