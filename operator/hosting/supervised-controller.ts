@@ -123,7 +123,7 @@ export class SupervisedController implements ClusterControl {
     return this.#opened.promise;
   }
 
-  /** Resolves when the first controller is settled (see `Vitals`), or has ended. */
+  /** Resolves when the first controller is settled (see `Vitals`), in whichever thread, or has ended. */
   get settled(): Promise<void> {
     return this.#settled.promise;
   }
@@ -165,6 +165,7 @@ export class SupervisedController implements ClusterControl {
 
   async stop(): Promise<void> {
     this.#listeners.clear();
+    this.#settled.resolve();
     await this.#end("ended");
   }
 
@@ -278,6 +279,7 @@ export class SupervisedController implements ClusterControl {
   }
 
   #restartAfter(delayMs: number): void {
+    this.#settled.resolve();
     void this.#end("starting");
     this.#again = this.#ports.clock.after(delayMs, () => this.#start());
     this.tell({ ...NO_NEWS, isEverything: true });
@@ -290,7 +292,6 @@ export class SupervisedController implements ClusterControl {
     this.#again?.cancel();
     this.#onVitals({ ...STARTING, condition });
     this.#opened.resolve();
-    this.#settled.resolve();
     if (condition === "starting") this.#opened = Promise.withResolvers();
     await Promise.all([run?.stop(), next?.stop()]);
   }

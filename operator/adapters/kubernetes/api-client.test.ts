@@ -144,3 +144,23 @@ test("whole numbers above 2^53 stay as they are written, and all others are numb
     e: "1: 9007199254740993",
   });
 });
+
+test("an owner is also taken from a shard that the API server's cache does not know yet", async () => {
+  const [root, shard] = ["c-root", "c-0"].map((name) => ({
+    metadata: { name, resourceVersion: "7", ownerReferences: [{ uid: "u" }] },
+  }));
+  const patched: unknown[] = [];
+  const api = await clientOf((request, response) => {
+    const { pathname, searchParams } = new URL(request.url ?? "", "http://api");
+    if (request.method === "PATCH") patched.push(path.basename(pathname));
+    const items = searchParams.has("resourceVersion") ? [root] : [shard, root];
+    answering(200, searchParams.has("labelSelector") ? { items } : root)(request, response);
+  });
+  expect(await new ApiShardObjects(api, { namespace: "n", cluster: "c" }).setOwner(null)).toBe(true);
+  expect(patched).toEqual(["c-root", "c-0"]);
+});
+
+test("a cache that is behind is told apart from an API server that does not answer", async () => {
+  const objects = await objectsOf(504, { message: "Timeout: Too large resource version: 9, current: 7" });
+  expect(await objects.list("9")).toEqual({ kind: "conflict" });
+});

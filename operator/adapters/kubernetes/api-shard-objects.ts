@@ -16,6 +16,9 @@ const API_VERSION = "tidemark.dev/v1alpha1";
 const PASSING: readonly number[] = [401, 408, 429];
 /** What etcd and its client say of a write that is too large; the API server passes it on as an error of its own. */
 const TOO_LARGE = /request is too large|message larger than max/;
+const CACHE_BEHIND = /Too large resource version/;
+
+type Named = Pick<ShardObject, "metadata">;
 
 interface Listing {
   readonly accept: string;
@@ -53,15 +56,13 @@ export class ApiShardObjects implements ShardObjects {
   /** Says who owns the objects, so that they go with it; none with null. Best effort: false = not all of them. */
   async setOwner(owner: object | null): Promise<boolean> {
     const rootsName = rootName(this.#cluster);
-    const root = await this.get(rootsName);
-    if (root.kind !== "ok" && root.kind !== "missing") return false;
-    const notOlderThan = root.kind === "ok" ? root.value.metadata.resourceVersion : undefined;
-    const listed = await this.#list<Pick<ShardObject, "metadata">>({ accept: withoutSpec("List"), notOlderThan });
-    if (listed.kind !== "ok") return false;
     const wanted = owner === null ? [] : [owner];
-    const others = listed.value
-      .filter(({ metadata }) => JSON.stringify(metadata.ownerReferences ?? []) !== JSON.stringify(wanted))
-      .map(({ metadata }) => metadata.name);
+    const isRight = ({ metadata }: Named): boolean =>
+      JSON.stringify(metadata.ownerReferences ?? []) === JSON.stringify(wanted);
+    if (await this.#areAllInCache(isRight)) return true;
+    const listed = await this.#list<Named>({ accept: withoutSpec("List"), notOlderThan: undefined });
+    if (listed.kind !== "ok") return false;
+    const others = listed.value.filter((one) => !isRight(one)).map(({ metadata }) => metadata.name);
     const turnstile = new Turnstile(PATCHES_MAX);
     const patch = async (name: string): Promise<boolean> => {
       const { status } = await this.#client.request({
@@ -74,11 +75,20 @@ export class ApiShardObjects implements ShardObjects {
       });
       return status === 200;
     };
+    // The root comes first: while it has the owner that it had, no other object has been given another.
+    if (others.includes(rootsName) && !(await patch(rootsName))) return false;
     const parts = others.filter((name) => name !== rootsName);
     const outcomes = await Promise.all(parts.map((name) => turnstile.pass(() => patch(name))));
-    // The root comes last: a list that is as new as the root then shows all of these patches.
-    if (others.includes(rootsName)) outcomes.push(await patch(rootsName));
     return listed.value.some(({ metadata }) => metadata.name === rootsName) && outcomes.every(Boolean);
+  }
+
+  /** After a takeover nothing is to be changed, as a rule. The API server's cache is enough to see that. */
+  async #areAllInCache(isRight: (object: Named) => boolean): Promise<boolean> {
+    const root = await this.get(rootName(this.#cluster));
+    if (root.kind !== "ok" || !isRight(root.value)) return false;
+    const notOlderThan = root.value.metadata.resourceVersion;
+    const listed = await this.#list<Named>({ accept: withoutSpec("List"), notOlderThan });
+    return listed.kind === "ok" && listed.value.every(isRight);
   }
 
   /** The API server gives all pages as of the first one. */
@@ -101,7 +111,7 @@ export class ApiShardObjects implements ShardObjects {
   async #write(method: "POST" | "PUT", path: string, object: ShardObject): Promise<ShardReply<ShardObject>> {
     const body = { apiVersion: API_VERSION, kind: "MetadataShard", ...object };
     const answer = await this.#client.request({ method, path, body, accept: withoutSpec(), timeoutMs: TIMEOUT_MS });
-    const reply = replyOf<Pick<ShardObject, "metadata">>(answer);
+    const reply = replyOf<Named>(answer);
     return reply.kind === "ok" ? { kind: "ok", value: { metadata: reply.value.metadata, spec: object.spec } } : reply;
   }
 }
@@ -113,7 +123,7 @@ const isOfShard = (body: unknown): boolean =>
 function replyOf<T>({ status, body, message }: ApiAnswer): ShardReply<T> {
   if (status === 200 || status === 201) return { kind: "ok", value: body as T };
   if (status === 404 && isOfShard(body)) return { kind: "missing" };
-  if (status === 409) return { kind: "conflict" };
+  if (status === 409 || (status === 504 && CACHE_BEHIND.test(message))) return { kind: "conflict" };
   const isRefused = status >= 400 && status < 500 && !PASSING.includes(status);
   if (isRefused || TOO_LARGE.test(message)) return { kind: "refused", reason: `${status}: ${message}` };
   return { kind: "unknown", reason: message };

@@ -44,7 +44,7 @@ export interface ShardObjects {
   /**
    * Every one that carries the cluster's label, all as of one moment: now, or any since the write with the resource
    * version `notOlderThan`. The API server answers the latter from its cache. For the former it may have to read and
-   * decode the objects of every cluster in the namespace.
+   * decode the objects of every cluster in the namespace. `conflict`: the cache is not that new.
    */
   list(notOlderThan?: string): Promise<ShardReply<readonly ShardObject[]>>;
   /** `conflict`: there is one of that name. */

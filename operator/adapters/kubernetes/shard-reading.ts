@@ -52,7 +52,9 @@ export async function readShards(
   options: ReadOptions,
 ): Promise<Read & Found> {
   const name = rootName(options.cluster);
-  const { root, listed } = (await listFromCache(objects, name)) ?? (await listWithRoot(objects, name));
+  // A person may have restored a shard just before saying to recover.
+  const cached = options.isRecovering === true ? null : await listFromCache(objects, name);
+  const { root, listed } = cached ?? (await listWithRoot(objects, name));
   const parts = listed.filter((object) => object !== root);
   const reader = new Reader(clock, parts, options);
   const read = await reader.counted(root).catch((error: unknown) => {
@@ -70,9 +72,10 @@ async function listFromCache(objects: ShardObjects, name: string): Promise<Liste
   const newest = valueOf(await objects.get(name))?.metadata.resourceVersion;
   if (newest === undefined) return null;
   const reply = await objects.list(newest);
-  if (reply.kind !== "ok") return null;
-  const root = reply.value.find(({ metadata }) => metadata.name === name && metadata.resourceVersion === newest);
-  return root === undefined ? null : { root, listed: reply.value };
+  if (reply.kind === "conflict") return null;
+  const listed = valueOf(reply) ?? [];
+  const root = listed.find(({ metadata }) => metadata.name === name && metadata.resourceVersion === newest);
+  return root === undefined ? null : { root, listed };
 }
 
 /** A root that has lost its label is not listed. It belongs to the list if it is the same before and after it. */

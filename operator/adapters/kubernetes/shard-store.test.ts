@@ -25,6 +25,13 @@ test("a takeover does not make the API server read the objects of other clusters
   expect([second.objects.quorumLists, second.state.topics.size]).toEqual([0, 1]);
 });
 
+test("a recovery does not trust the API server's cache", async () => {
+  const api = new FakeApi();
+  await tookOver(api, "w1");
+  const recovering = await new Writer(api, "w2", { isRecovering: true }).load();
+  expect(recovering.objects.quorumLists).toBe(1);
+});
+
 test("no object comes near what etcd takes: rows that grow move to other shards", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
