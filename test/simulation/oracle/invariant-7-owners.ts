@@ -17,6 +17,7 @@ class PartitionOwners {
   readonly holders = new Set<string>();
   /** The last one who was told so. */
   latest: string | null = null;
+  latestEpoch = -1;
   /** Least that whoever asks next must be told. */
   floor = -1;
   readonly open = new Set<OpenCommit>();
@@ -28,8 +29,9 @@ class PartitionOwners {
   }
 
   /** From now on no commit of another member counts; what is open may have counted until now. */
-  enter(member: string): void {
+  enter(member: string, epoch: number): void {
     this.latest = member;
+    this.latestEpoch = epoch;
     this.holders.add(member);
     const { least } = this;
     for (const commit of this.open) {
@@ -99,8 +101,10 @@ export class OwnerOracle implements GroupObserver {
       if (other !== undefined && isMember(member)) {
         this.#facts.fail(7, `group ${group}: ${member} is to read partition ${index} in epoch ${epoch}, ${other} does`);
       }
+      // An answer can wait for the log until its member is shut out, and then arrive after that of the next owner.
+      if (!isMember(member) && epoch < partition.latestEpoch) continue;
       if (partition.latest !== member) this.#facts.counters.newOwners++;
-      partition.enter(member);
+      partition.enter(member, epoch);
     }
   }
 
