@@ -61,8 +61,8 @@ const NO_EPOCH = -1 as LeaderEpoch;
 const START = 0 as Offset;
 const ANYBODY = -1 as BrokerId;
 
-/** Partitions are shared out a second after a member has come, and patterns are looked up beside that. */
-const TURNS = 20;
+/** Both systems look a group's patterns up at most every 10 s, and the user before may just have had them look. */
+const TURNS = 48;
 const TURN_MS = 250;
 
 type Question = (client: RawClient, world: World) => Promise<unknown>;
