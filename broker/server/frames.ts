@@ -30,6 +30,8 @@ export class FrameCutter {
   #gatheredBytes = 0;
   #frameBytes = -1;
   #isFirst = true;
+  /** The last frame that was gathered was a large one. Over TLS no chunk alone shows that a client sends much. */
+  #wasLarge = false;
   problem: FrameProblem | null = null;
   /** Whether the frame that `next` gave last is a view on the chunk. */
   isView = false;
@@ -87,7 +89,8 @@ export class FrameCutter {
     const chunk = this.#chunk;
     const size = this.#frameBytes;
     if (chunk === null || chunk.length - this.#at < size || size > VIEW_BYTES_MAX) {
-      const hasSentMuch = chunk !== null && chunk.length - this.#at >= FIRST_CAPACITY_BYTES;
+      const hasSentMuch = this.#wasLarge || (chunk !== null && chunk.length - this.#at >= FIRST_CAPACITY_BYTES);
+      this.#wasLarge = size > FIRST_CAPACITY_BYTES;
       this.#gathered = Buffer.allocUnsafeSlow(Math.min(size, hasSentMuch ? CAPACITY_BYTES : FIRST_CAPACITY_BYTES));
       this.#gatheredBytes = 0;
       return this.#gather(this.#gathered);
