@@ -16,7 +16,8 @@ export interface PositionObserver {
    * outcome is told: the offset that stands from now on, or null when nobody knows.
    */
   marking(group: string): (offset: number | null) => void;
-  marked(group: string, offset: number): void;
+  /** Called when somebody asks for that offset. To what is returned the answer is told. */
+  askingMark(group: string): (offset: number) => void;
 }
 
 export interface AssignedOptions {
@@ -111,6 +112,7 @@ export class AssignedCopier {
     const { group, partitions, copier, observer } = this.#options;
     const names = partitions.map((partition) => ({ topic: copier.input, partition }));
     const tell = partitions.map((partition) => observer.positioning(group, partition));
+    const tellMark = observer.askingMark(group);
     const offsets = await stableOffsets(this.#producer.routes, group, [...names, this.#markName]);
     if (offsets === null) return false;
     partitions.forEach((partition, at) => {
@@ -118,7 +120,7 @@ export class AssignedCopier {
       tell[at]?.(offset);
       this.#owner.committed.set(partition, Math.max(0, offset));
     });
-    observer.marked(group, offsets[partitions.length] as number);
+    tellMark(offsets[partitions.length] as number);
     return true;
   }
 

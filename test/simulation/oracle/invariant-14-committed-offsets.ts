@@ -41,12 +41,16 @@ export class CommittedOffsets {
     };
   }
 
-  marked(group: string, offset: number): void {
-    const { stands } = this.#mark(group);
-    if (stands === null || this.#transactions.isExcused) return;
-    this.#facts.counters.markedOffsets++;
-    if (offset === stands) return;
-    this.#facts.fail(14, `group ${group} is told offset ${offset}; ${stands} was committed behind it`);
+  /** A client that stands still reads its answer long after it was given: a later mark says nothing about it. */
+  askingMark(group: string): (offset: number) => void {
+    const mark = this.#mark(group);
+    const { stands } = mark;
+    return (offset) => {
+      if (stands === null || mark.stands !== stands || this.#transactions.isExcused) return;
+      this.#facts.counters.markedOffsets++;
+      if (offset === stands) return;
+      this.#facts.fail(14, `group ${group} is told offset ${offset}; ${stands} was committed behind it`);
+    };
   }
 
   #mark(group: string): Mark {

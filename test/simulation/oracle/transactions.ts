@@ -113,8 +113,8 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
     return this.#fourteen.marking(group);
   }
 
-  marked(group: string, offset: number): void {
-    this.#fourteen.marked(group, offset);
+  askingMark(group: string): (offset: number) => void {
+    return this.#fourteen.askingMark(group);
   }
 
   /** Somebody has read what is committed, up to `end`. */
