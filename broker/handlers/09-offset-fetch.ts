@@ -101,13 +101,9 @@ function answer(request: OffsetFetchRequest, { call, broker, replaced }: Asking)
   call.answer({ throttleTimeMs: 0, topics: named, errorCode, groups: [] });
 }
 
+/** The answer to an entry that names its partitions grows with the entry. */
 const groupsOnce = (groups: OffsetFetchRequest["groups"]): OffsetFetchRequest["groups"] =>
-  askedOnce(
-    groups,
-    ({ groupId }) => groupId,
-    (same) =>
-      same.find(({ topics }) => topics === null) ?? { ...same[0]!, topics: same.flatMap(({ topics }) => topics ?? []) },
-  );
+  askedOnce(groups, ({ groupId, topics }) => (topics === null ? groupId : null));
 
 function offsetsOf(purpose: Purpose, { groupId, topics, isById, requireStable, isReplaced, who }: AskedGroup): Group {
   const { broker, call } = purpose;

@@ -40,15 +40,10 @@ export const describeConfigsHandler = handler(
     }),
 );
 
-const resourcesOnce = (resources: readonly Asked[]): readonly Asked[] =>
-  askedOnce(
-    resources,
-    ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`,
-    (same) =>
-      same.find(({ configurationKeys }) => configurationKeys === null) ?? {
-        ...same[0]!,
-        configurationKeys: same.flatMap(({ configurationKeys }) => configurationKeys ?? []),
-      },
+/** The answer to an entry that names its keys grows with the entry. */
+const resourcesOnce = (resources: readonly Asked[]): Asked[] =>
+  askedOnce(resources, ({ resourceType, resourceName, configurationKeys }) =>
+    configurationKeys === null ? `${resourceType} ${resourceName}` : null,
   );
 
 function describe(

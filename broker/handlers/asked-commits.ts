@@ -65,11 +65,7 @@ export function askedCommits(
     return { name, topicId, partitions: answers };
   });
   // Of a partition that is named several times, the last offset counts.
-  const commits = askedOnce(
-    sound,
-    ({ topic, partition }) => `${topic} ${partition}`,
-    (same) => same.at(-1)!,
-  );
+  const commits = askedOnce(sound.toReversed(), ({ topic, partition }) => `${topic} ${partition}`).toReversed();
   if (bytesOf(of.groupId, commits) > COMMIT_BYTES_MAX) {
     const { INVALID_COMMIT_OFFSET_SIZE } = kafkaErrors;
     return {

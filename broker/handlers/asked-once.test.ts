@@ -33,12 +33,7 @@ const cases: [name: string, api: unknown, version: number, body: (times: Times) 
     4,
     (times) => ({ resources: times({ resourceType: 2, resourceName: "t", configurationKeys: null }) }),
   ],
-  [
-    "DescribeProducers",
-    describeProducers,
-    0,
-    (times) => ({ topics: times({ name: "t", partitionIndexes: times(0) }) }),
-  ],
+  ["DescribeProducers", describeProducers, 0, (times) => ({ topics: [{ name: "t", partitionIndexes: times(0) }] })],
   ["DescribeTransactions", describeTransactions, 0, (times) => ({ transactionalIds: times("id") })],
   ["ConsumerGroupDescribe", consumerGroupDescribe, 0, (times) => ({ groupIds: times("g") })],
   ["ShareGroupDescribe", shareGroupDescribe, 1, (times) => ({ groupIds: times("g") })],
@@ -49,11 +44,14 @@ test.each(cases)("%s answers once what it is asked three times", async (_, api, 
   expect(await ask((item) => [item, item, item])).toEqual(await ask((item) => [item]));
 });
 
-test("settings that two entries ask of one topic are all there", async () => {
+test("entries of one topic that ask for different things keep their places", async () => {
   const keys = ["retention.ms", "segment.bytes"];
   const resources = keys.map((key) => ({ resourceType: 2, resourceName: "t", configurationKeys: [key] }));
   const { results } = await alone.client.request(describeConfigs, 4, { resources });
-  expect(results.map(({ configs }) => configs.map(({ name }) => name).sort())).toEqual([keys]);
+  expect(results.map(({ configs }) => configs.map(({ name }) => name))).toEqual(keys.map((key) => [key]));
+  const asked = [[0], [1, 0]].map((partitionIndexes) => ({ name: "t", partitionIndexes }));
+  const { topics } = await alone.client.request(describeProducers, 0, { topics: asked } as never);
+  expect(topics.map(({ partitions }) => partitions.map(({ partitionIndex }) => partitionIndex))).toEqual([[0], [1]]);
 });
 
 test("ListOffsets answers for many partitions of a topic with a huge name", async () => {

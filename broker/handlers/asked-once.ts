@@ -1,21 +1,32 @@
 /*
  * What a request names several times is answered once. Otherwise a request of some kilobytes that repeats a large topic
- * or group would have an answer of gigabytes.
+ * or group would have an answer of gigabytes. Everything else keeps its place: some clients read answers by position.
  */
 
-/** One item for each key, in their order. `merge` gets those that share a key; left out, the first counts. */
-export const askedOnce = <T>(
-  items: readonly T[],
-  keyOf: (item: T) => string | null,
-  merge = (same: readonly T[]): T => same[0]!,
-): T[] => Array.from(Map.groupBy(items, keyOf).values(), merge);
+/** Without the items whose key an earlier one has. Those with the key `null` all stay. */
+export function askedOnce<T>(items: readonly T[], keyOf: (item: T) => string | null): T[] {
+  const seen = new Set<string>();
+  return items.filter((item) => {
+    const key = keyOf(item);
+    return key === null || isNew(seen, key);
+  });
+}
 
-/** Each topic once, with each of its partitions once. */
-export const partitionsAskedOnce = <T extends { readonly partitionIndexes: readonly number[] }>(
+/** The same topics, without the partitions that were named before. */
+export function partitionsAskedOnce<T extends { readonly partitionIndexes: readonly number[] }>(
   topics: readonly T[],
   keyOf: (topic: T) => string,
-): T[] =>
-  askedOnce(topics, keyOf, (same) => ({
-    ...same[0]!,
-    partitionIndexes: [...new Set(same.flatMap(({ partitionIndexes }) => partitionIndexes))],
-  }));
+): T[] {
+  const seenByTopic = new Map<string, Set<number>>();
+  return topics.map((topic) => {
+    const seen = seenByTopic.get(keyOf(topic)) ?? new Set();
+    seenByTopic.set(keyOf(topic), seen);
+    return { ...topic, partitionIndexes: topic.partitionIndexes.filter((index) => isNew(seen, index)) };
+  });
+}
+
+function isNew<T>(seen: Set<T>, value: T): boolean {
+  if (seen.has(value)) return false;
+  seen.add(value);
+  return true;
+}
