@@ -158,15 +158,20 @@ function warmUpOf({ warmUpWindowMs, warmUpRunsMax }: Extent): string {
   return `after runs of ${length} that warm up, until two in a row differ by less than 10 % (at most ${warmUpRunsMax})`;
 }
 
+/** When, where and how a run was made. */
+export function originOf({ command, minutes }: Pick<Told, "command" | "minutes">): string {
+  const date = new Date().toISOString().slice(0, 10);
+  const where = `${describeMachine()}, Apache Kafka ${KAFKA_VERSION}`;
+  return `Written by \`${command}\` in ${minutes} minutes on ${date}: ${where}.`;
+}
+
 /** The page of a whole bench: the table of one run, then how it is measured. */
 export function documentOf({ extent, client }: Context, { command, rows, missing, held, minutes }: Told): string {
-  const date = new Date().toISOString().slice(0, 10);
   return [
     "# Benchmarks",
     paragraph(
       "Three brokers on one machine together with the client, replication factor 3, acks=all.",
-      `Written by \`${command}\` in ${minutes} minutes on ${date}:`,
-      `${describeMachine()}, Apache Kafka ${KAFKA_VERSION}.`,
+      originOf({ command, minutes }),
       ...(missing.length === 0 ? [] : [`It lacks \`--figures ${missing.join()}\`.`]),
     ),
     "",

@@ -1,8 +1,8 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { javaClient, nodeClient } from "./client.ts";
-import { documentOf } from "./document.ts";
+import { documentOf, originOf } from "./document.ts";
 import { allFigures, figureNames, type Measured } from "./figures/all.ts";
 import { type Context, type Extent, say } from "./figures/context.ts";
 import { kafkaJars, root } from "./jars.ts";
@@ -10,11 +10,12 @@ import { kafkaSystem } from "./kafka-system.ts";
 import { describeMachine, nowMs } from "./machine.ts";
 import { holdMemory } from "./memory.ts";
 import { plotsOf } from "./plots.ts";
+import { renewedPage } from "./renewal.ts";
 import { tableOf } from "./report.ts";
 import { killStartedAtExit } from "./system.ts";
 import { tidemarkSystem } from "./tidemark-system.ts";
 
-const help = `Usage: node bench/main.ts [--quick] [--figures LIST] [--system NAME] [--out FILE]
+const help = `Usage: node bench/main.ts [--quick] [--figures LIST] [--system NAME] [--out FILE] [--renew]
   --quick          two short runs: shows that everything works, not what is true
   --runs N         measured runs of each figure (default: 5)
   --seconds N      length of a measured run of load or latency (default: 60)
@@ -25,10 +26,12 @@ const help = `Usage: node bench/main.ts [--quick] [--figures LIST] [--system NAM
   --system NAME    tidemark or kafka alone
   --out FILE       where to write the table, with its plots beside it
                    (default: docs/benchmarks.md, only for a whole bench that is not quick)
+  --renew          put the rows of --figures into docs/benchmarks.md, and leave its other rows and its plots
 A run that is broken off leaves what it has measured in .cache/bench/benchmarks.md.`;
 
 const cache = path.join(root, ".cache", "bench");
 const draft = path.join(cache, "benchmarks.md");
+const published = path.join(root, "docs", "benchmarks.md");
 
 const full: Extent = {
   runs: 5,
@@ -72,6 +75,12 @@ function typed(): string {
   return args.length === 0 ? "make bench" : `make bench ARGS="${args.join(" ")}"`;
 }
 
+function renew(figures: readonly string[], origin: string): void {
+  const page = readFileSync(draft, "utf8");
+  writeFileSync(published, renewedPage(readFileSync(published, "utf8"), { page, figures, origin }));
+  say(`renewed: ${published}`);
+}
+
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
@@ -83,6 +92,7 @@ async function main(): Promise<number> {
       figures: { type: "string", default: figureNames.join(",") },
       system: { type: "string" },
       out: { type: "string" },
+      renew: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
   });
@@ -105,20 +115,21 @@ async function main(): Promise<number> {
   const startMs = nowMs();
   const held = await holdMemory(cache);
   say(held.says);
+  const origin = () => ({ command: typed(), minutes: Math.round((nowMs() - startMs) / 60_000) });
   const write = (page: string, { rows, failed, left }: Measured): void => {
-    const minutes = Math.round((nowMs() - startMs) / 60_000);
-    writeFileSync(page, documentOf(context, { command: typed(), rows, missing: [...failed, ...left], held, minutes }));
+    writeFileSync(page, documentOf(context, { ...origin(), rows, missing: [...failed, ...left], held }));
     for (const { file, svg } of plotsOf(rows)) writeFileSync(path.join(path.dirname(page), file), svg);
   };
   const measured = await allFigures(context, wanted, (soFar) => write(draft, soFar)).finally(held.release);
   const { rows, failed } = measured;
   console.log(`\n${tableOf(rows)}\n`);
   const isWhole = !values.quick && wanted.size === figureNames.length && context.systems.length === 2;
-  const out = values.out ?? (isWhole ? path.join(root, "docs", "benchmarks.md") : undefined);
+  const out = values.out ?? (isWhole ? published : undefined);
   if (out !== undefined) {
     write(out, measured);
     say(`written: ${out}`);
   }
+  if (values.renew && failed.length === 0) renew([...wanted], originOf(origin()));
   if (failed.length > 0) console.error(`bench: without ${failed.join(", ")}`);
   return failed.length === 0 ? 0 : 1;
 }
