@@ -10,6 +10,8 @@ const KAFKA_VERSION = /<kafka\.version>([^<]+)</.exec(
   readFileSync(path.join(import.meta.dirname, "kafka/pom.xml"), "utf8"),
 )?.[1];
 
+export const METHODS_HEADING = "## How it is measured";
+
 /** Docs are written in whole paragraphs: the lines of a source file are joined. */
 const paragraph = (...lines: string[]): string => lines.join(" ");
 
@@ -180,7 +182,7 @@ export function documentOf({ extent, client }: Context, { command, rows, missing
     tableOf(rows),
     "",
     ...plotsOf(rows).flatMap(({ file, title }) => [`## ${title}`, `![${title}, beside Apache Kafka](${file})`, ""]),
-    "## How it is measured",
+    METHODS_HEADING,
     paragraph(
       "- Figures are medians (least … greatest); min.insync.replicas is 2. Load, latency, tail and commits:",
       `${extent.runs} runs of ${extent.windowMs / 1000} s for each system, by turns,`,

@@ -1,6 +1,6 @@
-import { groups } from "./report.ts";
+import { METHODS_HEADING } from "./document.ts";
+import { groups, headOf, type Row } from "./report.ts";
 
-const HOW = "## How it is measured";
 const LACKS = / It lacks `--figures (\S+)`\./;
 
 export interface Renewal {
@@ -13,10 +13,9 @@ export interface Renewal {
 }
 
 const figureOf = (line: string): string => line.split(" | ")[0]!;
-const headOf = (group: string): string => `| **${group}** | | | | | |`;
 
 /** Where the rows of a group begin and end among the lines of a page. */
-function spanOf(lines: readonly string[], group: string): { start: number; end: number } {
+function spanOf(lines: readonly string[], group: Row["group"]): { start: number; end: number } {
   const start = lines.indexOf(headOf(group)) + 1;
   const end = lines.findIndex((line, at) => at >= start && (!line.startsWith("| ") || line.startsWith("| **")));
   return start === 0 ? { start, end: start } : { start, end };
@@ -42,9 +41,9 @@ export function renewedPage(page: string, later: Renewal): string {
     if (own.start > 0) lines.splice(own.start, own.end - own.start, ...rows);
   }
   lines.splice(lines.indexOf(""), 0, "", `Some rows are of a later run. ${later.origin}`);
-  const methods = (of: readonly string[]) => of.slice(of.indexOf(HOW) + 2);
   // The first method names the lengths of the whole bench's runs.
-  const text = [...lines.slice(0, lines.indexOf(HOW) + 2), ...methods(laterLines)].join("\n");
+  const secondMethodIn = (of: readonly string[]): number => of.indexOf(METHODS_HEADING) + 2;
+  const text = [...lines.slice(0, secondMethodIn(lines)), ...laterLines.slice(secondMethodIn(laterLines))].join("\n");
   return text.replace(LACKS, (_, names: string) => {
     const lacking = names.split(",").filter((name) => !later.figures.includes(name));
     return lacking.length === 0 ? "" : ` It lacks \`--figures ${lacking.join()}\`.`;

@@ -83,12 +83,15 @@ function lineOf(row: Row): string {
   return `| ${cells.join(" | ")} |`;
 }
 
+/** The line of the table that names a group. */
+export const headOf = (group: Row["group"]): string => `| **${group}** | | | | | |`;
+
 /** The rows as a Markdown table, each group under its name. */
 export function tableOf(rows: readonly Row[]): string {
   const head = "| figure | Tidemark | Apache Kafka | ratio | aim | reached |\n|---|---|---|---|---|---|";
   const lines = groups.flatMap((group) => {
     const members = rows.filter((row) => row.group === group && row.point?.isOnlyPlotted !== true);
-    return members.length === 0 ? [] : [`| **${group}** | | | | | |`, ...members.map(lineOf)];
+    return members.length === 0 ? [] : [headOf(group), ...members.map(lineOf)];
   });
   return [head, ...lines].join("\n");
 }
