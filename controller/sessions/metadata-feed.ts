@@ -87,9 +87,8 @@ export class MetadataFeed {
   /** After a takeover all brokers lack the same, so they share it. Null when the version is not known. */
   #catchUpSince(since: Written, state: State): CatchUp | null {
     const last = this.#lastCatchUp;
-    if (last?.since.writer === since.writer && isSameVersion(last.since.version, since.version)) {
-      if (isSameVersion(last.version, state.version)) return last;
-    }
+    const hasSameStart = last?.since.writer === since.writer && isSameVersion(last.since.version, since.version);
+    if (hasSameStart && isSameVersion(last.version, state.version)) return last;
     const rows = this.#changes.rowsSince(since, state);
     if (rows === null) return null;
     this.#forgetCatchUp();
