@@ -2,7 +2,6 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { CommittedOffset } from "../groups/group-records.ts";
-import { askedOnce } from "./asked-once.ts";
 import type { BrokerContext } from "./context.ts";
 import { type Purpose, type TargetTopic, topicByIdFor, topicByNameFor } from "./leaders.ts";
 
@@ -53,19 +52,22 @@ export function askedCommits(
   of: { groupId: string; isById: boolean },
 ): AskedCommits {
   const { broker } = purpose;
-  const sound: Commit[] = [];
+  // Of a partition that is named several times, the last offset counts.
+  const lastCommits = new Map<string, Commit>();
   const nowMs = broker.clock.now();
   const checked = topics.map(({ name, topicId, partitions }) => {
     const target = of.isById ? topicByIdFor(purpose, topicId) : topicByNameFor(purpose, name);
     const answers = partitions.map((partition) => {
       const errorCode = problemOf(broker, { target, partition });
-      if (errorCode === 0) sound.push(commitOf(target.topic!, partition, nowMs));
+      if (errorCode === 0) {
+        const commit = commitOf(target.topic!, partition, nowMs);
+        lastCommits.set(`${commit.topic} ${commit.partition}`, commit);
+      }
       return { partitionIndex: partition.partitionIndex, errorCode };
     });
     return { name, topicId, partitions: answers };
   });
-  // Of a partition that is named several times, the last offset counts.
-  const commits = askedOnce(sound.toReversed(), ({ topic, partition }) => `${topic} ${partition}`).toReversed();
+  const commits = [...lastCommits.values()];
   if (bytesOf(of.groupId, commits) > COMMIT_BYTES_MAX) {
     const { INVALID_COMMIT_OFFSET_SIZE } = kafkaErrors;
     return {
