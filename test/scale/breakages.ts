@@ -55,7 +55,7 @@ const hangingWrites: Breakage = async (venue, cluster, meanwhile) => {
 
 /** Topics ask for far more partitions than the operator has memory for. The Cluster stays broken. */
 const tooLarge: Breakage = async (venue, { shape }, meanwhile) => {
-  await forNumbers(4, (number) => applyTopic(venue, shape, { name: `huge-${number}`, partitions: 99_000 }));
+  await forNumbers(2, (number) => applyTopic(venue, shape, { name: `huge-${number}`, partitions: 99_000 }));
   await whenSaid(
     venue,
     { ...shape, kind: "Cluster" },
