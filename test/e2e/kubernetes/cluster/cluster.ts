@@ -70,13 +70,17 @@ async function applyObjects(binaries: Binaries, objects: readonly object[]): Pro
   await kubectl(binaries, ["apply", "--server-side", "--filename=-"], JSON.stringify(list));
 }
 
-async function nodesReady(binaries: Binaries): Promise<void> {
-  const path = '{range .items[*]}{.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}';
-  const areReady = async (): Promise<boolean> => {
-    const statuses = await kubectl(binaries, ["get", "nodes", `--output=jsonpath=${path}`]);
-    return statuses.split("\n").filter((status) => status === "True").length === nodes.length;
-  };
-  await until(`${nodes.length} nodes are Ready`, areReady, { limitMs: 90_000, log: "kubelet-node1" });
+/**
+ * Every kubelet removes and binds the same socket for device plugins, whatever its own folder is. It exits when another
+ * one binds in between. A node is Ready only after that step, so the nodes join one after the other.
+ */
+async function joinNodes(binaries: Binaries): Promise<void> {
+  const readiness = '--output=jsonpath={.status.conditions[?(@.type=="Ready")].status}';
+  for (const node of nodes) {
+    await startNode(node, binaries);
+    const isReady = async () => (await kubectl(binaries, ["get", "node", node.name, readiness])).trim() === "True";
+    await until(`${node.name} is Ready`, isReady, { limitMs: 90_000, log: `kubelet-${node.name}` });
+  }
 }
 
 async function isUp(): Promise<boolean> {
@@ -119,10 +123,9 @@ export async function bringUp(say: Say): Promise<Binaries> {
   await makeNetwork();
   const images = systemImages(binaries);
   await Promise.all([startControlPlane(binaries), ...nodes.map((node) => prepareNode(node, images))]);
-  await Promise.all(nodes.map((node) => startNode(node, binaries)));
+  await joinNodes(binaries);
   await applyObjects(binaries, dnsObjects);
   startDetached("infrastructure", process.execPath, [infrastructure, `--state=${stateFolder}`]);
-  await nodesReady(binaries);
   const rollout = ["--namespace=kube-system", "rollout", "status", "deployment/coredns", "--timeout=60s"];
   await kubectl(binaries, rollout);
   say(`three nodes are ready after ${((performance.now() - started) / 1000).toFixed(1)} s`);
