@@ -9,6 +9,9 @@ import { call, forNumbers, type Venue, whenSaid } from "./venue.ts";
 /** Breaks one Cluster on purpose. `meanwhile` runs once the Cluster says what is wrong. */
 export type Breakage = (venue: Venue, cluster: PlayedCluster, meanwhile: () => Promise<void>) => Promise<void>;
 
+/** The Cluster that is broken. It has few enough brokers to begin on the thread that small Clusters share. */
+export const BROKEN = { name: "broken", brokers: 30 } as const;
+
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
 /** More than the operator looks at at a time. */
 const WAITING_TOPICS = 40;
@@ -53,9 +56,13 @@ const hangingWrites: Breakage = async (venue, cluster, meanwhile) => {
   await until("the Topics that waited are made", () => cluster.image.topics().length === before + applied);
 };
 
-/** Topics ask for far more partitions than the operator has memory for. The Cluster stays broken. */
+/**
+ * Topics ask for far more replicas than the operator has memory for. The Cluster stays broken. With three replicas
+ * each, the most partitions that a Cluster may have would sometimes fit.
+ */
 const tooLarge: Breakage = async (venue, { shape }, meanwhile) => {
-  await forNumbers(2, (number) => applyTopic(venue, shape, { name: `huge-${number}`, partitions: 99_000 }));
+  const huge = { partitions: 99_000, replicationFactor: shape.brokers };
+  await forNumbers(2, (number) => applyTopic(venue, shape, { name: `huge-${number}`, ...huge }));
   await whenSaid(
     venue,
     { ...shape, kind: "Cluster" },

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { breakages } from "./breakages.ts";
+import { BROKEN, breakages } from "./breakages.ts";
 import type { ControlPlane } from "./control-plane.ts";
 import { CROWD_MEBIBYTES, Crowd } from "./crowd.ts";
 import { PlayedCluster } from "./played-cluster.ts";
@@ -100,7 +100,7 @@ async function* withTopics(plane: ControlPlane, cluster: PlayedCluster): AsyncIt
 /** `first` is one of the hundred, and so is the Cluster that is broken. */
 async function* hundredClusters(plane: ControlPlane, first: PlayedCluster): AsyncIterable<Figure> {
   const { namespace } = first.shape;
-  const broken = await PlayedCluster.start(plane, { namespace, name: "broken", brokers: 3 });
+  const broken = await PlayedCluster.start(plane, { namespace, ...BROKEN });
   const crowd = new Crowd(plane);
   try {
     yield* losses(first, 1000);

@@ -8,12 +8,12 @@ import { call, forNumbers, type Venue, whenSaid } from "./venue.ts";
 export async function applyTopic(
   venue: Venue,
   cluster: ClusterName,
-  { name, partitions }: { name: string; partitions: number },
+  { name, partitions, replicationFactor = 3 }: { name: string; partitions: number; replicationFactor?: number },
 ): Promise<void> {
   const spec = {
     clusterRef: { name: cluster.name },
     partitions,
-    replicationFactor: 3,
+    replicationFactor,
     config: { "min.insync.replicas": "2" },
   };
   const body = { apiVersion: kinds.Topic.apiVersion, kind: "Topic", metadata: { name }, spec };

@@ -1,7 +1,7 @@
 import path from "node:path";
 import { ApiClient } from "../../../../operator/adapters/kubernetes/api-client.ts";
 import { accessOf } from "../../../../operator/adapters/kubernetes/credentials.ts";
-import { breakages } from "../../../scale/breakages.ts";
+import { BROKEN, breakages } from "../../../scale/breakages.ts";
 import { CROWD_MEBIBYTES, Crowd } from "../../../scale/crowd.ts";
 import { PlayedCluster } from "../../../scale/played-cluster.ts";
 import { type Venue, whenSaid } from "../../../scale/venue.ts";
@@ -94,7 +94,7 @@ function judge(rounds: ReadonlyMap<string, Medians>): string {
 
 async function measure(context: Context, venue: Venue, real: readonly Place[]): Promise<string> {
   const shape = { namespace: NAMESPACE, spec: ON_PLAYED_NODE };
-  const broken = await PlayedCluster.start(venue, { ...shape, name: "broken", brokers: 3 });
+  const broken = await PlayedCluster.start(venue, { ...shape, ...BROKEN });
   const crowd = new Crowd(venue);
   try {
     await crowd.start(PLAYED - 1, shape);
