@@ -119,7 +119,8 @@ class Fetching implements PartitionOwner, SessionUser {
   }
 
   start(): void {
-    this.#call.onGone = () => this.#end();
+    // An arrow function here would keep the answer until the whole heap is collected (docs/adr/0009).
+    this.#call.onGone = this.#end.bind(this);
     this.#look();
   }
 

@@ -82,7 +82,8 @@ class ShareFetching implements ShareSessionUser {
   }
 
   start(): void {
-    this.#call.onGone = () => this.#end();
+    // An arrow function here would keep the answer until the whole heap is collected (docs/adr/0009).
+    this.#call.onGone = this.#end.bind(this);
     this.#session.user = this;
     const { maxWaitMs } = this.#request;
     const { shareRecordLockDurationMs } = this.#broker.groupConfig(this.#session.member.group);

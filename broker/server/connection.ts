@@ -123,9 +123,10 @@ export class Connection implements AnswerOwner {
     if (client.session !== null) {
       this.#loginLimit = shared.broker.deadlines.after(LOGIN_MS_MAX, () => this.#endLogin());
     }
-    stream.onData = (chunk) => this.#receive(chunk);
-    stream.onDrain = () => this.#drained();
-    stream.onClose = () => this.#gone();
+    // An arrow function here would keep a closed connection until the whole heap is collected (docs/adr/0009).
+    stream.onData = this.#receive.bind(this);
+    stream.onDrain = this.#drained.bind(this);
+    stream.onClose = this.#gone.bind(this);
   }
 
   get atDisconnect(): Set<() => void> {

@@ -66,7 +66,7 @@ export function reusingSocket(
  * the process by asking for a new handshake.
  */
 function moveTls(handle: Handle, { from, to }: { from: Owner; to: Socket }): void {
-  handle.onerror = () => to.destroy();
+  handle.onerror = to.destroy.bind(to, undefined);
   handle.onhandshakestart = ignore;
   handle.onhandshakedone = ignore;
   from.ssl = null;

@@ -9,6 +9,15 @@ import { subjectOf } from "./distinguished-name.ts";
 const HANDSHAKE_MS_MAX = 10_000;
 /** An unfinished handshake holds about 30 kB. A client that wants to connect finishes it within milliseconds. */
 const UNFINISHED_MAX = 2000;
+/**
+ * Node's objects of a closed TLS connection survive the collection of young objects, which has to copy them. Left to
+ * V8, those of over a hundred add up to a pause of several milliseconds for all other clients (docs/adr/0009).
+ */
+const HANDSHAKES_PER_COLLECTION = 32;
+
+function collectYoung(): void {
+  globalThis.gc?.({ type: "minor" });
+}
 
 /** A method of TLS sockets that Node does not document. */
 interface Handle {
@@ -47,6 +56,7 @@ export class Handshakes {
   readonly #limits: { readonly msMax: number; readonly countMax: number };
   /** Oldest first. */
   readonly #unfinished = new Set<TLSSocket>();
+  #begun = 0;
 
   /** @param logger  must limit its lines: every client can cause them. */
   constructor(logger: Logger, { msMax = HANDSHAKE_MS_MAX, countMax = UNFINISHED_MAX } = {}) {
@@ -83,6 +93,7 @@ export class Handshakes {
     },
     onOpen: Parameters<StartTls>[1],
   ): void {
+    if (++this.#begun % HANDSHAKES_PER_COLLECTION === 0) setImmediate(collectYoung);
     const socket = new TLSSocket(accepted, {
       isServer: true,
       secureContext: context,
