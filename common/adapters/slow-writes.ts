@@ -4,8 +4,8 @@ const SLOW_WRITE_MS = 5;
 /** After a slow write the disk uses the pool for so many times as long, at most for `SLOW_PERIOD_MS`. */
 const SLOW_TIMES = 20;
 const SLOW_PERIOD_MS = 1000;
-/** Asking the system costs as much as a small write. So an answer serves for this long. */
-const ANSWER_MS = 2;
+/** Asking the system costs as much as a small write. So an answer serves for this long, and may excuse as much. */
+const ANSWER_MS = 10;
 /** The system is asked only for so long after a write that seemed slow. */
 const WATCH_MS = 60_000;
 
