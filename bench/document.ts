@@ -128,8 +128,8 @@ const notes: readonly string[] = [
   paragraph(
     "- Logins: one broker with `authentication: {}`; 32 at a time, each on a new connection that is closed behind it,",
     "by a client that keeps what it has worked out of the password; TLS agrees on keys by X25519. The producer",
-    "beside them sends a batch every 5 ms, its time counted from when it was due. The client that logs in shares the",
-    "machine's cores with both.",
+    "beside them sends a batch every 5 ms, its time counted from when it was due. The client that logs in beside it",
+    "stands for other machines: it gets only the processor time that broker and producer leave.",
   ),
   paragraph(
     "- ACLs: two such brokers, one with a single ACL and one with 10,000 more, half of which concern the user; 20",

@@ -8,6 +8,8 @@ import { type Context, row, say } from "./context.ts";
 
 const LANES = 32;
 const WINDOW_MS_MAX = 10_000;
+/** With a smaller share of its rate, the client that logs in has not loaded the broker as the figure says. */
+const KEPT_UP = 0.9;
 const load = { topic: "orders", periodMs: 5, records: 10, recordBytes: 1024 };
 
 /** `rate` is the aim, in logins a second. */
@@ -43,8 +45,11 @@ async function besideLogins(cluster: ClosedCluster, { how, rate, runs, windowMs 
   const connection = await connectionWithTopic(cluster, load.topic);
   const producer = new SteadyProducer({ ...load, leader: cluster.entry.at }, connection);
   const logins = new SteadyLogins(cluster.entry);
-  const logIn = async (): Promise<void> =>
-    say(`Tidemark: a steady ${Math.round(await logins.run({ rate, windowMs }))} logins/s ${how}`);
+  const logIn = async (): Promise<void> => {
+    const reached = Math.round(await logins.run({ rate, windowMs }));
+    say(`Tidemark: a steady ${reached} logins/s ${how}`);
+    if (reached < rate * KEPT_UP) throw new Error(`the client made only ${reached} of ${rate} logins/s ${how}`);
+  };
   const spans: { quiet: Span; busy: Span }[] = [];
   try {
     await logIn();
