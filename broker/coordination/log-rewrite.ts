@@ -58,6 +58,8 @@ export class LogRewrite {
   #standingBytes = 0;
   #isRunning = false;
   #isStopped = false;
+  /** The last attempt has failed. */
+  #hasFailed = false;
   #nextLook: Timer | null = null;
 
   constructor(ports: RewritePorts, log: CoordinatorLog, of: { replica: CoordinatorReplica; loadedBytes: number }) {
@@ -157,6 +159,7 @@ export class LogRewrite {
       const isDone = errorCode === 0 || errorCode === kafkaErrors.REQUEST_TIMED_OUT;
       if (!isDone) return this.#giveUp("deleting", errorCode);
       this.#isRunning = false;
+      this.#hasFailed = false;
       this.#standingBytes = standingBytes;
       this.#bytes -= deletedBytes;
       if (!isWhole) this.#lookLater();
@@ -164,9 +167,13 @@ export class LogRewrite {
     });
   }
 
-  /** Keeps the records that were written. The next append tries again. */
+  /**
+   * Keeps the records that were written. The next append tries again. Below min ISR every request of a client ends
+   * here, so only the first failure in a row is logged.
+   */
   #giveUp(what: string, errorCode: number): void {
     this.#isRunning = false;
-    this.#ports.logger.warn("a coordinator's log was not rewritten", { what, errorCode });
+    if (!this.#hasFailed) this.#ports.logger.warn("a coordinator's log was not rewritten", { what, errorCode });
+    this.#hasFailed = true;
   }
 }

@@ -1,0 +1,32 @@
+import { expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { FakeClock } from "#base/testing/fake-clock.ts";
+import { CoordinatorLog } from "./coordinator-log.ts";
+import { LogRewrite } from "./log-rewrite.ts";
+
+test("a log that takes no records says once that it is not rewritten, and is tried again each time", async () => {
+  const clock = new FakeClock();
+  const warnings: string[] = [];
+  let attempts = 0;
+  const replica = {
+    leaderEpoch: 0,
+    log: { logStart: 0, logEnd: 100 },
+    whenReleased: (act) => act(),
+    append() {
+      attempts++;
+      return { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
+    },
+  };
+  const ports = {
+    clock,
+    logger: { warn: (message) => warnings.push(message) },
+    bytesMin: () => 1,
+    standing: () => [{ key: Buffer.from("k"), value: Buffer.from("v") }],
+  };
+  const rewrite = new LogRewrite(ports, new CoordinatorLog(replica, clock, 0), { replica, loadedBytes: 1000 });
+  for (let request = 0; request < 3; request++) {
+    rewrite.look();
+    await clock.advance(1);
+  }
+  expect([attempts, warnings]).toEqual([3, ["a coordinator's log was not rewritten"]]);
+});
