@@ -30,14 +30,24 @@ type Asked = DescribeConfigsRequest["resources"][number];
 type Result = DescribeConfigsResponse["results"][number];
 type Detail = Pick<DescribeConfigsRequest, "includeSynonyms" | "includeDocumentation">;
 
+/** Every name of a group has settings. So a client could invent names until the answer fills the broker's memory. */
+const GROUPS_MAX = 10_000;
+const TOO_MANY_GROUPS: Outcome = {
+  errorCode: kafkaErrors.INVALID_REQUEST,
+  errorMessage: `ask for at most ${GROUPS_MAX} groups at once`,
+};
+
 export const describeConfigsHandler = handler(
   describeConfigs,
   { served: { min: 1, max: 4 } },
-  (request, call, broker) =>
-    call.answer({
-      throttleTimeMs: 0,
-      results: resourcesOnce(request.resources).map((asked) => describe({ broker, call }, asked, request)),
-    }),
+  (request, call, broker) => {
+    let groups = 0;
+    const results = resourcesOnce(request.resources).map((asked) => {
+      const isTooMany = resourceKind(asked.resourceType) === "group" && ++groups > GROUPS_MAX;
+      return isTooMany ? refusalOf(asked, TOO_MANY_GROUPS) : describe({ broker, call }, asked, request);
+    });
+    call.answer({ throttleTimeMs: 0, results });
+  },
 );
 
 /** The answer to an entry that names its keys grows with the entry. */
@@ -53,13 +63,14 @@ function describe(
 ): Result {
   const { resourceType, resourceName, configurationKeys } = asked;
   const described = configDenial(call, "DESCRIBE_CONFIGS", asked) ?? configsOf(broker, resourceType, resourceName);
-  if ("errorCode" in described) {
-    const { errorCode, errorMessage } = described;
-    return { errorCode, errorMessage, resourceType, resourceName, configs: [] };
-  }
+  if ("errorCode" in described) return refusalOf(asked, described);
   const wanted = described.filter(({ name }) => configurationKeys === null || configurationKeys.includes(name));
   const configs = wanted.map((config) => entry(config, detail));
   return { errorCode: 0, errorMessage: null, resourceType, resourceName, configs };
+}
+
+function refusalOf({ resourceType, resourceName }: Asked, { errorCode, errorMessage }: Outcome): Result {
+  return { errorCode, errorMessage, resourceType, resourceName, configs: [] };
 }
 
 function configsOf(broker: BrokerContext, type: number, name: string): DescribedConfig[] | Outcome {

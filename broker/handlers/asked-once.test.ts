@@ -54,6 +54,17 @@ test("entries of one topic that ask for different things keep their places", asy
   expect(topics.map(({ partitions }) => partitions.map(({ partitionIndex }) => partitionIndex))).toEqual([[0], [1]]);
 });
 
+test("DescribeConfigs refuses the groups beyond the ten thousandth, and nothing else", async () => {
+  const groups = Array.from({ length: 10_001 }, (_, number) => ({ resourceType: 32, resourceName: `g${number}` }));
+  const resources = [...groups, { resourceType: 2, resourceName: "t" }].map((one) => ({
+    ...one,
+    configurationKeys: [],
+  }));
+  const { results } = await alone.client.request(describeConfigs, 4, { resources });
+  const refused = results.filter(({ errorCode }) => errorCode !== 0);
+  expect(refused.map(({ resourceName, errorCode }) => [resourceName, errorCode])).toEqual([["g10000", 42]]);
+});
+
 test("ListOffsets answers for many partitions of a topic with a huge name", async () => {
   const partitions = Array.from({ length: 5000 }, (_, partitionIndex) => ({ partitionIndex, timestamp: -1 }));
   const request = { replicaId: -1, isolationLevel: 0, topics: [{ name: "n".repeat(20_000), partitions }] };
