@@ -1,36 +1,43 @@
-import { execFileSync } from "node:child_process";
+import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { readlinkSync } from "node:fs";
-import path from "node:path";
-import { parentPort, Worker, workerData } from "node:worker_threads";
 import { doorOf, type Entry, logInOnce } from "./closed-cluster.ts";
 import { nowMs } from "./machine.ts";
 import { type Pace, steadily } from "./pace.ts";
 
+interface Order extends Pace {
+  readonly entry: Entry;
+}
+
 /**
- * Logins at a steady rate. They stand for clients on other machines. So they have a thread of their own, which gives
- * way to the broker and to the client that is timed.
+ * Logins at a steady rate. They stand for clients on other machines. So they have a process of their own, which gets
+ * only a processor that would be idle otherwise (sched(7), SCHED_IDLE).
  */
 export class SteadyLogins {
-  readonly #worker: Worker;
+  readonly #entry: Entry;
+  readonly #child: ChildProcess;
+  readonly #ended: Promise<unknown>;
 
   constructor(entry: Entry) {
-    this.#worker = new Worker(import.meta.filename, { workerData: entry });
+    this.#entry = entry;
+    this.#child = fork(import.meta.filename, { execPath: "chrt", execArgv: ["--idle", "0", process.execPath] });
+    this.#ended = once(this.#child, "exit");
   }
 
-  /** Resolves to the logins a second that succeeded. */
+  /** Resolves to the logins a second that succeeded. @throws Error when one did not. */
   async run(pace: Pace): Promise<number> {
-    this.#worker.postMessage(pace, []);
-    const [rate] = await once(this.#worker, "message");
+    this.#child.send({ ...pace, entry: this.#entry } satisfies Order);
+    const [rate] = await Promise.race([once(this.#child, "message"), this.#ended.then(() => [])]);
+    if (rate === undefined) throw new Error("the client that logs in has ended");
     return rate as number;
   }
 
   async end(): Promise<void> {
-    await this.#worker.terminate();
+    this.#child.kill();
+    await this.#ended;
   }
 }
 
-async function logInSteadily(entry: Entry, pace: Pace): Promise<number> {
+async function logInSteadily({ entry, ...pace }: Order): Promise<number> {
   const door = doorOf(entry);
   await logInOnce(door);
   const startMs = nowMs();
@@ -38,13 +45,6 @@ async function logInSteadily(entry: Entry, pace: Pace): Promise<number> {
   return (logins.length * 1000) / (nowMs() - startMs);
 }
 
-/** Linux: the thread gets only a processor that would be idle otherwise (sched(7), SCHED_IDLE). */
-function giveWay(): void {
-  const thread = path.basename(readlinkSync("/proc/thread-self"));
-  execFileSync("chrt", ["--idle", "--pid", "0", thread]);
+if (import.meta.main) {
+  process.on("message", (order: Order) => void logInSteadily(order).then((rate) => process.send?.(rate)));
 }
-
-if (parentPort !== null) giveWay();
-parentPort?.on("message", (pace: Pace) => {
-  void logInSteadily(workerData as Entry, pace).then((rate) => parentPort?.postMessage(rate, []));
-});
