@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
+import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { CoordinatorLog } from "./coordinator-log.ts";
 import { LogRewrite } from "./log-rewrite.ts";
@@ -11,19 +12,19 @@ test("a log that takes no records says once that it is not rewritten, and is tri
   const replica = {
     leaderEpoch: 0,
     log: { logStart: 0, logEnd: 100 },
-    whenReleased: (act) => act(),
+    whenReleased: (act: () => void) => act(),
     append() {
       attempts++;
       return { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
     },
-  };
+  } as never;
   const ports = {
     clock,
-    logger: { warn: (message) => warnings.push(message) },
+    logger: { ...silent, warn: (message: string) => warnings.push(message) },
     bytesMin: () => 1,
     standing: () => [{ key: Buffer.from("k"), value: Buffer.from("v") }],
   };
-  const rewrite = new LogRewrite(ports, new CoordinatorLog(replica, clock, 0), { replica, loadedBytes: 1000 });
+  const rewrite = new LogRewrite(ports, new CoordinatorLog(replica, clock, 0 as never), { replica, loadedBytes: 1000 });
   for (let request = 0; request < 3; request++) {
     rewrite.look();
     await clock.advance(1);
