@@ -59,7 +59,8 @@ const notes: readonly string[] = [
   paragraph(
     "- Over TLS: clients and brokers speak TLS 1.3 with P-256 certificates. Tidemark is started as",
     "`tidemark up --secure`, with logins. Each run is divided by the one in plaintext just before it. Idle",
-    "connections have agreed on keys by X25519, as Java clients do.",
+    "connections have agreed on keys by X25519, as Java clients do. The processes that only pass the bytes on",
+    "(`bench/bare-relay.ts`) have no code of a broker, and get about a batch each millisecond.",
   ),
   paragraph(
     "- Start: from the first process to the first record acknowledged with acks=all; Kafka's formatting of its",

@@ -1,3 +1,4 @@
+import { bareRelayCost } from "../bare-relay.ts";
 import { Crowd } from "../crowd.ts";
 import { residentBytes, sleep } from "../machine.ts";
 import type { Row } from "../report.ts";
@@ -6,6 +7,7 @@ import { type Context, type Figures, note, row, say, withPairs } from "./context
 import { largeBatchRuns } from "./throughput.ts";
 
 const CLIENTS = 2000;
+const RELAY_WINDOW_MS_MAX = 2000;
 
 /** Resident memory of a broker, in megabytes, while so many clients are connected to it and ask for nothing. */
 export async function memoryOfIdleClients(broker: RunningBroker, count = CLIENTS): Promise<number> {
@@ -17,9 +19,22 @@ export async function memoryOfIdleClients(broker: RunningBroker, count = CLIENTS
   return megabytes;
 }
 
+/** What Node's TLS adds to a megabyte whatever the program does, in milliseconds of processor time. */
+async function addedByNode({ extent }: Context): Promise<number[]> {
+  const windowMs = Math.min(extent.windowMs, RELAY_WINDOW_MS_MAX);
+  const added: number[] = [];
+  while (added.length < extent.runs) {
+    const plain = await bareRelayCost({ hasTls: false, windowMs });
+    const secure = await bareRelayCost({ hasTls: true, windowMs });
+    say(`a bare relay: ${plain.toFixed(2)} ms for each MB in plaintext, ${secure.toFixed(2)} ms over TLS`);
+    added.push(secure - plain);
+  }
+  return added;
+}
+
 /** The load of large batches where clients and brokers speak TLS, against Kafka and against Tidemark in plaintext. */
 export async function tlsFigures(context: Context): Promise<Row[]> {
-  const [carried, shares, memory]: [Figures, Figures, Figures] = [{}, {}, {}];
+  const [carried, shares, added, memory]: [Figures, Figures, Figures, Figures] = [{}, {}, {}, {}];
   const isOurs = ({ name }: System): boolean => name === "Tidemark";
   const alone = { ...context, systems: context.systems.filter(isOurs) };
   await withPairs(alone, {}, (plain) =>
@@ -37,15 +52,21 @@ export async function tlsFigures(context: Context): Promise<Row[]> {
           return;
         }
         note(carried, name, megabytes);
-        if (isOurs(pair.system)) note(shares, name, (megabytes / inPlaintext) * 100);
+        if (!isOurs(pair.system)) return;
+        note(shares, name, (megabytes / inPlaintext) * 100);
+        note(added, name, 1000 / megabytes - 1000 / inPlaintext);
       });
     }),
   );
   const figure = "1 KB records in 128 KiB batches over TLS, per broker CPU-second, warm";
   const idle = `resident memory of a broker with ${CLIENTS} idle connections over TLS`;
+  const cost = { group: "Produce", unit: "ms", better: "less" } as const;
+  const ofNode = { Tidemark: await addedByNode(context) };
   return [
     row(carried, { group: "Produce", figure, unit: "MB", better: "more", target: 2 }),
     row(shares, { group: "Produce", figure: `${figure}, of that in plaintext`, unit: "%", better: "more", limit: 75 }),
+    row(added, { ...cost, figure: "processor time that TLS adds to each MB of them" }),
+    row(ofNode, { ...cost, figure: "what it adds in three processes of Node that only pass the bytes on" }),
     row(memory, { group: "Memory and start", figure: idle, unit: "MB", better: "less", limit: 200 }),
   ];
 }
