@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";
+import type { Secrets } from "./loopback-certificate.ts";
 
 /*
  * One process of the bare relay (bare-relay.ts). Whoever receives batches has dialled, because only such a socket
@@ -12,12 +13,6 @@ export const IN_FLIGHT = 5;
 const HOST = "127.0.0.1";
 const CIPHER = { ciphers: "TLS_AES_128_GCM_SHA256" };
 const ACK = Buffer.alloc(1);
-
-export interface Secrets {
-  readonly key: string;
-  readonly cert: string;
-  readonly ca: string;
-}
 
 export interface Part {
   readonly role: "leader" | "follower";

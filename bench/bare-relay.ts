@@ -1,20 +1,12 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import type { Socket } from "node:net";
-import { newAuthority, newCertificate } from "#adapters/tls/authority.ts";
-import { BATCH_BYTES, IN_FLIGHT, listen, type Part, type Secrets } from "./bare-relay-process.ts";
+import { BATCH_BYTES, IN_FLIGHT, listen, type Part } from "./bare-relay-process.ts";
+import { loopbackCertificate } from "./loopback-certificate.ts";
 import { cpuSeconds, nowMs, sleep } from "./machine.ts";
 import { endsWithBench } from "./system.ts";
 
 const PROGRAM = new URL("bare-relay-process.ts", import.meta.url);
-const DAY_MS = 86_400_000;
-
-function newSecrets(): Secrets {
-  const validity = { fromMs: Date.now() - DAY_MS, toMs: Date.now() + DAY_MS };
-  const authority = newAuthority("bench", validity);
-  const { key, certificate } = newCertificate(authority, { name: "relay", hosts: ["127.0.0.1"], validity });
-  return { key, cert: certificate, ca: authority.certificate };
-}
 
 /** Sends about a batch each millisecond, as the Java producer does here. @returns megabytes that were acknowledged. */
 async function produce(leader: Socket, windowMs: number): Promise<number> {
@@ -37,7 +29,7 @@ async function produce(leader: Socket, windowMs: number): Promise<number> {
  * @returns milliseconds of their processor time for each megabyte, after a warm-up of the same length.
  */
 export async function bareRelayCost({ hasTls, windowMs }: { hasTls: boolean; windowMs: number }): Promise<number> {
-  const secrets = hasTls ? newSecrets() : null;
+  const secrets = hasTls ? loopbackCertificate("relay") : null;
   const children: ChildProcess[] = [];
   const start = (part: Part): ChildProcess => {
     const child = fork(PROGRAM, { execArgv: [] });
