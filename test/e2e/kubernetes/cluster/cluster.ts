@@ -76,10 +76,12 @@ async function applyObjects(binaries: Binaries, objects: readonly object[]): Pro
  */
 async function joinNodes(binaries: Binaries): Promise<void> {
   const readiness = '--output=jsonpath={.status.conditions[?(@.type=="Ready")].status}';
+  const endMs = performance.now() + 90_000;
   for (const node of nodes) {
     await startNode(node, binaries);
     const isReady = async () => (await kubectl(binaries, ["get", "node", node.name, readiness])).trim() === "True";
-    await until(`${node.name} is Ready`, isReady, { limitMs: 90_000, log: `kubelet-${node.name}` });
+    const limitMs = Math.round(endMs - performance.now());
+    await until(`${node.name} is Ready`, isReady, { limitMs, log: `kubelet-${node.name}` });
   }
 }
 
