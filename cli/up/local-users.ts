@@ -14,7 +14,8 @@ import {
   type User,
   usernameOf,
 } from "../../operator/resources/user.ts";
-import { aclsOf, ownIdsOf } from "../../operator/resources/user-acls.ts";
+import { aclsWithDefaults } from "../../operator/resources/user-acls.ts";
+import { mistakesOf } from "../../operator/resources/user-mistakes.ts";
 import { localClientAccess } from "../local/client-file.ts";
 import { type ControllerAt, controllerAdmin } from "../local/controller-client.ts";
 import { makeFolder, readText, removeFile, writeSecretFile } from "../local/files.ts";
@@ -53,6 +54,8 @@ export class LocalUsers {
         const did = await manage(controller, managedUser(user, { password, clusterId: at.clusterId }));
         const where = password === "" ? "" : `; clients take ${path.join(folder, "client.properties")}`;
         applied.push({ what: `user ${name}`, did: `${did}${where}` });
+        for (const mistake of mistakesOf(user, name))
+          applied.push({ what: `user ${name}`, did: `warning: ${mistake}` });
         this.#told.set(name, password);
       }
       if (password !== "") this.#writeFiles(folder, { name, password, bootstrap: at.bootstrap });
@@ -94,7 +97,7 @@ function managedUser(user: User, { password, clusterId }: { password: string; cl
   const owner = { namespace: "", name: user.metadata.name, uid: "", deletionPolicy: "Retain" } as const;
   const overlapMs = (user.spec.passwordOverlapSeconds ?? OVERLAP_SECONDS) * 1000;
   const quotas = quotasIn(user.spec);
-  const wanted = { name, owner, verifiers, acls: [...aclsOf(user.spec, name), ...ownIdsOf(user, name)], overlapMs };
+  const wanted = { name, owner, verifiers, acls: aclsWithDefaults(user, name), overlapMs };
   return quotas === undefined ? wanted : { ...wanted, quotas };
 }
 

@@ -65,6 +65,12 @@ export interface AclRow {
   readonly permission: Permission;
   /** The User resource that has the principal gave it, and takes it back. Absent: a tool made it. */
   readonly isManaged?: boolean;
+  /**
+   * Of a managed ACL on transactional ids (default-ids.ts). `default`: the ids that start with the User's name.
+   * `namespace`: ids that the Cluster grants to the User's namespace. `exclusion`: takes another User's ids out of the
+   * default grant.
+   */
+  readonly origin?: "default" | "namespace" | "exclusion";
 }
 
 /** Unique for each rule. Names and principals may hold anything, so the text is JSON. */

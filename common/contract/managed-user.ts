@@ -1,4 +1,5 @@
 import { type AclRow, aclKey } from "./acls.ts";
+import { type AclChange, withExclusions } from "./default-ids.ts";
 import { quotaEntityKey, type QuotaRow, type Quotas, type QuotaValues } from "./quotas.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
 import type { SecurityRows } from "./security.ts";
@@ -18,7 +19,7 @@ export interface ManagedUser {
   readonly overlapMs: number;
 }
 
-/** What there is of a user: its row, and the rules. Those of other principals are passed over. */
+/** What there is of a user: its row, and the rules. Those of other principals matter only for default-ids.ts. */
 export interface HeldUser {
   readonly row: UserRow | undefined;
   readonly acls: readonly AclRow[];
@@ -46,17 +47,29 @@ export function changeOfUser(held: HeldUser, wanted: ManagedUser, nowMs: number)
     }),
   );
   const row: UserRow = { name, verifiers, owner, ...(wanted.quotas === undefined ? {} : { hasQuotas: true }) };
-  const own = held.acls.filter(({ principal }) => principal === principalOf(name));
-  const wantedKeys = new Set(wanted.acls.map(aclKey));
-  const heldKeys = new Set(own.map(aclKey));
-  const removedAcls = own.filter((acl) => acl.isManaged === true && !wantedKeys.has(aclKey(acl)));
-  const acls = wanted.acls.filter((acl) => !heldKeys.has(aclKey(acl))).map((acl) => ({ ...acl, isManaged: true }));
+  const { acls, removedAcls } = withExclusions(principalOf(name), held.acls, changedAcls(held, wanted));
   const isRowSame = held.row !== undefined && isSame(held.row, row);
   const isSecuritySame = isRowSame && acls.length + removedAcls.length === 0;
   const quotas = changedQuotas(held, wanted);
   if (isSecuritySame && quotas.length === 0) return null;
   const rows = { users: isRowSame ? [] : [row], acls, ...(removedAcls.length === 0 ? {} : { removedAcls }) };
   return { security: isSecuritySame ? null : rows, quotas };
+}
+
+function changedAcls(held: HeldUser, wanted: ManagedUser): AclChange {
+  const own = held.acls.filter(({ principal }) => principal === principalOf(wanted.name));
+  const stored = new Map(own.map((acl) => [aclKey(acl), acl]));
+  const wantedKeys = new Set(wanted.acls.map(aclKey));
+  const isMissing = (acl: AclRow): boolean => {
+    const before = stored.get(aclKey(acl));
+    return before === undefined || (before.isManaged === true && before.origin !== acl.origin);
+  };
+  return {
+    acls: wanted.acls.filter(isMissing).map((acl) => ({ ...acl, isManaged: true })),
+    removedAcls: own.filter(
+      (acl) => acl.isManaged === true && acl.origin !== "exclusion" && !wantedKeys.has(aclKey(acl)),
+    ),
+  };
 }
 
 /** Those that the resource gave go when it names none any more. */
@@ -71,7 +84,7 @@ export function removalOfUser(name: string, held: HeldUser): UserChange {
   const principal = principalOf(name);
   const removedAcls = held.acls.filter((acl) => acl.isManaged === true && acl.principal === principal);
   return {
-    security: { users: [], removedUsers: [name], acls: [], removedAcls },
+    security: { users: [], removedUsers: [name], ...withExclusions(principal, held.acls, { acls: [], removedAcls }) },
     quotas: held.row?.hasQuotas === true ? [{ entity: { user: name }, values: {} }] : [],
   };
 }

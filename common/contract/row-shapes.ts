@@ -92,7 +92,7 @@ export const aclFields = {
   operation: oneOf(...Object.keys(operations)),
   permission: oneOf(...Object.keys(permissions)),
 };
-export const aclRow = object({ ...aclFields, isManaged: optional(flag) });
+export const aclRow = object({ ...aclFields, isManaged: optional(flag), origin: optional(text) });
 const securityRows = object({
   decoyKey: text,
   users: list(object({ name: text, verifiers, owner: optional(resourceOwner), hasQuotas: optional(flag) })),

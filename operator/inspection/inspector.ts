@@ -1,5 +1,6 @@
 import type { TopicId } from "#base/ids.ts";
 import type { AclRow } from "#contract/acls.ts";
+import { isIdAcl, relatedIdAcls } from "#contract/default-ids.ts";
 import { type HeldUser, quotasOf } from "#contract/managed-user.ts";
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import { principalOf } from "#contract/users.ts";
@@ -17,6 +18,7 @@ export class Inspector implements ClusterQuestions {
   readonly #uncounted = new Set<TopicId>();
   #spread: BrokerSpread | null = null;
   #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
+  #idAcls: readonly AclRow[] | null = null;
 
   constructor(view: () => ControllerView) {
     this.#view = view;
@@ -25,7 +27,10 @@ export class Inspector implements ClusterQuestions {
   /** @param rows  of one commit; null: the whole state may be another one. */
   onChange(rows: MetadataRows | null): void {
     this.#spread = null;
-    if (rows === null || rows.security !== undefined) this.#aclsByPrincipal = null;
+    if (rows === null || rows.security !== undefined) {
+      this.#aclsByPrincipal = null;
+      this.#idAcls = null;
+    }
     if (rows === null) this.#census = null;
     if (rows === null || this.#census === null) return;
     for (const some of [rows.partitions, rows.topics, rows.deletions]) {
@@ -71,7 +76,9 @@ export class Inspector implements ClusterQuestions {
   user(name: string): HeldUser {
     const { security, quotas } = this.#view();
     this.#aclsByPrincipal ??= Map.groupBy(security.acls.values(), ({ principal }) => principal);
-    const acls = this.#aclsByPrincipal.get(principalOf(name)) ?? [];
+    this.#idAcls ??= [...security.acls.values()].filter(isIdAcl);
+    const own = this.#aclsByPrincipal.get(principalOf(name)) ?? [];
+    const acls = [...own, ...relatedIdAcls(own, this.#idAcls)];
     return { row: security.users.get(name), acls, quotas: quotasOf(quotas, name) };
   }
 

@@ -92,7 +92,8 @@ export const accessSchema = closed(
         maxItems: ROLES.length,
         description:
           "Producer: writes to the topics, also idempotently, and in transactions by the transactional ids. A User " +
-          "of the Cluster's namespace that names none has those that begin with its name. " +
+          "of the Cluster's namespace that names none has those that begin with its name, except the ids of other " +
+          "Users. " +
           "Consumer: reads the topics, as a member of the groups.",
       }),
     ),

@@ -73,9 +73,9 @@ export function aclsOf({ access = [], acls = [] }: UserSpec, username: string): 
 
 /**
  * A producer may have transactions of its own, whose ids begin with the User's name. A User that names transactional
- * ids has those alone.
+ * ids has those alone. The controller excludes the ids of other Users.
  */
-export function ownIdsOf({ metadata, spec }: Pick<User, "metadata" | "spec">, username: string): AclRow[] {
+function defaultIdsOf({ metadata, spec }: Pick<User, "metadata" | "spec">, username: string): AclRow[] {
   const { access = [] } = spec;
   const namesIds = access.some(({ transactionalIds }) => transactionalIds !== undefined);
   if (namesIds || !access.some(({ roles = [] }) => roles.includes("Producer"))) return [];
@@ -88,6 +88,29 @@ export function ownIdsOf({ metadata, spec }: Pick<User, "metadata" | "spec">, us
       host: EVERY_HOST,
       operation: "WRITE",
       permission: "ALLOW",
+      origin: "default",
     },
   ];
+}
+
+/** The ACLs of a User in its Cluster's namespace, each once. An explicit ACL takes the place of an equal default. */
+export function aclsWithDefaults(user: Pick<User, "metadata" | "spec">, username: string): AclRow[] {
+  const acls = [...defaultIdsOf(user, username), ...aclsOf(user.spec, username)];
+  return [...new Map(acls.map((acl) => [aclKey(acl), acl])).values()];
+}
+
+const words: Readonly<Record<ResourceType, string>> = {
+  TOPIC: "topic",
+  GROUP: "group",
+  CLUSTER: "cluster",
+  TRANSACTIONAL_ID: "transactional id",
+  DELEGATION_TOKEN: "token",
+  USER: "user",
+};
+
+/** An ACL for people: "Allow READ on topic orders-*". */
+export function aclText({ permission, operation, resourceType, resourceName, patternType, host }: AclRow): string {
+  const says = permission === "ALLOW" ? "Allow" : "Deny";
+  const name = patternType === "PREFIXED" ? `${resourceName}*` : resourceName;
+  return `${says} ${operation} on ${words[resourceType]} ${name}${host === "*" ? "" : ` from ${host}`}`;
 }

@@ -1,11 +1,12 @@
 import { principalOf } from "#contract/users.ts";
 import type { UserConditionType } from "../../resources/conditions.ts";
+import { aclText } from "../../resources/user-acls.ts";
 import { hasCertificate, hasPassword, hasSecret, secretNameOf } from "../../resources/user.ts";
 import { securedCluster } from "../../specs/secured-cluster.ts";
 import { conditionsOf, type Finding, type Findings, found } from "../conditions.ts";
 import type { Status } from "../status-writer.ts";
 import { summaryOf } from "../summary.ts";
-import { aclText } from "./user-grants.ts";
+import { warningsOf } from "./user-warnings.ts";
 import { kafkaNameOf, type UserObserved, type UserPlan } from "./user-plan.ts";
 
 const NAMED_MAX = 10;
@@ -49,6 +50,13 @@ function readyOf(observed: UserObserved, plan: UserPlan, { problem }: UserOutcom
   return found("True", "InForce", `${login} ${rights}`.trim());
 }
 
+/** `kubectl get` shows only this message, so it names the conditions that have more to say. */
+function withHint(ready: Finding, warnings: Findings<string>): Finding {
+  const types = Object.keys(warnings).filter((type) => warnings[type]?.status === "False");
+  if (ready.status !== "True" || types.length === 0) return ready;
+  return { ...ready, message: `Warning: see ${types.join(", ")}. ${ready.message}` };
+}
+
 function loginText({ user, access }: UserObserved): string {
   const secret = `Secret ${secretNameOf(user)}`;
   if (hasPassword(user.spec) || hasCertificate(user.spec))
@@ -58,8 +66,9 @@ function loginText({ user, access }: UserObserved): string {
 }
 
 /** ACLs of the same user that tools have made. */
-function otherAclsOf({ held }: UserObserved): string[] {
-  const others = (held?.acls ?? []).filter(({ isManaged }) => isManaged !== true).map(aclText);
+function otherAclsOf({ user, held }: UserObserved): string[] {
+  const principal = principalOf(kafkaNameOf(user));
+  const others = (held?.acls ?? []).filter((acl) => acl.principal === principal && acl.isManaged !== true).map(aclText);
   const texts = others.map((text) => text.slice(0, TEXT_LENGTH_MAX)).sort();
   if (texts.length <= OTHERS_MAX) return texts;
   return [...texts.slice(0, OTHERS_MAX - 1), `and ${texts.length - OTHERS_MAX + 1} more`];
@@ -68,8 +77,9 @@ function otherAclsOf({ held }: UserObserved): string[] {
 export function userStatus(observed: UserObserved, plan: UserPlan, outcome: UserOutcome & { now: string }): Status {
   const { user } = observed;
   const { generation = 0 } = user.metadata;
-  const ready = readyOf(observed, plan, outcome);
-  const findings: Findings<UserConditionType> = { Ready: ready, ...summaryOf(ready, []) };
+  const warnings = warningsOf(observed, plan);
+  const ready = withHint(readyOf(observed, plan, outcome), warnings);
+  const findings: Findings<UserConditionType> = { Ready: ready, ...warnings, ...summaryOf(ready, []) };
   const others = otherAclsOf(observed);
   const binding = outcome.isBound ? { name: secretNameOf(user) } : user.status?.["binding"];
   return {

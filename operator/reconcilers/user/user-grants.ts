@@ -1,4 +1,5 @@
-import { type AclRow, EVERY_NAME, impliedBy, type ResourceType } from "#contract/acls.ts";
+import { type AclRow, impliedBy, type ResourceType } from "#contract/acls.ts";
+import { isIdAcl, patternCovers } from "#contract/default-ids.ts";
 import type { NamespaceGrant } from "../../resources/rights.ts";
 import { kafkaWord, patternOf } from "../../resources/user-acls.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
@@ -30,12 +31,18 @@ export function grantedRights({ acls, cluster, namespace, isOwnTopic }: AskedRig
     (acl.resourceType === "TOPIC" && acl.patternType === "LITERAL" && isOwnTopic(acl.resourceName)) ||
     grants.some((grant) => covers(grant, acl, namespace));
   const { true: granted = [], false: refused = [] } = Object.groupBy(acls, (acl) => `${isGranted(acl)}`);
-  return { granted, refused };
+  return { granted: granted.map(withOrigin), refused };
+}
+
+/** Marks the ids that the User produces with, so that no default grant of another User covers them. */
+function withOrigin(acl: AclRow): AclRow {
+  const isWriting = acl.permission === "ALLOW" && (acl.operation === "WRITE" || acl.operation === "ALL");
+  return isIdAcl(acl) && isWriting ? { ...acl, origin: "namespace" } : acl;
 }
 
 function covers(grant: NamespaceGrant, acl: AclRow, namespace: string): boolean {
   const names = namesOf(grant, acl.resourceType).map((name) => name.replaceAll("{namespace}", namespace));
-  return isOperationIn(grant, acl) && names.some((name) => isWithin(acl, name));
+  return isOperationIn(grant, acl) && names.some((name) => patternCovers(patternOf(name), acl));
 }
 
 function namesOf({ topics = [], groups = [], transactionalIds = [] }: NamespaceGrant, type: ResourceType) {
@@ -48,29 +55,4 @@ function isOperationIn({ allow }: NamespaceGrant, { operation }: AclRow): boolea
   if (allow === undefined || allow.includes("All")) return true;
   const enough: readonly string[] = impliedBy[operation] ?? [operation];
   return allow.some((one) => enough.includes(kafkaWord(one)));
-}
-
-/** Every resource that the rule concerns has a name that the grant means. */
-function isWithin({ resourceName, patternType }: AclRow, granted: string): boolean {
-  if (granted === EVERY_NAME) return true;
-  const grant = patternOf(granted);
-  if (grant.patternType === "LITERAL") return patternType === "LITERAL" && resourceName === grant.resourceName;
-  const isEverything = patternType === "LITERAL" && resourceName === EVERY_NAME;
-  return !isEverything && resourceName.startsWith(grant.resourceName);
-}
-
-const words: Readonly<Record<ResourceType, string>> = {
-  TOPIC: "topic",
-  GROUP: "group",
-  CLUSTER: "cluster",
-  TRANSACTIONAL_ID: "transactional id",
-  DELEGATION_TOKEN: "token",
-  USER: "user",
-};
-
-/** An ACL for people: "Allow READ on topic orders-*". */
-export function aclText({ permission, operation, resourceType, resourceName, patternType, host }: AclRow): string {
-  const says = permission === "ALLOW" ? "Allow" : "Deny";
-  const name = patternType === "PREFIXED" ? `${resourceName}*` : resourceName;
-  return `${says} ${operation} on ${words[resourceType]} ${name}${host === "*" ? "" : ` from ${host}`}`;
 }

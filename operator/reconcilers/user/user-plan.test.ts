@@ -1,11 +1,11 @@
 import { describe, expect, test } from "@jest/globals";
 import type { UserRow } from "#contract/users.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
+import { aclText } from "../../resources/user-acls.ts";
 import type { UserSpec } from "../../resources/user.ts";
 import { clusterIn, type UserResource, userIn } from "../../specs/custom-resources.ts";
 import { listenerAccessOf } from "../../specs/listener-access.ts";
 import { clusterObject, userObject } from "../testing/world.ts";
-import { aclText } from "./user-grants.ts";
 import { kafkaNameOf, planUser, type UserObserved, type UserPlan } from "./user-plan.ts";
 
 const LISTENERS: NonNullable<ClusterSpec["listeners"]> = [{ port: 9092, authentication: {} }];

@@ -1,10 +1,10 @@
 import { assert } from "#base/assert.ts";
-import { type AclRow, aclKey } from "#contract/acls.ts";
+import type { AclRow } from "#contract/acls.ts";
 import type { HeldUser } from "#contract/managed-user.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import { ADMIN_USER, SYSTEM_PREFIX, type UserRow } from "#contract/users.ts";
 import { hasCertificate, hasPassword, hasSecret, usernameOf } from "../../resources/user.ts";
-import { aclsOf, ownIdsOf } from "../../resources/user-acls.ts";
+import { aclsOf, aclsWithDefaults } from "../../resources/user-acls.ts";
 import { listenersOf } from "../../specs/broker-json.ts";
 import type { ClusterResource, UserResource } from "../../specs/custom-resources.ts";
 import type { ListenerAccess } from "../../specs/listener-access.ts";
@@ -112,9 +112,8 @@ export function planUser(observed: UserObserved): UserPlan {
   const { namespace = "" } = user.metadata;
   const { granted, refused } = grantedRights({ acls, cluster, namespace, isOwnTopic: observed.isOwnTopic });
   // Of another namespace's transactional ids the Cluster says which its Users may have.
-  const own = namespace === cluster.metadata.namespace ? ownIdsOf(user, name) : [];
-  const all = new Map([...granted, ...own].map((acl) => [aclKey(acl), acl]));
-  return { bar: hasSecret(user.spec) ? listenerBar(observed, cluster) : null, acls: [...all.values()], refused };
+  const all = namespace === cluster.metadata.namespace ? aclsWithDefaults(user, name) : granted;
+  return { bar: hasSecret(user.spec) ? listenerBar(observed, cluster) : null, acls: all, refused };
 }
 
 /** What bars a User from a user that somebody else has; null when it may have it. */

@@ -4,9 +4,9 @@ import { propertiesIn } from "#contract/client-properties.ts";
 import { passwordChanges } from "#contract/verifier.ts";
 import type { Failed, KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
+import { aclText } from "../../resources/user-acls.ts";
 import type { UserSpec } from "../../resources/user.ts";
 import { topicObject, userObject, World } from "../testing/world.ts";
-import { aclText } from "./user-grants.ts";
 
 // Minutes of the world's time pass in each, beside whatever else the machine does.
 jest.setTimeout(60_000);

@@ -163,8 +163,8 @@ spec:
                       roles:
                         type: array
                         description: "Producer: writes to the topics, also idempotently, and in transactions by the transactional ids. A User of
-                          the Cluster's namespace that names none has those that begin with its name. Consumer: reads
-                          the topics, as a member of the groups."
+                          the Cluster's namespace that names none has those that begin with its name, except the ids of
+                          other Users. Consumer: reads the topics, as a member of the groups."
                         minItems: 1
                         maxItems: 2
                         items:

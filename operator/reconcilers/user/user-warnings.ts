@@ -1,0 +1,42 @@
+import { idOverlapsOf } from "#contract/default-ids.ts";
+import { principalOf } from "#contract/users.ts";
+import { mistakesOf } from "../../resources/user-mistakes.ts";
+import { type Finding, found } from "../conditions.ts";
+import { kafkaNameOf, type UserObserved, type UserPlan } from "./user-plan.ts";
+
+const LISTED_MAX = 5;
+
+const NOT_APPLIED = found("Unknown", "NotApplied", "The User is not applied; see the condition Ready.");
+
+function listed(texts: readonly string[], separator: string): string {
+  const more = texts.length > LISTED_MAX ? ` (and ${texts.length - LISTED_MAX} more)` : "";
+  return `${texts.slice(0, LISTED_MAX).join(separator)}${more}`;
+}
+
+/** The conditions that report where a User gets something else than its author may expect. It stays Ready. */
+export function warningsOf(observed: UserObserved, plan: UserPlan) {
+  return {
+    AclsEffective: aclsEffective(observed),
+    TransactionalIdsExclusive: plan.bar === null ? idsExclusive(observed) : NOT_APPLIED,
+  };
+}
+
+function aclsEffective({ user }: UserObserved): Finding {
+  const mistakes = mistakesOf(user, kafkaNameOf(user));
+  if (mistakes.length === 0) return found("True", "AsExpected", "Every ACL can match a request.");
+  return found("False", "NeverMatches", listed(mistakes, " "));
+}
+
+function idsExclusive({ user, held }: UserObserved): Finding {
+  const overlaps = idOverlapsOf(principalOf(kafkaNameOf(user)), held?.acls ?? []);
+  if (overlaps.length === 0)
+    return found("True", "AsExpected", "No default grant of this User overlaps another User's ids.");
+  const texts = overlaps.map(
+    ({ resourceName, patternType, principal }) =>
+      `${resourceName}${patternType === "PREFIXED" ? "*" : ""} (${principal})`,
+  );
+  const message =
+    `The default grant of transactional ids excludes the ids of other Users: ${listed(texts, ", ")}. ` +
+    "To choose the ids, set access[].transactionalIds.";
+  return found("False", "PrefixOverlap", message);
+}
