@@ -1,7 +1,7 @@
 import { type AclRow, aclKey } from "./acls.ts";
 import { type AclChange, withExclusions } from "./default-ids.ts";
 import { quotaEntityKey, type QuotaRow, type Quotas, type QuotaValues } from "./quotas.ts";
-import type { ResourceOwner } from "./resource-owner.ts";
+import { isSameOwner, type ResourceOwner } from "./resource-owner.ts";
 import type { SecurityRows } from "./security.ts";
 import { principalOf, scramMechanismNames, type UserRow, type Verifier } from "./users.ts";
 
@@ -116,9 +116,6 @@ const isSame = (a: UserRow, b: UserRow): boolean =>
   isSameOwner(a.owner, b.owner) &&
   a.hasQuotas === b.hasQuotas &&
   scramMechanismNames.every((mechanism) => isSameVerifier(a.verifiers[mechanism], b.verifiers[mechanism]));
-
-const isSameOwner = (a: ResourceOwner | undefined, b: ResourceOwner | undefined): boolean =>
-  a?.uid === b?.uid && a?.namespace === b?.namespace && a?.name === b?.name && a?.deletionPolicy === b?.deletionPolicy;
 
 const isSameVerifier = (a: Verifier | undefined, b: Verifier | undefined): boolean =>
   a?.storedKey === b?.storedKey &&

@@ -5,4 +5,16 @@ export interface ResourceOwner {
   readonly uid: string;
   /** Whether what it manages is deleted with it. */
   readonly deletionPolicy: "Delete" | "Retain";
+  /**
+   * The Cluster object and metadata store with which the operator saw this resource (docs/adr/0034). Under another
+   * lineage, or without one, the resource's absence deletes nothing. Absent after a recovery, and in metadata of 0.1.0.
+   */
+  readonly lineage?: string;
 }
+
+export const isSameOwner = (a: ResourceOwner | undefined, b: ResourceOwner | undefined): boolean =>
+  a?.uid === b?.uid &&
+  a?.namespace === b?.namespace &&
+  a?.name === b?.name &&
+  a?.deletionPolicy === b?.deletionPolicy &&
+  a?.lineage === b?.lineage;

@@ -31,6 +31,7 @@ export const resourceOwner = object({
   name: text,
   uid: text,
   deletionPolicy: oneOf("Delete", "Retain"),
+  lineage: optional(text),
 });
 export const topicOwner = resourceOwner;
 

@@ -60,7 +60,7 @@ export interface TopicRow {
   readonly partitionCount: number;
   /** Absent: nobody's; it was made through the Kafka API. */
   readonly owner?: TopicOwner;
-  /** Namespace of the Topic that made it. One that adopted it has no records of its own in it. */
+  /** Namespace of the Topic that created it. Removed when a Topic of another namespace adopts it. */
   readonly madeIn?: string;
 }
 

@@ -2,6 +2,7 @@ import { brokerEpoch, type ControllerEpoch, leaderEpoch, NO_BROKER, partitionEpo
 import type { GroupConfigRow } from "#contract/group-settings.ts";
 import { NOBODY } from "#contract/packed-partitions.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
+import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { BrokerRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { SecurityRows } from "#contract/security.ts";
 import type { Change } from "./changes.ts";
@@ -33,20 +34,41 @@ export function recoveredChanges(
   ];
   if (kept !== null) changes.push(...forgotten(state, kept), ...brokersOf(state, kept));
   for (const row of partitions) changes.push({ kind: "partition", row: recoveredRow(row) });
+  for (const row of kept?.topics ?? [...state.topics.values()].filter(hasLineage)) {
+    changes.push({ kind: "topic", row: unbound(row) });
+  }
+  changes.push(...recoveredUsers(state, kept?.security));
   if (kept !== null) {
-    for (const row of kept.topics) changes.push({ kind: "topic", row });
     for (const row of kept.deletions) changes.push({ kind: "deletion", row });
     for (const row of kept.brokerConfigs) changes.push({ kind: "brokerConfig", row });
-    // A broker of the first release kept none: then those of the store count.
-    if (kept.security !== undefined && kept.security.decoyKey !== "") {
-      changes.push({ kind: "security", rows: inPlaceOf(state, kept.security) });
-    }
     const quotas = kept.quotas === undefined ? [] : [...withoutValues(state), ...kept.quotas];
     if (quotas.length > 0) changes.push({ kind: "quotas", rows: quotas });
     const groups = kept.groupConfigs === undefined ? [] : [...withoutSettings(state), ...kept.groupConfigs];
     if (groups.length > 0) changes.push({ kind: "groupConfigs", rows: groups });
   }
   return changes;
+}
+
+interface Owned {
+  readonly owner?: ResourceOwner;
+}
+
+const hasLineage = ({ owner }: Owned): boolean => owner?.lineage !== undefined;
+
+/** Whatever lost the metadata may have lost Topics and Users too: their absence is no longer a deletion. */
+function unbound<Row extends Owned>(row: Row): Row {
+  if (row.owner?.lineage === undefined) return row;
+  const { lineage: _, ...owner } = row.owner;
+  return { ...row, owner };
+}
+
+function recoveredUsers(state: State, kept: SecurityRows | undefined): Change[] {
+  if (kept !== undefined && kept.decoyKey !== "") {
+    return [{ kind: "security", rows: inPlaceOf(state, { ...kept, users: kept.users.map(unbound) }) }];
+  }
+  // A broker of the first release kept none: then those of the store count.
+  const users = [...state.security.users.values()].filter(hasLineage).map(unbound);
+  return users.length === 0 ? [] : [{ kind: "security", rows: { decoyKey: state.security.decoyKey, users, acls: [] } }];
 }
 
 const recoveredRow = (row: PartitionRow): PartitionRow => ({

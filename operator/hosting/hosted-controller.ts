@@ -28,6 +28,9 @@ import {
 } from "./controller-run.ts";
 import { RestartDelays } from "./restart-delays.ts";
 
+/** `uid`: see `ClusterQuestions.storeUid`. */
+type HostedStore = MetadataStore & { readonly uid?: string };
+
 /** What a hosted controller asks of the API server. */
 export interface StorePorts {
   /** Every process that could host this controller speaks TLS with brokers. */
@@ -37,7 +40,7 @@ export interface StorePorts {
     isRecovering: boolean;
     /** Whether stored metadata of this size may be unpacked in this thread. */
     mayRead: (sizeBytes: number) => boolean;
-  }): MetadataStore;
+  }): HostedStore;
   /** Says who owns the metadata objects that are there; false = try again. */
   setOwner(owner: MetadataOwner | null): Promise<boolean>;
 }
@@ -70,11 +73,15 @@ export class HostedController implements ControllerCalls {
   readonly #reports: MetadataReports;
   readonly #delays: RestartDelays;
   readonly #looking: Timer;
-  readonly #inspector = new Inspector(() => this.#controller.view());
+  readonly #inspector = new Inspector(
+    () => this.#controller.view(),
+    () => this.#store?.uid ?? "",
+  );
   readonly #statusReaders = new Map<number, Iterator<string, undefined>>();
   readonly #deciding = new Set<Promise<unknown>>();
   #options: ClusterControlOptions;
   #controller: Controller;
+  #store: HostedStore | null = null;
   #problem: MetadataProblem | null = null;
   #vitals = STARTING;
   #news = new GatheredNews();
@@ -193,6 +200,7 @@ export class HostedController implements ControllerCalls {
     const mayRead = (sizeBytes: number): boolean =>
       isRecovering || this.#hasState || this.#fits(() => sizeBytes <= SHARED_STORE_BYTES_MAX);
     const store = this.#ports.storeOf({ owner, isRecovering, mayRead });
+    this.#store = store;
     const controller: Controller = new Controller(
       { clock, random, network, logger, store },
       {

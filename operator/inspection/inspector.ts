@@ -13,6 +13,7 @@ import { overviewOf, topicHealthOf } from "./overview.ts";
 /** Answers the reconcilers' questions about one cluster. It runs in the controller's thread, and only when asked. */
 export class Inspector implements ClusterQuestions {
   readonly #view: () => ControllerView;
+  readonly storeUid: () => string;
   #census: Census | null = null;
   /** Topics whose partitions have changed since the census counted them. */
   readonly #uncounted = new Set<TopicId>();
@@ -20,8 +21,9 @@ export class Inspector implements ClusterQuestions {
   #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
   #idAcls: readonly AclRow[] | null = null;
 
-  constructor(view: () => ControllerView) {
+  constructor(view: () => ControllerView, storeUid: () => string = () => "") {
     this.#view = view;
+    this.storeUid = storeUid;
   }
 
   /** @param rows  of one commit; null: the whole state may be another one. */

@@ -81,6 +81,8 @@ export interface BrokerSpread {
 
 /** What a controller that decides can be asked. Arguments and answers may pass between threads. */
 export interface ClusterQuestions {
+  /** Kubernetes' uid of the root MetadataShard. */
+  storeUid(): string;
   topic(name: string): TopicOverview;
   /** Those of them that exist. */
   topicRows(names: readonly string[]): readonly TopicRow[];

@@ -23,21 +23,23 @@ function isOlder(a: Referring, b: Referring): boolean {
   return first === second ? (a.metadata.uid ?? "") < (b.metadata.uid ?? "") : first < second;
 }
 
+interface Claimed {
+  /** Every resource of the kind that claims the same name. */
+  readonly rivals: readonly Referring[];
+  readonly name: string;
+  readonly cluster: ClusterResource | null;
+  /** The rival that owns the topic or user already. It keeps the name, whatever its age. */
+  readonly holder?: Referring | undefined;
+}
+
 /** Why a resource gets nothing of its Cluster, whatever it asks for. */
 export interface ReferenceBar {
   readonly reason: "ClusterNotFound" | "NamespaceNotAllowed" | "ResourceConflict";
   readonly message: string;
 }
 
-/**
- * Null when the Cluster is there, lets the resource in, and no older one has the name.
- *
- * @param rivals  every resource of the kind that claims the same name.
- */
-export function referenceBar(
-  resource: Referring,
-  { rivals, name, cluster }: { rivals: readonly Referring[]; name: string; cluster: ClusterResource | null },
-): ReferenceBar | null {
+/** Null when the Cluster exists and allows the resource's namespace, and no other resource has the name. */
+export function referenceBar(resource: Referring, { rivals, name, cluster, holder }: Claimed): ReferenceBar | null {
   const { kind, metadata } = resource;
   const ref = clusterNameOf(resource);
   if (cluster === null) {
@@ -50,10 +52,11 @@ export function referenceBar(
     const message = `${named} takes no ${kind}s of namespace ${namespace}; see its spec.allowedNamespaces.`;
     return { reason: "NamespaceNotAllowed", message };
   }
-  const older = admitted(rivals, cluster).find((one) => one.metadata.uid !== metadata.uid && isOlder(one, resource));
-  if (older === undefined) return null;
-  const other = `${older.metadata.namespace}/${older.metadata.name}`;
-  const message = `${kind} ${other} is older and has the name ${name}. Delete one of them.`;
+  const allowed = admitted(rivals, cluster);
+  const first = allowed.find((one) => one === holder) ?? allowed.find((one) => isOlder(one, resource));
+  if (first === undefined || first.metadata.uid === metadata.uid) return null;
+  const other = `${first.metadata.namespace}/${first.metadata.name}`;
+  const message = `${kind} ${other} already has the name ${name}. Delete one of them.`;
   return { reason: "ResourceConflict", message };
 }
 

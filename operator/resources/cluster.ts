@@ -21,6 +21,7 @@ import { podFields } from "./pod-fields.ts";
 import { ENTRIES_MAX, grantSchema } from "./rights.ts";
 import { authorizationSchema } from "./security.ts";
 import { storageSchema, volumesStay } from "./storage.ts";
+import { adoptionSchema, limitsSchema } from "./tenants.ts";
 
 interface AllowedNamespaces {
   readonly from?: string;
@@ -49,6 +50,21 @@ const allowedNamespacesSchema = closed(
         description:
           "What Users of other namespaces may have rights on, " +
           "besides the topics that Topics of their namespace have made.",
+      }),
+    ),
+    adoption: Type.Optional(
+      Type.Array(adoptionSchema, {
+        maxItems: ENTRIES_MAX,
+        description:
+          "Existing topics that Topics of other namespaces may adopt, besides those that their namespace created.",
+      }),
+    ),
+    limits: Type.Optional(
+      Type.Array(limitsSchema, {
+        maxItems: ENTRIES_MAX,
+        description:
+          "Limits of other namespaces. Each limit comes from the first entry that sets it; " +
+          "entries that name the namespace take precedence.",
       }),
     ),
   },

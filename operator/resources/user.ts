@@ -28,6 +28,17 @@ const typeIn = ({ authentication }: Spec): string => authentication?.type ?? "Pa
 
 const rate = (description: string) => Type.Optional(wholeNumber(description, 1));
 
+export const quotasSchema = (description: string) =>
+  closed(
+    {
+      producerByteRate: rate("Bytes a second that the user's clients may send to each broker."),
+      consumerByteRate: rate("Bytes a second that they may read from each broker."),
+      requestPercentage: rate("Percent of each broker's time that their requests may take."),
+      controllerMutationRate: rate("Partitions a second that they may create and delete."),
+    },
+    { description },
+  );
+
 const specSchema = closed(
   {
     clusterRef: clusterRefOf("User", { description: "The Cluster that has the user. Cannot change." }),
@@ -77,17 +88,7 @@ const specSchema = closed(
     acls: Type.Optional(
       Type.Array(aclSchema, { maxItems: ENTRIES_MAX, description: "Further rights, as ACLs of Kafka." }),
     ),
-    quotas: Type.Optional(
-      closed(
-        {
-          producerByteRate: rate("Bytes a second that the user's clients may send to each broker."),
-          consumerByteRate: rate("Bytes a second that they may read from each broker."),
-          requestPercentage: rate("Percent of each broker's time that their requests may take."),
-          controllerMutationRate: rate("Partitions a second that they may create and delete."),
-        },
-        { description: "How much the user's clients may do (docs/quotas.md). Left out: tools set it." },
-      ),
-    ),
+    quotas: Type.Optional(quotasSchema("How much the user's clients may do (docs/quotas.md). Left out: tools set it.")),
     secretName: Type.Optional(
       objectName(
         "Name of the Secret with all that a client needs; NAME-kafka when left out. Cannot change once it is there.",

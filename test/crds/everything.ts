@@ -110,6 +110,15 @@ export const wholeCluster: Value = {
     from: "Names",
     names: ["a"],
     access: [{ namespaces: ["a"], topics: ["a"], groups: ["{namespace}.*"], transactionalIds: ["a"], allow: ["Read"] }],
+    adoption: [{ namespaces: ["a"], topics: ["legacy-*"] }],
+    limits: [
+      {
+        namespaces: ["a"],
+        topicPrefixes: ["{namespace}."],
+        maxPartitions: 100,
+        maxQuotas: { producerByteRate: 1000, consumerByteRate: 1000, requestPercentage: 50, controllerMutationRate: 5 },
+      },
+    ],
   },
 };
 

@@ -1,5 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { AdminResponse } from "#contract/control.ts";
+import { isSameOwner } from "#contract/resource-owner.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import { applyAll, draftOf } from "../apply.ts";
 import type { Change } from "../changes.ts";
@@ -28,7 +29,7 @@ export function decideTopicsOwnRequested(
         errorMessage: "This server does not host this topic ID.",
       };
     }
-    if (!isSame(topic.owner ?? null, owner)) {
+    if (!isSameOwner(topic.owner, owner ?? undefined)) {
       const change: Change = { kind: "topic", row: withOwner(topic, owner) };
       applyAll(draft, [change]);
       changes.push(change);
@@ -38,16 +39,10 @@ export function decideTopicsOwnRequested(
   return decided(changes, { kind: "admin", response: { kind: "ownTopics", topics } });
 }
 
-function withOwner(topic: TopicRow, owner: TopicOwner | null): TopicRow {
+/** The namespace that created a topic has no claim to it once another one has owned it. */
+export function withOwner(topic: TopicRow, owner: TopicOwner | null): TopicRow {
   const { owner: _, ...unowned } = topic;
-  return owner === null ? unowned : { ...unowned, owner };
+  if (owner === null) return unowned;
+  const { madeIn, ...adopted } = unowned;
+  return { ...(madeIn === owner.namespace ? unowned : adopted), owner };
 }
-
-const isSame = (a: TopicOwner | null, b: TopicOwner | null): boolean =>
-  a === b ||
-  (a !== null &&
-    b !== null &&
-    a.uid === b.uid &&
-    a.namespace === b.namespace &&
-    a.name === b.name &&
-    a.deletionPolicy === b.deletionPolicy);

@@ -87,6 +87,11 @@ export class ShardStore implements MetadataStore {
     this.#options = { limits: SHARD_LIMITS, ...options };
   }
 
+  /** Of the root object. A restore gives it another one. */
+  get uid(): string {
+    return this.#loaded?.writer.rootUid ?? "";
+  }
+
   load(): Promise<Loaded> {
     return this.#turn.pass(async () => {
       await this.#dropCheckpoint();

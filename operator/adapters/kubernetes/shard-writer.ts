@@ -62,6 +62,10 @@ export class ShardWriter {
     return this.#root !== null;
   }
 
+  get rootUid(): string {
+    return this.#root?.metadata.uid ?? "";
+  }
+
   hasPart(name: string): boolean {
     return this.#parts.has(name);
   }

@@ -15,6 +15,7 @@ import { changeOfUser, quotasOf, removalOfUser } from "#contract/managed-user.ts
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { NO_SECURITY, type Security, type SecurityRows, withSecurityRows } from "#contract/security.ts";
+import { withOwner } from "../../../controller/machine/decide/topics-own-requested.ts";
 import type { BrokerStatus, ControllerCondition, ControllerStatus } from "../../../controller/status.ts";
 import type { ControllerView } from "../../../controller/view.ts";
 import { GatheredNews } from "../../inspection/gathered-news.ts";
@@ -144,7 +145,12 @@ export class FakeControl implements ClusterControl {
   #security: Security = NO_SECURITY;
   #quotas: Quotas = NO_QUOTAS;
   breakdown: Breakdown | null = null;
-  readonly #inspector = new Inspector(() => this.#view());
+  /** Another one stands for restored MetadataShards. */
+  storeUid = "root-1";
+  readonly #inspector = new Inspector(
+    () => this.#view(),
+    () => this.storeUid,
+  );
   #listeners = new Set<(news: ClusterNews) => void>();
   #nextId = 10;
 
@@ -238,10 +244,8 @@ export class FakeControl implements ClusterControl {
       case "ownTopics": {
         const owners = new Map(request.topics.map((one) => [one.topicId, one.owner]));
         const owned = topics.map((row): TopicRow => {
-          const { owner: _, ...rest } = row;
           const owner = owners.get(row.topicId);
-          if (owner === undefined) return row;
-          return owner === null ? rest : { ...rest, owner };
+          return owner === undefined ? row : withOwner(row, owner);
         });
         this.set({ topics: owned });
         return { kind: "ownTopics", topics: request.topics.map((one) => ({ topicId: one.topicId, ...fine })) };

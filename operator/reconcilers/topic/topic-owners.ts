@@ -1,7 +1,7 @@
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";
 import { objectKey, objectNameIn } from "../../ports/kubernetes.ts";
-import { clusterIn, isPaused } from "../../specs/custom-resources.ts";
+import { type ClusterResource, clusterIn, isPaused } from "../../specs/custom-resources.ts";
 import { problemOf } from "../admin-outcome.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import type { Caches } from "../caches.ts";
@@ -51,7 +51,7 @@ export class TopicOwners {
     const outcomes = new Set<Outcome>();
     for (let from = 0; from < names.length; from += ROWS_AT_ONCE) {
       for (const row of (await control.read("topicRows", names.slice(from, from + ROWS_AT_ONCE))) ?? []) {
-        const outcome = await this.#look(control, row);
+        const outcome = await this.#look(row, { cluster, control });
         if (outcome !== "done") this.suspect(key, [row.name]);
         outcomes.add(outcome);
       }
@@ -64,13 +64,16 @@ export class TopicOwners {
     return this.#caches.topics.get({ namespace, name })?.metadata.uid === uid;
   }
 
-  async #look(control: ClusterControl, row: TopicRow): Promise<Outcome> {
+  async #look(
+    row: TopicRow,
+    { cluster, control }: { cluster: ClusterResource; control: ClusterControl },
+  ): Promise<Outcome> {
     const { topicId, owner } = row;
     if (owner === undefined || this.#isThere(owner)) {
       this.#absences.forget(topicId);
       return "done";
     }
-    const found = await this.#absences.look(topicId, owner);
+    const found = await this.#absences.look(topicId, owner, cluster);
     if (found !== "gone") return found;
     const response = await control.admin(
       owner.deletionPolicy === "Delete"

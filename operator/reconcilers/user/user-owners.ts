@@ -1,5 +1,5 @@
 import type { ResourceOwner } from "#contract/resource-owner.ts";
-import { type ObjectName, objectKey, objectNameIn } from "../../ports/kubernetes.ts";
+import { type KubernetesObject, objectKey, objectNameIn, objectNameOf } from "../../ports/kubernetes.ts";
 import { clusterIn, isPaused } from "../../specs/custom-resources.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import { problemOf } from "../admin-outcome.ts";
@@ -39,7 +39,7 @@ export class UserOwners {
         this.#absences.forget(`${key} ${row.name}`);
         continue;
       }
-      const outcome = await this.#look(name, row.name, owner);
+      const outcome = await this.#look(cluster, row.name, owner);
       if (outcome === "later") requeueAfterMs = CONFIRM_MS;
       if (outcome === "failed") hasFailed = true;
     }
@@ -50,9 +50,10 @@ export class UserOwners {
     return this.#caches.users.get({ namespace, name })?.metadata.uid === uid;
   }
 
-  async #look(cluster: ObjectName, name: string, owner: ResourceOwner): Promise<"done" | "later" | "failed"> {
+  async #look(resource: KubernetesObject, name: string, owner: ResourceOwner): Promise<"done" | "later" | "failed"> {
+    const cluster = objectNameOf(resource);
     // The name of a user of another cluster may be the same.
-    const found = await this.#absences.look(`${objectKey(cluster)} ${name}`, owner);
+    const found = await this.#absences.look(`${objectKey(cluster)} ${name}`, owner, resource);
     if (found !== "gone") return found === "later" ? "later" : "done";
     const control = this.#ports.controls.get(cluster);
     if (control === null) return "failed";

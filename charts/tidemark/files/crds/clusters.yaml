@@ -2251,6 +2251,116 @@ spec:
                                 - Describe
                                 - DescribeConfigs
                                 - AlterConfigs
+                    adoption:
+                      type: array
+                      description: Existing topics that Topics of other namespaces may adopt, besides those that their namespace created.
+                      maxItems: 32
+                      items:
+                        type: object
+                        description: Lets Topics adopt existing topics, and thereby reconfigure and delete them.
+                        required:
+                          - namespaces
+                          - topics
+                        properties:
+                          namespaces:
+                            type: array
+                            description: Namespaces whose Topics may adopt the topics.
+                            minItems: 1
+                            maxItems: 256
+                            x-kubernetes-list-type: set
+                            items:
+                              type: string
+                              description: Name of a namespace.
+                              minLength: 1
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                  message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
+                          topics:
+                            type: array
+                            description: Names of topics. {namespace} stands for the Topic's namespace.
+                            minItems: 1
+                            maxItems: 32
+                            x-kubernetes-list-type: set
+                            items:
+                              type: string
+                              description: A topic name, or a prefix followed by *.
+                              minLength: 1
+                              maxLength: 249
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^([a-zA-Z0-9._-]|[{]namespace[}])*[*]?$')
+                                  message: must be a topic name, or a prefix followed by *
+                    limits:
+                      type: array
+                      description: Limits of other namespaces. Each limit comes from the first entry that sets it; entries that name the
+                        namespace take precedence.
+                      maxItems: 32
+                      items:
+                        type: object
+                        description: Limits that apply to each of these namespaces separately.
+                        properties:
+                          namespaces:
+                            type: array
+                            description: Namespaces that are limited. If omitted, every namespace except the Cluster's own.
+                            minItems: 1
+                            maxItems: 256
+                            x-kubernetes-list-type: set
+                            items:
+                              type: string
+                              description: Name of a namespace.
+                              minLength: 1
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                  message: must be lower-case letters, digits and '-', beginning and ending with a letter or digit
+                          topicPrefixes:
+                            type: array
+                            description: A Topic creates only topics whose name starts with one of these. {namespace} stands for its namespace.
+                            minItems: 1
+                            maxItems: 32
+                            x-kubernetes-list-type: set
+                            items:
+                              type: string
+                              description: A prefix of topic names, such as {namespace}. with its dot.
+                              minLength: 1
+                              maxLength: 249
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^([a-zA-Z0-9._-]|[{]namespace[}])+$')
+                                  message: must be the start of a topic name, without *
+                          maxPartitions:
+                            type: integer
+                            description: Partitions that the topics of each namespace may have in total, retained topics included.
+                            format: int32
+                            minimum: 0
+                            maximum: 1000000
+                          maxQuotas:
+                            type: object
+                            description: The highest quotas of each User. A User that sets none gets these.
+                            properties:
+                              producerByteRate:
+                                type: integer
+                                description: Bytes a second that the user's clients may send to each broker.
+                                format: int64
+                                minimum: 1
+                                maximum: 9007199254740991
+                              consumerByteRate:
+                                type: integer
+                                description: Bytes a second that they may read from each broker.
+                                format: int64
+                                minimum: 1
+                                maximum: 9007199254740991
+                              requestPercentage:
+                                type: integer
+                                description: Percent of each broker's time that their requests may take.
+                                format: int64
+                                minimum: 1
+                                maximum: 9007199254740991
+                              controllerMutationRate:
+                                type: integer
+                                description: Partitions a second that they may create and delete.
+                                format: int64
+                                minimum: 1
+                                maximum: 9007199254740991
             status:
               type: object
               description: What the cluster is.

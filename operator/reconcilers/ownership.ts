@@ -1,0 +1,53 @@
+import type { ResourceOwner } from "#contract/resource-owner.ts";
+import type { ClusterControl } from "../ports/cluster-control.ts";
+import { type Kind, type Kubernetes, type KubernetesObject, objectNameOf } from "../ports/kubernetes.ts";
+import { hashOf } from "../specs/hash.ts";
+
+/* Which Topic or User owns a topic or user, and whether its absence means that it was deleted (docs/adr/0034). */
+
+interface Owning extends KubernetesObject {
+  readonly spec: { readonly deletionPolicy?: ResourceOwner["deletionPolicy"] };
+}
+
+/**
+ * Identifies this Cluster object together with its stored metadata. It survives restarts and upgrades, and changes when
+ * either is created again, as in a restore. Null while the controller is not active.
+ */
+export async function lineageOf(cluster: KubernetesObject, control: ClusterControl): Promise<string | null> {
+  const storeUid = await control.read("storeUid");
+  return storeUid === null ? null : hashOf([cluster.metadata.uid, storeUid]);
+}
+
+export const ownerOf = ({ metadata, spec }: Owning, lineage: string): ResourceOwner => ({
+  namespace: metadata.namespace ?? "",
+  name: metadata.name,
+  uid: metadata.uid ?? "",
+  deletionPolicy: spec.deletionPolicy ?? "Delete",
+  lineage,
+});
+
+/** Only a bound owner's absence is a deletion. An unbound owner may simply not have been restored yet. */
+export const isBound = (owner: ResourceOwner, lineage: string): boolean => owner.lineage === lineage;
+
+/** The rival that is the stored owner, or its restored copy. A restore reorders creation timestamps. */
+export function holderOf<Resource extends KubernetesObject>(
+  rivals: readonly Resource[],
+  owner: ResourceOwner | undefined,
+  lineage: string,
+): Resource | undefined {
+  if (owner === undefined) return undefined;
+  return rivals.find(({ metadata: { uid, namespace, name } }) =>
+    isBound(owner, lineage) ? uid === owner.uid : namespace === owner.namespace && name === owner.name,
+  );
+}
+
+/**
+ * Asks the API server whether this very object exists. After a restore of etcd a watch cache can hold objects that are
+ * gone, and an owner bound from the cache would look deleted as soon as the cache is refreshed.
+ */
+export async function isLive(kubernetes: Kubernetes, object: KubernetesObject): Promise<boolean> {
+  const outcome = await kubernetes.get({ kind: object.kind as Kind, ...objectNameOf(object) });
+  if (outcome.kind !== "done") return false;
+  const { uid, deletionTimestamp } = outcome.value.metadata;
+  return uid === object.metadata.uid && deletionTimestamp === undefined;
+}
