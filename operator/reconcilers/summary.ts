@@ -36,6 +36,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "ScaleDownRefused",
   "SecretConflict",
   "SecretMissing",
+  "SecurityRemoved",
   "TokensNotTaken",
   "TooFewBrokers",
   "TooManyRights",

@@ -103,6 +103,18 @@ const authorizationJson = ({ spec: { authorization } }: ClusterResource) =>
         },
       };
 
+/** The parts of `brokerJson` that say what brokers require of clients. */
+export const securitySettingsOf = (cluster: ClusterResource) => ({
+  listeners: listenersOf(cluster).map((listener) => ({
+    name: listener.name,
+    port: listener.port,
+    ...authenticationJson(listener, cluster),
+    ...tlsJson(listener),
+  })),
+  ...httpApiOf(cluster),
+  ...authorizationJson(cluster),
+});
+
 /** Changes with whatever makes a running broker's settings old. */
 export const configHash = (context: SpecContext): string =>
   hashOf({

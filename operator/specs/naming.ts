@@ -47,6 +47,8 @@ export const STORAGE_CLASS_ANNOTATION = "tidemark.dev/storage-class";
 
 /** On the Secret with the token: `spec.security` of a Cluster that does not say it, as it was chosen at its making. */
 export const SECURITY_ANNOTATION = "tidemark.dev/security";
+/** On the Secret with the token: the `SecurityRecord`, as JSON. No release rewrites that Secret. */
+export const SECURITY_RECORD_ANNOTATION = "tidemark.dev/required-security";
 /** On pods: version of the listeners' certificates. The kubelet brings a changed Secret at once when a pod changes. */
 export const CERTIFICATES_ANNOTATION = "tidemark.dev/listener-certificates";
 

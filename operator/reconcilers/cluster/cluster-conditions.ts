@@ -9,6 +9,7 @@ import type { ClusterConditionType } from "../../resources/conditions.ts";
 import { listenersOf } from "../../specs/broker-json.ts";
 import { type ClusterResource, isPaused } from "../../specs/custom-resources.ts";
 import { RECOVER_ANNOTATION, REPLACE_ANNOTATION, selectorOf } from "../../specs/naming.ts";
+import { protectionOf } from "../../specs/protection.ts";
 import { isExternal } from "../../specs/services.ts";
 import { conditionOf, conditionsOf, type Finding, type Findings, found } from "../conditions.ts";
 import type { Status } from "../status-writer.ts";
@@ -20,7 +21,8 @@ import type { ClusterFacts } from "./cluster-plan.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
 import { cannotStart } from "./pods.ts";
 import { recoveryRefusal } from "./recovery-wish.ts";
-import { certificatesOf, securedOf } from "./security-conditions.ts";
+import { securedOf } from "./secured-condition.ts";
+import { certificatesOf } from "./security-conditions.ts";
 import { replicasOf, updateRevisionOf } from "./stateful-set-plan.ts";
 import { ownerUidOf, volumesOf } from "./storage-plan.ts";
 
@@ -43,6 +45,8 @@ function unready(observed: ClusterObserved): Finding | null {
   if (refusal !== null && observed.statefulSet === null && !observed.unread.has("StatefulSet")) {
     return found("False", "ObjectRefused", `${refusal}. Correct what is named, or the quota; it is tried again.`);
   }
+  const hasNoBrokers = observed.statefulSet === null && !observed.unread.has("StatefulSet");
+  if (observed.hold.finding !== null && hasNoBrokers) return observed.hold.finding;
   if (observed.memory.isPreceded) {
     const message = "What the Cluster of this name before it had is being removed, as that one said; this one is next.";
     return found("Unknown", "Starting", message);
@@ -207,6 +211,7 @@ function fullDisks({ brokers }: ClusterOverview): Finding | null {
 function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: Health): Finding {
   const { roll, rollFailure, scale, storage, advertised } = facts;
   if (isPaused(observed.cluster)) return found("False", "Paused", "Reconciling is paused; see ReconciliationPaused.");
+  if (observed.hold.finding !== null) return observed.hold.finding;
   const refusal = refusalOf(observed);
   if (refusal !== null) {
     return found("False", "ObjectRefused", `${refusal}. Correct what is named, or the quota; it is tried again.`);
@@ -262,6 +267,8 @@ function replicatedOf(observed: ClusterObserved, { notWhole, count }: Health): F
 }
 
 function configOf(observed: ClusterObserved, facts: ClusterFacts): Finding {
+  const { finding: held } = observed.hold;
+  if (held !== null) return found("False", held.reason, "The spec is not applied; see Progressing.");
   const { problems } = facts.accepted;
   if (problems.length > 0) {
     const message = `${problems.join("; ")}. Correct spec.config; until then the last valid value counts.`;
@@ -293,11 +300,11 @@ export function clusterFindings(observed: ClusterObserved, facts: ClusterFacts):
     RacksKnown: facts.rack.finding,
     ReplicasSpread: facts.spread.finding,
     CertificatesValid: certificatesOf(observed.certificates, observed.nowMs),
-    Secured: securedOf(facts.served),
+    Secured: securedOf(observed.hold.running, protectionOf(observed.cluster)),
     OperatorMemorySufficient: operatorMemoryOf(observed.host),
     ReconciliationPaused: paused,
   };
-  return { ...findings, ...summaryOf(findings.Ready, openOf(findings)) };
+  return { ...findings, ...summaryOf(findings.Ready, [observed.hold.finding, ...openOf(findings)]) };
 }
 
 /** What of a Cluster that serves is wrong or under way, what matters most first. */

@@ -3,6 +3,7 @@ import type { Kind, KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import type { SecurityLevel } from "../../resources/cluster-security.ts";
 import type { CertificatesObserved } from "./listener-certificates.ts";
+import type { HoldPlan } from "./hold-plan.ts";
 import type { Racks } from "./node-racks.ts";
 import type { HostObserved } from "./operator-conditions.ts";
 import type { BrokerPod } from "./pods.ts";
@@ -44,6 +45,7 @@ export interface ClusterObserved {
   /** Brokers can be given a certificate. */
   readonly hasCertificate: boolean;
   readonly certificates: CertificatesObserved;
+  readonly hold: HoldPlan;
   readonly services: readonly KubernetesObject[];
   /** Budgets, policies, monitors and the like: what is looked up by kind and name. */
   readonly others: readonly KubernetesObject[];

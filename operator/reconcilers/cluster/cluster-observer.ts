@@ -42,7 +42,7 @@ export class ClusterObserver {
       memory: ClusterMemory;
       hasCertificate: boolean;
     },
-  ): Promise<Omit<ClusterObserved, "certificates">> {
+  ): Promise<Omit<ClusterObserved, "certificates" | "hold">> {
     const name = objectNameOf(cluster);
     const names = namesOf(name.name);
     const { statefulSet, pods } = this.#brokersOf(name);

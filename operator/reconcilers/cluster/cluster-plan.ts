@@ -20,6 +20,7 @@ import { type AcceptedConfig, acceptConfig, planDynamicConfig } from "./cluster-
 import { certificateActions } from "./certificate-actions.ts";
 import { type ClusterObserved, decidingStatus } from "./cluster-observed.ts";
 import { imageInForce } from "./default-image.ts";
+import { heldActions } from "./hold-plan.ts";
 import { claimsBeforehand, lastingActions } from "./lasting-objects.ts";
 import { outsideServicesOf } from "./outside-services.ts";
 import { planRacks, type RackPlan } from "./rack-plan.ts";
@@ -136,7 +137,11 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     ...replaceActions(observed, replace),
     ...rollActions(observed, roll),
   ];
-  return { actions, facts };
+  const { finding, recordActions } = observed.hold;
+  return {
+    actions: [...recordActions, ...(finding === null ? actions : heldActions(actions, observed, context))],
+    facts,
+  };
 }
 
 /** Pods may change their nodes during a roll, so replicas are moved apart only while no broker restarts. */

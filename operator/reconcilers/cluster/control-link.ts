@@ -31,7 +31,7 @@ export class ControlLink {
   #leftovers: Leftovers | null = null;
   #control: ClusterControl | null = null;
   #unsubscribe: () => void = () => {};
-  #security: SecurityLevel | null = null;
+  #tokenSecret: KubernetesObject | null = null;
 
   constructor(ports: ReconcilerPorts, caches: Caches, options: ControlLinkOptions) {
     this.#ports = ports;
@@ -46,7 +46,12 @@ export class ControlLink {
 
   /** What was chosen for the Cluster at its making, for as long as its spec does not say; null: not known yet. */
   get security(): SecurityLevel | null {
-    return this.#security;
+    return this.#tokenSecret === null ? null : securityIn(this.#tokenSecret);
+  }
+
+  /** As it was last read; null before that. */
+  get tokenSecret(): KubernetesObject | null {
+    return this.#tokenSecret;
   }
 
   /** What a deleted Cluster of the same name had is still being removed. This one starts after that. */
@@ -99,11 +104,11 @@ export class ControlLink {
     const secret = await this.#read("Secret", { namespace, name });
     const known = tokensIn(secret);
     if (known !== null) {
-      this.#security = securityIn(secret);
+      this.#tokenSecret = secret;
       return known;
     }
     if (isPaused(cluster)) return null;
-    const security = this.#security ?? chosenSecurityOf(cluster) ?? this.#securityAtFirst();
+    const security = this.security ?? chosenSecurityOf(cluster) ?? this.#securityAtFirst();
     const bare = secretOf(cluster, random.id() + random.id(), isDeletedWithCluster(cluster));
     const wanted = { ...bare, metadata: { ...bare.metadata, annotations: { [SECURITY_ANNOTATION]: security } } };
     const outcome = await kubernetes.create(wanted);
@@ -114,7 +119,7 @@ export class ControlLink {
       return null;
     }
     refusals.delete(`Secret ${name}`);
-    this.#security = securityIn(made.value);
+    this.#tokenSecret = made.value;
     return tokensIn(made.value);
   }
 

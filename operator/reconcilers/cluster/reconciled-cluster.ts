@@ -24,6 +24,7 @@ import type { ClusterObserved, OperatorSettings } from "./cluster-observed.ts";
 import { ClusterObserver } from "./cluster-observer.ts";
 import { type ClusterFacts, planCluster } from "./cluster-plan.ts";
 import { ControlLink } from "./control-link.ts";
+import { planHold } from "./hold-plan.ts";
 import type { NodeRacks } from "./node-racks.ts";
 import { type CertificatesObserved, ListenerCertificates } from "./listener-certificates.ts";
 import { recoveryRefusal } from "./recovery-wish.ts";
@@ -119,7 +120,9 @@ export class ReconciledCluster {
     const hasCertificate = isControlled && (await this.#certificates.ensure(cluster));
     await this.#accountKeys.ensure(cluster);
     const seen = await this.#observer.look(cluster, { unread, control, memory, hasCertificate });
-    const observed = { ...seen, certificates: await this.#ensureListenerCertificates(seen, isControlled) };
+    const hold = planHold({ ...seen, applied: latest, tokenSecret: this.#link.tokenSecret });
+    const certificates = await this.#ensureListenerCertificates(seen, isControlled && hold.finding === null);
+    const observed = { ...seen, hold, certificates };
     const { actions, facts } = planCluster(observed);
     const lacksCertificate = isControlled && !hasCertificate && !isPaused(cluster) && !unread.has("Secret");
     let hasFailed = (!isControlled && !isPreceded) || lacksCertificate;
@@ -135,7 +138,7 @@ export class ReconciledCluster {
   }
 
   #ensureListenerCertificates(
-    { cluster, services, pods, statefulSet, configMap, settings }: Omit<ClusterObserved, "certificates">,
+    { cluster, services, pods, statefulSet, configMap, settings }: Omit<ClusterObserved, "certificates" | "hold">,
     mayWrite: boolean,
   ): Promise<CertificatesObserved> {
     const brokers = Math.max(cluster.spec.replicas, replicasOf(statefulSet) ?? 0);
@@ -221,7 +224,8 @@ function possible(actions: readonly Action[], unread: ReadonlySet<Kind>): readon
 
 /** Time until the next look, if no watch asks for one before. */
 function restOf(observed: ClusterObserved, { roll, scale }: ClusterFacts): number {
-  const { unread, status, waitsFor, certificates, statefulSet } = observed;
+  const { unread, status, waitsFor, certificates, statefulSet, hold } = observed;
+  if (hold.finding !== null && unread.size === 0 && status?.condition === "active") return RESYNC_MS;
   // The watch tells when Kubernetes has seen a template. While it does not, all Clusters would be looked at in vain.
   const isRolling = roll.kind !== "upToDate" && updateRevisionOf(statefulSet) !== null;
   // The watch of a kind that can be read again stays silent as long as no object of that kind exists.

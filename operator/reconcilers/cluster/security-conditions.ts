@@ -1,6 +1,3 @@
-import { mechanismsOf } from "../../resources/security.ts";
-import { type Listener, listenersOf } from "../../specs/broker-json.ts";
-import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { type Finding, found } from "../conditions.ts";
 import { timestamp } from "../timestamp.ts";
 import type { CertificatesObserved, CertificateState } from "./listener-certificates.ts";
@@ -45,37 +42,4 @@ export function certificatesOf({ states }: CertificatesObserved, nowMs: number):
   const [next] = ends.sort((a, b) => a.validToMs - b.validToMs);
   if (next === undefined) return found("True", "NotUsed", "There is no certificate.");
   return found("True", "Valid", `The first to end is that of ${next.of}, on ${dayOf(next.validToMs)}.`);
-}
-
-/** Certificates are asked for there, but a client needs neither one nor a login. */
-const letsStrangersIn = (authentication: NonNullable<Listener["authentication"]>): boolean =>
-  authentication.certificates?.mode === "Requested" && mechanismsOf(authentication).length === 0;
-
-/** `Secured`: which ports take clients in plaintext, or clients that have not logged in. */
-export function securedOf(cluster: ClusterResource): Finding {
-  const listeners = listenersOf(cluster);
-  const { http } = cluster.spec;
-  const mustLogIn =
-    http?.security === "Secure" || listeners.every(({ authentication }) => authentication !== undefined);
-  const ports = [
-    ...listeners.map(({ name, tls, authentication }) => ({
-      of: `listener ${name}`,
-      isPlaintext: tls === undefined,
-      isAnonymous: authentication === undefined || letsStrangersIn(authentication),
-    })),
-    ...(http === undefined
-      ? []
-      : [{ of: "the HTTP API", isPlaintext: http.tls === undefined, isAnonymous: !mustLogIn }]),
-  ];
-  const named = (some: typeof ports): string => some.map(({ of }) => of).join(", ");
-  const [plaintext, anonymous] = [ports.filter((one) => one.isPlaintext), ports.filter((one) => one.isAnonymous)];
-  const parts = [
-    ...(plaintext.length === 0 ? [] : [`Plaintext: ${named(plaintext)}.`]),
-    ...(anonymous.length === 0 ? [] : [`Open to everybody: ${named(anonymous)}.`]),
-    ...(cluster.spec.authorization === undefined && anonymous.length === 0 ? ["Users may do everything."] : []),
-  ];
-  if (parts.length === 0) return found("True", "Secure", "Clients use TLS, log in, and do what ACLs allow them.");
-  const reason = anonymous.length > 0 ? "Open" : plaintext.length > 0 ? "Plaintext" : "NoAuthorization";
-  const next = cluster.spec.security === "Secure" ? [] : ["spec.security: Secure closes what nothing is said of."];
-  return found("False", reason, [...parts, ...next].join(" "));
 }

@@ -165,6 +165,14 @@ export function planStatefulSet(
   return make(wanted, before === undefined ? {} : { [PREVIOUS_TEMPLATE_ANNOTATION]: before });
 }
 
+/** The StatefulSet with its previous template, and otherwise as it is; null if it has no previous template. */
+export function withPreviousTemplate(context: SpecContext, observed: KubernetesObject | null): KubernetesObject | null {
+  const [template, replicas, replaced] = [previousTemplateOf(observed), replicasOf(observed), replacedOf(observed)];
+  if (template === null || replicas === null) return null;
+  const annotations = replaced === null ? {} : { [REPLACED_ANNOTATION]: replaced };
+  return withClaims(statefulSetOf({ ...context, replicas }, { template, annotations }), claimTemplateOf(observed));
+}
+
 /** Claim templates cannot be changed: what is there stays until the StatefulSet is made anew. */
 function withClaims(statefulSet: KubernetesObject, present: ClaimTemplate | null): KubernetesObject {
   const { spec } = partsOf(statefulSet);

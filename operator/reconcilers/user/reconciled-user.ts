@@ -16,6 +16,7 @@ import type { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { found } from "../conditions.ts";
 import type { ReconcilerPorts } from "../ports.ts";
+import { isSecurityRemoved } from "../recorded-security.ts";
 import { isNews, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
 import { timestamp } from "../timestamp.ts";
@@ -108,6 +109,7 @@ export class ReconciledUser {
         const row = topics.get(topic);
         return row?.owner?.namespace === namespace && row?.madeIn === namespace;
       },
+      isSecurityRemoved: cluster !== null && isSecurityRemoved(caches, cluster),
       access:
         cluster === null
           ? null

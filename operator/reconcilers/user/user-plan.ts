@@ -22,6 +22,8 @@ export interface UserObserved {
   readonly isOwnTopic: (name: string) => boolean;
   /** How the User's clients connect; null where the Cluster has no such listener, or its address is not known yet. */
   readonly access: ListenerAccess | null;
+  /** The Cluster's spec has lost security settings that its brokers keep, so `access` is wrong. */
+  readonly isSecurityRemoved?: boolean;
 }
 
 /** Why a User gets no Secret. Its rights do not wait for that. */
@@ -32,6 +34,7 @@ const listenerBars = [
   "NobodyLogsIn",
   "TokensNotTaken",
   "CertificatesNotSigned",
+  "SecurityRemoved",
 ] as const;
 type ListenerBar = (typeof listenerBars)[number];
 
@@ -134,9 +137,16 @@ function foreignUser({ user, rivals }: UserObserved, { name, owner }: UserRow): 
   return { reason: "OwnedByAnother", message };
 }
 
-function listenerBar({ user, access }: UserObserved, cluster: ClusterResource): UserPlan["bar"] {
+function listenerBar(
+  { user, access, isSecurityRemoved = false }: UserObserved,
+  cluster: ClusterResource,
+): UserPlan["bar"] {
   const { listener } = user.spec;
   const { name } = cluster.metadata;
+  if (isSecurityRemoved) {
+    const message = `The spec of Cluster ${name} has lost security settings; see its status. The Secret is not changed.`;
+    return { reason: "SecurityRemoved", message };
+  }
   if (access === null) {
     const names = listenersOf(cluster).map((one) => one.name);
     if (listener === undefined || names.includes(listener)) {
