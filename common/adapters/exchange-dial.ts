@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { nodeClock } from "./node-clock.ts";
 import { FEATURES_HEADER, featuresIn } from "../contract/features.ts";
 import type { Address, ExchangeResult } from "../ports/network.ts";
 import { intoOneBuffer } from "./receive-buffer.ts";
@@ -25,11 +26,11 @@ export function dialExchange(
 ): Promise<DialResult> {
   return new Promise((resolve) => {
     const dial = new Dial((result) => {
-      clearTimeout(timer);
+      timer.cancel();
       resolve(result);
     });
     const onread = intoOneBuffer((chunk) => dial.receive(chunk));
-    const timer = setTimeout(() => dial.fail(`no answer in ${options.timeoutMs} ms`), options.timeoutMs);
+    const timer = nodeClock.after(options.timeoutMs, () => dial.fail(`no answer in ${options.timeoutMs} ms`));
     const socket = openSocket(address, { credentials: options.credentials, onread }, () => socket.write(head));
     dial.socket = socket;
     socket.on("error", (error: NodeJS.ErrnoException) => dial.onError(error));

@@ -1,5 +1,6 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import { nodeClock } from "./node-clock.ts";
 import { TidemarkError } from "../base/errors.ts";
 import type { Address } from "../ports/network.ts";
 import { nodeHttp } from "./node-http.ts";
@@ -61,9 +62,9 @@ export function ask(
       headers: { ...type, ...bearer(token) },
       createConnection,
     });
-    const timer = setTimeout(() => socket?.destroy(new Error("timed out")), timeoutMs);
+    const timer = nodeClock.after(timeoutMs, () => socket?.destroy(new Error("timed out")));
     const settle = (reply: Reply): void => {
-      clearTimeout(timer);
+      timer.cancel();
       resolve(reply);
     };
     call.on("response", (response) => {

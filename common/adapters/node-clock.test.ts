@@ -1,4 +1,4 @@
-import { expect, test } from "@jest/globals";
+import { expect, jest, test } from "@jest/globals";
 import { nodeClock } from "./node-clock.ts";
 
 test("what is to run soon runs in order and in one turn, what that asks for included", async () => {
@@ -23,4 +23,21 @@ test("what is to run soon runs in order and in one turn, what that asks for incl
     "asked for by that",
     "the next turn",
   ]);
+});
+
+test("a delay above 2^31-1 ms is waited for in full, and can be cancelled at any time", () => {
+  const yearMs = 365 * 86_400_000;
+  jest.useFakeTimers();
+  try {
+    const ran: string[] = [];
+    nodeClock.after(yearMs, () => ran.push("kept"));
+    const cancelled = nodeClock.after(yearMs, () => ran.push("cancelled"));
+    jest.advanceTimersByTime(yearMs - 1);
+    expect(ran).toEqual([]);
+    cancelled.cancel();
+    jest.advanceTimersByTime(1);
+    expect(ran).toEqual(["kept"]);
+  } finally {
+    jest.useRealTimers();
+  }
 });

@@ -1,4 +1,4 @@
-import type { Clock } from "../base/clock.ts";
+import type { Clock, Timer } from "../base/clock.ts";
 
 /**
  * Functions that run in the next turn of the event loop, in order. They share one `setImmediate`. With one for each, a
@@ -21,11 +21,22 @@ function runSoon(): void {
   }
 }
 
-/** The machine's time. */
+/** About 25 days. Node runs a timer with a longer delay after 1 ms. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
+
+function afterLongDelay(delayMs: number, fn: () => void): Timer {
+  let step: Timer = nodeClock.after(TIMER_MS_MAX, () => {
+    step = nodeClock.after(delayMs - TIMER_MS_MAX, fn);
+  });
+  return { cancel: () => step.cancel() };
+}
+
+/** The machine's time. A delay that comes from configuration or from a request must use `after`, not `setTimeout`. */
 export const nodeClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
   after(delayMs, fn) {
+    if (delayMs > TIMER_MS_MAX) return afterLongDelay(delayMs, fn);
     const timer = setTimeout(fn, delayMs);
     return { cancel: () => clearTimeout(timer) };
   },

@@ -11,7 +11,7 @@ export interface Clock {
   now(): number;
   /** Milliseconds from an arbitrary start. Never goes back. For time-outs and ages. */
   monotonic(): number;
-  /** Calls `fn` once after `delayMs` ≥ 0 milliseconds. */
+  /** Calls `fn` once after `delayMs` ≥ 0 milliseconds. The delay has no upper limit. */
   after(delayMs: number, fn: () => void): Timer;
   /**
    * Calls `fn` once, when the event loop has handled all sockets and writes that are ready now. For work that comes

@@ -2,6 +2,7 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Agent } from "node:https";
 import { nodeHttp } from "#adapters/node-http.ts";
 import { LineCutter } from "#base/line-cutter.ts";
+import { nodeClock } from "#adapters/node-clock.ts";
 import type { ApiAccess } from "./credentials.ts";
 
 const nodeHttps: typeof import("node:https") = process.getBuiltinModule("node:https");
@@ -122,10 +123,10 @@ export class ApiClient {
     const call = await this.#open(request);
     return new Promise((resolve) => {
       const fail = (message: string): void => resolve({ status: 0, body: null, message });
-      const timer = setTimeout(() => {
+      const timer = nodeClock.after(request.timeoutMs, () => {
         fail(`no answer in ${request.timeoutMs} ms`);
         call.destroy();
-      }, request.timeoutMs);
+      });
       call.on("response", (response) => {
         readText(response).then(
           (text) => resolve(answerOf(response.statusCode ?? 0, text)),
@@ -133,7 +134,7 @@ export class ApiClient {
         );
       });
       call.on("error", (error) => fail(error.message));
-      call.on("close", () => clearTimeout(timer));
+      call.on("close", () => timer.cancel());
       const text = request.body === undefined ? undefined : JSON.stringify(request.body);
       if (text !== undefined) call.setHeader("content-length", Buffer.byteLength(text));
       call.end(text);
