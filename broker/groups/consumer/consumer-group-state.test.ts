@@ -354,3 +354,29 @@ test("at no time do two members read one partition, and in the end each partitio
   scene.settle(...members);
   expect(members.flatMap(({ owned }) => owned).length).toBe(scene.partitionCount);
 });
+
+describe("a static member that restarts with another configuration", () => {
+  function restarted(before: Partial<ConsumerHeartbeat>, after: Partial<ConsumerHeartbeat>) {
+    const scene = new Scene();
+    const first = scene.member("a", { instanceId: "i", ...before });
+    scene.settle(first);
+    const { epoch } = scene.group;
+    first.ask({ memberEpoch: -2 });
+    scene.settle(scene.member("b", { instanceId: "i", ...after }));
+    const { assignor, tables, members } = scene.group;
+    return { assignor, isReassigned: tables.targetEpoch > epoch, regex: members.get("b")?.topicRegex };
+  }
+
+  test.each([
+    [null, "range", { assignor: "range", isReassigned: true }],
+    ["range", null, { assignor: "uniform", isReassigned: true }],
+    [null, "uniform", { assignor: "uniform", isReassigned: false }],
+    ["range", "range", { assignor: "range", isReassigned: false }],
+  ])("changes group.remote.assignor from %s to %s: %j", (before, after, expected) => {
+    expect(restarted({ assignor: before }, { assignor: after })).toMatchObject(expected);
+  });
+
+  test("does not inherit the regular expression of its predecessor", () => {
+    expect(restarted({ topicRegex: "old.*" }, {}).regex).toBeNull();
+  });
+});

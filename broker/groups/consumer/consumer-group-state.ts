@@ -255,7 +255,11 @@ export class ConsumerGroup {
   #described(request: ConsumerHeartbeat): MemberMetadata {
     const { memberId, instanceId, clientId, clientHost, rebalanceTimeoutMs, topics, topicRegex } = request;
     const before = this.tables.members.get(memberId);
+    // A join is a full request: null means "none" there. A restarted static member may have another configuration.
+    const isJoin = request.memberEpoch === JOINS;
+    const inherited = isJoin ? undefined : before;
     const isAsBefore =
+      !isJoin &&
       before !== undefined &&
       before.classic === null &&
       before.clientId === clientId &&
@@ -269,21 +273,22 @@ export class ConsumerGroup {
     if (isAsBefore) return before;
     return {
       instanceId: instanceId ?? before?.instanceId ?? null,
-      rackId: request.rackId ?? before?.rackId ?? null,
+      rackId: request.rackId ?? inherited?.rackId ?? null,
       clientId,
       clientHost,
       rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? (before?.rebalanceTimeoutMs ?? 0) : rebalanceTimeoutMs,
-      topics: topics === null ? (before?.topics ?? []) : [...new Set(topics)].sort(),
-      topicRegex: topicRegex === null ? (before?.topicRegex ?? null) : topicRegex === "" ? null : topicRegex,
-      assignor: request.assignor ?? before?.assignor ?? null,
+      topics: topics === null ? (inherited?.topics ?? []) : [...new Set(topics)].sort(),
+      topicRegex: topicRegex === null ? (inherited?.topicRegex ?? null) : topicRegex === "" ? null : topicRegex,
+      assignor: request.assignor ?? inherited?.assignor ?? null,
       classic: null,
     };
   }
 
-  /** A member that is in, or joins, takes its next step. Partitions are shared out anew if it reads other topics. */
+  /** A member joins, or takes its next step. Another subscription or another assignor causes a new assignment. */
   step(member: string, of: { metadata: MemberMetadata; owned: Partitions | null; nowMs: number }): CurrentAssignment {
     const { metadata, owned, nowMs } = of;
     const before = this.tables.members.get(member);
+    const assignorBefore = before !== undefined && before.assignor !== metadata.assignor ? this.assignor : null;
     if (before !== metadata) this.change({ kind: "member", member, value: metadata });
     if (!this.tables.currents.has(member)) this.change({ kind: "current", member, value: NEW_MEMBER });
     this.waitsOf(member).aliveUntilMs = nowMs + this.#sessionTimeoutMs(metadata);
@@ -291,7 +296,7 @@ export class ConsumerGroup {
       this.#dropUnreadRegexes();
       const isAsBefore =
         before !== undefined && before.topicRegex === metadata.topicRegex && hasSame(before.topics, metadata.topics);
-      if (!isAsBefore) this.#bump();
+      if (!isAsBefore || (assignorBefore !== null && assignorBefore !== this.assignor)) this.#bump();
     }
     this.#shareOut(nowMs);
     return this.#reconcile(member, owned, nowMs);
