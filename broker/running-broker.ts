@@ -124,7 +124,7 @@ export class RunningBroker {
       { broker: this.context, metrics, onBug, ...(this.authentication && { authentication: this.authentication }) },
     );
     this.peers = new Peers(ports.network, { broker: this.context, onBug });
-    this.lag = new GroupLagWatch({ broker: this.context, peers: this.peers });
+    this.lag = new GroupLagWatch(this.context);
     addGroupMetrics(metrics, () => this.lag.lags);
     addTransactionMetrics(metrics, this.context.transactions);
     this.#cleaner = this.#logCleaner();

@@ -1,7 +1,7 @@
 import { NO_EPOCH, NO_OFFSET, type TopicId } from "#base/ids.ts";
 import type { GroupLag } from "./groups/group-lag.ts";
+import { partitionLag, type TopicBounds } from "./groups/partition-lag.ts";
 import type { BrokerContext } from "./handlers/context.ts";
-import type { LogEnds } from "./peers/log-ends.ts";
 
 /** One partition, as one share group reads it. */
 export interface SharedPartition {
@@ -43,13 +43,13 @@ export async function shareProgress(
 }
 
 /** The lag of each share group in each topic. Topics without a known end are left out. */
-export function shareLagsOf(progress: readonly ShareProgress[], ends: LogEnds): GroupLag[] {
+export function shareLagsOf(progress: readonly ShareProgress[], bounds: TopicBounds): GroupLag[] {
   const lags = new Map<string, GroupLag>();
   for (const { group, topic, partition, startOffset, endedCount } of progress) {
-    const end = ends.get(topic)?.get(partition);
-    if (end === undefined) continue;
+    const log = bounds.get(topic)?.get(partition);
+    if (log === undefined) continue;
     const name = JSON.stringify([group, topic]);
-    const records = (lags.get(name)?.records ?? 0) + Math.max(0, end - startOffset - endedCount);
+    const records = (lags.get(name)?.records ?? 0) + partitionLag(startOffset + endedCount, log);
     lags.set(name, { group, topic, records });
   }
   return [...lags.values()];

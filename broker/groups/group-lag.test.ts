@@ -16,8 +16,8 @@ test("a group's lag is what it has yet to read of a topic, the greatest first", 
     [
       "orders",
       new Map([
-        [0, 100],
-        [1, 50],
+        [0, { start: 0, end: 100 }],
+        [1, { start: 0, end: 50 }],
       ]),
     ],
   ]);
@@ -28,8 +28,13 @@ test("a group's lag is what it has yet to read of a topic, the greatest first", 
 });
 
 test("a partition of which no end is known counts nothing, and one that was cut below the commit neither", () => {
-  const ends = new Map([["orders", new Map([[0, 7]])]]);
+  const ends = new Map([["orders", new Map([[0, { start: 0, end: 7 }]])]]);
   expect(lagsOf(groups.slice(0, 1), ends)).toEqual([{ group: "slow", topic: "orders", records: 0 }]);
+});
+
+test("deleted records are no part of the lag", () => {
+  const bounds = new Map([["orders", new Map([[0, { start: 990, end: 1000 }]])]]);
+  expect(lagsOf(groups.slice(0, 1), bounds)).toEqual([{ group: "slow", topic: "orders", records: 10 }]);
 });
 
 test("each partition that groups read is asked for once", () => {

@@ -1,10 +1,11 @@
 import type { CommittedOffsets } from "./offsets/committed-offsets.ts";
+import { partitionLag, type TopicBounds } from "./partition-lag.ts";
 
 /** How far a group is behind in a topic. */
 export interface GroupLag {
   readonly group: string;
   readonly topic: string;
-  /** Records between the committed offset and the end, for all partitions whose end is known. */
+  /** Records that still exist after the committed offset, for all partitions whose end is known. */
   readonly records: number;
 }
 
@@ -30,20 +31,17 @@ export function committedPartitions(groups: Iterable<CommittingGroup>): Map<stri
 /**
  * The lag of each group in each topic, the greatest first. Topics without a known end are left out: 0 would be wrong.
  */
-export function lagsOf(
-  groups: Iterable<CommittingGroup>,
-  ends: ReadonlyMap<string, ReadonlyMap<number, number>>,
-): GroupLag[] {
+export function lagsOf(groups: Iterable<CommittingGroup>, bounds: TopicBounds): GroupLag[] {
   const lags: GroupLag[] = [];
   for (const { id: group, offsets } of groups) {
     for (const topic of offsets.topics()) {
       let records = 0;
       let isKnown = false;
       for (const [partition, { offset }] of offsets.of(topic)) {
-        const end = ends.get(topic)?.get(partition);
-        if (end === undefined) continue;
+        const log = bounds.get(topic)?.get(partition);
+        if (log === undefined) continue;
         isKnown = true;
-        records += Math.max(0, end - offset);
+        records += partitionLag(offset, log);
       }
       if (isKnown) lags.push({ group, topic, records });
     }

@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, NO_EPOCH, NO_OFFSET, NO_TOPIC_ID, type PartitionIndex } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import { partitionLag, type TopicBounds } from "../groups/partition-lag.ts";
 import { NOTHING_KEPT } from "../groups/share/kept-partitions.ts";
 import type { KeptPartitions } from "../groups/share/share-group-changes.ts";
 import {
@@ -11,16 +12,18 @@ import {
 import type { BrokerContext } from "./context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";
 import { type Call, handler } from "./handler.ts";
-import { latestOffsets, placeOf } from "./latest-offsets.ts";
 import type { Purpose } from "./leaders.ts";
+import { logBoundsOf } from "./log-bounds.ts";
 
 /*
  * DescribeShareGroupOffsets: 0–1, at the groups' coordinator, which asks the share coordinators.
  *
  * Behaviour: below the start offset every record has ended. −1: the group has not begun there, or does not exist. The
- * lag leaves out the records behind the start that have ended, too; −1 when it is not known. A group, topic or
- * partition that is named more than once is told once.
+ * lag counts neither finished nor deleted records; −1 when it is not known. A group, topic or partition that is named
+ * more than once is told once.
  */
+
+const BOUNDS_QUERY = { isReadCommitted: false, timeoutMs: 5000 };
 
 type Asked = DescribeShareGroupOffsetsRequest["groups"][number];
 type Group = DescribeShareGroupOffsetsResponse["groups"][number];
@@ -90,8 +93,8 @@ async function describeTopic(
   });
   if (!call.may("DESCRIBE", "TOPIC", topicName)) return all(kafkaErrors.TOPIC_AUTHORIZATION_FAILED);
   if (topic === undefined) return all(kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION);
-  const ends = await latestOffsets(broker, new Map([[topicName, partitions]]));
-  const told = partitions.map((partition) => describePartition(broker, group, { topic, partition, ends }));
+  const bounds = await logBoundsOf(broker, new Map([[topicName, partitions]]), BOUNDS_QUERY);
+  const told = partitions.map((partition) => describePartition(broker, group, { topic, partition, bounds }));
   return { topicName, topicId: topic.topicId, partitions: await Promise.all(told) };
 }
 
@@ -100,9 +103,9 @@ const NOT_BEGUN = { startOffset: NO_OFFSET, leaderEpoch: 0 as LeaderEpoch, lag: 
 async function describePartition(
   broker: BrokerContext,
   { id, kept }: GroupParts,
-  of: { topic: TopicRow; partition: PartitionIndex; ends: ReadonlyMap<string, number> },
+  of: { topic: TopicRow; partition: PartitionIndex; bounds: TopicBounds },
 ): Promise<Partition> {
-  const { topic, partition, ends } = of;
+  const { topic, partition, bounds } = of;
   const { topicId, name } = topic;
   if (kept.initialized.get(topicId)?.partitions.has(partition) !== true) {
     return { partitionIndex: partition, ...NOT_BEGUN };
@@ -111,8 +114,8 @@ async function describePartition(
   if (asked.summary === null) return { partitionIndex: partition, ...NOT_BEGUN, errorCode: asked.errorCode };
   const { startOffset, leaderEpoch, endedCount } = asked.summary;
   if (startOffset === NO_OFFSET) return { partitionIndex: partition, ...NOT_BEGUN };
-  const end = ends.get(placeOf(name, partition));
-  const lag = end === undefined ? -1 : Math.max(0, end - startOffset - endedCount);
+  const log = bounds.get(name)?.get(partition);
+  const lag = log === undefined ? -1 : partitionLag(startOffset + endedCount, log);
   return { partitionIndex: partition, startOffset, leaderEpoch, lag, errorCode: 0 };
 }
 

@@ -4,6 +4,7 @@ import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../cli
 import { endWithReader } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { type Committed, GroupAdmin, type GroupView, hasMembers, noSuchGroup } from "./group-admin.ts";
+import { partitionLag } from "./partition-lag.ts";
 import { resetTarget } from "./reset-target.ts";
 
 interface GroupOptions extends ClientOptions {
@@ -44,15 +45,15 @@ export async function showGroup(id: string, options: GroupOptions): Promise<void
     const bounds = await admin.bounds(places);
     const partitions = places.map((place): PartitionView => {
       const offset = committed.find((one) => topicPartitionKey(one) === topicPartitionKey(place))?.offset;
-      const end = bounds.get(topicPartitionKey(place))?.end;
-      const lag = offset === undefined || end === undefined ? null : end > offset ? end - offset : 0n;
+      const log = bounds.get(topicPartitionKey(place));
+      const lag = offset === undefined || log === undefined ? null : partitionLag(offset, log);
       // Several members of a share group may read a partition.
       const owners = (group?.members ?? []).filter(({ partitions: owned }) =>
         owned.some((one) => topicPartitionKey(one) === topicPartitionKey(place)),
       );
       const member = owners.length === 0 ? null : owners.map((owner) => owner.id).join();
       const text = (value: bigint | null | undefined): string | null => value?.toString() ?? null;
-      return { ...place, committed: text(offset), end: text(end), lag: text(lag), member };
+      return { ...place, committed: text(offset), end: text(log?.end), lag: text(lag), member };
     });
     const { kind = "classic", state = "Empty", members = [] } = group ?? {};
     const json = { group: id, state, kind, members, partitions };
