@@ -42,6 +42,8 @@ export interface BrokerSetup {
   readonly config: Readonly<Record<string, string>>;
   /** Who may use it, and what for. Left out: everybody may do everything. */
   readonly security?: ClientSecurity;
+  /** V8's heap limit, from which the memory budget follows. Default: that of a pod with the default resources. */
+  readonly heapLimitBytes?: number;
 }
 
 /** What a broker demands of its clients. */

@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import { concernsOneFolder, isRefusal } from "#base/errors.ts";
 import { FIRST_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { TimeSlices } from "#base/time-slices.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
 import type { CheckpointSource, LogStore, StoredName, StoredPartition } from "./replication/log-store.ts";
@@ -49,7 +50,7 @@ export class LogFolders implements LogStore {
     this.#ports = ports;
     this.#folder = folder;
     this.#mayLeaveOut = mayLeaveOut;
-    this.#shared = new SharedStorage(ports.disk, { fileRoom: ports.fileRoom });
+    this.#shared = new SharedStorage(ports.disk, { fileRoom: ports.fileRoom, slices: new TimeSlices(ports.clock) });
     this.#shared.files.onFailure = onFailure;
   }
 

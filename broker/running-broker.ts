@@ -113,9 +113,11 @@ export class RunningBroker {
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
       onDiskShortage: () => session.hurryHeartbeat(),
       keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
+      heapLimitBytes: setup.heapLimitBytes,
     });
     this.context.quotas.addMetrics(metrics);
     this.context.space.addMetrics(metrics);
+    this.context.memory.addMetrics(metrics);
     addFetchSessionMetrics(metrics, this.context.fetchSessions);
     addShareMetrics(metrics, this.context.shareSessions);
     this.authentication = this.#newAuthentication();

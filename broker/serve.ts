@@ -1,3 +1,4 @@
+import { getHeapStatistics } from "node:v8";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
@@ -131,6 +132,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
       http: { host: options.http.host, port: http.address.port, ...(certificates === null ? {} : { tls: true }) },
       host: await hostIdentity(options.dataFolder, options.copy),
       security: securityOf(options),
+      heapLimitBytes: getHeapStatistics().heap_size_limit,
     },
     {
       onFailure: (error) => {

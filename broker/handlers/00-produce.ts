@@ -18,7 +18,15 @@ import { type ProduceRequest, type ProduceResponse, produce } from "../wire/apis
 import type { Compression } from "../wire/compression-in-threads.ts";
 import { recompress } from "../wire/recompression.ts";
 import { compressionCodecs, compressionOf, isTransactional } from "../wire/record-batch.ts";
-import { type BatchFault, type BatchLimits, validateBatch } from "../wire/record-batch-validation.ts";
+import {
+  type BatchFault,
+  type BatchLimits,
+  NAMED_MAX,
+  UNCHECKED,
+  validateBatch,
+  validateInline,
+  validateInThread,
+} from "../wire/record-batch-validation.ts";
 import type { BrokerContext } from "./context.ts";
 import { type Call, handler } from "./handler.ts";
 import {
@@ -44,8 +52,8 @@ import { storedCompression } from "./stored-compression.ts";
  * topics are refused with INVALID_TOPIC_EXCEPTION.
  *
  * Where `compression.type` demands another codec than a batch has, another thread compresses the batch anew. The
- * connection's next request waits for that, so that records keep their order. One broker does so for two batches at a
- * time: each may decompress to 128 MiB.
+ * connection's next request waits for that, so that records keep their order. It also waits while a large request
+ * is checked in time slices, and while a thread decompresses a large batch (docs/adr/0038).
  *
  * Compressed batches are stored without being opened, with three exceptions:
  * - The topic is compacted: every record needs a key.
@@ -91,6 +99,11 @@ const NO_TIMESTAMP = -1 as TimestampMs;
 /** First version whose clients may send zstd. */
 const ZSTD_SINCE = 7;
 const TOPIC_IDS_SINCE = 13;
+/** A request is checked in steps of this many bytes; each topic and partition counts as ENTRY_BYTES. */
+const STEP_BYTES = 4 * 1024 * 1024;
+const ENTRY_BYTES = 4096;
+/** A frame up to this size may lie in the socket's buffer, which the next read overwrites. */
+const SHARED_BYTES_MAX = 16 * 1024;
 const NO_RECORD_ERRORS: PartitionAnswer["recordErrors"] = [];
 
 function newAnswer(index: PartitionIndex): PartitionAnswer {
@@ -142,6 +155,14 @@ class Production {
   #transactional: Transactional | null = null;
   /** Partitions without an outcome. 1 more while `start` goes through them, so that no answer leaves before its end. */
   #open = 1;
+  /** The error of the whole request; 0 when there is none. */
+  #general = 0;
+  /** The topic at which the next step continues. */
+  #topicAt = 0;
+  /** The batch that ended the last step: its records are not checked yet. */
+  #unchecked: Incoming | null = null;
+  /** Records at fault that the response may still name. */
+  #namedLeft = NAMED_MAX;
 
   constructor(request: ProduceRequest, call: Call<ProduceResponse>, broker: BrokerContext) {
     this.#request = request;
@@ -152,16 +173,31 @@ class Production {
 
   /** Returns a promise when the connection's next request has to wait. */
   start(): void | Promise<void> {
-    const general = this.#generalError();
+    this.#general = this.#generalError();
+    if (this.#step()) return this.#finish();
+    keepRecords(this.#request);
+    return this.#stepToEnd();
+  }
+
+  /** Checks and appends the next batches. False when some are left. */
+  #step(): boolean {
+    const { topicData } = this.#request;
     const purpose = { broker: this.#broker, call: this.#call, operation: "WRITE" } as const;
-    for (const { name, topicId, partitionData } of this.#request.topicData) {
-      const response: TopicAnswer = { name, topicId, partitionResponses: [] };
-      this.#responses.push(response);
+    let bytesLeft = STEP_BYTES;
+    for (; this.#topicAt < topicData.length; this.#topicAt++) {
+      bytesLeft -= ENTRY_BYTES;
+      if (bytesLeft < 0) return false;
+      const { name, topicId, partitionData } = topicData[this.#topicAt]!;
+      if (this.#responses.length === this.#topicAt) this.#responses.push({ name, topicId, partitionResponses: [] });
+      const answers = this.#responses[this.#topicAt]!.partitionResponses;
       const target = this.#hasIds ? topicByIdFor(purpose, topicId) : topicByNameFor(purpose, name);
-      const problem = problemOf(target.topic?.name ?? name, target, general);
-      for (const { index, records } of partitionData) {
+      const problem = problemOf(target.topic?.name ?? name, target, this.#general);
+      while (answers.length < partitionData.length) {
+        if (bytesLeft < 0) return false;
+        const { index, records } = partitionData[answers.length]!;
+        bytesLeft -= ENTRY_BYTES + (records?.length ?? 0);
         const answer = newAnswer(index);
-        response.partitionResponses.push(answer);
+        answers.push(answer);
         if (problem !== 0) {
           answer.errorCode = problem;
           continue;
@@ -169,8 +205,47 @@ class Production {
         const found = findLeader(this.#broker, target, { partition: index, leaderEpoch: -1 as LeaderEpoch });
         if (found.kind === "refused") answer.errorCode = found.errorCode;
         else this.#checkAndAppend(found.replica, target.topic!, { records, answer });
+        if (this.#unchecked !== null) return false;
       }
     }
+    return true;
+  }
+
+  async #stepToEnd(): Promise<void> {
+    const { slices, clock } = this.#broker;
+    for (let isDone = false; !isDone; ) {
+      if (slices.isUsedUp) await slices.wait();
+      if (!this.#isWanted()) return;
+      const unchecked = this.#unchecked;
+      this.#unchecked = null;
+      if (unchecked !== null) {
+        await this.#checkRecords(unchecked);
+        continue;
+      }
+      const startMs = clock.monotonic();
+      this.#nowMs = clock.now();
+      isDone = this.#step();
+      slices.spendSince(startMs);
+    }
+    await this.#finish();
+  }
+
+  async #checkRecords(incoming: Incoming): Promise<void> {
+    const { batch, limits } = incoming;
+    const inline = this.#validateInline(incoming);
+    const fault = inline === UNCHECKED ? await validateInThread(batch, limits, this.#broker.slices) : inline;
+    this.#nowMs = this.#broker.clock.now();
+    if (this.#isWanted()) this.#appendChecked(incoming, fault);
+  }
+
+  #validateInline({ batch, limits }: Incoming): ReturnType<typeof validateInline> {
+    const startMs = this.#broker.clock.monotonic();
+    const verdict = validateInline(batch, limits);
+    this.#broker.slices.spendSince(startMs);
+    return verdict;
+  }
+
+  #finish(): void | Promise<void> {
     this.#settle();
     return this.#recompressed.length > 0 || this.#isDelayed ? this.#appendRest() : undefined;
   }
@@ -214,14 +289,21 @@ class Production {
     const config = this.#broker.topicConfig(topic);
     const batch = records ?? NO_BYTES;
     const limits = this.#limitsOf(config);
-    if (!this.#isSound(batch, limits, answer)) return;
+    const incoming = { topic, replica, batch, config, limits, answer };
+    let verdict = validateBatch(batch, limits);
+    if (verdict === UNCHECKED && !this.#broker.slices.isUsedUp) verdict = this.#validateInline(incoming);
+    if (verdict === UNCHECKED) this.#unchecked = { ...incoming, batch: lasting(batch) };
+    else this.#appendChecked(incoming, verdict);
+  }
+
+  #appendChecked(incoming: Incoming, fault: BatchFault | undefined): void {
+    const { topic, batch, config, answer } = incoming;
+    if (!this.#isSound(batch, fault, answer)) return;
     if (!this.#broker.space.isEnough && !this.#fits(topic, batch, answer)) return;
     this.#open++;
     const compression = storedCompression(batch, config);
-    const incoming = { topic, replica, batch, config, limits, answer };
     if (compression === null) this.#appendFitting(incoming);
-    // The batch may lie in the socket's buffer, which the next read overwrites.
-    else this.#recompressed.push({ ...incoming, batch: new Uint8Array(batch), compression });
+    else this.#recompressed.push({ ...incoming, batch: lasting(batch), compression });
   }
 
   /** False when there is no space for the batch. `answer` then says where. */
@@ -251,10 +333,9 @@ class Production {
   }
 
   /** False when the batch is refused. `answer` then says why. */
-  #isSound(batch: Uint8Array, limits: BatchLimits, answer: PartitionAnswer): boolean {
-    const fault = validateBatch(batch, limits);
+  #isSound(batch: Uint8Array, fault: BatchFault | undefined, answer: PartitionAnswer): boolean {
     if (fault !== undefined) {
-      sayFault(fault, answer);
+      this.#sayFault(fault, answer);
     } else if (isTransactional(batch, 0) && !this.#broker.servesTransactions) {
       answer.errorCode = kafkaErrors.INVALID_TXN_STATE;
       answer.errorMessage = NO_TRANSACTIONS;
@@ -263,6 +344,15 @@ class Production {
       answer.errorMessage = `zstd needs version ${ZSTD_SINCE} of Produce`;
     }
     return answer.errorCode === 0;
+  }
+
+  #sayFault({ code, message, records }: BatchFault, answer: PartitionAnswer): void {
+    answer.errorCode = code;
+    answer.errorMessage = message;
+    if (records === undefined) return;
+    const named = records.slice(0, Math.max(1, this.#namedLeft));
+    this.#namedLeft -= named.length;
+    answer.recordErrors = named.map((record) => ({ batchIndex: record.index, batchIndexErrorMessage: record.message }));
   }
 
   async #appendRest(): Promise<void> {
@@ -296,14 +386,13 @@ class Production {
   /** Goes through a request's batches one after the other, so that only one of them is decompressed at a time. */
   async #appendRecompressed(): Promise<void> {
     for (const incoming of this.#recompressed) {
-      const result = await this.#broker.recompressions.pass(async () =>
-        this.#isWanted() ? await recompress(incoming.batch, incoming.compression, incoming.limits) : null,
-      );
-      if (result === null) return;
+      if (!this.#isWanted()) return;
+      const result = await recompress(incoming.batch, { ...incoming, slices: this.#broker.slices });
+      if (!this.#isWanted()) return;
       this.#nowMs = this.#broker.clock.now();
       if (result.kind === "batch") this.#appendFitting({ ...incoming, batch: result.bytes });
       else {
-        sayFault(result.fault, incoming.answer);
+        this.#sayFault(result.fault, incoming.answer);
         this.#end(incoming.answer, result.fault.code);
       }
     }
@@ -330,14 +419,13 @@ class Production {
     const transactionVersion = this.#transactional?.transaction.version;
     const result = replica.append(batch, { acks, nowMs: this.#nowMs, guard, transactionVersion });
     switch (result.kind) {
-      // The batch may lie in the socket's buffer, which the next read overwrites.
       case "held":
-        return this.#hold({ ...incoming, batch: new Uint8Array(batch) }, guard);
+        return this.#hold({ ...incoming, batch: lasting(batch) }, guard);
       case "unverified":
         assert(this.#transactional !== null, "only transactional batches begin a transaction");
         return void this.#transactional.unverified.push({
           ...incoming,
-          batch: new Uint8Array(batch),
+          batch: lasting(batch),
           guard: result.guard,
         });
       case "refused":
@@ -385,8 +473,7 @@ class Production {
   #settle(): void {
     if (--this.#open > 0) return;
     const { acks } = this.#request;
-    const partitions = this.#responses.flatMap(({ partitionResponses }) => partitionResponses);
-    const hasError = partitions.some(({ errorCode }) => errorCode !== 0);
+    const hasError = this.#responses.some(({ partitionResponses }) => partitionResponses.some(isFailed));
     if (acks === 0) return hasError ? this.#call.close() : this.#call.answerNothing();
     this.#call.answer({
       responses: this.#responses,
@@ -411,14 +498,24 @@ const HINTS_SINCE = 10;
 const NO_BYTES = new Uint8Array(0);
 const NO_TRANSACTIONS = "transactions are not served by this cluster";
 
-function sayFault({ code, message, records }: BatchFault, answer: PartitionAnswer): void {
-  answer.errorCode = code;
-  answer.errorMessage = message;
-  if (records === undefined) return;
-  answer.recordErrors = records.map((record) => ({
-    batchIndex: record.index,
-    batchIndexErrorMessage: record.message,
-  }));
+const isFailed = ({ errorCode }: PartitionAnswer): boolean => errorCode !== 0;
+
+/** The batch in memory that outlasts this turn. */
+const lasting = (batch: Uint8Array): Uint8Array => (batch.length > SHARED_BYTES_MAX ? batch : new Uint8Array(batch));
+
+/** Moves the batches of a request whose frame may be small into memory that outlasts this turn. */
+function keepRecords({ topicData }: ProduceRequest): void {
+  const filled = [];
+  let bytes = 0;
+  for (const { partitionData } of topicData) {
+    for (const partition of partitionData) {
+      if (partition.records === null || partition.records.length === 0) continue;
+      bytes += partition.records.length;
+      if (bytes > SHARED_BYTES_MAX) return;
+      filled.push(partition);
+    }
+  }
+  for (const partition of filled) partition.records = new Uint8Array(partition.records!);
 }
 
 /** Errors of a request that concern all its partitions, whatever their topics. */

@@ -213,6 +213,7 @@ class Fetching implements PartitionOwner, SessionUser {
     });
     const limits = { room, isFirst };
     if (!isPromise(result)) return this.#accept(at, this.#answerOf(partition, result, limits));
+    this.#call.expectResponse(Math.min(this.#bytesMax, DISK_BYTES_MAX));
     // More records may be appended while the disk reads.
     partition.watch(replica);
     return result.then((read) => {
@@ -349,6 +350,7 @@ class Fetching implements PartitionOwner, SessionUser {
     }
     this.#phase = "waiting";
     if (!isFirst) return;
+    this.#call.onHurry = this.hurry.bind(this);
     this.#deadline = this.#broker.deadlines.after(this.#request.maxWaitMs, () => {
       this.#deadline = null;
       this.#isWoken = true;

@@ -84,6 +84,7 @@ class ShareFetching implements ShareSessionUser {
   start(): void {
     // An arrow function here would keep the answer until the whole heap is collected (docs/adr/0009).
     this.#call.onGone = this.#end.bind(this);
+    this.#call.onHurry = this.hurry.bind(this);
     this.#session.user = this;
     const { maxWaitMs } = this.#request;
     const { shareRecordLockDurationMs } = this.#broker.groupConfig(this.#session.member.group);
@@ -139,6 +140,7 @@ class ShareFetching implements ShareSessionUser {
           this.#session.rest(partition, share);
           break;
         }
+        if (read instanceof Promise) this.#call.expectResponse(Math.min(this.#bytesMax, PARTITION_BYTES_MAX));
         const result = read instanceof Promise ? await read : read;
         // Another member may get it.
         if (this.#isOver) return share.passOn();

@@ -35,4 +35,6 @@ export interface BrokerParts {
   readonly shareStore?: ShareStateStore;
   /** Left out: the first user is a user like any. */
   readonly keepsFirstUser?: boolean;
+  /** The memory budget follows from it. Default: the heap of a pod with the default resources. */
+  readonly heapLimitBytes?: number | undefined;
 }

@@ -2,7 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
-import { Turnstile } from "#base/turnstile.ts";
+import { TimeSlices } from "#base/time-slices.ts";
 import type { BrokerConfig, BrokerConfigLayers, TopicConfig } from "#contract/config-values.ts";
 import type { GroupConfig } from "#contract/group-config.ts";
 import type { TopicRow } from "#contract/rows.ts";
@@ -11,6 +11,7 @@ import type { GroupCoordinator } from "../groups/coordinator.ts";
 import { Deadlines } from "../replication/deadlines.ts";
 import { DiskSpace } from "../quotas/disk-space.ts";
 import { ClientQuotas } from "../quotas/client-quotas.ts";
+import { DEFAULT_HEAP_BYTES, RequestMemory } from "../quotas/request-memory.ts";
 import type { AccessControl } from "../security/access-control.ts";
 import type { ShareCoordinator } from "../shares/coordinator/coordinator.ts";
 import type { RemoteStateStore } from "../shares/coordinator/remote-state-store.ts";
@@ -29,8 +30,6 @@ import { FetchSessions } from "./fetch-sessions.ts";
 import { ProducerIds } from "./producer-ids.ts";
 import type { Replicas } from "./replicas.ts";
 
-const RECOMPRESSIONS_MAX = 2;
-
 /** Everything that a handler may use besides the request. */
 export class BrokerContext {
   readonly brokerId: BrokerId;
@@ -46,13 +45,14 @@ export class BrokerContext {
   readonly keepsFirstUser: boolean;
   readonly quotas: ClientQuotas;
   readonly space: DiskSpace;
+  readonly memory: RequestMemory;
+  /** Long work of all requests shares the event loop through these. */
+  readonly slices: TimeSlices;
   readonly audit: AuditLog;
   /** Time-outs of requests: thousands of them cost one timer. */
   readonly deadlines: Deadlines;
   readonly autoCreator: AutoCreator;
   readonly fetchSessions: FetchSessions;
-  /** Batches that get another codec take turns: each may take hundreds of megabytes for a moment. */
-  readonly recompressions = new Turnstile(RECOMPRESSIONS_MAX);
   readonly groups: GroupCoordinator;
   readonly transactions: TransactionCoordinator;
   readonly producerIds: ProducerIds;
@@ -76,6 +76,8 @@ export class BrokerContext {
     this.access = parts.access ?? null;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
     this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas);
+    this.memory = new RequestMemory(parts.heapLimitBytes ?? DEFAULT_HEAP_BYTES);
+    this.slices = new TimeSlices(parts.clock);
     this.audit = new AuditLog(parts.logger, () => this.config().auditLogEnable);
     this.#random = parts.random;
     this.#clusterId = parts.clusterId;

@@ -55,6 +55,10 @@ export interface Call<Response> {
   fail(error: unknown): void;
   /** Called once when the client goes before the answer, so that the handler can stop waiting. */
   onGone: () => void;
+  /** Called when other clients wait for memory that this request holds: a handler that long-polls answers now. */
+  onHurry: () => void;
+  /** Charges the memory budget for a response of this size that is being read from disk, until the answer. */
+  expectResponse(bytes: number): void;
 }
 
 /**

@@ -21,6 +21,7 @@ class LocalCall implements Call<unknown> {
   readonly #onBug: (error: unknown) => void;
   isOpen = true;
   onGone: () => void = () => {};
+  onHurry: () => void = () => {};
 
   constructor(
     { handler, version }: LocalRequest,
@@ -32,6 +33,8 @@ class LocalCall implements Call<unknown> {
   }
 
   holdBack(): void {}
+
+  expectResponse(): void {}
 
   /** What was asked for over HTTP was judged where it came in. */
   may(): boolean {

@@ -22,6 +22,11 @@ export class AnswerQueue {
     return this.#answers[this.#first];
   }
 
+  /** The answers that have not left, in their order. */
+  all(): Answer[] {
+    return this.#answers.slice(this.#first);
+  }
+
   add(answer: Answer): void {
     this.#answers.push(answer);
     this.requestBytes += answer.requestBytes;
@@ -47,7 +52,7 @@ export class AnswerQueue {
 
   /** The client has gone: nothing will leave. */
   abandonAll(): void {
-    const open = this.#answers.slice(this.#first);
+    const open = this.all();
     this.#answers = [];
     this.#first = 0;
     for (const answer of open) answer.abandon();

@@ -6,6 +6,7 @@ import type { SaslSession } from "../security/sasl-session.ts";
 import type { SaslAuthenticateResponse } from "../wire/apis/36-sasl-authenticate.ts";
 import { encodeResponse, type RequestHeader, SIZE_BYTES } from "../wire/frame.ts";
 import { firstErrorIn } from "./first-error.ts";
+import type { RequestCharge } from "./memory-account.ts";
 
 /** The connection that an answer belongs to. */
 export interface AnswerOwner {
@@ -21,6 +22,7 @@ export interface AnswerOwner {
   onToll(answer: Answer, toll: Toll): void;
   /** Reads nothing from the client for so long. */
   holdBack(ms: number): void;
+  expectResponse(answer: Answer, bytes: number): void;
   onReady(answer: Answer): void;
   onFailed(answer: Answer, error: unknown): void;
 }
@@ -64,6 +66,9 @@ export class Answer implements Call<unknown> {
   /** The first error code in the answer; 0 when there is none. */
   errorCode = 0;
   onGone: () => void = ignore;
+  onHurry: () => void = ignore;
+  /** What the request holds of the memory budget; null for nothing. */
+  charge: RequestCharge | null = null;
   /** Told what the handler answers, also when the client has gone meanwhile; null: nobody wants to know. */
   onSaid: ((response: unknown) => void) | null = null;
 
@@ -87,6 +92,10 @@ export class Answer implements Call<unknown> {
 
   holdBack(ms: number): void {
     this.throttleMs = Math.max(this.throttleMs, Math.ceil(ms));
+  }
+
+  expectResponse(bytes: number): void {
+    if (this.isOpen) this.#owner.expectResponse(this, bytes);
   }
 
   get isOpen(): boolean {
@@ -135,6 +144,7 @@ export class Answer implements Call<unknown> {
     this.state = "abandoned";
     const tell = this.onGone;
     this.onGone = ignore;
+    this.onHurry = ignore;
     tell();
   }
 
@@ -162,6 +172,7 @@ export class Answer implements Call<unknown> {
   #end(state: State): void {
     this.state = state;
     this.onGone = ignore;
+    this.onHurry = ignore;
     this.#owner.onReady(this);
   }
 }

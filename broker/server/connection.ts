@@ -14,11 +14,21 @@ import type { SaslSession } from "../security/sasl-session.ts";
 import { type RequestHeader, type RequestStart, readRequestHeaderRest, readRequestStart } from "../wire/frame.ts";
 import { isMalformed } from "../wire/malformed.ts";
 import { Reader } from "../wire/reader.ts";
+import { decodedBytesOf, limitRequest } from "../wire/request-limits.ts";
 import { Answer, type AnswerOwner, type BegunRequest } from "./answer.ts";
 import { AnswerQueue } from "./answer-queue.ts";
-import { type FrameProblem, ownBytes } from "./frames.ts";
+import { type FrameProblem, ownBytes, VIEW_BYTES_MAX } from "./frames.ts";
 import { Inbox } from "./inbox.ts";
+import { type AccountShared, MemoryAccount } from "./memory-account.ts";
 import { Mute } from "./mute.ts";
+import {
+  API_VERSIONS_KEY,
+  hasSmallResponse,
+  isQuick,
+  PRODUCE_KEY,
+  SASL_AUTHENTICATE_KEY,
+  waitsForRebalance,
+} from "./request-kinds.ts";
 import type { ServerMetrics } from "./server-metrics.ts";
 
 /** What one connection may keep in memory. While it has more, the broker does not read from the client. */
@@ -33,7 +43,7 @@ export interface ConnectionLimits {
   readonly outputBytesMax: number;
 }
 
-export interface ConnectionShared {
+export interface ConnectionShared extends AccountShared {
   readonly broker: BrokerContext;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -59,9 +69,12 @@ interface ConnectionClient {
   readonly principal: string;
 }
 
-const PRODUCE_KEY = 0;
-const API_VERSIONS_KEY = 18;
-const SASL_AUTHENTICATE_KEY = 36;
+/** A connection's only request in flight is free up to this decoded size: heartbeats never wait for memory. */
+const FREE_DECODED_BYTES = 8 * 1024;
+/** A request with more entries is long work, whatever its API. */
+const QUICK_ENTRIES_MAX = 1000;
+/** So is a request behind more pipelined requests: one read can bring thousands. */
+const QUICK_DEPTH_MAX = 128;
 const USER_PREFIX = "User:";
 /** Kafka's `sasl.server.max.receive.size`: for clients that have not logged in. */
 const LOGIN_BYTES_MAX = 512 * 1024;
@@ -100,8 +113,14 @@ export class Connection implements AnswerOwner {
   readonly #answers = new AnswerQueue();
   /** `open`: requests are begun. `closing`: none are begun, and ready answers leave. `gone`: the stream has ended. */
   #stage: "open" | "closing" | "gone" = "open";
-  /** The last handler has returned a promise, and the next request waits for it. */
-  #isHandlerRunning = false;
+  /** The request whose handler has returned a promise; the next request waits for it. */
+  #running: Answer | null = null;
+  readonly #account: MemoryAccount;
+  /** A complete request that waits for memory or for a time slice. */
+  #parked: Uint8Array | null = null;
+  #waitsForSlice = false;
+  /** The last request was long work, so the next one needs a time slice even if its API is quick. */
+  #wasLong = false;
   /** The client has too much under way, or does not take its answers: the stream is not read from. */
   #isPaused = false;
   #isFlushDue = false;
@@ -119,7 +138,8 @@ export class Connection implements AnswerOwner {
     this.remoteHost = `/${this.host}`;
     this.#shared = shared;
     const { requestBytesMax } = shared.limits;
-    this.#inbox = new Inbox(client.session === null ? requestBytesMax : LOGIN_BYTES_MAX);
+    this.#inbox = new Inbox(client.session === null ? requestBytesMax : LOGIN_BYTES_MAX, this);
+    this.#account = new MemoryAccount(shared, this);
     if (client.session !== null) {
       this.#loginLimit = shared.broker.deadlines.after(LOGIN_MS_MAX, () => this.#endLogin());
     }
@@ -180,12 +200,56 @@ export class Connection implements AnswerOwner {
 
   /** Called at regular intervals. Closes the connection at the third one in a row in which nothing moved. */
   sweep(): void {
-    if (this.#answers.next?.state === "waiting") this.#idleSweeps = 0;
+    if (this.#answers.next?.state === "waiting" || this.#account.isWaiting) this.#idleSweeps = 0;
     else if (++this.#idleSweeps === 3) this.#stream.destroy();
   }
 
+  /** Other brokers never wait for the budget. Unauthenticated clients have a limit of their own. */
+  get #isBudgeted(): boolean {
+    return this.listener !== NO_LISTENER && this.session?.principal !== null;
+  }
+
+  reserveFrame(sizeBytes: number): boolean {
+    return !this.#isBudgeted || this.#account.takeFrame(sizeBytes);
+  }
+
+  onMemoryGranted(): void {
+    this.#work();
+  }
+
+  expectResponse(answer: Answer, bytes: number): void {
+    if (this.#isBudgeted) answer.charge = this.#account.expectResponse(answer.charge, bytes);
+  }
+
+  /** Called while connections wait for memory: ends long polls that hold it, and closes on a stalled transfer. */
+  reclaimMemory(): void {
+    const answers = this.#answers.all();
+    const holdsResponses = this.#answers.readyBytes > 0 && this.#shared.memory.responses.waiterCount > 0;
+    for (const answer of answers) {
+      if (holdsResponses || (answer.charge !== null && this.#account.isContended(answer.charge))) answer.onHurry();
+    }
+    this.#countOutput();
+    const transfer = this.#account.stalledTransfer();
+    if (transfer !== null) this.#refuse(`a stalled ${transfer} holds memory that other clients wait for`, {});
+  }
+
+  #countOutput(): void {
+    if (this.#stage === "gone" || this.listener === NO_LISTENER) return;
+    this.#account.setOutput(this.#answers.readyBytes + this.#stream.pendingBytes);
+  }
+
+  /** A handler that is still running holds its request, even after it has answered or the client has gone. */
+  #release(answer: Answer): void {
+    if (answer.charge === null || answer === this.#running) return;
+    this.#account.release(answer.charge);
+    answer.charge = null;
+  }
+
   #beginNoMore(): void {
-    if (this.#stage === "open") this.#stage = "closing";
+    if (this.#stage !== "open") return;
+    this.#stage = "closing";
+    this.#parked = null;
+    this.#account.dropNext();
   }
 
   #receive(chunk: Uint8Array): void {
@@ -195,6 +259,7 @@ export class Connection implements AnswerOwner {
     if (this.session?.principal === null && !this.#maySend(chunk.length)) {
       return this.#refuse("a client sent too much before its login", { bytes: this.#strangeBytes });
     }
+    this.#account.onReceived(chunk.length);
     const isFirst = this.#inbox.isEmpty;
     this.#inbox.add(chunk);
     // Earlier chunks still wait. What ends their wait begins this one, too.
@@ -219,14 +284,16 @@ export class Connection implements AnswerOwner {
 
   #drained(): void {
     this.#idleSweeps = 0;
+    this.#countOutput();
     this.#work();
   }
 
   /** Begins requests for as long as there are whole ones and room for them. */
   #work(): void {
-    while (this.#stage === "open" && !this.#inbox.isEmpty) {
-      if (this.#isFull()) return this.#pause();
-      const frame = this.#inbox.next();
+    while (this.#stage === "open" && (this.#parked !== null || !this.#inbox.isEmpty)) {
+      if (this.#waitsForSlice || this.#account.isWaiting) return this.#pause();
+      if (this.#parked === null && this.#isFull()) return this.#pause();
+      const frame = this.#parked ?? this.#inbox.next();
       if (frame !== null) this.#begin(frame);
       else if (this.#inbox.problem !== null) return this.#refuseStream(this.#inbox.problem);
     }
@@ -241,7 +308,7 @@ export class Connection implements AnswerOwner {
     const { limits } = this.#shared;
     const { length, requestBytes, readyBytes } = this.#answers;
     return (
-      this.#isHandlerRunning ||
+      this.#running !== null ||
       this.#mute?.isOn === true ||
       length >= limits.inFlightMax ||
       (length > 0 && requestBytes >= limits.inFlightBytesMax) ||
@@ -260,14 +327,20 @@ export class Connection implements AnswerOwner {
   }
 
   #begin(frame: Uint8Array): void {
+    const isOwn = this.#parked !== null || !this.#inbox.isView;
+    this.#parked = null;
+    this.#account.onFrameComplete();
     if (this.session?.takesBareToken === true) return this.#takeToken(frame);
+    const startedAtMs = this.#shared.clock.monotonic();
     let start: RequestStart | null = null;
     try {
       const reader = new Reader(frame);
       start = readRequestStart(reader);
-      this.#dispatch(start, reader);
+      if (this.#dispatch(start, { reader, isOwn, startedAtMs }) === false)
+        this.#parked = isOwn ? frame : ownBytes(frame);
     } catch (error) {
       if (!isMalformed(error)) throw error;
+      this.#shared.broker.slices.spendSince(startedAtMs);
       this.#refuse("a request could not be read", {
         key: start?.apiKey,
         version: start?.apiVersion,
@@ -276,7 +349,8 @@ export class Connection implements AnswerOwner {
     }
   }
 
-  #dispatch(start: RequestStart, reader: Reader): void {
+  /** Returns false when the request has to wait for memory or for a time slice. It is then decoded again. */
+  #dispatch(start: RequestStart, frame: { reader: Reader; isOwn: boolean; startedAtMs: number }): false | void {
     const { apiKey: key, apiVersion: version } = start;
     if (this.session?.admits(key) === false) return this.#refuse("a request came without a login", { key, version });
     const handler = this.#shared.handlers.get(key);
@@ -285,11 +359,54 @@ export class Connection implements AnswerOwner {
       if (key === API_VERSIONS_KEY) return this.#refuseApiVersions(handler, start);
       return this.#refuse("a request came in a version that is not served", { key, version });
     }
+    const { slices } = this.#shared.broker;
+    const { startedAtMs } = frame;
+    const isLargeFrame = frame.reader.end > VIEW_BYTES_MAX;
+    if (slices.isUsedUp && (isLargeFrame || !isQuick(key) || this.#wasLong)) return this.#waitForSlice();
+    const reader = limitRequest(frame.isOwn ? frame.reader : lasting(frame.reader, handler));
     const header = readRequestHeaderRest(reader, start, handler.api);
-    const body = handler.api.readRequest(this.#lasting(reader, handler), version);
-    const startedAtMs = this.#shared.clock.monotonic();
+    const body = handler.api.readRequest(reader, version);
+    const isLong = reader.entries > QUICK_ENTRIES_MAX || !isQuick(key) || this.#answers.length > QUICK_DEPTH_MAX;
+    this.#wasLong = isLong;
+    if (!this.#takeMemory(key, decodedBytesOf(reader))) {
+      if (isLong) slices.spendSince(startedAtMs);
+      return false;
+    }
     const answer = this.#enqueue({ header, handler, requestBytes: reader.end, startedAtMs });
+    if (!isLong) return this.#run(handler, body, answer);
+    slices.spendSince(startedAtMs);
+    // Decoding has used up the slice. A small frame may be a view on the socket's buffer, and cannot wait.
+    if (slices.isUsedUp && isLargeFrame) return this.#await(answer, this.#runLater(body, answer));
+    const decodedAtMs = this.#shared.clock.monotonic();
     this.#run(handler, body, answer);
+    slices.spendSince(decodedAtMs);
+  }
+
+  #takeMemory(key: number, decodedBytes: number): boolean {
+    if (!this.#isBudgeted) return true;
+    const isFree = decodedBytes === 0 || (decodedBytes <= FREE_DECODED_BYTES && this.#answers.length === 0);
+    if (!isFree && !this.#account.takeDecoded(decodedBytes)) return false;
+    return hasSmallResponse(key) || this.#account.takeResponseTurn();
+  }
+
+  #waitForSlice(): false {
+    this.#waitsForSlice = true;
+    void this.#shared.broker.slices.wait().then(() => {
+      this.#waitsForSlice = false;
+      this.#work();
+    });
+    return false;
+  }
+
+  async #runLater(body: unknown, answer: Answer): Promise<void> {
+    const { broker, clock } = this.#shared;
+    await broker.slices.wait();
+    // A producer with acks=0 may close its connection right after the request.
+    if (!answer.isOpen && answer.header.apiKey !== PRODUCE_KEY) return;
+    const startMs = clock.monotonic();
+    const running = this.#handle(answer.handler, body, answer);
+    broker.slices.spendSince(startMs);
+    await running;
   }
 
   /** After the oldest handshake the messages of a login come without headers. */
@@ -302,22 +419,20 @@ export class Connection implements AnswerOwner {
     this.#run(handler, { authBytes: ownBytes(frame) }, answer);
   }
 
-  /**
-   * The request in memory that its handler may keep. A produce copies what it keeps before it returns. The others may
-   * look at their requests in a later turn, when the stream has used the chunk's memory again.
-   */
-  #lasting(reader: Reader, { api }: Handler): Reader {
-    if (!this.#inbox.isView || !api.hasViewsInRequest || api.key === PRODUCE_KEY) return reader;
-    return new Reader(ownBytes(reader.bytes), reader.at);
-  }
-
   #enqueue(request: BegunRequest): Answer {
     const answer = new Answer(request, this);
+    answer.charge = this.#account.start();
     this.#answers.add(answer);
     return answer;
   }
 
   #run(handler: Handler, body: unknown, answer: Answer): void {
+    const running = this.#handle(handler, body, answer);
+    if (running !== undefined) this.#await(answer, running);
+    else if (waitsForRebalance(handler.api.key)) this.#release(answer);
+  }
+
+  #handle(handler: Handler, body: unknown, answer: Answer): void | Promise<void> {
     // What brokers ask of each other is no change by a client.
     if (this.listener !== NO_LISTENER) answer.onSaid = this.#shared.broker.audit.watch(handler.api, body, this);
     const { toll } = answer;
@@ -331,12 +446,18 @@ export class Connection implements AnswerOwner {
     // The answer may take a while, but no more requests are begun meanwhile.
     if (toll !== null) this.onToll(answer, toll);
     if (answer.throttleMs !== 0) this.holdBack(answer.throttleMs);
-    if (running === undefined) return;
-    this.#isHandlerRunning = true;
+    return running;
+  }
+
+  /** The connection's next request waits for `running`. */
+  #await(answer: Answer, running: Promise<void>): void {
+    const { handler } = answer;
+    this.#running = answer;
     running
       .catch((error: unknown) => this.#handlerThrew(handler, error))
       .finally(() => {
-        this.#isHandlerRunning = false;
+        this.#running = null;
+        if (!answer.isOpen || waitsForRebalance(handler.api.key)) this.#release(answer);
         // A client that has logged in may send as much as any.
         if (this.session !== null && this.session.principal !== null) {
           this.#inbox.requestBytesMax = this.#shared.limits.requestBytesMax;
@@ -381,6 +502,8 @@ export class Connection implements AnswerOwner {
     const latencyMs = clock.monotonic() - answer.startedAtMs;
     metrics.answered(answer.header.apiKey, { latencyMs, errorCode: answer.errorCode });
     this.#answers.countReady(answer);
+    this.#countOutput();
+    this.#release(answer);
     // It may have to wait for earlier answers. What the client asked behind it is not begun meanwhile.
     if (answer.state === "closing") this.#beginNoMore();
     if (this.#stage === "gone" || this.#isFlushDue || this.#answers.next !== answer) return;
@@ -404,6 +527,7 @@ export class Connection implements AnswerOwner {
       isLast = answer.state === "closing";
     }
     this.#stream.uncork();
+    this.#countOutput();
     if (isLast) this.#closeBehindAnswer();
     else if (this.#isPaused) this.#work();
   }
@@ -444,12 +568,22 @@ export class Connection implements AnswerOwner {
     this.#isNoStranger();
     this.#mute?.cancel();
     this.#inbox.clear();
+    this.#parked = null;
+    this.#account.close();
+    for (const answer of this.#answers.all()) this.#release(answer);
     this.#answers.abandonAll();
     for (const end of [...(this.#atDisconnect ?? [])]) end();
     this.#atDisconnect?.clear();
     this.#shared.onClosed(this);
   }
 }
+
+/**
+ * The request of a frame that is a view on the socket's buffer, in memory that its handler may keep. A produce copies
+ * what it keeps before it returns. The others may look at their requests in a later turn.
+ */
+const lasting = (reader: Reader, { api }: Handler): Reader =>
+  api.hasViewsInRequest && api.key !== PRODUCE_KEY ? new Reader(ownBytes(reader.bytes), reader.at) : reader;
 
 /** The address in "10.0.0.1:51324". */
 export const hostOf = (remote: string): string => plainAddress(remote.replace(/:\d+$/, ""));

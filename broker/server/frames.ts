@@ -13,10 +13,15 @@ export type FrameProblem =
   | { readonly kind: "tls" }
   | { readonly kind: "size"; readonly size: number; readonly sizeMax: number };
 
+export interface FrameBudget {
+  /** Whether a frame of this size may be allocated now. Asked again until it returns true, and then not again. */
+  reserveFrame(sizeBytes: number): boolean;
+}
+
 /**
  * Cuts chunks into frames, each without its size prefix. A small frame that lies within one chunk is a view on that
  * chunk (`isView`), and valid for as long as the chunk is. Any other frame is gathered in a buffer of its own, which
- * grows as its bytes arrive.
+ * grows as its bytes arrive. With a budget, a frame above 16 KiB is reserved and allocated in one piece instead.
  */
 export class FrameCutter {
   /** A larger frame is a problem. A change counts for frames whose size was not read yet. */
@@ -36,8 +41,13 @@ export class FrameCutter {
   /** Whether the frame that `next` gave last is a view on the chunk. */
   isView = false;
 
-  constructor(frameBytesMax: number) {
+  /** `next` returned null because the budget has no memory for the frame. The chunk is not used up. */
+  isBlocked = false;
+  readonly #budget: FrameBudget | null;
+
+  constructor(frameBytesMax: number, budget: FrameBudget | null = null) {
     this.sizeMax = frameBytesMax;
+    this.#budget = budget;
   }
 
   /** Hands over the next chunk, after `next` has returned null for the one before. */
@@ -90,8 +100,9 @@ export class FrameCutter {
     const size = this.#frameBytes;
     if (chunk === null || chunk.length - this.#at < size || size > VIEW_BYTES_MAX) {
       const hasSentMuch = this.#wasLarge || (chunk !== null && chunk.length - this.#at >= FIRST_CAPACITY_BYTES);
+      this.#gathered = this.#allocate(hasSentMuch ? CAPACITY_BYTES : FIRST_CAPACITY_BYTES);
+      if (this.#gathered === null) return null;
       this.#wasLarge = size > FIRST_CAPACITY_BYTES;
-      this.#gathered = Buffer.allocUnsafeSlow(Math.min(size, hasSentMuch ? CAPACITY_BYTES : FIRST_CAPACITY_BYTES));
       this.#gatheredBytes = 0;
       return this.#gather(this.#gathered);
     }
@@ -102,6 +113,15 @@ export class FrameCutter {
     return frame;
   }
 
+  /** Memory for the current frame, of at least `wantedBytes` unless the frame is smaller. Null when it is blocked. */
+  #allocate(wantedBytes: number): Uint8Array | null {
+    const size = this.#frameBytes;
+    const capacity = Math.min(size, wantedBytes);
+    if (this.#budget === null || capacity <= FIRST_CAPACITY_BYTES) return Buffer.allocUnsafeSlow(capacity);
+    this.isBlocked = !this.#budget.reserveFrame(size);
+    return this.isBlocked ? null : Buffer.allocUnsafeSlow(size);
+  }
+
   #gather(gathered: Uint8Array): Uint8Array | null {
     const chunk = this.#chunk;
     if (chunk === null) return null;
@@ -110,7 +130,9 @@ export class FrameCutter {
     const needed = this.#gatheredBytes + taken;
     let target = gathered;
     if (needed > gathered.length) {
-      target = Buffer.allocUnsafeSlow(Math.min(size, Math.max(needed, CAPACITY_BYTES, gathered.length * 2)));
+      const larger = this.#allocate(Math.max(needed, CAPACITY_BYTES, gathered.length * 2));
+      if (larger === null) return null;
+      target = larger;
       target.set(gathered.subarray(0, this.#gatheredBytes));
       this.#gathered = target;
     }

@@ -1,4 +1,4 @@
-import { FrameCutter, type FrameProblem, ownBytes } from "./frames.ts";
+import { type FrameBudget, FrameCutter, type FrameProblem, ownBytes } from "./frames.ts";
 
 /** What a client has sent and the broker has not begun yet: chunks, cut into requests one at a time. */
 export class Inbox {
@@ -7,8 +7,8 @@ export class Inbox {
   /** The cutter has the first chunk. It stays in `#chunks` until it is used up, so that later ones queue behind it. */
   #isCutting = false;
 
-  constructor(requestBytesMax: number) {
-    this.#frames = new FrameCutter(requestBytesMax);
+  constructor(requestBytesMax: number, budget: FrameBudget) {
+    this.#frames = new FrameCutter(requestBytesMax, budget);
   }
 
   /** Larger requests are a problem, from the next one on. */
@@ -35,12 +35,12 @@ export class Inbox {
     this.#chunks.push(this.isEmpty ? chunk : ownBytes(chunk));
   }
 
-  /** The next whole request; null when the first chunk is used up, or when there is a `problem`. */
+  /** The next whole request; null when the first chunk is used up, the budget has no room, or with a `problem`. */
   next(): Uint8Array | null {
     if (!this.#isCutting) this.#frames.push(this.#chunks[0]!);
     this.#isCutting = true;
     const frame = this.#frames.next();
-    if (frame === null && this.#frames.problem === null) {
+    if (frame === null && this.#frames.problem === null && !this.#frames.isBlocked) {
       this.#chunks.shift();
       this.#isCutting = false;
     }

@@ -14,6 +14,8 @@ import { ServerMetrics } from "./server-metrics.ts";
 const IN_FLIGHT_MAX = 256;
 const IN_FLIGHT_BYTES_MAX = 32 * 1024 * 1024;
 const OUTPUT_BYTES_MAX = 1024 * 1024;
+/** While connections wait for memory, those that hold it are checked this often. */
+const RECLAIM_MS = 500;
 
 export interface KafkaServerOptions {
   readonly broker: BrokerContext;
@@ -37,6 +39,7 @@ export class KafkaServer {
   readonly #sweeper: Timer | null;
   readonly #authentication: Authentication | null;
   readonly #limits: ConnectionLimits;
+  #reclaim: Timer | null = null;
   #isStopped = false;
 
   constructor(ports: { clock: Clock; logger: Logger }, options: KafkaServerOptions) {
@@ -63,6 +66,8 @@ export class KafkaServer {
         connections: () => this.#connections.size,
       }),
       strangers: { bytes: 0 },
+      memory: options.broker.memory,
+      onMemoryWait: () => this.#reclaimSoon(),
       handlers: served,
       apiVersionsRefusal: versionRefusal,
       onClosed: (connection) => {
@@ -135,7 +140,18 @@ export class KafkaServer {
   stop(): void {
     this.#isStopped = true;
     this.#sweeper?.cancel();
+    this.#reclaim?.cancel();
     for (const connection of this.#connections) connection.close();
+  }
+
+  #reclaimSoon(): void {
+    if (this.#isStopped) return;
+    this.#reclaim ??= this.#clock.after(RECLAIM_MS, () => {
+      this.#reclaim = null;
+      if (this.#broker.memory.pools.every(({ waiterCount }) => waiterCount === 0)) return;
+      for (const connection of this.#connections) connection.reclaimMemory();
+      this.#reclaimSoon();
+    });
   }
 
   #sweepEvery(periodMs: number): Timer {

@@ -13,8 +13,8 @@ import {
   newestTimestampOf,
   sizeBytesOf,
 } from "../wire/record-batch.ts";
-import { recordsOf } from "../wire/record-batch-records.ts";
-import { BATCH_BYTES_MAX, scanBatches } from "./batch-scan.ts";
+import { findByTimestamp } from "../wire/record-search.ts";
+import { BATCH_BYTES_MAX, type BatchVisitor, scanBatches } from "./batch-scan.ts";
 import type { LogConfig } from "./log-config.ts";
 import { noTimestamp, type Segment } from "./segment.ts";
 import { READ_BLOCK_BYTES, type SharedStorage } from "./shared-storage.ts";
@@ -276,22 +276,35 @@ export class LogReader {
     await this.#ensureIndexes(segment);
     const entry = await segment.timeIndex.lookupBefore(target);
     const from = higherOffset(bounds.from, entry === null ? segment.baseOffset : plusRecords(entry.offset, 1));
-    let found: FoundOffset | null = null;
-    const look = (bytes: Uint8Array, at: number): boolean => {
-      if (lastOffsetOf(bytes, at) < from || isOlder(bytes, at, target)) return true;
-      for (const record of recordsOf(bytes, at)) {
-        if (record.offset < bounds.from || record.timestamp < target) continue;
-        found = { offset: record.offset, timestampMs: record.timestamp, leaderEpoch: leaderEpochOf(bytes, at) };
-        return false;
+    let position = await this.#positionBefore(segment, from);
+    for (;;) {
+      const candidate = await this.#nextCandidate(segment, { position, from, target });
+      if (candidate === null) return null;
+      const { batch } = candidate;
+      const found = await findByTimestamp(batch, { timestamp: target, from: bounds.from }, this.#shared.slices);
+      if (found !== undefined) {
+        return { offset: found.offset, timestampMs: found.timestamp, leaderEpoch: leaderEpochOf(batch, 0) };
       }
-      return true;
+      position = candidate.position + batch.length;
+    }
+  }
+
+  /** The next batch whose header allows a record at or above `from` that is not older than `target`. */
+  async #nextCandidate(
+    segment: Segment,
+    { position, from, target }: { position: number; from: Offset; target: TimestampMs },
+  ): Promise<{ batch: Uint8Array; position: number } | null> {
+    let batch: Uint8Array | null = null;
+    const look: BatchVisitor = (bytes, at, { sizeBytes }) => {
+      if (lastOffsetOf(bytes, at) < from || isOlder(bytes, at, target)) return true;
+      batch = bytes.subarray(at, at + sizeBytes);
+      return false;
     };
-    const start = await this.#positionBefore(segment, from);
     const end = await this.#shared.files.useExisting(segment.path, (file) =>
-      scanBatches(file, { from: start, to: segment.writtenBytes }, look),
+      scanBatches(file, { from: position, to: segment.writtenBytes }, look),
     );
     if (end.kind === "bad" || end.kind === "short") throw corrupt(segment, end.position);
-    return found;
+    return batch === null ? null : { batch, position: end.position };
   }
 }
 

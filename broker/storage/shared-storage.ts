@@ -1,5 +1,6 @@
 import { MemoryPool } from "#base/memory-pool.ts";
 import { SharedRun } from "#base/shared-run.ts";
+import { runAtOnce, type TimeSlices } from "#base/time-slices.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
 import { BriefDisk } from "./brief-disk.ts";
@@ -23,14 +24,22 @@ export class SharedStorage {
   readonly indexes: IndexCache;
   /** Blocks for reads from segments. The caller that sends the records gives the block back (`writeAndGiveBack`). */
   readonly blocks = new MemoryPool(READ_BLOCK_BYTES, READ_BLOCKS_KEPT);
+  /** For searches in large batches. */
+  readonly slices: Pick<TimeSlices, "run">;
   readonly #rootSync = new SharedRun(() => this.disk.syncFolder(""));
   #foldersNoted = 0;
   #foldersSynced = 0;
 
   constructor(
     disk: Disk,
-    limits: { fileRoom?: FileRoom | undefined; tailBytesMax?: number; indexBytesMax?: number } = {},
+    limits: {
+      fileRoom?: FileRoom | undefined;
+      tailBytesMax?: number;
+      indexBytesMax?: number;
+      slices?: TimeSlices;
+    } = {},
   ) {
+    this.slices = limits.slices ?? { run: runAtOnce };
     this.disk = new BriefDisk(disk);
     this.files = new OpenFiles(disk, limits.fileRoom ?? { logFilesMax: FILES_MAX, onLess: () => undefined });
     this.tails = new TailBudget(limits.tailBytesMax ?? TAIL_BYTES_MAX);

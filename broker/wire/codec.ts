@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Reader } from "./reader.ts";
 import type { AnyField, Kind, Shape } from "./schema.ts";
-import { inRange } from "./schema.ts";
+import { brokerId, inRange } from "./schema.ts";
 import type { Writer } from "./writer.ts";
 
 /*
@@ -163,7 +163,7 @@ function emitReadTags(at: Emitter, { tagged, locals }: TagReading, out: string[]
     out.push(`let ${local} = ${fallbackExpression(field)};`);
   }
   const [left, tag, end] = [at.fresh(), at.fresh(), at.fresh()];
-  out.push(`for (let ${left} = r.uvarint(); ${left} > 0; ${left}--) {`);
+  out.push(`for (let ${left} = r.tagCount(); ${left} > 0; ${left}--) {`);
   out.push(`const ${tag} = r.uvarint(), ${end} = r.tagEnd();`, `switch (${tag}) {`);
   for (const [name, field] of tagged) {
     out.push(`case ${field.tag}: {`);
@@ -195,11 +195,26 @@ function emitReadArray(at: Emitter, field: AnyField, out: string[]): string {
   const element = field.element!;
   const least = Math.max(1, leastBytes(element, at));
   out.push(`const ${count} = r.${countMethod(field, at)}(${least});`);
+  if (element !== (brokerId as AnyField)) out.push(`r.addEntries(${count});`);
   out.push(`const ${list} = ${count} < 0 ? null : new Array(${count});`);
   out.push(`for (let ${index} = 0; ${index} < ${count}; ${index}++) {`);
+  const names = namesAboveArrays(at, element);
+  const before = at.fresh();
+  if (names.length > 0) out.push(`const ${before} = r.entries;`);
   const value = emitRead(at, element, out);
-  out.push(`${list}[${index}] = ${value};`, "}");
+  out.push(`${list}[${index}] = ${value};`);
+  for (const name of names) {
+    out.push(`r.repeatedTextBytes += (r.entries - ${before}) * (${list}[${index}].${name}?.length ?? 0);`);
+  }
+  out.push("}");
   return list;
+}
+
+/** The string fields of an array's element, if the element has arrays of its own. */
+function namesAboveArrays(at: Emitter, { shape }: AnyField): string[] {
+  const fields = shape === undefined ? [] : split(shape, at).plain;
+  if (!fields.some(([, { kind }]) => kind === "array")) return [];
+  return fields.filter(([, { kind }]) => kind === "string").map(([name]) => name);
 }
 
 /** Where a value to be written comes from. */

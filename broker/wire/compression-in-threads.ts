@@ -1,8 +1,10 @@
 import { promisify } from "node:util";
 import zlib from "node:zlib";
+import { Turnstile } from "#base/turnstile.ts";
 import {
   asMalformed,
   checkSize,
+  isOverLimit,
   lz4,
   MAX_OPENED_BYTES,
   noCodec,
@@ -32,6 +34,48 @@ export interface Compression {
   readonly level?: number;
 }
 
+/** Nearly every batch decompresses to less. */
+const ORDINARY_BYTES_MAX = 8 * 1024 * 1024;
+// These bound the process's memory for decompressed batches, so all callers share them.
+const ordinaryBatches = new Turnstile(2);
+const largeBatches = new Turnstile(1);
+
+/**
+ * Decompresses `body` in a thread and lends the records to `use`, which must not keep a view on them. Only one batch
+ * above 8 MiB is in memory at a time, and smaller ones do not wait for it. Rejects with MalformedError.
+ */
+export async function withDecompressed<Result>(
+  codec: number,
+  body: Uint8Array,
+  use: (records: Uint8Array) => Result | Promise<Result>,
+): Promise<Result> {
+  try {
+    return await ordinaryBatches.pass(async () => use(await decompressInThread(codec, body, ORDINARY_BYTES_MAX)));
+  } catch (error) {
+    if (!isOverLimit(error)) throw error;
+  }
+  return largeBatches.pass(async () => {
+    const records = await decompressInThread(codec, body);
+    try {
+      return await use(records);
+    } finally {
+      free(records);
+    }
+  });
+}
+
+/** The garbage collector would free the memory only after the next large batch has been decompressed beside it. */
+function free({ buffer, byteLength }: Uint8Array): void {
+  // A small result may lie in a pool that other buffers share.
+  if (byteLength > ORDINARY_BYTES_MAX) (buffer as ArrayBuffer).transfer(0);
+}
+
+/** zlib joins its output chunks by a copy. With one chunk, only the pages that are written take memory. */
+const zlibLimit = (maxBytes: number): { maxOutputLength: number; chunkSize: number } => ({
+  maxOutputLength: maxBytes,
+  chunkSize: maxBytes > ORDINARY_BYTES_MAX ? maxBytes + 1 : 256 * 1024,
+});
+
 /** Does the same as `decompress`. Rejects with MalformedError. */
 export async function decompressInThread(
   codec: number,
@@ -43,14 +87,14 @@ export async function decompressInThread(
       case compressionCodecs.none:
         return body;
       case compressionCodecs.gzip:
-        return await gunzip(body, { maxOutputLength: maxBytes });
+        return await gunzip(body, zlibLimit(maxBytes));
       case compressionCodecs.snappy:
         return await openSnappy(body, maxBytes);
       case compressionCodecs.lz4:
         checkSize(lz4FrameBytes(body), maxBytes);
         return await lz4().decompressFrame(body);
       case compressionCodecs.zstd:
-        return await unzstd(body, { maxOutputLength: maxBytes });
+        return await unzstd(body, zlibLimit(maxBytes));
       default:
         throw noCodec(codec);
     }
@@ -83,7 +127,7 @@ export async function compressInThread({ codec, level }: Compression, body: Uint
 async function openSnappy(body: Uint8Array, maxBytes: number): Promise<Uint8Array> {
   const opened: Uint8Array[] = [];
   for (const block of snappyBlocks(body, maxBytes)) opened.push((await snappy().uncompress(block)) as Buffer);
-  return Buffer.concat(opened);
+  return opened.length === 1 ? opened[0]! : Buffer.concat(opened);
 }
 
 async function packSnappy(body: Uint8Array): Promise<Uint8Array> {

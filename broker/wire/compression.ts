@@ -14,6 +14,10 @@ export const snappy = (): typeof Snappy => require("snappy") as typeof Snappy;
 
 /** A batch that decompresses to more is refused, so that a small request cannot fill the heap. */
 export const MAX_OPENED_BYTES = 128 * 1024 * 1024;
+/** The event loop decompresses or walks at most this much of a batch in one step: a few milliseconds. */
+export const INLINE_BYTES_MAX = 2 * 1024 * 1024;
+/** Writers of xerial's format use blocks of 1 KiB or more. Smaller blocks count as this size, as each costs a call. */
+const XERIAL_BLOCK_BYTES_MIN = 256;
 /** The format of Java's xerial library: a magic number, two versions, then snappy blocks, each behind its length. */
 const XERIAL_MAGIC = Uint8Array.of(0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0);
 const XERIAL_HEADER_BYTES = 16;
@@ -69,7 +73,29 @@ export const noCodec = (codec: number): MalformedError =>
 /** Turns any error of a decompressor into a MalformedError. */
 export function asMalformed(error: unknown): Error {
   if (isMalformed(error)) return error as Error;
-  return new MalformedError(`records do not decompress: ${Error.isError(error) ? error.message : "unknown reason"}`);
+  const what = `records do not decompress: ${Error.isError(error) ? error.message : "unknown reason"}`;
+  return (error as NodeJS.ErrnoException | null)?.code === "ERR_BUFFER_TOO_LARGE"
+    ? new OverLimitError(what)
+    : new MalformedError(what);
+}
+
+/** The records may be valid, but decompress to more than the caller allowed. */
+class OverLimitError extends MalformedError {}
+
+export const isOverLimit = (error: unknown): boolean => error instanceof OverLimitError;
+
+/**
+ * Like `decompress`, but returns null when that is too much work for the event loop.
+ * @throws MalformedError
+ */
+export function decompressInline(codec: number, body: Uint8Array): Uint8Array | null {
+  if (body.length > INLINE_BYTES_MAX) return null;
+  try {
+    return decompress(codec, body, INLINE_BYTES_MAX);
+  } catch (error) {
+    if (isOverLimit(error)) return null;
+    throw error;
+  }
 }
 
 function openSnappy(body: Uint8Array, maxBytes: number): Uint8Array {
@@ -97,7 +123,7 @@ export function* snappyBlocks(body: Uint8Array, maxBytes: number): Generator<Uin
     const block = view.subarray(at + 4, at + 4 + length);
     const openedBytes = snappyBlockBytes(block);
     checkSize(openedBytes, left);
-    left -= openedBytes;
+    left -= Math.max(openedBytes, XERIAL_BLOCK_BYTES_MIN);
     yield block;
     at += 4 + length;
   }
@@ -129,7 +155,7 @@ function snappyBlockBytes(block: Uint8Array): number {
 }
 
 export function checkSize(opened: number, maxBytes: number): void {
-  if (opened > maxBytes) throw new MalformedError(`records open to ${opened} bytes, ${maxBytes} are allowed`);
+  if (opened > maxBytes) throw new OverLimitError(`records open to ${opened} bytes, ${maxBytes} are allowed`);
 }
 
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

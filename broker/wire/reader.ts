@@ -8,6 +8,8 @@ const TWO_32 = 4_294_967_296;
 const MAX_STRING_BYTES = 32_767;
 /** Up to this length, decoding ASCII here is faster than a call into the runtime. */
 const SHORT_STRING_BYTES = 24;
+/** A string that is built by concatenation takes ten times its size in the heap. That matters with many entries. */
+const CONCATENATED_ENTRIES_MAX = 1000;
 
 /**
  * Reads the protocol's primitive types from `bytes[at, end)`. Throws MalformedError, and no other error, when the bytes
@@ -19,6 +21,12 @@ export class Reader {
   at: number;
   readonly end: number;
   private elementsLeft = MAX_ELEMENTS;
+  // What was read so far, and its limits (request-limits.ts).
+  entries = 0;
+  entriesMax = MAX_ELEMENTS;
+  textBytes = 0;
+  textBytesMax = 0x3fff_ffff;
+  repeatedTextBytes = 0;
 
   constructor(bytes: Uint8Array, at = 0, end = bytes.length) {
     this.bytes = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -89,6 +97,7 @@ export class Reader {
     const { at, bytes } = this;
     if (at + 16 > this.end) this.truncated(16);
     this.at = at + 16;
+    if (this.entries > CONCATENATED_ENTRIES_MAX) return bytes.toString("hex", at, at + 16) as TopicId;
     let text = "";
     for (let i = at; i < at + 16; i++) text += byteToHex[bytes[i]!];
     return text as TopicId;
@@ -195,6 +204,21 @@ export class Reader {
     return this.checkedCount(this.notNull(this.uvarint() - 1), leastBytes);
   }
 
+  /** Counts the elements of an array as entries; −1 stands for a null array. */
+  addEntries(count: number): void {
+    if (count <= 0) return;
+    this.entries += count;
+    if (this.entries > this.entriesMax) throw new MalformedError(`more than ${this.entriesMax} entries in one message`);
+  }
+
+  /** The number of tagged fields of a struct. */
+  tagCount(): number {
+    const count = this.uvarint();
+    if (count > this.end - this.at) this.truncated(count);
+    this.addEntries(count);
+    return count;
+  }
+
   /** Reads a nullable struct's presence byte: -1 is null, 1 is present. */
   isPresent(): boolean {
     const marker = this.int8();
@@ -216,7 +240,7 @@ export class Reader {
 
   /** Skips all tagged fields of a struct. */
   skipTags(): void {
-    for (let left = this.uvarint(); left > 0; left--) {
+    for (let left = this.tagCount(); left > 0; left--) {
       this.uvarint();
       this.at = this.tagEnd();
     }
@@ -227,7 +251,8 @@ export class Reader {
     if (length < 0 || length > MAX_STRING_BYTES) throw new MalformedError(`string of length ${length}`);
     if (length > this.end - at) this.truncated(length);
     this.at = at + length;
-    if (length > SHORT_STRING_BYTES) return this.longText(at, length);
+    this.textBytes += length;
+    if (length > SHORT_STRING_BYTES || this.entries > CONCATENATED_ENTRIES_MAX) return this.longText(at, length);
     let value = "";
     for (let i = at; i < at + length; i++) {
       const code = bytes[i]!;
@@ -240,6 +265,10 @@ export class Reader {
   /** Each byte that is no UTF-8 becomes a character of three bytes. What is read here must fit when it is written. */
   private longText(at: number, length: number): string {
     const value = this.bytes.toString("utf8", at, at + length);
+    if (value.includes("\ufffd")) this.textBytes += 2 * length;
+    if (this.textBytes > this.textBytesMax) {
+      throw new MalformedError(`more than ${this.textBytesMax} bytes of strings in one message`);
+    }
     if (length > MAX_STRING_BYTES / 3 && Buffer.byteLength(value) > MAX_STRING_BYTES) {
       throw new MalformedError(`string of ${length} bytes that are no UTF-8`);
     }

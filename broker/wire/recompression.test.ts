@@ -1,12 +1,18 @@
+import { FakeClock } from "#base/testing/fake-clock.ts";
+import { TimeSlices } from "#base/time-slices.ts";
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TimestampMs } from "#base/ids.ts";
 import { decompress } from "./compression.ts";
 import { compressInThread, decompressInThread } from "./compression-in-threads.ts";
-import { type Recompressed, recompress } from "./recompression.ts";
+import { type Recompressed, recompress as recompressTo } from "./recompression.ts";
+import type { Compression } from "./compression-in-threads.ts";
 import * as batch from "./record-batch.ts";
 import { buildBatch } from "./record-batch-builder.ts";
 import type { BatchLimits } from "./record-batch-validation.ts";
+
+const recompress = (bytes: Uint8Array, compression: Compression, limits: BatchLimits): Promise<Recompressed> =>
+  recompressTo(bytes, { compression, limits, slices: new TimeSlices(new FakeClock()) });
 
 const limits: BatchLimits = { maxBatchBytes: 1_000_000, requiresKeys: false, timestampMin: 0, timestampMax: 1e14 };
 const names = ["none", "gzip", "snappy", "lz4", "zstd"] as const;

@@ -1,4 +1,5 @@
-import { type Compression, compressInThread, decompressInThread } from "./compression-in-threads.ts";
+import type { TimeSlices } from "#base/time-slices.ts";
+import { type Compression, compressInThread, withDecompressed } from "./compression-in-threads.ts";
 import { isMalformed } from "./malformed.ts";
 import {
   attributeBits,
@@ -14,25 +15,37 @@ export type Recompressed =
   | { readonly kind: "batch"; readonly bytes: Uint8Array }
   | { readonly kind: "fault"; readonly fault: BatchFault };
 
+interface RecompressionTarget {
+  readonly compression: Compression;
+  readonly limits: BatchLimits;
+  readonly slices: TimeSlices;
+}
+
 /**
  * Compresses a batch with another codec, after `validateBatch` has accepted it. The bytes of its records stay the same.
  *
  * Records that were compressed are checked like uncompressed ones. The result must fit `max.message.bytes`, too. The
  * greatest timestamp in `batch` may be corrected. Nothing else may change `batch` before this resolves.
  */
-export async function recompress(batch: Uint8Array, to: Compression, limits: BatchLimits): Promise<Recompressed> {
+export async function recompress(batch: Uint8Array, target: RecompressionTarget): Promise<Recompressed> {
   const from = compressionOf(batch, 0);
-  let records = batch.subarray(BATCH_HEADER_BYTES);
-  if (from !== compressionCodecs.none) {
-    try {
-      records = await decompressInThread(from, records);
-    } catch (error) {
-      if (!isMalformed(error)) throw error;
-      return { kind: "fault", fault: UNREADABLE };
-    }
-    const fault = validateOpened(batch, records, limits);
-    if (fault !== undefined) return { kind: "fault", fault };
+  try {
+    return await withDecompressed(from, batch.subarray(BATCH_HEADER_BYTES), async (records) => {
+      const isChecked = from === compressionCodecs.none;
+      const fault = isChecked ? undefined : await target.slices.run(validateOpened(batch, records, target.limits));
+      return fault === undefined ? await compressed(batch, records, target) : { kind: "fault", fault };
+    });
+  } catch (error) {
+    if (!isMalformed(error)) throw error;
+    return { kind: "fault", fault: UNREADABLE };
   }
+}
+
+async function compressed(
+  batch: Uint8Array,
+  records: Uint8Array,
+  { compression: to, limits }: RecompressionTarget,
+): Promise<Recompressed> {
   const body = await compressInThread(to, records);
   const size = BATCH_HEADER_BYTES + body.length;
   if (size > limits.maxBatchBytes) return { kind: "fault", fault: tooLarge(size, limits.maxBatchBytes) };

@@ -78,18 +78,3 @@ function readBytes(reader: Reader): Uint8Array | null {
   reader.at += length;
   return reader.bytes.subarray(from, reader.at);
 }
-
-/**
- * The first record of the batch whose timestamp is at least `timestamp`, or undefined. ListOffsets answers the offset
- * of the exact record, not that of its batch.
- */
-export function findByTimestamp(
-  bytes: Uint8Array,
-  at: number,
-  timestamp: TimestampMs,
-): { readonly offset: Offset; readonly timestamp: TimestampMs } | undefined {
-  for (const record of recordsOf(bytes, at)) {
-    if (record.timestamp >= timestamp) return { offset: record.offset, timestamp: record.timestamp };
-  }
-  return undefined;
-}

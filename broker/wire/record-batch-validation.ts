@@ -1,7 +1,9 @@
 import type { KafkaErrorCode } from "#base/error-codes.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TimestampMs } from "#base/ids.ts";
-import { decompress } from "./compression.ts";
+import { runAtOnce, type TimeSlices } from "#base/time-slices.ts";
+import { decompressInline, INLINE_BYTES_MAX } from "./compression.ts";
+import { withDecompressed } from "./compression-in-threads.ts";
 import { isMalformed } from "./malformed.ts";
 import {
   attributeBits,
@@ -55,8 +57,13 @@ export interface RecordFault {
 /** The timestamp of records without one. */
 const NO_TIMESTAMP = -1;
 
-/** An answer names at most so many records at fault. Otherwise it could be larger than the request. */
-const NAMED_MAX = 100_000;
+/** A response names at most this many records at fault. Otherwise it could be far larger than the request. */
+export const NAMED_MAX = 10_000;
+const STEP_RECORDS = 4096;
+
+/** The batch's header is valid. Checking its records is long work, which the caller must schedule. */
+export const UNCHECKED = Symbol("unchecked");
+type Verdict = BatchFault | undefined | typeof UNCHECKED;
 
 const { INVALID_TIMESTAMP } = kafkaErrors;
 
@@ -69,8 +76,9 @@ const fault = (code: KafkaErrorCode, message: string): BatchFault => ({ code, me
  * Uncompressed records are checked in place, without an object for each. Compressed ones are decompressed only when the
  * topic requires keys or limits the size of a record, or when the greatest timestamp cannot be true: decompression
  * would cost more than everything else. When the records show that the greatest timestamp is wrong, it is corrected.
+ * Records that must be decompressed, or take more than 2 MiB, are UNCHECKED: see `validateInline`.
  */
-export function validateBatch(bytes: Uint8Array, limits: BatchLimits): BatchFault | undefined {
+export function validateBatch(bytes: Uint8Array, limits: BatchLimits): Verdict {
   return checkFrame(bytes, limits) ?? checkHeader(bytes) ?? checkRecords(bytes, limits);
 }
 
@@ -122,25 +130,71 @@ export const UNREADABLE = fault(kafkaErrors.CORRUPT_MESSAGE, "records that do no
 
 const invalid = (message: string): BatchFault => fault(kafkaErrors.INVALID_RECORD, message);
 
-function checkRecords(bytes: Uint8Array, limits: BatchLimits): BatchFault | undefined {
+function checkRecords(bytes: Uint8Array, limits: BatchLimits): Verdict {
   const codec = attributesOf(bytes, 0) & attributeBits.compression;
   const isPlain = codec === compressionCodecs.none;
   const isDoubtful = maxTimestampOf(bytes, 0) === NO_TIMESTAMP || isMaxTimestampWrong(bytes, 0);
   if (!isPlain && !limits.requiresKeys && limits.recordBytesMax === undefined && !isDoubtful) {
     return checkTimestamps({ least: baseTimestampOf(bytes, 0), greatest: maxTimestampOf(bytes, 0) }, limits);
   }
-  const walk = isPlain ? new RecordWalk(bytes, BATCH_HEADER_BYTES, bytes.length) : openedWalk(bytes, codec);
-  return walk === undefined ? UNREADABLE : checkWalked(bytes, walk, limits);
+  if (!isPlain || bytes.length > INLINE_BYTES_MAX) return UNCHECKED;
+  return checkAtOnce(bytes, new RecordWalk(bytes, BATCH_HEADER_BYTES, bytes.length), limits);
+}
+
+/** Checks UNCHECKED records in a few milliseconds. Larger ones stay UNCHECKED: see `validateInThread`. */
+export function validateInline(bytes: Uint8Array, limits: BatchLimits): Verdict {
+  try {
+    const body = decompressInline(compressionOf(bytes, 0), bytes.subarray(BATCH_HEADER_BYTES));
+    return body === null ? UNCHECKED : checkAtOnce(bytes, new RecordWalk(body, 0, body.length), limits);
+  } catch (error) {
+    if (isMalformed(error)) return UNREADABLE;
+    throw error;
+  }
+}
+
+/** Checks UNCHECKED records of any size without blocking the event loop. `bytes` must not change meanwhile. */
+export async function validateInThread(
+  bytes: Uint8Array,
+  limits: BatchLimits,
+  slices: TimeSlices,
+): Promise<BatchFault | undefined> {
+  try {
+    return await withDecompressed(compressionOf(bytes, 0), bytes.subarray(BATCH_HEADER_BYTES), (body) =>
+      slices.run(validateOpened(bytes, body, limits)),
+    );
+  } catch (error) {
+    if (isMalformed(error)) return UNREADABLE;
+    throw error;
+  }
 }
 
 const KEYLESS = "a compacted topic takes no record without a key";
+/** Some records are at fault; a second walk finds them. */
+const UNNAMED = Symbol("unnamed");
 
-/** Checks the records of a compressed batch, after they were decompressed to `body`. */
-export const validateOpened = (bytes: Uint8Array, body: Uint8Array, limits: BatchLimits): BatchFault | undefined =>
-  checkWalked(bytes, new RecordWalk(body, 0, body.length), limits);
+/** Checks the records of a compressed batch, after they were decompressed to `body`. Steps for `TimeSlices.run`. */
+export function* validateOpened(
+  bytes: Uint8Array,
+  body: Uint8Array,
+  limits: BatchLimits,
+): Generator<void, BatchFault | undefined> {
+  const walk = new RecordWalk(body, 0, body.length);
+  const wrong = yield* walk.runInSteps(recordsCountOf(bytes, 0));
+  const verdict = checkWalked(bytes, { walk, wrong }, limits);
+  return verdict === UNNAMED ? yield* recordFaults(bytes, walk.again(), limits) : verdict;
+}
 
-function checkWalked(bytes: Uint8Array, walk: RecordWalk, limits: BatchLimits): BatchFault | undefined {
+function checkAtOnce(bytes: Uint8Array, walk: RecordWalk, limits: BatchLimits): BatchFault | undefined {
   const wrong = walk.run(recordsCountOf(bytes, 0));
+  const verdict = checkWalked(bytes, { walk, wrong }, limits);
+  return verdict === UNNAMED ? runAtOnce(recordFaults(bytes, walk.again(), limits)) : verdict;
+}
+
+function checkWalked(
+  bytes: Uint8Array,
+  { walk, wrong }: { walk: RecordWalk; wrong: string | undefined },
+  limits: BatchLimits,
+): BatchFault | undefined | typeof UNNAMED {
   if (wrong !== undefined) return { ...invalid(wrong), records: [{ index: walk.index, message: wrong }] };
   if (walk.lengthMax > (limits.recordBytesMax ?? Number.POSITIVE_INFINITY) && compressionOf(bytes, 0) !== 0) {
     return invalid(`record of ${walk.lengthMax} bytes, once opened; at most ${limits.recordBytesMax} are taken`);
@@ -151,20 +205,18 @@ function checkWalked(bytes: Uint8Array, walk: RecordWalk, limits: BatchLimits): 
     stampMaxTimestamp(bytes, 0, greatest as TimestampMs);
   }
   const isTimely = checkTimestamps({ least: base + walk.timestampDeltaMin, greatest }, limits) === undefined;
-  if (isTimely && !(limits.requiresKeys && walk.keylessIndex >= 0)) return undefined;
-  const records = recordFaults(bytes, walk.again(), limits);
-  const untimely = records.find(({ message }) => message !== KEYLESS);
-  return { ...(untimely === undefined ? invalid(KEYLESS) : fault(INVALID_TIMESTAMP, untimely.message)), records };
+  return isTimely && !(limits.requiresKeys && walk.keylessIndex >= 0) ? undefined : UNNAMED;
 }
 
 /**
  * Finds the records at fault in a refused batch. For a record without a key, Kafka does not check the timestamp either.
  */
-function recordFaults(bytes: Uint8Array, walk: RecordWalk, limits: BatchLimits): RecordFault[] {
+function* recordFaults(bytes: Uint8Array, walk: RecordWalk, limits: BatchLimits): Generator<void, BatchFault> {
   const base = baseTimestampOf(bytes, 0);
   const count = recordsCountOf(bytes, 0);
   const faults: RecordFault[] = [];
   for (let index = 0; index < count && faults.length < NAMED_MAX; index++) {
+    if (index % STEP_RECORDS === 0) yield;
     walk.step(index);
     if (limits.requiresKeys && walk.keylessIndex >= 0) {
       faults.push({ index, message: KEYLESS });
@@ -174,17 +226,8 @@ function recordFaults(bytes: Uint8Array, walk: RecordWalk, limits: BatchLimits):
     const untimely = checkTimestamps({ least: timestamp, greatest: timestamp }, limits);
     if (untimely !== undefined) faults.push({ index, message: untimely.message });
   }
-  return faults;
-}
-
-function openedWalk(bytes: Uint8Array, codec: number): RecordWalk | undefined {
-  try {
-    const body = decompress(codec, bytes.subarray(BATCH_HEADER_BYTES));
-    return new RecordWalk(body, 0, body.length);
-  } catch (error) {
-    if (isMalformed(error)) return undefined;
-    throw error;
-  }
+  const first = faults.find(({ message }) => message !== KEYLESS);
+  return { ...(first === undefined ? invalid(KEYLESS) : fault(INVALID_TIMESTAMP, first.message)), records: faults };
 }
 
 function checkTimestamps(

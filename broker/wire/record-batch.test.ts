@@ -3,13 +3,27 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset, TimestampMs } from "#base/ids.ts";
 import { decompress } from "./compression.ts";
 import type { CompressionName } from "./record-batch.ts";
+import { runAtOnce } from "#base/time-slices.ts";
 import * as batch from "./record-batch.ts";
 import type { RecordDraft } from "./record-batch-builder.ts";
 import { buildBatch } from "./record-batch-builder.ts";
-import { findByTimestamp, recordsOf } from "./record-batch-records.ts";
+import { recordsOf } from "./record-batch-records.ts";
+import { findByTimestamp } from "./record-search.ts";
 import type { BatchLimits } from "./record-batch-validation.ts";
-import { validateBatch } from "./record-batch-validation.ts";
+import {
+  type BatchFault,
+  UNCHECKED,
+  validateBatch as validateCheaply,
+  validateInline,
+} from "./record-batch-validation.ts";
 import type { BatchOptions } from "./record-batch-writer.ts";
+
+function validateBatch(bytes: Uint8Array, within: BatchLimits): BatchFault | undefined {
+  const cheap = validateCheaply(bytes, within);
+  const verdict = cheap === UNCHECKED ? validateInline(bytes, within) : cheap;
+  if (verdict === UNCHECKED) throw new Error("the batches of these tests are small");
+  return verdict;
+}
 
 const limits: BatchLimits = { maxBatchBytes: 1_000_000, requiresKeys: false, timestampMin: 0, timestampMax: 1e14 };
 const codecs: readonly CompressionName[] = ["none", "gzip", "snappy", "lz4", "zstd"];
@@ -212,12 +226,13 @@ test("batches that follow one another are found, up to the first that is cut off
   expect(batch.batchEnd(Buffer.alloc(100), 0, 100)).toBe(-1);
 });
 
-test("the first record at or after a time is found", () => {
+test("the first record at or after a time is found", async () => {
   const bytes = buildBatch(some(6));
-  const find = (time: number) => findByTimestamp(bytes, 0, time as TimestampMs);
-  expect(find(0)).toEqual({ offset: 0, timestamp: 1_700_000_000_000 });
-  expect(find(1_700_000_002_500)).toEqual({ offset: 3, timestamp: 1_700_000_003_000 });
-  expect(find(1_700_000_004_001)).toBeUndefined();
+  const find = (time: number) =>
+    findByTimestamp(bytes, { timestamp: time as TimestampMs, from: 0 as Offset }, { run: runAtOnce });
+  expect(await find(0)).toEqual({ offset: 0, timestamp: 1_700_000_000_000 });
+  expect(await find(1_700_000_002_500)).toEqual({ offset: 3, timestamp: 1_700_000_003_000 });
+  expect(await find(1_700_000_004_001)).toBeUndefined();
 });
 
 describe("decompression", () => {

@@ -1,3 +1,9 @@
+/** A step of a stepwise walk covers about this many bytes, or this many headers of one record. */
+const STEP_BYTES = 64 * 1024;
+const STEP_HEADERS = 16 * 1024;
+const MALFORMED_HEADERS = "record with malformed headers";
+const WRONG_LENGTH = "record whose length is not that of its fields";
+
 /**
  * Goes through the uncompressed records of one batch in place, and checks their lengths, offset deltas and varints. It
  * runs for every record that a producer sends, so it has no objects for records, no exceptions and no closures.
@@ -21,6 +27,9 @@ export class RecordWalk {
   private at: number;
   /** A varint was cut off or too long. This is checked once for each record. */
   private isBroken = false;
+  /** `record` skips the headers of a record that has more, and notes them in `skipped`. */
+  private headersMax = 0x3fff_ffff;
+  private skipped: { readonly at: number; readonly count: number } | null = null;
 
   constructor(bytes: Uint8Array, at: number, end: number) {
     this.bytes = bytes;
@@ -43,12 +52,38 @@ export class RecordWalk {
     return this.at === this.end ? undefined : `${this.end - this.at} bytes after the last record`;
   }
 
+  /** Like `run`, in steps of well under a millisecond. */
+  *runInSteps(count: number): Generator<void, string | undefined> {
+    this.headersMax = STEP_HEADERS;
+    let stepEnd = this.at + STEP_BYTES;
+    for (this.index = 0; this.index < count; this.index++) {
+      const wrong = this.record() ?? (this.skipped === null ? undefined : yield* this.skippedHeaders(this.skipped));
+      if (wrong !== undefined) return wrong;
+      if (this.at < stepEnd) continue;
+      stepEnd = this.at + STEP_BYTES;
+      yield;
+    }
+    return this.at === this.end ? undefined : `${this.end - this.at} bytes after the last record`;
+  }
+
+  private *skippedHeaders({ at, count }: { at: number; count: number }): Generator<void, string | undefined> {
+    const end = this.at;
+    this.skipped = null;
+    this.at = at;
+    for (let left = count; left > 0; left -= STEP_HEADERS) {
+      if (!this.headers(Math.min(left, STEP_HEADERS), end)) return MALFORMED_HEADERS;
+      yield;
+    }
+    return this.at === end ? undefined : WRONG_LENGTH;
+  }
+
   /** Goes to the next record, after `run` has accepted all. The fields then describe this record alone. */
   step(index: number): void {
     this.index = index;
     this.keylessIndex = -1;
     this.timestampDeltaMax = Number.NEGATIVE_INFINITY;
     this.timestampDeltaMin = Number.POSITIVE_INFINITY;
+    this.headersMax = 0;
     this.record();
   }
 
@@ -67,8 +102,11 @@ export class RecordWalk {
     if (this.isBroken || this.at > end) return "record cut off or with a malformed number";
     if (keyLength < -1 || valueLength < -1 || headers < 0) return "record with a negative length";
     if (offsetDelta !== this.index) return `offset delta ${offsetDelta} where ${this.index} is due`;
-    if (headers > 0 && !this.headers(headers, end)) return "record with malformed headers";
-    if (this.at !== end) return "record whose length is not that of its fields";
+    if (headers > this.headersMax) {
+      this.skipped = { at: this.at, count: headers };
+      this.at = end;
+    } else if (headers > 0 && !this.headers(headers, end)) return MALFORMED_HEADERS;
+    if (this.at !== end) return WRONG_LENGTH;
     if (keyLength === -1 && this.keylessIndex < 0) this.keylessIndex = this.index;
     if (length > this.lengthMax) this.lengthMax = length;
     if (timestampDelta > this.timestampDeltaMax) this.timestampDeltaMax = timestampDelta;

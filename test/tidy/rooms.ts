@@ -42,6 +42,7 @@ const broker: readonly Room[] = [
       ports,
       "broker/wire/record-batch",
       "broker/wire/record-batch-records",
+      "broker/wire/record-search",
       "broker/wire/record-filter",
       "broker/wire/end-marker",
     ],

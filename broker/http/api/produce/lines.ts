@@ -23,7 +23,7 @@ import { recordOfLine } from "./record-line.ts";
 import { RecordRouter } from "./record-router.ts";
 import { OVER_BUDGET } from "./request-body.ts";
 
-const LINE_BYTES_MAX = 2 * 1024 * 1024;
+export const LINE_BYTES_MAX = 2 * 1024 * 1024;
 /** So many records, or bytes of them, are sent to the leaders at once. */
 const GATHERED_RECORDS_MAX = 1000;
 const GATHERED_BYTES_MAX = 512 * 1024;
