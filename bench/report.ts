@@ -15,6 +15,7 @@ export const groups = [
   "HTTP",
   "Logins",
   "Compaction",
+  "Requests at the limits",
 ] as const;
 
 /** One figure of both systems. `better` says which way is better; `target` is the ratio to reach, if there is one. */

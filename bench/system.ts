@@ -28,9 +28,15 @@ export interface StartOptions {
   readonly hasTls?: boolean;
   /** One broker in the place of three, for what a single process costs. Tidemark then runs as it is packaged. */
   readonly isAlone?: boolean;
+  /** Tidemark only: the number of brokers, run from the checkout. */
+  readonly brokers?: number;
+  /** Tidemark only: the heap limit of each process. */
+  readonly heapMebibytes?: number;
+  /** Tidemark only: further fields of the Cluster's spec, beside `config`. */
+  readonly spec?: Readonly<Record<string, unknown>>;
 }
 
-export const brokerCountOf = ({ isAlone }: StartOptions): number => (isAlone === true ? 1 : 3);
+export const brokerCountOf = ({ isAlone, brokers = 3 }: StartOptions): number => (isAlone === true ? 1 : brokers);
 
 /** A cluster that runs on this machine. */
 export interface Running {
@@ -59,10 +65,19 @@ const START_MS_MAX = 300_000;
 const started = new Set<number>();
 
 /** Starts a program of its own group; what it prints goes to `logFile`. */
-export function start(program: string, args: readonly string[], place: { folder: string; logFile: string }): number {
+export function start(
+  program: string,
+  args: readonly string[],
+  place: { folder: string; logFile: string; env?: NodeJS.ProcessEnv },
+): number {
   mkdirSync(path.dirname(place.logFile), { recursive: true });
   const log = openSync(place.logFile, "a");
-  const child = spawn(program, args, { cwd: place.folder, stdio: ["ignore", log, log], detached: true });
+  const child = spawn(program, args, {
+    cwd: place.folder,
+    env: { ...process.env, ...place.env },
+    stdio: ["ignore", log, log],
+    detached: true,
+  });
   if (child.pid === undefined) throw new Error(`${program} cannot be started`);
   child.unref();
   started.add(child.pid);

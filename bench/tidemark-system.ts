@@ -69,7 +69,7 @@ function flagsFor(folder: string, options: StartOptions): string[] {
   if (hasTls === true) flags.push("--secure");
   if (config === undefined) return flags;
   const file = path.join(folder, "cluster.yaml");
-  const spec = { replicas, config };
+  const spec = { replicas, config, ...options.spec };
   const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "bench" }, spec };
   // JSON is YAML.
   writeFileSync(file, JSON.stringify(cluster));
@@ -89,7 +89,9 @@ export const tidemarkOf = (checkout: string): System => ({
     const command = packaged.length > 0 ? process.execPath : path.join(checkout, "cli", "tidemark");
     const flags = [...packaged, ...flagsFor(folder, startOptions)];
     const startAtMs = nowMs();
-    const supervisor = start(command, flags, { folder, logFile });
+    const { heapMebibytes } = startOptions;
+    const env = heapMebibytes === undefined ? {} : { NODE_OPTIONS: `--max-old-space-size=${heapMebibytes}` };
+    const supervisor = start(command, flags, { folder, logFile, env });
     let cluster: ClusterFile;
     let access: Access | undefined;
     try {

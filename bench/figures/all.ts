@@ -16,6 +16,7 @@ import { eventReaderFigures, httpProduceFigures } from "./http.ts";
 import { idleFigures } from "./idle.ts";
 import { joinFigures } from "./join.ts";
 import { latencyFigures } from "./latency.ts";
+import { limitRows } from "./limits.ts";
 import { loginRows } from "./logins.ts";
 import { partitionFigures } from "./partitions.ts";
 import { rebalanceFigures } from "./rebalance.ts";
@@ -63,6 +64,7 @@ export const figureNames = [
   "idle",
   "hosting",
   "connections",
+  "limits",
   "command",
   "failover",
   ...Object.keys(controlPlaneRuns),
@@ -169,6 +171,7 @@ export async function allFigures(
     { names: ["idle"], measure: () => idleFigures(context) },
     { names: ["hosting"], measure: () => hostingFigures(context) },
     { names: ["connections"], measure: () => connectionFigures(context) },
+    { names: ["limits"], measure: async () => (hasTidemark ? await limitRows() : []) },
     { names: ["command"], measure: () => commandFigures(context) },
     { names: ["failover"], measure: () => failoverFigures(context) },
     ...Object.entries(controlPlaneRuns).map(([name, runs]) => ({

@@ -1,0 +1,49 @@
+import path from "node:path";
+import { root } from "../jars.ts";
+import { LimitedBroker, type Outcome } from "../limits/limited-broker.ts";
+import type { Row } from "../report.ts";
+import { row, say } from "./context.ts";
+
+const STALL_MS_MAX = 250;
+/** The default pod's memory limit. */
+const POD_MEBIBYTES = 512;
+/** These are also sent on several connections at once. */
+const CONCURRENT = /socket\.request\.max\.bytes|^(Produce|Fetch|Metadata) .*(partition\w*|topics), distinct/;
+const COPIES = 8;
+
+const lineOf = ({ name, stallMs, stallCpuMs }: Outcome): string =>
+  `Tidemark: ${Math.round(stallCpuMs)} ms of CPU, ${Math.round(stallMs)} ms in all: ${name}`;
+
+/** Of Tidemark alone: what the largest requests of every API and route do to other clients. */
+export async function limitRows(): Promise<Row[]> {
+  const broker = await LimitedBroker.start(path.join(root, ".cache", "bench", "tidemark-limits"));
+  const outcomes: Outcome[] = [];
+  try {
+    for (const request of broker.requests()) {
+      outcomes.push(await broker.send(request));
+      if (!CONCURRENT.test(request.name)) continue;
+      outcomes.push(await broker.send({ ...request, name: `${request.name}, ${COPIES} at once` }, COPIES));
+    }
+    say(`Tidemark: ${outcomes.length} requests; the longest stalls of another client:`);
+    for (const worst of outcomes.toSorted((left, right) => right.stallCpuMs - left.stallCpuMs).slice(0, 10)) {
+      say(lineOf(worst));
+    }
+    const about = { group: "Requests at the limits", better: "less" } as const;
+    const stall = { ...about, unit: "ms", limit: STALL_MS_MAX };
+    const most = (of: (outcome: Outcome) => number) => ({ Tidemark: [Math.max(...outcomes.map(of))] });
+    const peak = { Tidemark: [broker.peakBytes / 2 ** 20] };
+    return [
+      row(
+        most(({ stallMs }) => stallMs),
+        { ...stall, figure: "longest stall of another client" },
+      ),
+      row(
+        most(({ stallCpuMs }) => stallCpuMs),
+        { ...stall, figure: "longest stall, in CPU time of the event loop" },
+      ),
+      row(peak, { ...about, figure: "peak memory of a broker with a 256 MiB heap", unit: "MiB", limit: POD_MEBIBYTES }),
+    ];
+  } finally {
+    await broker.stop();
+  }
+}

@@ -1,0 +1,212 @@
+import type { Handler } from "../../broker/handlers/handler.ts";
+import { handlers } from "../../broker/handlers/table.ts";
+import { encodeRequest } from "../../broker/wire/frame.ts";
+import { buildBatch } from "../../broker/wire/record-batch-builder.ts";
+import {
+  REPEATED_TEXT_BYTES_MAX,
+  REQUEST_ENTRIES_MAX,
+  REQUEST_TEXT_BYTES_MAX,
+} from "../../broker/wire/request-limits.ts";
+import { type AnyField, inRange, type Shape } from "../../broker/wire/schema.ts";
+
+/** An existing topic, so that generated requests get past the first checks of their handlers. */
+export const TOPIC = "t";
+
+/** One generated request. It is built on demand: all of them together take gigabytes. */
+export interface Generated {
+  readonly name: string;
+  /** Part of the subset that `make test` sends: at least one request for each API and route that has any. */
+  readonly isQuick: boolean;
+  readonly port: "kafka" | "http";
+  bytes(): Uint8Array[];
+}
+
+/** The names of the arrays from the request down to one array. */
+type Path = readonly string[];
+
+interface Plan {
+  readonly version: number;
+  readonly topicId: string;
+  /** The length of the array at a path, joined by dots. Other arrays have one element. */
+  readonly lengths: ReadonlyMap<string, number>;
+  /** Elements differ in their names and numbers. Otherwise they repeat one valid element. */
+  readonly isDistinct: boolean;
+  /** Strings in the elements of the array at this path have the greatest length that the protocol allows. */
+  readonly longAt?: string;
+}
+
+const STRING_BYTES_MAX = 32_767;
+/** Leaves room for the single elements of the other arrays. */
+const ENTRIES = REQUEST_ENTRIES_MAX - 100;
+
+/** Values with which a field is valid and makes the most work. Other numbers are 0, other booleans true. */
+const valid: readonly (readonly [RegExp, unknown])[] = [
+  [/^(transactionalId|groupInstanceId|instanceId|clusterId|cursor|subscribedTopicRegex|serverAssignor)$/, null],
+  [/^(allowAutoTopicCreation|strict)$/, false],
+  [/^(acks|numPartitions|replicationFactor|mechanism|endpointType|isolationLevel)$/, 1],
+  [/^(sessionEpoch|timestamp|nodeId|currentLeaderEpoch|lastFetchedEpoch|generationIdOrMemberEpoch)$/, -1],
+  [/^(resourceType|resourceTypeFilter)$/, 2],
+  [/^(resourcePatternType|patternTypeFilter|operation|permissionType)$/, 3],
+  [/^(principal|principalFilter)$/, "User:u"],
+  [/^(host|hostFilter)$/, "*"],
+  [/^entityType$/, "user"],
+  [/^key$/, "producer_byte_rate"],
+  [/^protocolType$/, "consumer"],
+  [/^memberId$/, ""],
+  [/^iterations$/, 4096],
+  [/imeoutMs$/, 10_000],
+  [/(axBytes|maxRecords|batchSize|responsePartitionLimit|count)$/, 1_000_000],
+];
+/** Fields that tell the elements of an array apart. */
+const IDENTIFYING = /name|topic$|topicId|partition$|index|groupId|memberId|transactionalId|producerId/i;
+
+const hex = (index: number): string => (index + 1).toString(16).padStart(32, "0");
+
+class Builder {
+  readonly #plan: Plan;
+  readonly #batch = buildBatch([{ key: "k", value: "v", timestamp: Date.now() }]);
+
+  constructor(plan: Plan) {
+    this.#plan = plan;
+  }
+
+  /** @param index  of the struct in its array; null when it is to be the valid element. */
+  struct(shape: Shape, path: string, index: number | null): Record<string, unknown> {
+    const struct: Record<string, unknown> = {};
+    for (const [name, field] of Object.entries(shape)) {
+      if (!inRange(field.versions, this.#plan.version)) continue;
+      const at = path === "" ? name : `${path}.${name}`;
+      const known = valid.find(([pattern]) => pattern.test(name))?.[1];
+      const fits = known === null ? inRange(field.nullableVersions, this.#plan.version) : known !== undefined;
+      if (field.kind === "array") struct[name] = this.#array(field, at);
+      else if (fits && (known === null || typeof known === typeof this.#scalar(field, "", null))) struct[name] = known;
+      else if (field.kind === "struct") struct[name] = this.struct(field.shape!, at, null);
+      else struct[name] = this.#scalar(field, path, IDENTIFYING.test(name) ? index : null);
+    }
+    return struct;
+  }
+
+  #array(field: AnyField, path: string): unknown[] | null {
+    const { lengths, isDistinct, version } = this.#plan;
+    const element = field.element!;
+    const length = lengths.get(path) ?? 1;
+    // A null array asks for everything, which makes the larger response.
+    const isOnPath = [...lengths.keys()].some((one) => one === path || one.startsWith(`${path}.`));
+    if (!isOnPath && inRange(field.nullableVersions, version)) return null;
+    const { shape } = element;
+    const first = shape === undefined ? this.#scalar(element, path, null) : this.struct(shape, path, null);
+    if (!isDistinct || length === 1) return new Array<unknown>(length).fill(first);
+    if (shape === undefined) return Array.from({ length }, (_, index) => this.#scalar(element, path, index));
+    const base = first as Record<string, unknown>;
+    const varied = Object.keys(base).filter((name) => IDENTIFYING.test(name) && !Array.isArray(base[name]));
+    return Array.from({ length }, (_, index) => {
+      const one = { ...base };
+      for (const name of varied) if (shape[name]!.kind !== "array") one[name] = this.#scalar(shape[name]!, path, index);
+      return one;
+    });
+  }
+
+  #scalar({ kind }: AnyField, path: string, index: number | null): unknown {
+    if (kind === "string") {
+      const text = index === null ? TOPIC : `${TOPIC}${index}`;
+      return path === this.#plan.longAt ? text.padStart(STRING_BYTES_MAX, "x") : text;
+    }
+    if (kind === "uuid") return index === null ? this.#plan.topicId : hex(index);
+    if (kind === "boolean") return true;
+    if (kind === "records") return this.#batch;
+    if (kind === "bytes") return new Uint8Array(32);
+    if (kind === "struct") return undefined;
+    return kind === "float64" ? 1e9 : (index ?? 0);
+  }
+}
+
+interface ArrayAt {
+  readonly path: Path;
+  readonly field: AnyField;
+}
+
+function arraysOf(shape: Shape, version: number, above: Path = []): ArrayAt[] {
+  return Object.entries(shape).flatMap(([name, field]) => {
+    if (field.kind !== "array" || !inRange(field.versions, version)) return [];
+    const path = [...above, name];
+    return [{ path, field }, ...arraysOf(field.element?.shape ?? {}, version, path)];
+  });
+}
+
+/** Every array of the API's requests, in the newest version that has it. */
+function arraysByVersion({ api, served }: Handler): (ArrayAt & { readonly version: number })[] {
+  const found = new Map<string, ArrayAt & { version: number }>();
+  for (let version = served.min; version <= served.max; version++) {
+    for (const one of arraysOf(api.request, version)) found.set(one.path.join("."), { ...one, version });
+  }
+  return [...found.values()];
+}
+
+/** The oldest version that has the array: topics have names there, and ids in the newest. */
+function oldestVersion({ api, served }: Handler, path: string): number {
+  let version = served.min;
+  while (!arraysOf(api.request, version).some((one) => one.path.join(".") === path)) version++;
+  return version;
+}
+
+type Variant = Omit<Plan, "topicId"> & { readonly kind: string };
+
+function variantsOf(handler: Handler, { path, field, version }: ArrayAt & { version: number }): Variant[] {
+  const at = path.join(".");
+  const oldest = oldestVersion(handler, at);
+  const inner = (of: number): number => arraysOf(field.element?.shape ?? {}, of).length;
+  // Each element brings one element of each array within it.
+  const most = Math.floor(ENTRIES / (1 + inner(version)));
+  const variants: Variant[] = [
+    { kind: "repeated", version, lengths: new Map([[at, most]]), isDistinct: false },
+    { kind: "distinct", version, lengths: new Map([[at, most]]), isDistinct: true },
+  ];
+  // An element has at most three strings, and so may the elements within it.
+  const longCount = Math.floor(REQUEST_TEXT_BYTES_MAX / STRING_BYTES_MAX / 3) - 1;
+  variants.push({
+    kind: "long names",
+    version: oldest,
+    lengths: new Map([[at, longCount]]),
+    isDistinct: true,
+    longAt: at,
+  });
+  if (path.length === 1) return variants;
+  const longAt = path.slice(0, -1).join(".");
+  for (const count of [Math.floor(REPEATED_TEXT_BYTES_MAX / STRING_BYTES_MAX / (1 + inner(oldest))) - 8, most]) {
+    const lengths = new Map([[at, count]]);
+    variants.push({ kind: `${count} under a long name`, version: oldest, lengths, isDistinct: true, longAt });
+  }
+  const side = Math.floor((most * 0.9) ** (1 / path.length));
+  const lengths = new Map(path.map((_, depth) => [path.slice(0, depth + 1).join("."), side]));
+  return [...variants, { kind: "nested", version, lengths, isDistinct: false }];
+}
+
+function requestsOf(handler: Handler, topicId: string): Generated[] {
+  const { api, served } = handler;
+  const generated = (name: string, plan: Omit<Plan, "topicId">, isQuick: boolean): Generated => ({
+    name: `${api.name} v${plan.version}: ${name}`,
+    isQuick,
+    port: "kafka",
+    bytes() {
+      const body = new Builder({ ...plan, topicId }).struct(api.request, "", null);
+      return encodeRequest(api, { version: plan.version, correlationId: 1, clientId: "limits" }, body as never);
+    },
+  });
+  const arrays = arraysByVersion(handler);
+  const deepest = arrays.toSorted((left, right) => right.path.length - left.path.length)[0];
+  const requests = arrays.flatMap((array) =>
+    variantsOf(handler, array).map((variant) =>
+      generated(`${array.path.join(".")}, ${variant.kind}`, variant, array === deepest && variant.kind === "repeated"),
+    ),
+  );
+  const plain = { version: served.max, lengths: new Map(), isDistinct: false, longAt: "" };
+  return [generated("long strings", plain, true), ...requests];
+}
+
+/**
+ * Requests at the limits of request-limits.ts, derived from the schema of every API: each array with repeated
+ * elements, with distinct elements, with the longest names, and as wide as it can be at every level of nesting.
+ * @param topicId  of TOPIC.
+ */
+export const kafkaRequests = (topicId: string): Generated[] =>
+  handlers.flatMap((handler) => requestsOf(handler, topicId));

@@ -1,0 +1,145 @@
+import { readFileSync } from "node:fs";
+import { connect } from "node:net";
+import { metadata } from "../../broker/wire/apis/03-metadata.ts";
+import { findCoordinator } from "../../broker/wire/apis/10-find-coordinator.ts";
+import { createTopics } from "../../broker/wire/apis/19-create-topics.ts";
+import { ask } from "../ask.ts";
+import { Connection } from "../connection.ts";
+import { nowMs, sleep } from "../machine.ts";
+import { type Running, type RunningBroker, until } from "../system.ts";
+import { tidemarkSystem } from "../tidemark-system.ts";
+import { batchRequests, batchTopics } from "./batch-requests.ts";
+import { httpRequests } from "./http-requests.ts";
+import { type Generated, kafkaRequests, TOPIC } from "./kafka-requests.ts";
+
+/** Half of the default pod's memory limit. */
+const HEAP_MEBIBYTES = 256;
+const PROBE_PAUSE_MS = 5;
+const RESPONSE_MS_MAX = 60_000;
+const API_VERSIONS = { apiKey: 18, version: 0, hasTags: false, body: Buffer.alloc(0) };
+
+/** What one generated request did to the broker and to another client. */
+export interface Outcome {
+  readonly name: string;
+  /** Size of the response; 0 when the broker closed the connection instead. */
+  readonly responseBytes: number;
+  readonly tookMs: number;
+  /** The longest round trip of another client's ApiVersions requests meanwhile. */
+  readonly stallMs: number;
+  /** The most CPU time of the broker's event loop within one round trip. Other load on the machine does not count. */
+  readonly stallCpuMs: number;
+}
+
+/** One broker with the heap of a default pod, with an authorizer, the HTTP API and all coordinators. */
+export class LimitedBroker {
+  readonly #running: Running;
+  readonly #broker: RunningBroker;
+  readonly #other: Connection;
+  #topicId = "";
+
+  private constructor(running: Running) {
+    this.#running = running;
+    this.#broker = running.brokers[0]!;
+    this.#other = new Connection(this.#broker);
+  }
+
+  static async start(folder: string): Promise<LimitedBroker> {
+    const spec = { authorization: { superUsers: ["User:ANONYMOUS"] } };
+    const config = { "auto.create.topics.enable": "false", "group.initial.rebalance.delay.ms": "0" };
+    const options = { brokers: 1, heapMebibytes: HEAP_MEBIBYTES, restartsBrokers: false, servesHttp: true };
+    const broker = new LimitedBroker(await tidemarkSystem.start(folder, { ...options, config, spec }));
+    try {
+      await broker.#prepare();
+    } catch (error) {
+      await broker.stop();
+      throw error;
+    }
+    return broker;
+  }
+
+  /** Batches come first: the other requests leave state behind, which then shares the heap with the rest. */
+  requests(): Generated[] {
+    return [...batchRequests(), ...httpRequests(), ...kafkaRequests(this.#topicId)];
+  }
+
+  /** The greatest resident memory of the broker since its start. */
+  get peakBytes(): number {
+    return Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${this.#broker.pid}/status`, "utf8"))?.[1]) * 1024;
+  }
+
+  /** Sends the request on `copies` connections at once. Rejects when the broker has exited or does not respond. */
+  async send(request: Generated, copies = 1): Promise<Outcome> {
+    const chunks = request.bytes();
+    const startMs = nowMs();
+    const worst = { stallMs: 0, stallCpuMs: 0 };
+    const exchanges = Promise.all(Array.from({ length: copies }, () => this.#exchange(request, chunks)));
+    const progress = { isOver: false };
+    const ended = exchanges.finally(() => (progress.isOver = true)).catch(() => {});
+    try {
+      // One more round trip after the response shows that the broker has survived.
+      for (let isLast = false; !isLast; ) {
+        isLast = progress.isOver;
+        const [cpuMs, sentMs] = [this.#loopCpuMs(), nowMs()];
+        await this.#other.request(API_VERSIONS);
+        worst.stallMs = Math.max(worst.stallMs, nowMs() - sentMs);
+        worst.stallCpuMs = Math.max(worst.stallCpuMs, this.#loopCpuMs() - cpuMs);
+        if (!isLast) await Promise.race([sleep(PROBE_PAUSE_MS), ended]);
+      }
+      return { name: request.name, responseBytes: Math.min(...(await exchanges)), tookMs: nowMs() - startMs, ...worst };
+    } catch (cause) {
+      throw new Error(`the broker did not survive or did not respond to ${request.name}`, { cause });
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#other.close();
+    await this.#running.stop();
+  }
+
+  #loopCpuMs(): number {
+    const { pid } = this.#broker;
+    return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, "utf8"), 10) / 1e6;
+  }
+
+  /** Resolves to the size of the response, which is read and dropped. */
+  #exchange({ port }: Generated, chunks: readonly Uint8Array[]): Promise<number> {
+    const { host, httpUrl = "" } = this.#broker;
+    const socket = connect(port === "kafka" ? this.#broker.port : Number(new URL(httpUrl).port), host);
+    let [received, expected] = [0, Number.POSITIVE_INFINITY];
+    return new Promise((resolve, reject) => {
+      socket.setTimeout(RESPONSE_MS_MAX, () => {
+        reject(new Error("no response in time"));
+        socket.destroy();
+      });
+      socket.on("data", (chunk: Buffer) => {
+        if (received === 0 && port === "kafka") expected = 4 + chunk.readInt32BE(0);
+        received += chunk.length;
+        if (received >= expected) socket.destroy();
+      });
+      // A broker that rejects a request may close before it has read all of it.
+      socket.on("error", () => {}).on("close", () => resolve(received));
+      for (const chunk of chunks) socket.write(chunk);
+    });
+  }
+
+  async #prepare(): Promise<void> {
+    const topics = Object.entries({ [TOPIC]: {}, ...batchTopics }).map(([name, config]) => {
+      const configs = Object.entries<string>(config).map(([key, value]) => ({ name: key, value }));
+      return { name, numPartitions: 4, replicationFactor: 1, assignments: [], configs };
+    });
+    await ask(this.#other, createTopics, 7, { topics, timeoutMs: 30_000, validateOnly: false });
+    const wait = { limitMs: 60_000, pids: [this.#broker.pid] };
+    const asked = { topics: [{ name: TOPIC }], includeTopicAuthorizedOperations: false };
+    this.#topicId = (await ask(this.#other, metadata, 12, asked as never)).topics[0]!.topicId;
+    const shareKey = `${TOPIC}:${Buffer.from(this.#topicId, "hex").toString("base64url")}:0`;
+    for (const [keyType, key] of [TOPIC, TOPIC, shareKey].entries()) {
+      await until("a coordinator", wait, async () => {
+        const { coordinators } = await ask(this.#other, findCoordinator, 6, {
+          keyType,
+          coordinatorKeys: [key],
+        } as never);
+        return coordinators[0]?.errorCode === 0 ? true : undefined;
+      });
+    }
+  }
+}
