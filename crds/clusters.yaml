@@ -2083,7 +2083,7 @@ spec:
                     maxLength: 16384
                 podDisruptionBudget:
                   type: object
-                  description: "PodDisruptionBudget of the brokers: one at a time."
+                  description: "PodDisruptionBudget of the brokers: one node at a time."
                   default:
                     enabled: true
                   properties:

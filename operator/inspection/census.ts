@@ -3,18 +3,9 @@ import { misplacedReplica, shareNode } from "#contract/failure-domains.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { RegisteredBroker } from "../../controller/status.ts";
 import type { StopLimit } from "../ports/cluster-overview.ts";
+import { Counts, mark, type Step } from "./counts.ts";
 import { isUnderReplicated, isUnsettled, targetFactor } from "./partition-health.ts";
-
-type Step = 1 | -1;
-
-/** How often each key occurs. A key that does not occur is absent. */
-class Counts<Key> extends Map<Key, number> {
-  step(key: Key, step: Step): void {
-    const count = (this.get(key) ?? 0) + step;
-    if (count === 0) this.delete(key);
-    else this.set(key, count);
-  }
-}
+import { SharedNodeCensus } from "./shared-nodes.ts";
 
 /** All that a census depends on of the brokers. Clusters that do not ask for their nodes have none. */
 const locationsOf = (brokers: readonly RegisteredBroker[]): string =>
@@ -41,6 +32,7 @@ export class Census {
   readonly #brokers: ReadonlyMap<BrokerId, RegisteredBroker>;
   readonly #staying: readonly RegisteredBroker[];
   readonly #locations: string;
+  #shared: { readonly groups: string; readonly census: SharedNodeCensus } | null = null;
 
   constructor(brokers: readonly RegisteredBroker[]) {
     this.#brokers = new Map(brokers.map((broker) => [broker.id, broker]));
@@ -55,6 +47,16 @@ export class Census {
 
   stopLimits(): StopLimit[] {
     return [...this.#stopLimits.keys()].sort().map((text) => JSON.parse(text) as StopLimit);
+  }
+
+  /** Counts all rows again only when the groups differ from those of the last call. */
+  sharedNodes(groups: readonly (readonly number[])[]): SharedNodeCensus {
+    const text = JSON.stringify(groups);
+    if (this.#shared?.groups === text) return this.#shared.census;
+    const census = new SharedNodeCensus(groups);
+    for (const rows of this.#counted.values()) for (const row of rows) census.step(row, 1);
+    this.#shared = { groups: text, census };
+    return census;
   }
 
   /** @param rows  all that the topic has now; none when it was deleted. */
@@ -74,6 +76,7 @@ export class Census {
     this.factors.step(targetFactor(row), step);
     if (isUnsettled(row)) mark(this.unsettled, row, step);
     if (this.#locations !== "") this.#stepNodes(row, step);
+    this.#shared?.census.step(row, step);
   }
 
   #stepNodes(row: PartitionRow, step: Step): void {
@@ -91,9 +94,4 @@ export class Census {
       if (mates.length > spare) this.#stopLimits.step(JSON.stringify(limit), step);
     }
   }
-}
-
-function mark(rows: Set<PartitionRow>, row: PartitionRow, step: Step): void {
-  if (step === 1) rows.add(row);
-  else rows.delete(row);
 }

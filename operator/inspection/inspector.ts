@@ -6,9 +6,15 @@ import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import { principalOf } from "#contract/users.ts";
 import type { ControllerCondition } from "../../controller/status.ts";
 import { type ControllerView, emptyView } from "../../controller/view.ts";
-import type { BrokerSpread, ClusterOverview, ClusterQuestions, TopicOverview } from "../ports/cluster-overview.ts";
+import type {
+  BrokerSpread,
+  ClusterOverview,
+  ClusterQuestions,
+  SharedNodesOverview,
+  TopicOverview,
+} from "../ports/cluster-overview.ts";
 import { Census } from "./census.ts";
-import { overviewOf, topicHealthOf } from "./overview.ts";
+import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
 
 /** Answers the reconcilers' questions about one cluster. It runs in the controller's thread, and only when asked. */
 export class Inspector implements ClusterQuestions {
@@ -64,6 +70,12 @@ export class Inspector implements ClusterQuestions {
     this.#spread ??= spreadOf(view);
     const partitions = topicHealthOf(row === null ? [] : view.partitionsOf(row.topicId), view);
     return { row, partitions, brokers: this.#spread };
+  }
+
+  sharedNodes(groups: readonly (readonly number[])[]): SharedNodesOverview {
+    const view = this.#view();
+    const census = this.#counted(view).sharedNodes(groups);
+    return { crowded: tallyOf(census.crowded, view), evictionLimits: census.evictionLimits() };
   }
 
   topicRows(names: readonly string[]): readonly TopicRow[] {

@@ -76,7 +76,7 @@ export function topicHealthOf(rows: readonly PartitionRow[], view: ControllerVie
 }
 
 /** Names the first in alphabetical order, so that a message does not change with the order of commits. */
-function tallyOf(rows: Iterable<PartitionRow>, view: ControllerView): Tally {
+export function tallyOf(rows: Iterable<PartitionRow>, view: ControllerView): Tally {
   const first: { topic: string; partition: number }[] = [];
   let count = 0;
   for (const { topicId, partition } of rows) {

@@ -63,6 +63,14 @@ export interface ClusterOverview extends Omit<ControllerStanding, "brokers"> {
   readonly crowded: Tally;
 }
 
+/** What it means for the partitions that some brokers share nodes. */
+export interface SharedNodesOverview {
+  /** Partitions with two replicas on one node. */
+  readonly crowded: Tally;
+  /** Limits on the in-sync replicas that a drain may stop. */
+  readonly evictionLimits: readonly StopLimit[];
+}
+
 /** One name of a topic, and what a new topic needs to know of the brokers. */
 export interface TopicOverview {
   /** Null: there is no such topic. */
@@ -84,6 +92,8 @@ export interface ClusterQuestions {
   /** Kubernetes' uid of the root MetadataShard. */
   storeUid(): string;
   topic(name: string): TopicOverview;
+  /** @param groups  the brokers of each node that has more than one. */
+  sharedNodes(groups: readonly (readonly number[])[]): SharedNodesOverview;
   /** Those of them that exist. */
   topicRows(names: readonly string[]): readonly TopicRow[];
   /** Names of the topics that a Topic resource manages. */

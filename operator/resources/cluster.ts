@@ -145,7 +145,7 @@ const specSchema = closed(
       ),
     ),
     ...podFields,
-    podDisruptionBudget: Type.Optional(enabledByDefault("PodDisruptionBudget of the brokers: one at a time.")),
+    podDisruptionBudget: Type.Optional(enabledByDefault("PodDisruptionBudget of the brokers: one node at a time.")),
     networkPolicy: Type.Optional(
       enabledByDefault("NetworkPolicy: Kafka and HTTP API open to all, port 8081 to brokers, operator and Prometheus."),
     ),

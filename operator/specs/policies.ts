@@ -12,19 +12,6 @@ const meta = (cluster: ClusterResource, name: string) => ({
   ownerReferences: [ownerOf(cluster)],
 });
 
-/** `maxUnavailable` 1; 0 while some partition could not lose another broker. */
-export const disruptionBudgetOf = (cluster: ClusterResource, maxUnavailable: 0 | 1): KubernetesObject => ({
-  apiVersion: "policy/v1",
-  kind: "PodDisruptionBudget",
-  metadata: meta(cluster, namesOf(cluster.metadata.name).disruptionBudget),
-  spec: {
-    maxUnavailable,
-    selector: { matchLabels: selectorOf(cluster.metadata.name) },
-    // A broker that is not ready may be evicted only when the budget allows it: it may be the last that has a record.
-    unhealthyPodEvictionPolicy: "IfHealthyBudget",
-  },
-});
-
 /**
  * Kafka's listeners, and the HTTP API where there is one, are open to all; the brokers' own HTTP port, which
  * replication and metrics share, to brokers of this cluster, to the operator, and to whoever scrapes. Every request

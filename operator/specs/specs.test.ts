@@ -8,7 +8,8 @@ import type { ClusterResource } from "./custom-resources.ts";
 import { canonical, hashOf } from "./hash.ts";
 import { matches } from "./matches.ts";
 import { heapFlags, podTemplateOf } from "./pod.ts";
-import { disruptionBudgetOf, networkPolicyOf, podMonitorOf, secretOf, serviceAccountOf } from "./policies.ts";
+import { disruptionBudgetOf } from "./disruption-budget.ts";
+import { networkPolicyOf, podMonitorOf, secretOf, serviceAccountOf } from "./policies.ts";
 import { bootstrapServiceOf, externalServicesOf, headlessServiceOf, httpServiceOf } from "./services.ts";
 import { statefulSetOf } from "./stateful-set.ts";
 
@@ -383,7 +384,8 @@ describe("policies", () => {
   });
 
   test("let one broker go at a time, or none", () => {
-    expect(disruptionBudgetOf(clusterWith(), 0)["spec"]).toMatchObject({ maxUnavailable: 0 });
+    const budget = disruptionBudgetOf(clusterWith(), { maxUnavailable: 0, exempt: [], sharedNodes: {} });
+    expect(budget["spec"]).toMatchObject({ maxUnavailable: 0 });
   });
 
   test("keep the token as long as the data", () => {

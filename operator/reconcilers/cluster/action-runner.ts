@@ -51,7 +51,9 @@ export class ActionRunner {
     const changes: string[] = [];
     let hasFailed = false;
     let remaining: number | null = null;
+    let isStale = false;
     for (const action of actions) {
+      if (isStale && action.kind === "delete" && action.object.kind === "Pod") continue;
       const done = await execute(action, { kubernetes, control, applied: this.#applied, observed });
       if (done.kind === "failed") {
         hasFailed = true;
@@ -61,7 +63,8 @@ export class ActionRunner {
         continue;
       }
       this.#refusals.delete(action.key);
-      if (done.kind === "nothing") continue;
+      isStale ||= done.kind === "stale";
+      if (done.kind !== "done") continue;
       remaining = done.remaining ?? remaining;
       if (done.says !== null) this.#tellSuccess(cluster, { action, says: done.says, changes });
     }

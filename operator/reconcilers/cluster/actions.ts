@@ -6,7 +6,13 @@ import type { BrokerPod } from "./pods.ts";
 
 /** One thing that a plan wants done. `key` says what it is for: a refusal is remembered and shown under it. */
 export type Action =
-  | { readonly kind: "apply"; readonly key: string; readonly object: KubernetesObject }
+  | {
+      readonly kind: "apply";
+      readonly key: string;
+      readonly object: KubernetesObject;
+      /** If the object no longer has this resourceVersion, the plan is stale: nothing is applied, and no pod deleted. */
+      readonly ifVersion?: string | undefined;
+    }
   /** Does nothing when an object of that name exists. */
   | { readonly kind: "create"; readonly key: string; readonly object: KubernetesObject }
   | {

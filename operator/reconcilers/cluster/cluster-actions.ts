@@ -3,12 +3,14 @@ import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import { httpApiPortOf, listenersOf } from "../../specs/broker-json.ts";
 import type { SpecContext } from "../../specs/context.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
+import { disruptionBudgetOf } from "../../specs/disruption-budget.ts";
 import { BROKER_LABEL, CLUSTER_LABEL, namesOf } from "../../specs/naming.ts";
-import { disruptionBudgetOf, networkPolicyOf, podMonitorOf, serviceAccountOf } from "../../specs/policies.ts";
+import { networkPolicyOf, podMonitorOf, serviceAccountOf } from "../../specs/policies.ts";
 import { bootstrapServiceOf, headlessServiceOf, httpServiceOf, isExternal } from "../../specs/services.ts";
 import { storageSizeOf } from "../../specs/stateful-set.ts";
 import type { MoveRequest } from "../reassignment-requests.ts";
 import { type Action, apply, ask, CONFIG_KEY, claimIdentity, identityOf, podIdentity, RESIZE_KEY } from "./actions.ts";
+import type { BudgetPlan } from "./budget-plan.ts";
 import type { ClusterObserved } from "./cluster-observed.ts";
 import { reclassedServices } from "./outside-services.ts";
 import type { ReplacePlan } from "./replace-plan.ts";
@@ -22,7 +24,7 @@ const hasInternalListener = (cluster: ClusterResource): boolean =>
   listenersOf(cluster).some((listener) => !isExternal(listener));
 
 /** The objects that every Cluster has, and those that its spec asks for. */
-export function objectActions(context: SpecContext, maxUnavailable: 0 | 1): Action[] {
+export function objectActions(context: SpecContext, { budget, ifVersion }: BudgetPlan): Action[] {
   const { cluster, operatorNamespace } = context;
   const { podDisruptionBudget, networkPolicy, monitoring } = cluster.spec;
   const apiPort = httpApiPortOf(cluster);
@@ -32,10 +34,10 @@ export function objectActions(context: SpecContext, maxUnavailable: 0 | 1): Acti
     ...(hasInternalListener(cluster) ? [bootstrapServiceOf(cluster)] : []),
     ...(apiPort === null ? [] : [httpServiceOf(cluster, apiPort)]),
     ...(networkPolicy?.enabled === false ? [] : [networkPolicyOf(cluster, operatorNamespace)]),
-    ...(podDisruptionBudget?.enabled === false ? [] : [disruptionBudgetOf(cluster, maxUnavailable)]),
     ...(monitoring?.podMonitor?.enabled === true ? [podMonitorOf(cluster)] : []),
   ];
-  return objects.map(apply);
+  const budgets = podDisruptionBudget?.enabled === false ? [] : [disruptionBudgetOf(cluster, budget)];
+  return [...objects.map(apply), ...budgets.map((object) => ({ ...apply(object), ifVersion }))];
 }
 
 /** The Services for clients outside Kubernetes. One whose class has changed is deleted; the next look creates it. */

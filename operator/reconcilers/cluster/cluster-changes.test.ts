@@ -337,6 +337,22 @@ describe("a disk that is given up", () => {
     expect(claim(world)).toBe(after);
   });
 
+  test("is not suggested again by Degraded, nor is the taint once the pod has left its node", async () => {
+    const world = new World();
+    await world.start();
+    world.control.set({ brokers });
+    await world.pass();
+    expect(world.condition("Degraded")?.message).toMatch(/out-of-service.*replace-broker/);
+    [world.nodeOf, world.podFate] = [() => "", () => "Unschedulable"];
+    world.kubernetes.remove({ kind: "Pod", namespace: "apps", name: "shop-broker-2" });
+    await world.pass();
+    expect(world.condition("Degraded")?.message).toContain("replace-broker");
+    expect(world.condition("Degraded")?.message).not.toContain("out-of-service");
+    world.edit({}, { "tidemark.dev/replace-broker": "2@disk-2" });
+    await world.pass();
+    expect(world.condition("Degraded")?.message).toMatch(/Unschedulable.*is being replaced\.$/);
+  });
+
   test("is kept while it may be the last with all records, while it serves, and when another is meant", async () => {
     const world = new World();
     await world.start();

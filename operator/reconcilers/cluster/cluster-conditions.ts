@@ -8,7 +8,7 @@ import {
 import type { ClusterConditionType } from "../../resources/conditions.ts";
 import { listenersOf } from "../../specs/broker-json.ts";
 import { type ClusterResource, isPaused } from "../../specs/custom-resources.ts";
-import { RECOVER_ANNOTATION, REPLACE_ANNOTATION, selectorOf } from "../../specs/naming.ts";
+import { RECOVER_ANNOTATION, selectorOf } from "../../specs/naming.ts";
 import { protectionOf } from "../../specs/protection.ts";
 import { isExternal } from "../../specs/services.ts";
 import { conditionOf, conditionsOf, type Finding, type Findings, found } from "../conditions.ts";
@@ -18,6 +18,7 @@ import { CONFIG_KEY, RESIZE_KEY } from "./actions.ts";
 import { bootstrapOf } from "./advertised.ts";
 import { type ClusterObserved, decidingStatus } from "./cluster-observed.ts";
 import type { ClusterFacts } from "./cluster-plan.ts";
+import { nextStepsFor } from "./lost-broker.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
 import { cannotStart } from "./pods.ts";
 import { recoveryRefusal } from "./recovery-wish.ts";
@@ -146,15 +147,16 @@ type ObservedParts = Pick<ClusterObserved, "pods" | "cluster" | "claims">;
 const GRAVE: ReadonlySet<string> = new Set(["BrokerUnreachable", "BrokerMissing", "PartitionsOffline"]);
 
 /** A refused wish is told beside what it was meant to mend. */
-function degradedOf(observed: ClusterObserved, { replace }: ClusterFacts, health: Health): Finding {
-  const state = lackOf(observed, health);
+function degradedOf(observed: ClusterObserved, facts: ClusterFacts, health: Health): Finding {
+  const { replace } = facts;
+  const state = lackOf(observed, facts, health);
   if (replace.kind !== "refused" || state.status === "Unknown") return state;
   if (state.status === "False") return found("True", "ReplaceRefused", replace.message);
   const reason = GRAVE.has(state.reason) ? state.reason : "ReplaceRefused";
   return found("True", reason, `${replace.message} ${state.message}`);
 }
 
-function lackOf(observed: ClusterObserved, health: Health): Finding {
+function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, health: Health): Finding {
   const status = decidingStatus(observed);
   if (status === null) return found("Unknown", "NotDeciding", "The controller does not decide now; see Ready.");
   const silent = status.brokers.filter(({ isFenced }) => isFenced);
@@ -171,14 +173,12 @@ function lackOf(observed: ClusterObserved, health: Health): Finding {
       return found("True", "BrokerCannotStart", `${says}${podTrouble({ ...observed, pods: [stuck] })}`);
     }
     if (isPlanned) return found("True", "BrokerRestarting", `Broker ${names} is being restarted.`);
-    const message =
-      `Broker ${names} has no session (${where}).${podTrouble(observed)} If its node is lost: bring it back, or give ` +
-      "it the taint node.kubernetes.io/out-of-service. To give its disk up for good, annotate the Cluster with " +
-      `${REPLACE_ANNOTATION}="${first.id}@${first.storageId}".`;
+    const steps = nextStepsFor(first, observed, replace.kind === "refused");
+    const message = [`Broker ${names} has no session (${where}).${podTrouble(observed)}`, ...steps].join(" ");
     return found("True", "BrokerUnreachable", message);
   }
   if (health.offline.count > 0) return found("True", "PartitionsOffline", `No leader: ${nameThem(health.offline)}.`);
-  const full = fullDisks(status);
+  const full = fullDisks(status, storage.finding);
   if (full !== null) return full;
   if (health.underReplicated.count > 0) {
     return found(
@@ -198,14 +198,16 @@ function lackOf(observed: ClusterObserved, health: Health): Finding {
 }
 
 /** Brokers whose disks hold producers back; null when there are none. */
-function fullDisks({ brokers }: ClusterOverview): Finding | null {
+function fullDisks({ brokers }: ClusterOverview, resize: Finding): Finding | null {
   const named = (shortage: DiskShortage): string =>
     brokers.flatMap((one) => (one.diskShortage === shortage ? [one.id] : [])).join(", ");
   const [refused, slowed] = [named("refused"), named("slowed")];
   if (refused + slowed === "") return null;
   const [who, are] = refused === "" ? [slowed, "slowed down"] : [refused, "refused"];
   const says = `The disk of broker ${who} is nearly full: producers are ${are}.`;
-  return found("True", "DiskFull", `${says} Raise spec.storage.size, or lower the retention of large topics.`);
+  const isRaised = resize.status === "False";
+  const next = isRaised ? "The volumes have not grown yet: see StorageResized" : "Raise spec.storage.size";
+  return found("True", "DiskFull", `${says} ${next}, or lower the retention of large topics.`);
 }
 
 function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: Health): Finding {

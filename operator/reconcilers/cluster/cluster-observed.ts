@@ -7,6 +7,7 @@ import type { HoldPlan } from "./hold-plan.ts";
 import type { Racks } from "./node-racks.ts";
 import type { HostObserved } from "./operator-conditions.ts";
 import type { BrokerPod } from "./pods.ts";
+import type { SharingObserved } from "./shared-nodes.ts";
 import type { Claim } from "./storage-plan.ts";
 
 /** Where and with what the operator runs. */
@@ -54,6 +55,7 @@ export interface ClusterObserved {
   readonly unread: ReadonlySet<Kind>;
   readonly claims: readonly Claim[];
   readonly racks: Racks;
+  readonly sharing: SharingObserved;
   /** Null before there is a controller. */
   readonly status: ClusterOverview | null;
   readonly host: HostObserved;

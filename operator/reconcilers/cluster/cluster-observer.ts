@@ -10,6 +10,8 @@ import { type Brokers, waitsForTurn } from "./default-image.ts";
 import { NO_RACKS, type NodeRacks } from "./node-racks.ts";
 import type { HostObserved } from "./operator-conditions.ts";
 import { brokerPodOf } from "./pods.ts";
+import { observeSharing } from "./shared-nodes.ts";
+import { replicasOf } from "./stateful-set-plan.ts";
 import { claimOf } from "./storage-plan.ts";
 
 /** Gathers everything that the plans of one Cluster look at. */
@@ -52,7 +54,8 @@ export class ClusterObserver {
       at.control?.suspect(brokerId(broker));
     }
     const rackKey = cluster.spec.rack?.topologyKey;
-    return {
+    const budget = this.#caches.get("PodDisruptionBudget", { ...name, name: names.disruptionBudget });
+    const seen = {
       settings: this.#settings,
       cluster,
       statefulSet,
@@ -82,6 +85,8 @@ export class ClusterObserver {
       waitsFor: this.#waitsFor(cluster),
       nowMs: this.#ports.clock.now(),
     };
+    const sources = { brokers: replicasOf(statefulSet) ?? 0, pods, budget, status: seen.status };
+    return { ...seen, sharing: await observeSharing(sources, at.control) };
   }
 
   #brokersOf(name: ObjectName): Brokers {

@@ -5,6 +5,7 @@ import { isEphemeral, storageSizeOf } from "../../specs/stateful-set.ts";
 import { conditionOf } from "../conditions.ts";
 import { type Action, apply, ask, RESIZE_KEY } from "./actions.ts";
 import { type Advertised, advertisedOf, astrayBrokers } from "./advertised.ts";
+import { type BudgetPlan, planBudget } from "./budget-plan.ts";
 import {
   configActions,
   objectActions,
@@ -115,13 +116,14 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     storage,
     replace,
     rack: planRacks(observed),
-    spread: planSpread(cluster.spec, status),
+    spread: planSpread(cluster.spec, status, observed.sharing),
     configChanges: dynamic.changes.length,
   };
   const outside = outsideServicesOf(new Set([cluster, served]), brokers);
   const isTerminating = statefulSet?.metadata.deletionTimestamp !== undefined;
+  const budget = budgetOf(observed, roll);
   const actions: Action[] = [
-    ...objectActions(context, budgetOf(observed)),
+    ...objectActions(context, budget),
     ...outsideServiceActions(outside, observed.services),
     apply(configMap),
     ...certificateActions(observed),
@@ -135,7 +137,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     ...placementActions(facts),
     ...scaleActions(observed, scale),
     ...replaceActions(observed, replace),
-    ...rollActions(observed, roll),
+    ...(budget.mayRestart ? rollActions(observed, roll) : []),
   ];
   const { finding, recordActions } = observed.hold;
   return {
@@ -174,20 +176,11 @@ const progressReasonOf = (cluster: ClusterResource): string | undefined => condi
 
 const ROLLING: ReadonlySet<string> = new Set(["Rolling", "WaitingForISR", "WaitingForBroker"]);
 
-/**
- * Nobody may be evicted while a partition could not lose another broker. If all that is missing lies on one broker
- * whose pod is not ready, that one may go, and with it nothing more is lost: Kubernetes counts it as the one that is
- * away, and lets no other go. Unknown: as it was.
- */
-function budgetOf(observed: ClusterObserved): 0 | 1 {
-  const status = decidingStatus(observed);
-  if (status !== null) {
-    const missing = new Set<number>(status.urgentlyMissed);
-    const isAwayAlone = missing.size === 1 && observed.pods.some((pod) => !pod.isReady && missing.has(pod.broker));
-    return missing.size === 0 || isAwayAlone ? 1 : 0;
-  }
-  const present = observed.others.find(({ kind }) => kind === "PodDisruptionBudget");
-  return (present?.["spec"] as { maxUnavailable?: number } | undefined)?.maxUnavailable === 0 ? 0 : 1;
+function budgetOf(observed: ClusterObserved, roll: RollPlan): BudgetPlan {
+  const { others, statefulSet, pods, sharing, nowMs } = observed;
+  const present = others.find(({ kind }) => kind === "PodDisruptionBudget") ?? null;
+  const brokers = replicasOf(statefulSet) ?? 0;
+  return planBudget({ present, brokers, pods, status: decidingStatus(observed), sharing, roll, nowMs });
 }
 
 /** Versions of the settings that a pod or a template still names. */

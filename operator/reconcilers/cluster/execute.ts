@@ -17,6 +17,8 @@ export interface Executor {
 /** What came of one action. `nothing`: it was as asked already. */
 export type Done =
   | { readonly kind: "nothing" }
+  /** The object has changed since the plan read it. Its watch triggers the next reconcile. */
+  | { readonly kind: "stale" }
   /** `says`: for people, of what was applied or deleted; null: conditions tell of it. */
   | { readonly kind: "done"; readonly says: string | null; readonly remaining?: number | null }
   | { readonly kind: "failed"; readonly message: string; readonly isRefused: boolean };
@@ -36,7 +38,7 @@ export async function execute(action: Action, executor: Executor): Promise<Done>
   const { kubernetes, control } = executor;
   switch (action.kind) {
     case "apply":
-      return applyObject(action.object, executor);
+      return applyObject(action, executor);
     case "create":
       return createObject(action.object, executor);
     case "patch":
@@ -82,11 +84,16 @@ async function adopt({ kind, metadata }: KubernetesObject, kubernetes: Kubernete
   return outcomeOf(await kubernetes.patch({ ...reference, uid }, { metadata: { labels: metadata.labels } }), null);
 }
 
-async function applyObject(object: KubernetesObject, executor: Executor): Promise<Done> {
+async function applyObject(
+  { object, ifVersion }: Extract<Action, { kind: "apply" }>,
+  executor: Executor,
+): Promise<Done> {
   const wanted = stamped(object);
   const observed = executor.observed(object);
   if (!executor.applied.needsApply(wanted, observed)) return { kind: "nothing" };
-  const outcome = await executor.kubernetes.apply(wanted);
+  const precondition = ifVersion === undefined ? {} : { resourceVersion: ifVersion };
+  const outcome = await executor.kubernetes.apply({ ...wanted, metadata: { ...wanted.metadata, ...precondition } });
+  if (outcome.kind === "conflict" && ifVersion !== undefined) return { kind: "stale" };
   if (outcome.kind !== "done") return failed(outcome);
   executor.applied.applied(wanted, outcome.value);
   const verb = observed === null ? "Made" : "Changed";

@@ -231,6 +231,12 @@ describe("a first broker that does not come back", () => {
     expect(hopeless("ContainerCreating", 900_000)).toBe(false);
   });
 
+  test.each(["ContainerCreating", "Unschedulable"])("is not reported as such while it is briefly %s", (waitsFor) => {
+    const starting = renewed(1, { isReady: false, isRunning: false, waitsFor, waitsSinceMs: NOW_MS - 1000 });
+    const message = `Broker 1 (pod shop-broker-1) is waiting to start: ${waitsFor}.`;
+    expect(roll(pods(podWith(0), starting, podWith(2)))).toMatchObject({ kind: "wait", message });
+  });
+
   test("is waited for while it runs, because it may recover for hours", () => {
     expect(roll(pods(podWith(0), renewed(1, { isReady: false }), podWith(2))).kind).toBe("wait");
   });

@@ -100,8 +100,8 @@ function missingBrokers({ pods, brokers }: RollInput): readonly number[] {
   return brokers.filter((broker) => !present.has(broker));
 }
 
-const says = (pod: BrokerPod): string =>
-  `Broker ${pod.broker} (pod ${pod.name}) does not come back: ${pod.waitsFor}` +
+const says = (pod: BrokerPod, state = "does not come back"): string =>
+  `Broker ${pod.broker} (pod ${pod.name}) ${state}: ${pod.waitsFor}` +
   `${pod.waitsMessage === "" ? "" : ` (${pod.waitsMessage})`}.`;
 
 /** Brokers that serve nobody and would start on an old template: nothing is lost by replacing them at once. */
@@ -137,7 +137,7 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   const missing = missingBrokers(input);
   if (missing.length > 0) return wait("WaitingForBroker", `Broker ${missing.join(", ")} has no pod yet.`);
   const notReady = input.pods.find((pod) => !pod.isReady);
-  if (notReady !== undefined) return waitsForBroker(notReady, status);
+  if (notReady !== undefined) return waitsForBroker(notReady, status, input.nowMs);
   const silent = input.pods.find((pod) => !input.alive.has(pod.broker));
   if (silent !== undefined)
     return wait("WaitingForBroker", `Broker ${silent.broker} has no session with the controller.`);
@@ -178,8 +178,10 @@ function together(first: BrokerPod, mates: readonly BrokerPod[], status: Cluster
   return [...leaving.values()].sort((a, b) => a.broker - b.broker);
 }
 
-function waitsForBroker(pod: BrokerPod, status: ClusterOverview): RollPlan {
-  if (pod.waitsFor !== null && !pod.isRunning) return wait("WaitingForBroker", says(pod));
+function waitsForBroker(pod: BrokerPod, status: ClusterOverview, nowMs: number): RollPlan {
+  if (isHopeless(pod, nowMs)) return wait("WaitingForBroker", says(pod));
+  // Every pod waits for its container, and many briefly for a node.
+  if (pod.waitsFor !== null && !pod.isRunning) return wait("WaitingForBroker", says(pod, "is waiting to start"));
   const behind = tallyOf(status, pod, "behind");
   if (behind.count === 0) return wait("WaitingForBroker", `Broker ${pod.broker} is not ready yet.`);
   return wait("WaitingForISR", `Broker ${pod.broker} has yet to catch up with ${nameThem(behind)}.`);

@@ -2,6 +2,7 @@ import { type BrokerSpread, type ClusterOverview, nameThem } from "../../ports/c
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import { type Finding, found } from "../conditions.ts";
 import type { BrokerPod } from "./pods.ts";
+import type { SharingObserved } from "./shared-nodes.ts";
 
 export interface SpreadPlan {
   /** The controller is to move replicas apart. */
@@ -16,10 +17,8 @@ const NODES_FOR_TOPICS = 3;
 const atRest = (finding: Finding): SpreadPlan => ({ isRebalanceDue: false, finding });
 
 /** Finds replicas that a rescheduled pod has brought together. `status` is null while no controller decides. */
-export function planSpread(spec: ClusterSpec, status: ClusterOverview | null): SpreadPlan {
-  if (spec.brokersPerNode === undefined) {
-    return atRest(found("Unknown", "NotChecked", "The Cluster has no spec.brokersPerNode."));
-  }
+export function planSpread(spec: ClusterSpec, status: ClusterOverview | null, sharing: SharingObserved): SpreadPlan {
+  if (spec.brokersPerNode === undefined) return atRest(sharedNodeOf(sharing));
   if (status === null) return atRest(found("Unknown", "NotDeciding", "The controller does not decide now."));
   if (status.brokers.some(({ node, isFenced }) => node === undefined && !isFenced)) {
     return atRest(found("Unknown", "NodesPending", "The nodes of brokers are being looked up."));
@@ -34,6 +33,19 @@ export function planSpread(spec: ClusterSpec, status: ClusterOverview | null): S
   return atRest(
     found("False", "TooFewNodes", `These have more replicas than there are nodes: ${nameThem(crowded)}. ${next}`),
   );
+}
+
+/** Without `spec.brokersPerNode` the operator moves no replicas, but it reports those that share a node. */
+function sharedNodeOf({ nodes, partitions }: SharingObserved): Finding {
+  if (partitions === null || partitions.crowded.count === 0) {
+    return found("Unknown", "NotChecked", "The Cluster has no spec.brokersPerNode.");
+  }
+  const shared = Object.entries(nodes).map(([node, brokers]) => `${brokers.join(", ")} on ${node}`);
+  const message =
+    `One node has several replicas of ${nameThem(partitions.crowded)}, and would take them all down. ` +
+    "Move a broker to another node, reassign the partitions, or set spec.brokersPerNode. " +
+    `Brokers that share a node: ${shared.join("; ")}.`;
+  return found("False", "SharedNode", message);
 }
 
 /**

@@ -69,6 +69,10 @@ export class FakeKubernetes implements Kubernetes {
   apply(object: KubernetesObject): Promise<Outcome<KubernetesObject>> {
     return this.#write("apply", object, () => {
       const old = this.#objects.get(keyOfObject(object));
+      const { resourceVersion = old?.metadata.resourceVersion } = object.metadata;
+      if (resourceVersion !== old?.metadata.resourceVersion) {
+        return { kind: "conflict", status: 409, message: "the object has been modified" };
+      }
       const status = old?.["status"];
       return this.#store({ ...object, ...(status === undefined ? {} : { status }) });
     });

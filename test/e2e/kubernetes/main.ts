@@ -75,6 +75,7 @@ async function removeEarlier(kube: Kube): Promise<void> {
     CLUSTER.namespace,
     "quickstart",
     "doomed",
+    "drained",
     "applied-again",
     "outside",
     "closed",

@@ -1,0 +1,70 @@
+import { isObject } from "#base/shape.ts";
+import type { KubernetesObject } from "../ports/kubernetes.ts";
+import { namespaceOf } from "./context.ts";
+import type { ClusterResource } from "./custom-resources.ts";
+import { labelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
+
+/** The StatefulSet controller sets this label when it creates a pod. */
+const POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name";
+/** JSON: the broker ids of each node that has more than one. An evicted pod no longer names its node. */
+const SHARED_NODES_ANNOTATION = "tidemark.dev/shared-nodes";
+
+/** Broker ids by node name, for the nodes that have more than one broker. */
+export type SharedNodes = Readonly<Record<string, readonly number[]>>;
+
+export interface Budget {
+  readonly maxUnavailable: 0 | 1;
+  /** Names of the pods that the selector omits, so that they can be evicted. Only with `maxUnavailable` 0. */
+  readonly exempt: readonly string[];
+  readonly sharedNodes: SharedNodes;
+}
+
+export function disruptionBudgetOf(cluster: ClusterResource, budget: Budget): KubernetesObject {
+  const { name } = cluster.metadata;
+  const { maxUnavailable, exempt, sharedNodes } = budget;
+  const annotations = { [SHARED_NODES_ANNOTATION]: JSON.stringify(sharedNodes) };
+  const matchExpressions = [{ key: POD_NAME_LABEL, operator: "NotIn", values: exempt }];
+  return {
+    apiVersion: "policy/v1",
+    kind: "PodDisruptionBudget",
+    metadata: {
+      name: namesOf(name).disruptionBudget,
+      namespace: namespaceOf(cluster),
+      labels: labelsOf(name),
+      ownerReferences: [ownerOf(cluster)],
+      ...(Object.keys(sharedNodes).length === 0 ? {} : { annotations }),
+    },
+    spec: {
+      maxUnavailable,
+      selector: { matchLabels: selectorOf(name), ...(exempt.length === 0 ? {} : { matchExpressions }) },
+      // A broker that is not ready may be evicted only when the budget allows it: it may be the last that has a record.
+      unhealthyPodEvictionPolicy: "IfHealthyBudget",
+    },
+  };
+}
+
+interface BudgetSpec {
+  readonly maxUnavailable?: unknown;
+  readonly selector?: { readonly matchExpressions?: readonly { key: string; values?: readonly string[] }[] };
+}
+
+/** Reads a budget back from its object, which a user may have edited. */
+export function budgetIn(object: KubernetesObject): Budget {
+  const { maxUnavailable, selector } = (object["spec"] ?? {}) as BudgetSpec;
+  return {
+    maxUnavailable: maxUnavailable === 0 ? 0 : 1,
+    exempt: selector?.matchExpressions?.find(({ key }) => key === POD_NAME_LABEL)?.values ?? [],
+    sharedNodes: parseSharedNodes(object.metadata.annotations?.[SHARED_NODES_ANNOTATION] ?? "{}"),
+  };
+}
+
+function parseSharedNodes(text: string): SharedNodes {
+  try {
+    const parsed: unknown = JSON.parse(text);
+    const isValid =
+      isObject(parsed) && Object.values(parsed).every((ids) => Array.isArray(ids) && ids.every(Number.isInteger));
+    return isValid ? (parsed as SharedNodes) : {};
+  } catch {
+    return {};
+  }
+}
