@@ -5,7 +5,7 @@ import { processMetrics } from "#adapters/process-metrics.ts";
 import { OperatorMetrics } from "../operator/metrics.ts";
 import { OperatorPages } from "../operator/pages.ts";
 import { CONTROLLERS } from "../operator/reconcilers/start.ts";
-import { World } from "../operator/reconcilers/testing/world.ts";
+import { topicObject, World } from "../operator/reconcilers/testing/world.ts";
 import { dashboards, queriesOf } from "./dashboards/all.ts";
 import { knownMetrics, seriesOf } from "./generate/registry.ts";
 import { metricsIn, readRules } from "./rules/rule-file.ts";
@@ -22,6 +22,7 @@ const metrics = new OperatorMetrics(
         restarts: { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 },
       },
     ],
+    resources: (kind) => world.caches.resources(kind),
     memoryShare: () => 0.5,
     watchStalenessMs: () => world.caches.stalenessMs(),
     queueDepths: () => world.reconcilers.queueDepths(),
@@ -43,6 +44,9 @@ afterAll(async () => {
 
 test("a scrape of the operator has every metric of its own that an alert or a panel names", async () => {
   await world.start();
+  // Only a stalled resource has a series.
+  world.kubernetes.put(topicObject({ config: { "retention.ms": "soon" } }));
+  await world.pass();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
   const response = await fetch(`http://127.0.0.1:${port}/metrics`);

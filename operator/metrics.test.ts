@@ -6,6 +6,7 @@ import { overviewWith } from "./reconcilers/testing/fake-controls.ts";
 const STANDBY: MeasuredOperator = {
   isLeader: () => false,
   clusters: async () => [],
+  resources: () => [],
   memoryShare: () => 0,
   watchStalenessMs: () => [],
   queueDepths: () => [],
@@ -59,6 +60,7 @@ test("the holder shows queues, watches and its clusters, which a scrape looks at
   const cluster = { cluster: { namespace: "shop", name: "log" }, lastOverview: overviewWith({}), heap: null, restarts };
   const metrics = new OperatorMetrics(
     {
+      resources: () => [],
       isLeader: () => true,
       memoryShare: () => 0.25,
       clusters: async () => {

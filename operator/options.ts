@@ -1,5 +1,6 @@
 import { isLogLevel, type LogLevel } from "#adapters/winston-logger.ts";
 import { TidemarkError } from "#base/errors.ts";
+import { DEFAULT_LEASE_TIMING, type LeaseTiming } from "./adapters/kubernetes/lease-state.ts";
 import { isSecurityLevel, type SecurityLevel, securityLevels } from "./resources/cluster-security.ts";
 
 /** Brokers' manifests, probes and the chart name this port. Only operators that share a machine need another. */
@@ -22,6 +23,7 @@ export interface OperatorOptions {
   /** `spec.security` of new Clusters that do not say it. */
   readonly clusterSecurity: SecurityLevel;
   readonly logLevel: LogLevel;
+  readonly leaseTiming: LeaseTiming;
   /** Of the container; null: the system is asked. */
   readonly memoryLimitBytes: number | null;
 }
@@ -68,5 +70,18 @@ export function operatorOptions(env: NodeJS.ProcessEnv): OperatorOptions {
     brokerUser,
     clusterSecurity,
     logLevel,
+    leaseTiming: leaseTimingOf(env),
   };
+}
+
+function leaseTimingOf(env: NodeJS.ProcessEnv): LeaseTiming {
+  const millisecondsOf = (name: string, defaultMs: number): number => {
+    const seconds = Number(env[name] ?? defaultMs / 1000);
+    if (Number.isInteger(seconds) && seconds >= 5 && seconds <= 600) return seconds * 1000;
+    throw new TidemarkError("BAD_INPUT", `${name} must be an integer from 5 to 600`);
+  };
+  const durationMs = millisecondsOf("LEASE_DURATION_SECONDS", DEFAULT_LEASE_TIMING.durationMs);
+  const failoverMs = millisecondsOf("LEASE_FAILOVER_SECONDS", DEFAULT_LEASE_TIMING.failoverMs);
+  if (failoverMs <= durationMs) return { durationMs, failoverMs };
+  throw new TidemarkError("BAD_INPUT", "LEASE_FAILOVER_SECONDS must not exceed LEASE_DURATION_SECONDS");
 }

@@ -12,6 +12,7 @@ import type { Logger } from "#base/logging.ts";
 import { ApiClient } from "./adapters/kubernetes/api-client.ts";
 import { ApiLease } from "./adapters/kubernetes/api-lease.ts";
 import { type ApiAccess, apiAccess } from "./adapters/kubernetes/credentials.ts";
+import { isListening } from "./adapters/kubernetes/holder-probe.ts";
 import { LeaseElection } from "./adapters/kubernetes/lease-election.ts";
 import { ClusterCredentials } from "./cluster-credentials.ts";
 import { BugFence } from "./hosting/bug-fence.ts";
@@ -76,6 +77,7 @@ async function serve(
     {
       isLeader: () => election.isCertain,
       clusters: () => host.measured(),
+      resources: (kind) => reconciling.caches.resources(kind),
       memoryShare: () => memory.share,
       watchStalenessMs: () => reconciling.caches.stalenessMs(),
       queueDepths: () => reconciling.queueDepths(),
@@ -136,7 +138,7 @@ async function stop(
 }
 
 function electionOf(
-  { podNamespace, podUid, podIp, httpPort }: OperatorOptions,
+  { podNamespace, podUid, podIp, httpPort, leaseTiming: timing }: OperatorOptions,
   { logger, access, ...handlers }: ElectionHandlers & { logger: Logger; access: ApiAccess },
 ): Election {
   // With a connection of its own, a renewal never waits behind other requests.
@@ -144,10 +146,11 @@ function electionOf(
     namespace: podNamespace,
     name: LEASE_NAME,
     now: () => new Date(),
+    timing,
   });
   return new LeaseElection(
-    { clock: nodeClock, logger, lease },
-    { identity: `${podUid}_${nodeRandom.id()}`, address: `${podIp}:${httpPort}`, handlers },
+    { clock: nodeClock, logger, lease, isListening },
+    { identity: `${podUid}_${nodeRandom.id()}`, address: `${podIp}:${httpPort}`, timing, handlers },
   );
 }
 

@@ -25,6 +25,7 @@ import { ServerMetrics } from "../../broker/server/server-metrics.ts";
 import { addControllerMetrics, type MeasuredCluster } from "../../operator/cluster-metrics.ts";
 import { blankOverview } from "../../operator/inspection/inspector.ts";
 import { OperatorMetrics } from "../../operator/metrics.ts";
+import { addResourceMetrics } from "../../operator/resource-metrics.ts";
 
 /** One family of metrics as a process of ours shows it. */
 export interface Known {
@@ -86,6 +87,8 @@ function clusterMetrics(): Metrics {
     restarts: { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 },
   };
   addControllerMetrics(metrics, () => [cluster]);
+  const status = { conditions: [{ type: "Stalled", status: "True", reason: "RollFailed" }] };
+  addResourceMetrics(metrics, (kind) => [{ apiVersion: "", kind, metadata: cluster.cluster, status }]);
   return metrics;
 }
 
@@ -95,6 +98,7 @@ function operatorRegistry(): Registry {
   const nothing = {
     isLeader: () => true,
     clusters: async () => [],
+    resources: () => [],
     memoryShare: () => 0,
     watchStalenessMs: () => [],
     queueDepths: () => [],

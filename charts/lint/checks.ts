@@ -258,6 +258,18 @@ const podChecks: readonly Check[] = [
     },
   },
   {
+    promise: "the Lease timing reaches the operator, and is optional",
+    values: ["lease.durationSeconds=60"],
+    breaks: ({ objects, render }) => {
+      const has = (rendered: unknown, seconds: number): boolean =>
+        JSON.stringify(rendered).includes(`{"name":"LEASE_DURATION_SECONDS","value":"${seconds}"}`);
+      return [
+        ...(has(objects, 60) ? [] : ["the duration is not passed"]),
+        ...(has(render(["lease=null"]), 15) ? [] : ["there is no default"]),
+      ];
+    },
+  },
+  {
     promise: "Node's heap follows the memory limit, and a limit too small is refused by name",
     values: ["resources.limits.memory=1Gi"],
     breaks: (input) => {

@@ -212,6 +212,31 @@ export const cases: readonly Case[] = [
     labels: { namespace: "ops", controller: "cluster" },
   },
   {
+    alert: "TidemarkResourceStalled",
+    series: {
+      [`tidemark_stalled_resources{${controller},kind="Topic",resource_namespace="a",reason="NotCreated"}`]:
+        "2x20 stale",
+      // A failed roll has an alert of its own.
+      [`tidemark_stalled_resources{${controller},kind="Cluster",resource_namespace="shop",reason="RollFailed"}`]:
+        "1x30",
+    },
+    waitsAtMinute: 14,
+    firesAtMinute: 16,
+    clearAtMinute: 22,
+    labels: { ...managed, kind: "Topic", resource_namespace: "a", reason: "NotCreated" },
+  },
+  {
+    alert: "TidemarkRollFailed",
+    series: {
+      [`tidemark_cluster_roll_failed{${controller},pod="a"}`]: "1x5 0x10",
+      [`tidemark_cluster_roll_failed{${controller},pod="b"}`]: "1x5 0x10",
+    },
+    waitsAtMinute: 1,
+    firesAtMinute: 3,
+    clearAtMinute: 8,
+    labels: managed,
+  },
+  {
     alert: "TidemarkWatchStale",
     series: { 'tidemark_watch_staleness_seconds{namespace="ops",pod="a",kind="Cluster"}': "400+60x8 1x10" },
     waitsAtMinute: 4,

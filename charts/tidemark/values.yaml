@@ -20,6 +20,12 @@ clusterSecurity: Open
 # Operator pods: one is active, the others take over within seconds.
 replicas: 2
 
+lease:
+  # Seconds without a renewal after which a standby takes over from an operator that is alive but stalled.
+  durationSeconds: 15
+  # The same if the operator's port accepts no connections: it has crashed, or its node is lost. At most durationSeconds.
+  failoverSeconds: 5
+
 # Namespaces whose Clusters, Topics and Users are served. Empty: all, with a ClusterRole; otherwise Roles in these alone.
 watchNamespaces: []
 
@@ -56,7 +62,7 @@ serviceAccount:
 # Of each operator pod. The memory is enough for 10,000 partitions and 1,000 Topics; for more, set capacity.
 resources:
   requests:
-    cpu: 50m
+    cpu: 250m
     memory: 160Mi
   limits:
     memory: 320Mi

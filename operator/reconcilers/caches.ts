@@ -94,6 +94,10 @@ export class Caches {
     return all.filter((one) => namespace === undefined || (one.namespace ?? namespace) === namespace);
   }
 
+  resources(kind: "Cluster" | "Topic" | "User"): readonly KubernetesObject[] {
+    return { Cluster: this.clusters, Topic: this.topics, User: this.users }[kind].list();
+  }
+
   all(): readonly Cache[] {
     return [this.clusters, this.topics, this.users, ...this.#owned.values()];
   }

@@ -11,6 +11,11 @@ export const intended: readonly Intended[] = [
     reason: "With 160Mi the operator ended at about 10,000 partitions, and every Cluster's controller with it.",
   },
   {
+    name: ".Values.resources.requests.cpu default",
+    what: 'was "50m", is "250m"',
+    reason: "With 50m the operator got too little CPU time on a busy node to renew its Lease and answer its probes.",
+  },
+  {
     name: ".Values.monitoring.prometheusRule.runbooks default",
     what: 'was "https://github.com/tidemark/tidemark/blob/main/docs/runbooks", is ""',
     reason: "Nothing is at that address: the links of alerts led nowhere. They name the runbook's file instead.",

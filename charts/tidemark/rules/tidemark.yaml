@@ -202,6 +202,26 @@ groups:
           summary: '{{ $labels.controller }}: reconciles fail again and again'
           description: 'What was applied is not what runs.'
           runbook_url: RUNBOOKS/tidemark-reconciles-fail.md
+      - alert: TidemarkResourceStalled
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster, kind, resource_namespace, reason) (tidemark_stalled_resources{reason!="RollFailed"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.resource_namespace }}: a {{ $labels.kind }} of {{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }} is stalled ({{ $labels.reason }})'
+          description: 'The operator cannot apply the resource until the cause is corrected.'
+          runbook_url: RUNBOOKS/tidemark-resource-stalled.md
+      - alert: TidemarkRollFailed
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster) (tidemark_cluster_roll_failed) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: a roll failed and was reverted'
+          description: 'Brokers run with the previous pod template. The last change to the Cluster is not applied.'
+          runbook_url: RUNBOOKS/tidemark-roll-failed.md
       - alert: TidemarkWatchStale
         expr: |-
           max by (namespace, pod, kind) (tidemark_watch_staleness_seconds) > 300

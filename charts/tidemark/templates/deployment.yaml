@@ -114,24 +114,36 @@ spec:
             - name: CLUSTER_SECURITY
               value: Secure
             {{- end }}
+            {{- /* `helm upgrade --reuse-values` from a chart without these values leaves them unset. */}}
+            {{- $lease := merge (dict) (.Values.lease | default dict) (dict "durationSeconds" 15 "failoverSeconds" 5) }}
+            {{- if gt (int $lease.failoverSeconds) (int $lease.durationSeconds) }}
+            {{- fail "lease.failoverSeconds must not exceed lease.durationSeconds" }}
+            {{- end }}
+            - name: LEASE_DURATION_SECONDS
+              value: {{ $lease.durationSeconds | quote }}
+            - name: LEASE_FAILOVER_SECONDS
+              value: {{ $lease.failoverSeconds | quote }}
             - name: LOG_LEVEL
               value: {{ .Values.logLevel | quote }}
           ports:
             - name: http
               containerPort: 8080
+          # The Lease replaces a stalled operator. A restart on a starved node only adds load, so it comes late.
           livenessProbe:
             httpGet:
               path: /healthz
               port: http
             periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 3
+            timeoutSeconds: 10
+            failureThreshold: 12
+          # Restarted brokers find the controller through the Service, so a slow operator must stay in it.
           readinessProbe:
             httpGet:
               path: /readyz
               port: http
             periodSeconds: 2
-            timeoutSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 6
           resources:
             {{- include "tidemark.resources" . | nindent 12 }}
           securityContext:

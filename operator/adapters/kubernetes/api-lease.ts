@@ -1,12 +1,11 @@
-import type { ApiAnswer, ApiClient } from "./api-client.ts";
+import { nodeClock } from "#adapters/node-clock.ts";
+import { Patience } from "#base/patience.ts";
+import type { ApiAnswer, ApiClient, ApiRequest } from "./api-client.ts";
 import type { LeaseObject, LeaseRead, LeaseWatch, LeaseWrite, ReadLease } from "./lease-election.ts";
-import { LEASE_DURATION_MS, type LeaseRecord } from "./lease-state.ts";
+import { DEFAULT_LEASE_TIMING, type LeaseRecord, type LeaseTiming, retryMsOf } from "./lease-state.ts";
 
-/** After a request that got no answer, the next attempt still has two seconds before the Lease runs out. */
-const TIMEOUT_MS = 2000;
-/** The holder writes every second. */
-const SILENCE_MS_MAX = 10_000;
 const ADDRESS_ANNOTATION = "tidemark.dev/holder-address";
+const FAILOVER_ANNOTATION = "tidemark.dev/failover-seconds";
 const API_VERSION = "coordination.k8s.io/v1";
 
 interface LeaseBody {
@@ -26,12 +25,20 @@ export class ApiLease implements LeaseObject {
   readonly #name: string;
   readonly #namespace: string;
   readonly #now: () => Date;
+  readonly #retryMs: number;
+  readonly #patience = new Patience(nodeClock);
 
-  constructor(client: ApiClient, options: { namespace: string; name: string; now: () => Date }) {
+  constructor(client: ApiClient, options: { namespace: string; name: string; now: () => Date; timing?: LeaseTiming }) {
     this.#client = client;
     this.#name = options.name;
     this.#namespace = options.namespace;
     this.#now = options.now;
+    this.#retryMs = retryMsOf(options.timing ?? DEFAULT_LEASE_TIMING);
+  }
+
+  /** The timeout grows while requests time out: with a fixed one, a starved holder would never complete a renewal. */
+  #request(request: Omit<ApiRequest, "timeoutMs">): Promise<ApiAnswer> {
+    return this.#patience.attempt(2 * this.#retryMs, (limit) => this.#client.request({ ...request, ...limit }));
   }
 
   get #path(): string {
@@ -40,7 +47,7 @@ export class ApiLease implements LeaseObject {
 
   async read(): Promise<LeaseRead> {
     const path = `${this.#path}/${this.#name}`;
-    const answer = await this.#client.request({ method: "GET", path, timeoutMs: TIMEOUT_MS });
+    const answer = await this.#request({ method: "GET", path });
     if (answer.status === 200) return { kind: "read", lease: leaseOf(answer.body as LeaseBody) };
     const isMissing = answer.status === 404 && (answer.body as { reason?: unknown } | null)?.reason === "NotFound";
     if (isMissing) return { kind: "read", lease: null };
@@ -52,7 +59,7 @@ export class ApiLease implements LeaseObject {
     const selector = encodeURIComponent(`metadata.name=${this.#name}`);
     const { promise: isFree, resolve } = Promise.withResolvers<boolean>();
     const stream = this.#client.stream(`${this.#path}?watch=true&fieldSelector=${selector}`, {
-      silenceMsMax: SILENCE_MS_MAX,
+      silenceMsMax: 10 * this.#retryMs,
       onLine: (line) => {
         if (!isGivenUp(line)) return;
         resolve(true);
@@ -67,18 +74,22 @@ export class ApiLease implements LeaseObject {
     const body = this.#bodyOf(record, before);
     const isNew = before === null;
     return outcomeOf(
-      await this.#client.request({
+      await this.#request({
         method: isNew ? "POST" : "PUT",
         path: isNew ? this.#path : `${this.#path}/${this.#name}`,
         body,
-        timeoutMs: TIMEOUT_MS,
       }),
     );
   }
 
   #bodyOf(record: LeaseRecord, before: ReadLease | null): object {
     const known = before === null ? null : (before.token as LeaseBody);
-    const { [ADDRESS_ANNOTATION]: _old, ...annotations } = known?.metadata.annotations ?? {};
+    const {
+      [ADDRESS_ANNOTATION]: _address,
+      [FAILOVER_ANNOTATION]: _failover,
+      ...annotations
+    } = known?.metadata.annotations ?? {};
+    const own = { [ADDRESS_ANNOTATION]: record.address, [FAILOVER_ANNOTATION]: String(record.failoverMs / 1000) };
     const isSameHolder = known?.spec?.holderIdentity === record.holder;
     const time = this.#now().toISOString().replace("Z", "000Z");
     const transitions = known?.spec?.leaseTransitions ?? 0;
@@ -87,7 +98,7 @@ export class ApiLease implements LeaseObject {
       kind: "Lease",
       metadata: {
         ...(known?.metadata ?? { name: this.#name, namespace: this.#namespace }),
-        annotations: record.address === null ? annotations : { ...annotations, [ADDRESS_ANNOTATION]: record.address },
+        annotations: record.address === null ? annotations : { ...annotations, ...own },
       },
       spec: {
         holderIdentity: record.holder,
@@ -108,10 +119,13 @@ function isGivenUp(line: unknown): boolean {
 
 function leaseOf(body: LeaseBody): ReadLease {
   const { holderIdentity, leaseDurationSeconds, renewTime } = body.spec ?? {};
+  const durationMs = (leaseDurationSeconds ?? DEFAULT_LEASE_TIMING.durationMs / 1000) * 1000;
+  const statedMs = Number(body.metadata.annotations?.[FAILOVER_ANNOTATION]) * 1000;
   const record: LeaseRecord = {
     holder: holderIdentity ?? "",
     address: body.metadata.annotations?.[ADDRESS_ANNOTATION] ?? null,
-    durationMs: (leaseDurationSeconds ?? LEASE_DURATION_MS / 1000) * 1000,
+    durationMs,
+    failoverMs: statedMs > 0 ? Math.min(statedMs, durationMs) : durationMs,
     renewed: renewTime ?? "",
   };
   return { record, token: body };

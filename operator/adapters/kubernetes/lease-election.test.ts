@@ -10,12 +10,14 @@ import {
   type LeaseWrite,
   type ReadLease,
 } from "./lease-election.ts";
-import { firstView, LEASE_DURATION_MS, type LeaseRecord, mayTake, outOfTouch, seen } from "./lease-state.ts";
+import { DEFAULT_LEASE_TIMING, firstView, type LeaseRecord, mayTake, outOfTouch, seen } from "./lease-state.ts";
 
 /** The Lease of a cluster, with the API server in front of it. */
 class FakeLease {
   record: LeaseRecord | null = null;
   version = 0;
+  /** Addresses whose ports accept connections. */
+  readonly listening = new Set<string>();
   /** Told when nobody holds it any more. */
   readonly waiting = new Set<(isFree: boolean) => void>();
 
@@ -59,13 +61,14 @@ class FakeAccess implements LeaseObject {
   }
 }
 
-function processOn(lease: FakeLease, clock: FakeClock, identity: string) {
+function processOn(lease: FakeLease, clock: FakeClock, identity: string, timing = DEFAULT_LEASE_TIMING) {
   const access = lease.access();
   const told: string[] = [];
   const election = new LeaseElection(
-    { clock, logger: silent, lease: access },
+    { clock, logger: silent, lease: access, isListening: async (address) => lease.listening.has(address) },
     {
       identity,
+      timing,
       address: `10.0.0.${identity.length}:8080`,
       handlers: { onElected: () => told.push("elected"), onLost: () => told.push("lost") },
     },
@@ -85,29 +88,67 @@ test("one of two gets it and keeps it; the other knows its address", async () =>
   expect(b.election.holder).toBe("10.0.0.1:8080");
 });
 
-test("a holder that died is followed after the duration and a retry at most", async () => {
+test("a holder that died is followed after the failover time and a retry at most", async () => {
   const [lease, clock] = [new FakeLease(), new FakeClock()];
   const a = processOn(lease, clock, "a");
   await clock.advance(0);
   const b = processOn(lease, clock, "bb");
   await clock.advance(3000);
   a.access.isReachable = false;
-  await clock.advance(LEASE_DURATION_MS - 1000);
+  await clock.advance(DEFAULT_LEASE_TIMING.failoverMs - 1000);
   expect(b.told).toEqual([]);
   await clock.advance(2000);
   expect(b.told).toEqual(["elected"]);
 });
 
+test("a holder that is alive but starved keeps the Lease for its whole duration, and no longer", async () => {
+  const [lease, clock] = [new FakeLease(), new FakeClock()];
+  lease.listening.add("10.0.0.1:8080");
+  const a = processOn(lease, clock, "a");
+  await clock.advance(0);
+  const b = processOn(lease, clock, "bb");
+  a.access.isReachable = false;
+  await clock.advance(DEFAULT_LEASE_TIMING.durationMs - 1000);
+  expect([a.election.isCertain, b.told]).toEqual([false, []]);
+  await clock.advance(2000);
+  expect(b.told).toEqual(["elected"]);
+});
+
+test("the holder's timing applies, not the standby's", async () => {
+  const [lease, clock] = [new FakeLease(), new FakeClock()];
+  const a = processOn(lease, clock, "a", { durationMs: 60_000, failoverMs: 20_000 });
+  await clock.advance(0);
+  const b = processOn(lease, clock, "bb");
+  a.access.isReachable = false;
+  await clock.advance(11_000);
+  expect(a.election.isCertain).toBe(true);
+  await clock.advance(8000);
+  expect([a.election.isCertain, b.told]).toEqual([false, []]);
+  await clock.advance(2000);
+  expect(b.told).toEqual(["elected"]);
+});
+
+test("a restarted container takes the Lease of its predecessor at once", async () => {
+  const [lease, clock] = [new FakeLease(), new FakeClock()];
+  const before = processOn(lease, clock, "a");
+  await clock.advance(0);
+  before.access.isReachable = false;
+  const after = processOn(lease, clock, "b");
+  await clock.advance(0);
+  expect(after.told).toEqual(["elected"]);
+});
+
 test("a holder that stands aside loses the Lease to another, and keeps it when it is alone", async () => {
   const [lease, clock] = [new FakeLease(), new FakeClock()];
+  lease.listening.add("10.0.0.1:8080");
   const a = processOn(lease, clock, "a");
   await clock.advance(0);
   a.election.standAside();
-  await clock.advance(15_000);
+  await clock.advance(25_000);
   expect([a.told, a.election.isCertain]).toEqual([["elected"], true]);
   const b = processOn(lease, clock, "bb");
   a.election.standAside();
-  await clock.advance(15_000);
+  await clock.advance(25_000);
   expect([a.told, b.told]).toEqual([["elected", "lost"], ["elected"]]);
 });
 
@@ -185,7 +226,7 @@ test("a renewal whose answer was lost counts once it is read", async () => {
 });
 
 test("a clock that is wrong in the Lease, or ours, decides nothing", () => {
-  const record = { holder: "x", address: null, durationMs: 5000, renewed: "1970-01-01T00:00:00Z" };
+  const record = { holder: "x", address: null, durationMs: 5000, failoverMs: 5000, renewed: "1970-01-01T00:00:00Z" };
   const view = seen(firstView("me"), record, 1000);
   expect(mayTake(view, 5999)).toBe(false);
   expect(mayTake(seen(view, record, 6000), 6000)).toBe(true);

@@ -5,13 +5,14 @@ import {
   firstView,
   isCertain,
   isHeld,
-  LEASE_DURATION_MS,
   type LeaseRecord,
+  type LeaseTiming,
   type LeaseView,
   mayTake,
   outOfTouch,
-  RETRY_MS,
+  overdueHolder,
   renewed,
+  retryMsOf,
   seen,
 } from "./lease-state.ts";
 
@@ -47,6 +48,15 @@ export interface LeaseElectionOptions {
   readonly identity: string;
   /** `host:port` where brokers reach this process. */
   readonly address: string;
+  readonly timing: LeaseTiming;
+}
+
+interface LeaseElectionPorts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly lease: LeaseObject;
+  /** Whether the port at `host:port` accepts a connection in time. Never rejects. */
+  readonly isListening: (address: string, timeoutMs: number) => Promise<boolean>;
 }
 
 /** A watch that ended (or may not be opened at all: the right is missing) is opened again after this. */
@@ -57,7 +67,9 @@ export class LeaseElection implements Election {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #lease: LeaseObject;
+  readonly #isListening: LeaseElectionPorts["isListening"];
   readonly #options: LeaseElectionOptions;
+  readonly #retryMs: number;
   readonly #handlers: ElectionHandlers;
   #view: LeaseView;
   #renewals = 0;
@@ -72,14 +84,13 @@ export class LeaseElection implements Election {
   /** Ends the wait before the next attempt. */
   #wake: () => void = () => {};
 
-  constructor(
-    ports: { clock: Clock; logger: Logger; lease: LeaseObject },
-    options: LeaseElectionOptions & { handlers: ElectionHandlers },
-  ) {
+  constructor(ports: LeaseElectionPorts, options: LeaseElectionOptions & { handlers: ElectionHandlers }) {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#lease = ports.lease;
+    this.#isListening = ports.isListening;
     this.#options = options;
+    this.#retryMs = retryMsOf(options.timing);
     this.#handlers = options.handlers;
     this.#view = firstView(options.identity);
   }
@@ -100,7 +111,7 @@ export class LeaseElection implements Election {
 
   standAside(): void {
     this.#logger.warn("the Lease is left to another process");
-    this.#asideUntilMs = this.#clock.monotonic() + 2 * LEASE_DURATION_MS;
+    this.#asideUntilMs = this.#clock.monotonic() + this.#options.timing.durationMs + this.#options.timing.failoverMs;
   }
 
   async stop(): Promise<void> {
@@ -120,7 +131,7 @@ export class LeaseElection implements Election {
     while (!this.#isStopped) {
       this.#isFree = false;
       // A slow attempt does not put the next one off.
-      const nextAtMs = this.#clock.monotonic() + RETRY_MS;
+      const nextAtMs = this.#clock.monotonic() + this.#retryMs;
       this.#round = this.#attempt();
       await this.#round;
       if (!this.#isStopped) await this.#rest(nextAtMs);
@@ -144,7 +155,7 @@ export class LeaseElection implements Election {
         this.#isFree = await this.#watch.isFree;
         if (this.#isFree) this.#wake();
       }
-      if (!this.#isStopped) await sleep(this.#clock, this.#isElected ? RETRY_MS : WATCH_AGAIN_MS);
+      if (!this.#isStopped) await sleep(this.#clock, this.#isElected ? this.#retryMs : WATCH_AGAIN_MS);
     }
   }
 
@@ -158,14 +169,26 @@ export class LeaseElection implements Election {
     const nowMs = this.#clock.monotonic();
     this.#view = seen(this.#view, read.lease?.record ?? null, nowMs);
     if (nowMs < this.#asideUntilMs) return this.#tell("this process stands aside");
-    if (mayTake(this.#view, nowMs)) await this.#take(read.lease);
+    if (mayTake(this.#view, nowMs) || (await this.#isAbandoned(nowMs))) await this.#take(read.lease);
     this.#tell("it is another's");
   }
 
+  /** Whether the holder's process is gone. If the holder renews during the probe, the compare-and-swap fails. */
+  async #isAbandoned(nowMs: number): Promise<boolean> {
+    const { identity, address } = this.#options;
+    const { record } = this.#view;
+    // This process has bound the holder's address, so the holder was this container before its restart.
+    if (record?.address === address && record.holder !== identity) return true;
+    const holder = overdueHolder(this.#view, nowMs);
+    if (holder === null) return false;
+    const isHolderGone = !(await this.#isListening(holder, this.#retryMs));
+    return !this.#isStopped && mayTake(this.#view, this.#clock.monotonic(), { isHolderGone });
+  }
+
   async #take(before: ReadLease | null): Promise<void> {
-    const { identity: holder, address } = this.#options;
+    const { identity: holder, address, timing } = this.#options;
     const renewal = `${holder}/${++this.#renewals}`;
-    const record: LeaseRecord = { holder, address, durationMs: LEASE_DURATION_MS, renewed: renewal };
+    const record: LeaseRecord = { holder, address, ...timing, renewed: renewal };
     const sentAtMs = this.#clock.monotonic();
     const written = await this.#lease.write(record, before);
     if (written.kind === "written") this.#view = renewed(this.#view, record, sentAtMs);

@@ -5,6 +5,8 @@ export interface LeaseRecord {
   /** `host:port`; null when the holder said none. */
   readonly address: string | null;
   readonly durationMs: number;
+  /** See `LeaseTiming`. Equal to the duration if the holder stated none. */
+  readonly failoverMs: number;
   /** Any text that changes with each renewal; never compared with a clock. */
   readonly renewed: string;
 }
@@ -22,10 +24,20 @@ export interface LeaseView {
   readonly renewedAtMs: number | null;
 }
 
-/** A holder that could not renew for this long is in doubt: less than the duration, so that it knows first. */
-export const RENEW_DEADLINE_MS = 3000;
-export const LEASE_DURATION_MS = 5000;
-export const RETRY_MS = 1000;
+/** How long a standby waits for a Lease that is not renewed. */
+export interface LeaseTiming {
+  /** If the holder's port accepts connections: the process is alive, but slow. */
+  readonly durationMs: number;
+  /** If it does not: the process or its node is gone. At most `durationMs`. */
+  readonly failoverMs: number;
+}
+
+export const DEFAULT_LEASE_TIMING: LeaseTiming = { durationMs: 15_000, failoverMs: 5000 };
+
+/** Time between two renewals, and between two reads of a standby. */
+export const retryMsOf = ({ failoverMs }: LeaseTiming): number => failoverMs / 5;
+/** A holder that could not renew for this long suspends unfenced writes, before any standby may take over. */
+export const renewDeadlineMsOf = (timing: LeaseTiming): number => 3 * retryMsOf(timing);
 
 export const firstView = (me: string): LeaseView => ({
   me,
@@ -58,14 +70,21 @@ export const renewed = (view: LeaseView, record: LeaseRecord, sentAtMs: number):
   renewedAtMs: sentAtMs,
 });
 
-/** Ours, free, or its holder has not renewed it for its duration, as we have seen ourselves. */
-export function mayTake({ me, record, changedAtMs, isInTouch }: LeaseView, nowMs: number): boolean {
+/** Ours, free, or not renewed for as long as its holder has stated, by this process's own observation. */
+export function mayTake(view: LeaseView, nowMs: number, { isHolderGone = false } = {}): boolean {
+  const { me, record, changedAtMs, isInTouch } = view;
   if (!isInTouch) return false;
   if (record === null || record.holder === "" || record.holder === me) return true;
-  return nowMs - changedAtMs >= record.durationMs;
+  return nowMs - changedAtMs >= (isHolderGone ? record.failoverMs : record.durationMs);
+}
+
+/** The address of another holder that has missed its renew deadline; otherwise null. */
+export function overdueHolder({ me, record, changedAtMs }: LeaseView, nowMs: number): string | null {
+  if (record === null || record.holder === me) return null;
+  return nowMs - changedAtMs >= renewDeadlineMsOf(record) ? record.address : null;
 }
 
 export const isHeld = (view: LeaseView): boolean => view.record?.holder === view.me && view.renewedAtMs !== null;
 
 export const isCertain = (view: LeaseView, nowMs: number): boolean =>
-  isHeld(view) && nowMs - (view.renewedAtMs ?? 0) < RENEW_DEADLINE_MS;
+  view.record !== null && isHeld(view) && nowMs - (view.renewedAtMs ?? 0) < renewDeadlineMsOf(view.record);

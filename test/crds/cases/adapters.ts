@@ -99,15 +99,15 @@ async function removeShard(server: ApiServer, name: string): Promise<void> {
 
 async function judgeLease(client: ApiClient): Promise<string | null> {
   const lease = new ApiLease(client, { namespace, name: "lease", now: () => new Date() });
-  const record = { holder: "a", address: "10.0.0.1:8080", durationMs: 5000, renewed: "" };
+  const record = { holder: "a", address: "10.0.0.1:8080", durationMs: 15_000, failoverMs: 5000, renewed: "" };
   const none = differs("a Lease nobody wrote", await lease.read(), { kind: "read", lease: null });
   const first = differs("the first write", await lease.write(record, null), { kind: "written" });
   const second = differs("a second first write", await lease.write({ ...record, holder: "b" }, null), { kind: "lost" });
   const read = await lease.read();
   if (read.kind !== "read" || read.lease === null) return "the Lease is not there";
-  const { holder, address, durationMs } = read.lease.record;
-  const wanted = { holder: "a", address: "10.0.0.1:8080", durationMs: 5000 };
-  const held = differs("what is read", { holder, address, durationMs }, wanted);
+  const { holder, address, durationMs, failoverMs } = read.lease.record;
+  const wanted = { holder: "a", address: "10.0.0.1:8080", durationMs: 15_000, failoverMs: 5000 };
+  const held = differs("what is read", { holder, address, durationMs, failoverMs }, wanted);
   const given = { ...record, holder: "", address: null };
   const up = differs("giving it up", await lease.write(given, read.lease), { kind: "written" });
   const stale = differs("a write over the old one", await lease.write(record, read.lease), { kind: "lost" });
