@@ -11,6 +11,7 @@ export class MetadataReports {
   readonly #onNewest: () => void;
   readonly #open = new Set<Session>();
   #newest: MetadataVersion | null = null;
+  #hasHeardBroker = false;
 
   constructor(options: { reason: () => string; onNewest: () => void }) {
     this.#reason = options.reason;
@@ -22,9 +23,15 @@ export class MetadataReports {
     return this.#newest;
   }
 
+  /** Brokers have registered, and none of them has any metadata. */
+  get areBrokersNew(): boolean {
+    return this.#hasHeardBroker && this.#newest === null;
+  }
+
   accept(stream: ByteStream): void {
     const session = new Session(stream, {
       onMessage: (from, message) => {
+        if (message.type === "register") this.#hasHeardBroker = true;
         if (message.type === "register" && message.metadataVersion !== null) this.#hear(message.metadataVersion);
         from.send({ type: "refused", code: "NOT_READY", reason: this.#reason(), controller: null });
         from.close();

@@ -25,6 +25,7 @@ class Fixture {
   holder: string | null = null;
   /** What the next loads of the store meet. */
   loadError: TidemarkError | null = null;
+  mustExist = false;
   #ids = 0;
 
   readonly metadata: MemoryMetadata;
@@ -39,7 +40,7 @@ class Fixture {
         logger: silent,
         networkOf: (_, { tokens }) => this.#network(() => tokens.current),
         storesFor: () => ({
-          ...storesWith(({ isRecovering }) => this.#store(isRecovering)),
+          ...storesWith((options) => this.#store(options)),
           setOwner: async (owner) => this.owners.push(owner?.uid ?? null) > 1,
         }),
       },
@@ -57,7 +58,8 @@ class Fixture {
     };
   }
 
-  #store(isRecovering: boolean): MetadataStore {
+  #store({ isRecovering, mustExist }: { isRecovering: boolean; mustExist: boolean }): MetadataStore {
+    this.mustExist = mustExist;
     this.recoveries.push(isRecovering);
     const store: MetadataStore = new MemoryStore({ clock: this.clock }, { metadata: this.metadata });
     const load = store.load.bind(store);
@@ -160,6 +162,21 @@ test("what the brokers are started with may change while the controller runs", a
   const topic = { name: "t", partitionCount: -1, replicationFactor: 1, assignments: null, config: {} };
   const answer = await control.admin({ kind: "createTopics", topics: [topic], validateOnly: true });
   expect(answer).toMatchObject({ topics: [{ partitionCount: 7 }] });
+});
+
+test("a cluster with an id waits for its metadata, unless its brokers have none either", async () => {
+  const fixture = new Fixture();
+  fixture.loadError = new TidemarkError("STORE_LOST", "MetadataShard shop-root is gone");
+  fixture.host.activate();
+  fixture.host.ensure(shop, { ...OPTIONS, clusterId: "restored" });
+  await fixture.clock.advance(6000);
+  expect(fixture.mustExist).toBe(true);
+  fixture.join(new FakeBroker(1));
+  await fixture.clock.advance(6000);
+  expect(fixture.mustExist).toBe(false);
+  fixture.join(new FakeBroker(2, { metadataVersion: { controllerEpoch: controllerEpoch(5), sequence: 9 } }));
+  await fixture.clock.advance(6000);
+  expect(fixture.mustExist).toBe(true);
 });
 
 test("a store that is lost blocks, names what brokers report, and is recovered by that very epoch only", async () => {

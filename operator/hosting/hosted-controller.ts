@@ -38,6 +38,8 @@ export interface StorePorts {
   storeOf(options: {
     owner: () => MetadataOwner | null;
     isRecovering: boolean;
+    /** An empty store is lost, not new. */
+    mustExist: boolean;
     /** Whether stored metadata of this size may be unpacked in this thread. */
     mayRead: (sizeBytes: number) => boolean;
   }): HostedStore;
@@ -199,7 +201,9 @@ export class HostedController implements ControllerCalls {
     const owner = (): MetadataOwner | null => this.#options.metadataOwner;
     const mayRead = (sizeBytes: number): boolean =>
       isRecovering || this.#hasState || this.#fits(() => sizeBytes <= SHARED_STORE_BYTES_MAX);
-    const store = this.#ports.storeOf({ owner, isRecovering, mayRead });
+    // A restore may create the Cluster before its MetadataShards. A new store would take their names.
+    const mustExist = this.#options.clusterId !== "" && !this.#reports.areBrokersNew;
+    const store = this.#ports.storeOf({ owner, isRecovering, mustExist, mayRead });
     this.#store = store;
     const controller: Controller = new Controller(
       { clock, random, network, logger, store },

@@ -18,10 +18,10 @@ export function storePorts(
   const whoIsOlder = () => olderOperator(client, pod);
   return {
     areAllOperatorsNew: async () => (await whoIsOlder()) === null,
-    storeOf: ({ owner, isRecovering, mayRead }) =>
+    storeOf: ({ owner, isRecovering, mustExist, mayRead }) =>
       new ShardStore(
         { objects: objectsBy(rationed(client, mayRead)), clock: nodeClock, logger },
-        { cluster, labels: { "tidemark.dev/cluster": cluster }, owner, isRecovering, whoIsOlder },
+        { cluster, labels: { "tidemark.dev/cluster": cluster }, owner, isRecovering, mustExist, whoIsOlder },
       ),
     setOwner: (owner) => objectsBy(client).setOwner(owner),
   };

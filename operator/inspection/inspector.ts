@@ -6,12 +6,14 @@ import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import { principalOf } from "#contract/users.ts";
 import type { ControllerCondition } from "../../controller/status.ts";
 import { type ControllerView, emptyView } from "../../controller/view.ts";
-import type {
-  BrokerSpread,
-  ClusterOverview,
-  ClusterQuestions,
-  SharedNodesOverview,
-  TopicOverview,
+import {
+  type BrokerSpread,
+  type ClusterOverview,
+  type ClusterQuestions,
+  countingNamespaceOf,
+  type PartitionUsage,
+  type SharedNodesOverview,
+  type TopicOverview,
 } from "../ports/cluster-overview.ts";
 import { Census } from "./census.ts";
 import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
@@ -23,6 +25,7 @@ export class Inspector implements ClusterQuestions {
   #census: Census | null = null;
   /** Topics whose partitions have changed since the census counted them. */
   readonly #uncounted = new Set<TopicId>();
+  #partitionsByNamespace: Map<string | undefined, number> | null = null;
   #spread: BrokerSpread | null = null;
   #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
   #idAcls: readonly AclRow[] | null = null;
@@ -39,6 +42,7 @@ export class Inspector implements ClusterQuestions {
       this.#aclsByPrincipal = null;
       this.#idAcls = null;
     }
+    if (rows === null || rows.topics.length + rows.deletions.length > 0) this.#partitionsByNamespace = null;
     if (rows === null) this.#census = null;
     if (rows === null || this.#census === null) return;
     for (const some of [rows.partitions, rows.topics, rows.deletions]) {
@@ -87,6 +91,12 @@ export class Inspector implements ClusterQuestions {
     return [...this.#view().topics()].filter(({ owner }) => owner !== undefined).map(({ name }) => name);
   }
 
+  partitionUsage(namespace: string): PartitionUsage {
+    const view = this.#view();
+    this.#partitionsByNamespace ??= partitionsByNamespace(view);
+    return { used: this.#partitionsByNamespace.get(namespace) ?? 0, defaultCount: view.defaultPartitionCount() };
+  }
+
   user(name: string): HeldUser {
     const { security, quotas } = this.#view();
     this.#aclsByPrincipal ??= Map.groupBy(security.acls.values(), ({ principal }) => principal);
@@ -119,6 +129,15 @@ export class Inspector implements ClusterQuestions {
 /** Of a cluster that has no controller now. */
 export const blankOverview = (condition: ControllerCondition): ClusterOverview =>
   overviewOf(emptyView(condition), new Census([]));
+
+function partitionsByNamespace(view: ControllerView): Map<string | undefined, number> {
+  const counts = new Map<string | undefined, number>();
+  for (const row of view.topics()) {
+    const namespace = countingNamespaceOf(row);
+    counts.set(namespace, (counts.get(namespace) ?? 0) + row.partitionCount);
+  }
+  return counts;
+}
 
 function spreadOf(view: ControllerView): BrokerSpread {
   const { brokers } = view.standing();

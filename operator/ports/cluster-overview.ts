@@ -87,6 +87,16 @@ export interface BrokerSpread {
   readonly areNodesKnown: boolean;
 }
 
+export interface PartitionUsage {
+  /** Partitions of the topics that count against one namespace. */
+  readonly used: number;
+  /** Of a new topic that names no number. */
+  readonly defaultCount: number;
+}
+
+/** The namespace against whose limit a topic counts. A retained topic counts until it is deleted or adopted. */
+export const countingNamespaceOf = ({ owner, madeIn }: TopicRow): string | undefined => owner?.namespace ?? madeIn;
+
 /** What a controller that decides can be asked. Arguments and answers may pass between threads. */
 export interface ClusterQuestions {
   /** Kubernetes' uid of the root MetadataShard. */
@@ -98,6 +108,7 @@ export interface ClusterQuestions {
   topicRows(names: readonly string[]): readonly TopicRow[];
   /** Names of the topics that a Topic resource manages. */
   ownedTopics(): readonly string[];
+  partitionUsage(namespace: string): PartitionUsage;
   user(name: string): HeldUser;
   ownedUsers(): readonly { readonly name: string; readonly owner: ResourceOwner }[];
 }

@@ -4,6 +4,7 @@ import { type Finding, type Findings, found } from "./conditions.ts";
 /** Reasons that a person must act on, whichever condition has them. */
 const STUCK: ReadonlySet<string> = new Set([
   "AccessNotAllowed",
+  "AdoptionNotAllowed",
   "CertManagerMissing",
   "CertificateUnusable",
   "CertificatesNotSigned",
@@ -19,12 +20,14 @@ const STUCK: ReadonlySet<string> = new Set([
   "MadeByTool",
   "MetadataLost",
   "MetadataRolledBack",
+  "NameNotAllowed",
   "NamespaceNotAllowed",
   "NobodyLogsIn",
   "NodesNotReadable",
   "NodesWithoutRack",
   "NotCreated",
   "ObjectRefused",
+  "PartitionLimitExceeded",
   "PartitionsCannotShrink",
   "PasswordMissing",
   "ReplaceRefused",
@@ -51,10 +54,15 @@ export const isStuck = ({ reason }: Pick<Finding, "reason">): boolean => STUCK.h
  *
  * @param ready  What is said of serving; goes before everything else.
  * @param others  Whatever else may be wrong or under way, what matters most first; a finding that is neither is null.
+ * @param options.isSettling  It is too early to say that a person must act.
  */
-export function summaryOf(ready: Finding, others: readonly (Finding | null)[]): Findings<SummaryConditionType> {
+export function summaryOf(
+  ready: Finding,
+  others: readonly (Finding | null)[],
+  { isSettling = false } = {},
+): Findings<SummaryConditionType> {
   const open = [ready.status === "True" ? null : ready, ...others].filter((finding) => finding !== null);
-  const stuck = open.find(isStuck);
+  const stuck = isSettling ? undefined : open.find(isStuck);
   const first = open[0];
   if (first === undefined) {
     return {

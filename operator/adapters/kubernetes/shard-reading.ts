@@ -31,6 +31,7 @@ interface ReadOptions {
   readonly cluster: string;
   readonly limits: ShardLimits;
   readonly isRecovering?: boolean;
+  readonly mustExist?: boolean;
 }
 
 interface Listed {
@@ -61,6 +62,7 @@ export async function readShards(
     if (options.isRecovering !== true || !isTidemarkError(error)) throw error;
     return reader.salvaged(root);
   });
+  if (root === null && options.mustExist === true && options.isRecovering !== true) throw lost(name);
   return { ...read, root, parts: parts.map(({ metadata }) => metadata) };
 }
 

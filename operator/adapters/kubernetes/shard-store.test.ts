@@ -32,6 +32,13 @@ test("a recovery does not trust the API server's cache", async () => {
   expect(recovering.objects.quorumLists).toBe(1);
 });
 
+test("a store that must exist creates nothing until its objects are restored", async () => {
+  const api = new FakeApi();
+  await expect(new Writer(api, "w1", { mustExist: true }).load()).rejects.toMatchObject({ code: "STORE_LOST" });
+  await (await tookOver(api, "w2")).commit(topicMade(1, 3));
+  expect((await tookOver(api, "w3", { mustExist: true })).state.topics.size).toBe(1);
+});
+
 test("no object comes near what etcd takes: rows that grow move to other shards", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");

@@ -46,6 +46,8 @@ export interface ShardStorePorts {
 export interface ShardStoreOptions extends ShardWriterOptions {
   /** A person says to go on with whatever is left. */
   readonly isRecovering?: boolean;
+  /** The cluster has had metadata: without a root the store is lost, not new. */
+  readonly mustExist?: boolean;
   /** An operator that could take over, and may not read what only this release knows. Left out: there is none. */
   readonly whoIsOlder?: () => Promise<OtherOperator | null>;
   readonly limits?: ShardLimits;

@@ -1,13 +1,17 @@
+import { kafkaErrors } from "#base/error-codes.ts";
 import { type ObjectName, objectKey } from "../../ports/kubernetes.ts";
-import { clusterIn, isPaused, type TopicResource } from "../../specs/custom-resources.ts";
+import { type ClusterResource, clusterIn, isPaused, type TopicResource } from "../../specs/custom-resources.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
+import type { KeyedMutex } from "../keyed-mutex.ts";
+import { isLive, lineageOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { askToMove } from "../reassignment-requests.ts";
 import { isNews, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
+import { limitsOf } from "../tenant-limits.ts";
 import { timestamp } from "../timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { topicStatus } from "./topic-conditions.ts";
@@ -23,10 +27,13 @@ import {
 /** No commit tells how many bytes a reassignment has left. */
 const PROGRESS_MS = 30_000;
 const WAITING_MS = 2000;
+const POLL_MS = 10_000;
 
 export interface TopicLinks {
   readonly caches: Caches;
   readonly names: Claims<TopicResource>;
+  /** By Cluster and namespace. */
+  readonly limitChecks: KeyedMutex;
 }
 
 /** One Topic: what its cluster's controller is asked for it, and its status. */
@@ -46,25 +53,52 @@ export class ReconciledTopic {
 
   async reconcile(read: TopicResource): Promise<Reconciled> {
     const topic = this.#status.latest(read);
-    const before = await this.#observe(topic);
-    const isHeld = before.cluster !== null && isPaused(before.cluster);
-    const requests = isHeld ? [] : planTopic(before).requests;
-    const refusals = await this.#ask(requests, topic, clusterNameOf(topic));
-    // The status tells of what was just done, which spares the API server a second write.
-    const observed = requests.length === 0 ? before : { ...(await this.#observe(topic)), refusals };
+    const { caches, limitChecks } = this.#links;
+    const key = objectKey(clusterNameOf(topic));
+    const cluster = clusterIn(caches.clusters.get(clusterNameOf(topic)));
+    const { namespace = "" } = topic.metadata;
+    const isLimited = cluster !== null && limitsOf(cluster, namespace).maxPartitions !== undefined;
+    const change = (): Promise<TopicObserved | null> => this.#change(topic, cluster);
+    // Two Topics must not both count on the same free partitions.
+    const observed = await (isLimited ? limitChecks.run(`${key} ${namespace}`, change) : change());
+    if (observed === null) return RETRY;
     const plan = planTopic(observed);
     const isWritten = await this.#writeStatus(observed, plan);
-    if (refusals.size > 0 || !isWritten) return RETRY;
+    if (observed.refusals.size > 0 || !isWritten) return RETRY;
+    const isHeld = cluster !== null && isPaused(cluster);
     if (!isHeld && plan.requests.length > 0) return { requeueAfterMs: WAITING_MS, hasFailed: false };
+    // No event of this topic tells that other topics have freed partitions, or that a missing Cluster is overdue.
+    const isPolled = plan.excess !== null || plan.bar?.reason === "PartitionLimitExceeded" || cluster === null;
+    if (isPolled) return { requeueAfterMs: POLL_MS, hasFailed: false };
     return { requeueAfterMs: plan.partitions.reassigning > 0 ? PROGRESS_MS : null, hasFailed: false };
   }
 
-  async #observe(topic: TopicResource): Promise<TopicObserved> {
-    const { caches, names } = this.#links;
-    const name = clusterNameOf(topic);
-    const status = (await this.#ports.controls.get(name)?.read("topic", topicNameOf(topic))) ?? null;
-    const cluster = clusterIn(caches.clusters.get(name));
-    return { topic, rivals: names.rivalsOf(topic), cluster, status, refusals: new Map() };
+  /** @returns how things are afterwards; null when the API server does not confirm the cached Topic. */
+  async #change(topic: TopicResource, cluster: ClusterResource | null): Promise<TopicObserved | null> {
+    const before = await this.#observe(topic, cluster);
+    const requests = cluster !== null && isPaused(cluster) ? [] : planTopic(before).requests;
+    if (requests.length === 0) return before;
+    const changesOwner = requests.some(({ key }) => key === "own" || key === "bind" || key === "delete");
+    if (changesOwner && !(await isLive(this.#ports.kubernetes, topic))) return null;
+    const refusals = await this.#ask(requests, topic, clusterNameOf(topic));
+    // The status tells of what was just done, which spares the API server a second write.
+    return { ...(await this.#observe(topic, cluster)), refusals };
+  }
+
+  async #observe(topic: TopicResource, cluster: ClusterResource | null): Promise<TopicObserved> {
+    const known = { topic, rivals: this.#links.names.rivalsOf(topic), cluster, refusals: new Map() };
+    const unknown = { ...known, status: null, budget: null };
+    const control = this.#ports.controls.get(clusterNameOf(topic));
+    if (cluster === null || control === null) return unknown;
+    const overview = await control.read("topic", topicNameOf(topic));
+    const lineage = await lineageOf(cluster, control);
+    if (overview === null || lineage === null) return unknown;
+    const status = { ...overview, lineage };
+    const { namespace = "" } = topic.metadata;
+    const max = limitsOf(cluster, namespace).maxPartitions;
+    if (max === undefined) return { ...known, status, budget: null };
+    const usage = await control.read("partitionUsage", namespace);
+    return usage === null ? unknown : { ...known, status, budget: { ...usage, max } };
   }
 
   /** @returns what the controller refused, by what was asked. */
@@ -78,10 +112,11 @@ export class ReconciledTopic {
     const refusals = new Map<string, string>();
     if (control === null) return refusals;
     for (const one of requests) {
+      const response = one.kind === "move" ? null : await control.admin(one.request);
+      // A controller that restarts or moves to its own thread has not judged the request: it is sent again.
+      if (response?.kind === "failed" && response.errorCode === kafkaErrors.NOT_CONTROLLER) break;
       const problem =
-        one.kind === "move"
-          ? (await askToMove(control, one.request)).problem
-          : problemOf(await control.admin(one.request));
+        one.kind === "move" ? (await askToMove(control, one.request)).problem : response && problemOf(response);
       const where = { cluster: objectKey(cluster), topic: topicNameOf(topic), what: one.key };
       if (problem !== null) {
         logger.warn("topic not changed", { ...where, why: problem });
@@ -91,7 +126,7 @@ export class ReconciledTopic {
       // Moves are asked for at every look until they are done; the condition Reassigning tells of them.
       if (one.kind === "move") continue;
       logger.info("topic changed", where);
-      kubernetes.event(topic, { type: "Normal", ...EVENTS[one.key] });
+      if (one.key !== "bind") kubernetes.event(topic, { type: "Normal", ...EVENTS[one.key] });
     }
     return refusals;
   }
@@ -108,7 +143,7 @@ export class ReconciledTopic {
   }
 }
 
-const EVENTS: Readonly<Record<TopicAsk, { reason: string; message: string }>> = {
+const EVENTS: Readonly<Record<Exclude<TopicAsk, "bind">, { reason: string; message: string }>> = {
   create: { reason: "TopicCreated", message: "The topic was made." },
   own: { reason: "TopicAdopted", message: "The topic is managed by this Topic." },
   grow: { reason: "PartitionsAdded", message: "Partitions were added." },

@@ -2,6 +2,7 @@ import { nameThem } from "../../ports/cluster-overview.ts";
 import type { TopicConditionType } from "../../resources/conditions.ts";
 import { isPaused } from "../../specs/custom-resources.ts";
 import { conditionsOf, type Finding, type Findings, found } from "../conditions.ts";
+import { isSettling } from "../settling.ts";
 import type { Status } from "../status-writer.ts";
 import { summaryOf } from "../summary.ts";
 import { type TopicObserved, type TopicPlan, topicNameOf } from "./topic-plan.ts";
@@ -16,6 +17,7 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): Finding {
   const [refusal] = refusals.values();
   if (row === null) {
     if (refusal !== undefined) {
+      if (awaitsBrokers(observed)) return waitingForBrokers(observed);
       return found("False", "NotCreated", `The controller refuses the topic: ${refusal} It is tried again.`);
     }
     return found("False", "Creating", "The topic is being made.");
@@ -36,11 +38,25 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): Finding {
     const message = `The topic has ${has} partitions and cannot have fewer; set spec.partitions to that.`;
     return found("False", "PartitionsCannotShrink", message);
   }
+  if (plan.excess !== null) return found("False", "PartitionLimitExceeded", plan.excess);
   return unfulfilled(observed, plan) ?? found("True", "Serving", "Every partition has a leader and replicas enough.");
 }
 
+/** Brokers that the Cluster asks for have yet to register, and with them the replication factor can be met. */
+function awaitsBrokers({ topic, cluster, status }: TopicObserved): boolean {
+  const replicas = cluster?.spec.replicas ?? 0;
+  const needed = topic.spec.replicationFactor ?? replicas;
+  return (status?.brokers.count ?? 0) < needed && needed <= replicas;
+}
+
+function waitingForBrokers({ cluster, status }: TopicObserved): Finding {
+  const message = `Waiting for brokers: ${status?.brokers.count} of ${cluster?.spec.replicas} have registered.`;
+  return found("False", "WaitingForBrokers", message);
+}
+
 /** What was asked for and is not done; a lack of brokers explains why the controller refused to replicate. */
-function unfulfilled({ topic, refusals, status }: TopicObserved, { partitions }: TopicPlan): Finding | null {
+function unfulfilled(observed: TopicObserved, { partitions }: TopicPlan): Finding | null {
+  const { topic, refusals, status } = observed;
   const { replicationFactor } = topic.spec;
   const there = status?.brokers.count ?? 0;
   const isShort =
@@ -50,6 +66,7 @@ function unfulfilled({ topic, refusals, status }: TopicObserved, { partitions }:
   const refused = [...refusals].filter(([key]) => !isShort || key !== "replicate").map(([, message]) => message);
   const also = refused.length === 0 ? "" : `The controller refuses: ${refused.join("; ")}`;
   if (!isShort) return also === "" ? null : found("False", "ChangeRefused", also);
+  if (also === "" && awaitsBrokers(observed)) return waitingForBrokers(observed);
   const message =
     `A replication factor of ${replicationFactor} needs as many brokers; there are ${there}. ` +
     "Raise the Cluster's replicas, or lower it.";
@@ -87,7 +104,9 @@ export function topicStatus(observed: TopicObserved, plan: TopicPlan, now: strin
     Ready: ready,
     FullyReplicated: replicatedOf(plan),
     Reassigning: reassigning,
-    ...summaryOf(ready, [reassigning.status === "True" ? reassigning : null, pendingOf(observed, plan)]),
+    ...summaryOf(ready, [reassigning.status === "True" ? reassigning : null, pendingOf(observed, plan)], {
+      isSettling: isSettling(ready, { resource: topic, cluster: observed.cluster, now }),
+    }),
   };
   const { reassigning: moving, bytesLeft: bytes } = partitions;
   const counts =

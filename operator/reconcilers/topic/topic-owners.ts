@@ -5,6 +5,7 @@ import { type ClusterResource, clusterIn, isPaused } from "../../specs/custom-re
 import { problemOf } from "../admin-outcome.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import type { Caches } from "../caches.ts";
+import { isBound, lineageOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { NOTHING_LEFT, type Reconciled } from "../work-queue.ts";
 
@@ -14,7 +15,7 @@ const ROWS_AT_ONCE = 200;
 
 type Outcome = "done" | "unproven" | "later" | "failed";
 
-/** Deletes topics whose Topic resource is gone, if it asked for that, and keeps the others. */
+/** Deletes or releases the topics of deleted Topics. The topic of an unbound owner waits for its restored Topic. */
 export class TopicOwners {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;
@@ -50,8 +51,11 @@ export class TopicOwners {
     const names = suspects === "all" ? ((await control.read("ownedTopics")) ?? []) : [...suspects];
     const outcomes = new Set<Outcome>();
     for (let from = 0; from < names.length; from += ROWS_AT_ONCE) {
-      for (const row of (await control.read("topicRows", names.slice(from, from + ROWS_AT_ONCE))) ?? []) {
-        const outcome = await this.#look(row, { cluster, control });
+      const rows = (await control.read("topicRows", names.slice(from, from + ROWS_AT_ONCE))) ?? [];
+      const lineage = await lineageOf(cluster, control);
+      if (lineage === null) return NOTHING_LEFT;
+      for (const row of rows) {
+        const outcome = await this.#look(row, { cluster, control, lineage });
         if (outcome !== "done") this.suspect(key, [row.name]);
         outcomes.add(outcome);
       }
@@ -66,10 +70,10 @@ export class TopicOwners {
 
   async #look(
     row: TopicRow,
-    { cluster, control }: { cluster: ClusterResource; control: ClusterControl },
+    { cluster, control, lineage }: { cluster: ClusterResource; control: ClusterControl; lineage: string },
   ): Promise<Outcome> {
     const { topicId, owner } = row;
-    if (owner === undefined || this.#isThere(owner)) {
+    if (owner === undefined || !isBound(owner, lineage) || this.#isThere(owner)) {
       this.#absences.forget(topicId);
       return "done";
     }

@@ -2,14 +2,23 @@ import { assert } from "#base/assert.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import type { AdminRequest, ConfigChange } from "#contract/control.ts";
 import { isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
+import { isSameOwner } from "#contract/resource-owner.ts";
 import type { TopicOwner, TopicRow } from "#contract/rows.ts";
-import { NO_PARTITIONS, type PartitionHealth, type TopicOverview } from "../../ports/cluster-overview.ts";
+import {
+  countingNamespaceOf,
+  NO_PARTITIONS,
+  type PartitionHealth,
+  type TopicOverview,
+} from "../../ports/cluster-overview.ts";
 import { configTexts } from "../../resources/kafka-config.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
 import { awaitsRacks } from "../cluster/rack-plan.ts";
 import { awaitsNodes } from "../cluster/spread-plan.ts";
 import { type ReferenceBar, referenceBar } from "../cluster-reference.ts";
+import { holderOf, isBound, ownerOf } from "../ownership.ts";
 import type { MoveRequest } from "../reassignment-requests.ts";
+import { type PartitionBudget, partitionExcess } from "./partition-limit.ts";
+import { type ClaimBar, claimBar } from "./topic-claim.ts";
 
 export interface TopicObserved {
   readonly topic: TopicResource;
@@ -17,13 +26,15 @@ export interface TopicObserved {
   readonly rivals: readonly TopicResource[];
   readonly cluster: ClusterResource | null;
   /** Null while the cluster's controller does not decide. */
-  readonly status: TopicOverview | null;
+  readonly status: (TopicOverview & { readonly lineage: string }) | null;
+  /** Null where the Topic's namespace has no limit of partitions. */
+  readonly budget: PartitionBudget | null;
   /** What the controller refused when it was asked last, by what was asked. */
   readonly refusals: ReadonlyMap<string, string>;
 }
 
-/** What is asked at once. */
-export type TopicAsk = "create" | "own" | "grow" | "configure" | "delete";
+/** What is asked at once. `own` adopts a topic; `bind` updates the policy or lineage of its present owner. */
+export type TopicAsk = "create" | "own" | "bind" | "grow" | "configure" | "delete";
 
 export type TopicRequest =
   | { readonly kind: "ask"; readonly key: TopicAsk; readonly request: AdminRequest }
@@ -32,6 +43,8 @@ export type TopicRequest =
 /** Why a Topic is not looked after. */
 export type Bar =
   | ReferenceBar["reason"]
+  | ClaimBar["reason"]
+  | "PartitionLimitExceeded"
   | "ReservedName"
   | "ControllerNotReady"
   | "RacksPending"
@@ -45,18 +58,11 @@ export interface TopicPlan {
   readonly partitions: PartitionHealth;
   /** Settings that are wrong, one line each. */
   readonly problems: readonly string[];
+  /** Why no partitions are added; null when the namespace's limit is not in the way. */
+  readonly excess: string | null;
 }
 
 export const topicNameOf = ({ metadata, spec }: TopicResource): string => spec.topicName ?? metadata.name;
-
-const policyOf = ({ spec }: TopicResource): "Delete" | "Retain" => spec.deletionPolicy ?? "Delete";
-
-export const ownerOfTopic = (topic: TopicResource): TopicOwner => ({
-  namespace: topic.metadata.namespace ?? "",
-  name: topic.metadata.name,
-  uid: topic.metadata.uid ?? "",
-  deletionPolicy: policyOf(topic),
-});
 
 export function planTopic(observed: TopicObserved): TopicPlan {
   const { topic, cluster, status } = observed;
@@ -68,14 +74,21 @@ export function planTopic(observed: TopicObserved): TopicPlan {
     row: null,
     partitions: NO_PARTITIONS,
     problems: [],
+    excess: null,
   });
-  const referred = referenceBar(topic, { rivals: observed.rivals, name, cluster });
+  const referred = referenceBar(topic, { ...contendersOf(observed), name, cluster });
   if (referred !== null) return barred(referred.reason, referred.message);
   assert(cluster !== null, "what refers to no Cluster is barred");
   if (isReservedTopic(name)) return barred("ReservedName", `No Topic manages this one: ${reservedTopicProblem(name)}.`);
   if (status === null) return barred("ControllerNotReady", "The cluster's controller does not decide now.");
-  const foreign = row === null ? null : foreignOwner(observed, row);
+  const { lineage } = status;
+  const foreign = row === null ? null : foreignOwner(observed, { row, lineage });
   if (foreign !== null) return barred(foreign.reason, foreign.message, foreign.requests);
+  const denied = claimBar(topic, { cluster, name, row, lineage });
+  if (denied !== null) return barred(denied.reason, denied.message);
+  const excess = partitionExcess(topic, { row, budget: observed.budget });
+  const isNewToNamespace = row === null || countingNamespaceOf(row) !== topic.metadata.namespace;
+  if (excess !== null && isNewToNamespace) return barred("PartitionLimitExceeded", excess);
   if (row === null && awaitsRacks(cluster, status.brokers)) {
     return barred("RacksPending", "The racks of the cluster's brokers are being looked up; the topic is made then.");
   }
@@ -83,17 +96,37 @@ export function planTopic(observed: TopicObserved): TopicPlan {
     return barred("RacksPending", "Brokers on further nodes are starting; the topic is made once they are known.");
   }
   const { config, problems } = validConfig(topic);
-  const requests = row === null ? creation(observed, config) : upkeep(observed, { row, partitions, config });
-  return { requests, bar: null, row, partitions, problems };
+  const owner = ownerOf(topic, lineage);
+  const wanted =
+    row === null ? creation(observed, { config, owner }) : upkeep(observed, { row, partitions, config, owner });
+  const requests = wanted.filter(({ key }) => key !== "grow" || excess === null);
+  return { requests, bar: null, row, partitions, problems, excess };
+}
+
+/**
+ * The Topics that compete for the name. One that may not have it must not keep it from those that may, and who may is
+ * known only while the controller is active.
+ */
+function contendersOf({ topic, rivals, cluster, status }: TopicObserved): {
+  rivals: readonly TopicResource[];
+  holder?: TopicResource | undefined;
+} {
+  if (cluster === null || status === null) return { rivals: [] };
+  const { row, lineage } = status;
+  const claimed = { cluster, name: topicNameOf(topic), row, lineage };
+  return {
+    rivals: rivals.filter((one) => claimBar(one, claimed) === null),
+    holder: holderOf(rivals, row?.owner, lineage),
+  };
 }
 
 /** What bars a Topic from a topic that somebody else owns; null when it may have it. */
 function foreignOwner(
   { topic, rivals }: TopicObserved,
-  row: TopicRow,
+  { row, lineage }: { row: TopicRow; lineage: string },
 ): { reason: Bar; message: string; requests: TopicRequest[] } | null {
   const { owner } = row;
-  if (owner === undefined || owner.uid === topic.metadata.uid) return null;
+  if (owner === undefined || owner.uid === topic.metadata.uid || !isBound(owner, lineage)) return null;
   if (rivals.some(({ metadata }) => metadata.uid === owner.uid)) return null;
   const isPredecessor = owner.namespace === topic.metadata.namespace && owner.name === topic.metadata.name;
   if (!isPredecessor) {
@@ -122,7 +155,10 @@ function validConfig(topic: TopicResource): { config: Record<string, string>; pr
   return { config: canonicalTopicConfig(config), problems };
 }
 
-function creation({ topic }: TopicObserved, config: Record<string, string>): TopicRequest[] {
+function creation(
+  { topic }: TopicObserved,
+  { config, owner }: { config: Record<string, string>; owner: TopicOwner },
+): TopicRequest[] {
   const { partitions = -1, replicationFactor = -1 } = topic.spec;
   const created = {
     name: topicNameOf(topic),
@@ -130,21 +166,21 @@ function creation({ topic }: TopicObserved, config: Record<string, string>): Top
     replicationFactor,
     assignments: null,
     config,
-    owner: ownerOfTopic(topic),
+    owner,
   };
   return [{ kind: "ask", key: "create", request: { kind: "createTopics", topics: [created], validateOnly: false } }];
 }
 
 function upkeep(
   { topic }: TopicObserved,
-  present: { row: TopicRow; partitions: PartitionHealth; config: Record<string, string> },
+  present: { row: TopicRow; partitions: PartitionHealth; config: Record<string, string>; owner: TopicOwner },
 ): TopicRequest[] {
-  const { row, partitions, config } = present;
+  const { row, partitions, config, owner } = present;
   const { name, topicId } = row;
   const requests: TopicRequest[] = [];
-  const owner = ownerOfTopic(topic);
-  if (row.owner?.uid !== owner.uid || row.owner.deletionPolicy !== owner.deletionPolicy) {
-    requests.push({ kind: "ask", key: "own", request: { kind: "ownTopics", topics: [{ topicId, owner }] } });
+  if (!isSameOwner(row.owner, owner)) {
+    const key = row.owner?.uid === owner.uid ? "bind" : "own";
+    requests.push({ kind: "ask", key, request: { kind: "ownTopics", topics: [{ topicId, owner }] } });
   }
   const totalCount = topic.spec.partitions ?? row.partitionCount;
   if (totalCount > row.partitionCount) {

@@ -8,8 +8,6 @@ import { clusterObject, topicObject, World } from "../testing/world.ts";
 // Minutes of the world's time pass in each, beside whatever else the machine does.
 jest.setTimeout(30_000);
 
-const OWNED = topicWith({ owner: { namespace: "apps", name: "orders", uid: "gone", deletionPolicy: "Delete" } });
-
 async function withTopic(spec: Partial<TopicSpec> = {}, row: TopicRow | null = null): Promise<World> {
   const world = new World();
   await world.start();
@@ -270,10 +268,9 @@ describe("a Topic that is deleted", () => {
     ["forbidden", { kind: "refused", status: 403, message: "forbidden" } as const],
     ["out of reach", { kind: "unreachable", status: 0, message: "no route" } as const],
   ])("is not gone while the API server is %s", async (_, failed) => {
-    const world = new World();
-    await world.start();
+    const world = await withTopic();
     world.kubernetes.failures.set("get Topic", failed);
-    world.control.set({ topics: [OWNED], partitions: [partitionWith()] });
+    drop(world);
     await world.pass(60_000);
     expect(rowOf(world)).toBeDefined();
     world.kubernetes.failures.clear();
@@ -290,9 +287,13 @@ describe("a Topic that is deleted", () => {
   });
 
   test("is not gone for an operator that does not serve its namespace", async () => {
-    const world = new World(["other"]);
+    const world = new World(["apps"]);
     await world.start();
-    world.control.set({ topics: [OWNED], partitions: [partitionWith()] });
+    world.kubernetes.put(topicObject());
+    await world.pass();
+    const row = rowOf(world)!;
+    drop(world);
+    world.control.set({ topics: [{ ...row, owner: { ...row.owner!, namespace: "other" } }] });
     await world.pass(60_000);
     expect(rowOf(world)).toBeDefined();
   });

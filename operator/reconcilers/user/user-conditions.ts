@@ -4,6 +4,7 @@ import { aclText } from "../../resources/user-acls.ts";
 import { hasCertificate, hasPassword, hasSecret, secretNameOf } from "../../resources/user.ts";
 import { securedCluster } from "../../specs/secured-cluster.ts";
 import { conditionsOf, type Finding, type Findings, found } from "../conditions.ts";
+import { isSettling } from "../settling.ts";
 import type { Status } from "../status-writer.ts";
 import { summaryOf } from "../summary.ts";
 import { warningsOf } from "./user-warnings.ts";
@@ -79,7 +80,8 @@ export function userStatus(observed: UserObserved, plan: UserPlan, outcome: User
   const { generation = 0 } = user.metadata;
   const warnings = warningsOf(observed, plan);
   const ready = withHint(readyOf(observed, plan, outcome), warnings);
-  const findings: Findings<UserConditionType> = { Ready: ready, ...warnings, ...summaryOf(ready, []) };
+  const settling = { isSettling: isSettling(ready, { resource: user, cluster: observed.cluster, now: outcome.now }) };
+  const findings: Findings<UserConditionType> = { Ready: ready, ...warnings, ...summaryOf(ready, [], settling) };
   const others = otherAclsOf(observed);
   const binding = outcome.isBound ? { name: secretNameOf(user) } : user.status?.["binding"];
   return {

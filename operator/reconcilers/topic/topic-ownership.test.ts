@@ -1,0 +1,203 @@
+import { describe, expect, jest, test } from "@jest/globals";
+import type { TopicRow } from "#contract/rows.ts";
+import type { ClusterSpec } from "../../resources/cluster.ts";
+import type { Condition } from "../../resources/conditions.ts";
+import type { TopicSpec } from "../../resources/topic.ts";
+import { partitionWith, topicWith } from "../testing/fake-controls.ts";
+import { topicObject, World } from "../testing/world.ts";
+
+// Minutes of simulated time pass in each test.
+jest.setTimeout(30_000);
+
+type Tenancy = NonNullable<ClusterSpec["allowedNamespaces"]>;
+
+async function started(tenancy: Tenancy = {}, row: TopicRow | null = null): Promise<World> {
+  const world = new World();
+  await world.start({ allowedNamespaces: { from: "All", ...tenancy } });
+  if (row !== null) world.control.set({ topics: [row], partitions: [partitionWith()] });
+  return world;
+}
+
+/** `key` is namespace/name; the Cluster is in namespace apps. */
+function put(world: World, key: string, spec: Partial<TopicSpec> = {}, created = "2026-01-01T00:00:00Z"): void {
+  const [namespace = "", name = ""] = key.split("/");
+  const clusterRef = { name: "shop", namespace: "apps" };
+  world.kubernetes.put(topicObject({ clusterRef, ...spec }, { namespace, name, creationTimestamp: created }));
+}
+
+function drop(world: World, key: string): void {
+  const [namespace = "", name = ""] = key.split("/");
+  world.kubernetes.remove({ kind: "Topic", namespace, name });
+}
+
+function reason(world: World, key: string): string | undefined {
+  const [namespace = "", name = ""] = key.split("/");
+  const status = world.kubernetes.see("Topic", name, namespace)?.["status"] as { conditions: Condition[] } | undefined;
+  return status?.conditions.find(({ type }) => type === "Ready")?.reason;
+}
+
+const rows = (world: World): readonly TopicRow[] => world.control.status().topics;
+
+/** Another operator starts with this metadata; `meanwhile` runs while no controller is active. */
+async function restarted(world: World, meanwhile: () => void): Promise<void> {
+  const status = world.control.status();
+  await world.takeOver();
+  await world.pass(500);
+  meanwhile();
+  await world.pass(500);
+  world.control.set({ ...status, topics: rows(world).length > 0 ? rows(world) : status.topics });
+  await world.pass(6000);
+}
+
+const restores: Readonly<Record<string, (world: World, row: TopicRow) => void>> = {
+  "MetadataShards with new uids"(world) {
+    world.control.storeUid = "root-2";
+  },
+  "a Cluster with a new uid"(world) {
+    const { metadata, ...cluster } = world.kubernetes.see("Cluster", "shop")!;
+    world.kubernetes.remove({ kind: "Cluster", namespace: "apps", name: "shop" });
+    world.kubernetes.put({ ...cluster, metadata: { name: metadata.name, namespace: "apps" } });
+  },
+  "recovered metadata, or that of 0.1.0"(world, row) {
+    const { lineage: _, ...owner } = row.owner!;
+    world.control.set({ topics: [{ ...row, owner }] });
+  },
+};
+
+describe.each(Object.entries(restores))("after a restore of %s", (_, restore) => {
+  test.each(["before", "after"])("a Topic applied %s the Cluster adopts its topic, and can delete it", async (when) => {
+    const world = await started();
+    put(world, "apps/orders");
+    await world.pass();
+    const row = rows(world)[0]!;
+    await restarted(world, () => {
+      drop(world, "apps/orders");
+      restore(world, row);
+      if (when === "before") put(world, "apps/orders");
+    });
+    expect(rows(world)).toMatchObject([{ topicId: row.topicId }]);
+    if (when === "after") put(world, "apps/orders");
+    await world.pass();
+    const uid = world.kubernetes.see("Topic", "orders")?.metadata.uid;
+    expect(rows(world)).toMatchObject([{ topicId: row.topicId, owner: { uid } }]);
+    drop(world, "apps/orders");
+    await world.pass(5000);
+    expect(rows(world)).toEqual([]);
+  });
+});
+
+describe("in a live cluster", () => {
+  test.each([false, true])(
+    "a Topic deleted while no operator runs deletes its topic; re-created: %s",
+    async (isBack) => {
+      const world = await started();
+      put(world, "apps/orders");
+      await world.pass();
+      const before = rows(world)[0]?.topicId;
+      await restarted(world, () => {
+        drop(world, "apps/orders");
+        if (isBack) put(world, "apps/orders");
+      });
+      expect(world.control.requests[0]).toEqual({ kind: "deleteTopics", topics: [{ name: null, topicId: before }] });
+      expect(rows(world)).toHaveLength(isBack ? 1 : 0);
+    },
+  );
+
+  test("nothing is deleted or bound on the word of a cache that the API server does not confirm", async () => {
+    const world = await started({}, topicWith());
+    const missing = { kind: "notFound", status: 404, message: "not found" } as const;
+    world.kubernetes.failures.set("get Topic", missing);
+    put(world, "apps/orders");
+    await world.pass();
+    expect(rows(world)).toEqual([topicWith()]);
+    world.kubernetes.failures.clear();
+    await world.pass(10_000);
+    expect(reason(world, "apps/orders")).toBe("Serving");
+    world.kubernetes.failures.set("get Cluster", missing);
+    drop(world, "apps/orders");
+    await world.pass(10_000);
+    expect(rows(world)).toHaveLength(1);
+  });
+});
+
+describe("a Topic of another namespace", () => {
+  test("adopts an administrator's topic only by an adoption grant, and blocks nobody until then", async () => {
+    const row = topicWith({ config: { "retention.ms": "9" } });
+    const adoption = [{ namespaces: ["other"], topics: ["*"] }];
+    const world = await started({ access: [{ topics: ["*"] }], adoption }, row);
+    put(world, "team/orders", { partitions: 5 }, "2020-01-01T00:00:00Z");
+    put(world, "team/second", { topicName: "orders" });
+    await world.pass();
+    drop(world, "team/second");
+    await world.pass(5000);
+    expect([reason(world, "team/orders"), rows(world)]).toEqual(["AdoptionNotAllowed", [row]]);
+    put(world, "apps/orders", { deletionPolicy: "Retain" });
+    await world.pass();
+    expect(reason(world, "apps/orders")).toBe("Serving");
+    drop(world, "apps/orders");
+    await world.pass(5000);
+    expect(reason(world, "team/orders")).toBe("AdoptionNotAllowed");
+    world.edit({ allowedNamespaces: { from: "All", adoption: [{ namespaces: ["team"], topics: ["ord*"] }] } });
+    await world.pass();
+    expect(rows(world)).toMatchObject([{ partitionCount: 5, owner: { namespace: "team" } }]);
+  });
+
+  test("adopts what its namespace created and retained, unless another namespace has owned it since", async () => {
+    const world = await started();
+    const reasons: unknown[] = [];
+    for (const key of ["team/a", "other/b", "team/c", "apps/d", "team/e"]) {
+      put(world, key, { topicName: "orders", deletionPolicy: "Retain" });
+      await world.pass(1500);
+      reasons.push(reason(world, key));
+      drop(world, key);
+      await world.pass(4000);
+    }
+    expect(reasons).toEqual(["Serving", "AdoptionNotAllowed", "Serving", "Serving", "AdoptionNotAllowed"]);
+  });
+
+  test("keeps a topic that it owned before an upgrade or restore, against limits, grants and older rivals", async () => {
+    const owner = { namespace: "team", name: "orders", uid: "old", deletionPolicy: "Delete" } as const;
+    const limits = [{ topicPrefixes: ["{namespace}."], maxPartitions: 0 }];
+    const adoption = [{ namespaces: ["other"], topics: ["*"] }];
+    const world = await started({ limits, adoption }, topicWith({ owner }));
+    put(world, "other/orders", {}, "2020-01-01T00:00:00Z");
+    await world.pass();
+    put(world, "team/orders");
+    await world.pass();
+    expect([reason(world, "team/orders"), reason(world, "other/orders")]).toEqual(["Serving", "ResourceConflict"]);
+    expect(rows(world)).toMatchObject([{ topicId: topicWith().topicId, owner: { namespace: "team" } }]);
+  });
+
+  test("creates only names with its namespace's prefixes", async () => {
+    const limits = [{ topicPrefixes: ["{namespace}."] }, { namespaces: ["other"], topicPrefixes: ["o-"] }];
+    const world = await started({ limits });
+    put(world, "team/payments", {}, "2020-01-01T00:00:00Z");
+    for (const key of ["team/team.a", "team/o-a", "other/o-b", "other/other.b"]) put(world, key);
+    await world.pass();
+    expect(reason(world, "team/payments")).toBe("NameNotAllowed");
+    put(world, "apps/payments");
+    await world.pass();
+    expect(rows(world).map(({ owner }) => `${owner?.namespace}/${owner?.name}`)).toEqual([
+      "team/team.a",
+      "other/o-b",
+      "apps/payments",
+    ]);
+  });
+
+  test("stays within its namespace's partitions, also when Topics are applied at once", async () => {
+    const world = await started({ limits: [{ maxPartitions: 10 }] });
+    for (const name of "abc") put(world, `team/${name}`, { partitions: 4 });
+    put(world, "other/d", { partitions: 10 });
+    await world.pass();
+    const reasons = (): unknown[] => ["team/a", "team/b", "team/c", "other/d"].map((key) => reason(world, key));
+    expect(reasons()).toEqual(["Serving", "Serving", "PartitionLimitExceeded", "Serving"]);
+    put(world, "team/a", { partitions: 7, config: { "retention.ms": "5" } });
+    await world.pass();
+    expect(reason(world, "team/a")).toBe("PartitionLimitExceeded");
+    expect(rows(world)[0]).toMatchObject({ name: "a", partitionCount: 4, config: { "retention.ms": "5" } });
+    drop(world, "team/c");
+    drop(world, "team/b");
+    await world.pass(20_000);
+    expect(rows(world)[0]).toMatchObject({ name: "a", partitionCount: 7 });
+  });
+});
