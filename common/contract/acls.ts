@@ -71,6 +71,8 @@ export interface AclRow {
    * default grant.
    */
   readonly origin?: "default" | "namespace" | "exclusion";
+  /** Of an ACL that a tool made for the user of a User that was since deleted: the namespace of that User. */
+  readonly leftBy?: string;
 }
 
 /** Unique for each rule. Names and principals may hold anything, so the text is JSON. */

@@ -1,9 +1,10 @@
 import { type AclRow, aclKey } from "./acls.ts";
 import { type AclChange, withExclusions } from "./default-ids.ts";
-import { quotaEntityKey, type QuotaRow, type Quotas, type QuotaValues } from "./quotas.ts";
+import type { QuotaRow, QuotaValues } from "./quotas.ts";
 import { isSameOwner, type ResourceOwner } from "./resource-owner.ts";
 import type { SecurityRows } from "./security.ts";
-import { principalOf, scramMechanismNames, type UserRow, type Verifier } from "./users.ts";
+import { type HeldQuotas, keysOf, tenantQuotas, withoutKeys } from "./tenant-quotas.ts";
+import { NO_EXPIRY_MS, principalOf, scramMechanismNames, type UserRow, type Verifier } from "./users.ts";
 
 /** All that a User resource gives its user. */
 export interface ManagedUser {
@@ -15,15 +16,19 @@ export interface ManagedUser {
   readonly acls: readonly AclRow[];
   /** Absent: the resource leaves them to tools. */
   readonly quotas?: QuotaValues;
+  /** Present for a User outside its Cluster's namespace. */
+  readonly tenant?: { readonly maxQuotas: QuotaValues };
   /** How long the password before stays valid beside a new one. */
   readonly overlapMs: number;
+  readonly saltUid?: string;
+  /** The user was restored without its Secret. Clients may have the stored password, so it does not expire. */
+  readonly keepsPassword?: boolean;
 }
 
 /** What there is of a user: its row, and the rules. Those of other principals matter only for default-ids.ts. */
-export interface HeldUser {
+export interface HeldUser extends HeldQuotas {
   readonly row: UserRow | undefined;
   readonly acls: readonly AclRow[];
-  readonly quotas: QuotaValues;
 }
 
 export interface UserChange {
@@ -39,14 +44,21 @@ export interface UserChange {
  * @param nowMs  Unix time: brokers compare it with the end of the earlier password.
  */
 export function changeOfUser(held: HeldUser, wanted: ManagedUser, nowMs: number): UserChange | null {
-  const { name, owner, overlapMs } = wanted;
+  const { name, owner, overlapMs, saltUid, keepsPassword = false } = wanted;
   const verifiers = Object.fromEntries(
     scramMechanismNames.flatMap((mechanism) => {
       const [verifier, before] = [wanted.verifiers[mechanism], held.row?.verifiers[mechanism]];
-      return verifier === undefined ? [] : [[mechanism, beside(verifier, before, { overlapMs, nowMs })]];
+      return verifier === undefined ? [] : [[mechanism, beside(verifier, before, { overlapMs, nowMs, keepsPassword })]];
     }),
   );
-  const row: UserRow = { name, verifiers, owner, ...(wanted.quotas === undefined ? {} : { hasQuotas: true }) };
+  const hasQuotas = wanted.quotas !== undefined && wanted.tenant === undefined;
+  const row: UserRow = {
+    name,
+    verifiers,
+    owner,
+    ...(hasQuotas ? { hasQuotas } : {}),
+    ...(saltUid === undefined ? {} : { saltUid }),
+  };
   const { acls, removedAcls } = withExclusions(principalOf(name), held.acls, changedAcls(held, wanted));
   const isRowSame = held.row !== undefined && isSame(held.row, row);
   const isSecuritySame = isRowSame && acls.length + removedAcls.length === 0;
@@ -72,26 +84,41 @@ function changedAcls(held: HeldUser, wanted: ManagedUser): AclChange {
   };
 }
 
-/** Those that the resource gave go when it names none any more. */
-function changedQuotas(held: HeldUser, { name, quotas }: ManagedUser): QuotaRow[] {
-  const wanted = quotas ?? (held.row?.hasQuotas === true ? {} : held.quotas);
-  const keys = Object.keys({ ...wanted, ...held.quotas }) as (keyof QuotaValues)[];
-  return keys.every((key) => wanted[key] === held.quotas[key]) ? [] : [{ entity: { user: name }, values: wanted }];
+function changedQuotas(held: HeldUser, wanted: ManagedUser): QuotaRow[] {
+  const { values, managedKeys = [] } = quotasAfter(held, wanted);
+  const isSameValues = keysOf(values, held.quotas).every((key) => values[key] === held.quotas[key]);
+  if (isSameValues && managedKeys.join() === (held.managedQuotaKeys ?? []).join()) return [];
+  return [{ entity: { user: wanted.name }, values, ...(managedKeys.length === 0 ? {} : { managedKeys }) }];
 }
+
+function quotasAfter(held: HeldUser, { quotas, tenant }: ManagedUser): Omit<QuotaRow, "entity"> {
+  if (tenant === undefined) return { values: quotas ?? quotasOfTools(held) };
+  const requested = quotas ?? {};
+  // 0.1.0 did not record who set which key. A value that differs from the User's may be an administrator's.
+  const unrecorded = keysOf(requested).filter(
+    (key) => held.row?.hasQuotas === true && requested[key] === held.quotas[key],
+  );
+  const managedQuotaKeys = held.managedQuotaKeys ?? unrecorded;
+  return tenantQuotas({ ...held, managedQuotaKeys }, { requested, ceilings: tenant.maxQuotas });
+}
+
+/** The quotas that remain without those that the resource set. */
+const quotasOfTools = ({ row, quotas, managedQuotaKeys = [] }: HeldUser): QuotaValues =>
+  row?.hasQuotas === true ? {} : withoutKeys(quotas, managedQuotaKeys);
 
 /** What goes with a user whose resource is gone. */
 export function removalOfUser(name: string, held: HeldUser): UserChange {
   const principal = principalOf(name);
-  const removedAcls = held.acls.filter((acl) => acl.isManaged === true && acl.principal === principal);
+  const values = quotasOfTools(held);
+  const own = held.acls.filter((acl) => acl.principal === principal);
+  const removedAcls = own.filter(({ isManaged }) => isManaged === true);
+  const leftBy = held.row?.owner?.namespace ?? "";
+  const acls = own.filter(({ isManaged }) => isManaged !== true).map((acl) => ({ ...acl, leftBy }));
   return {
-    security: { users: [], removedUsers: [name], ...withExclusions(principal, held.acls, { acls: [], removedAcls }) },
-    quotas: held.row?.hasQuotas === true ? [{ entity: { user: name }, values: {} }] : [],
+    security: { users: [], removedUsers: [name], ...withExclusions(principal, held.acls, { acls, removedAcls }) },
+    quotas: keysOf(values).length === keysOf(held.quotas).length ? [] : [{ entity: { user: name }, values }],
   };
 }
-
-/** The quotas of a user alone, whatever client id it uses. */
-export const quotasOf = (quotas: Quotas, user: string): QuotaValues =>
-  quotas.get(quotaEntityKey({ user }))?.values ?? {};
 
 /**
  * A verifier with the password before it, for as long as that is valid. A login names one salt and one number of rounds
@@ -100,14 +127,20 @@ export const quotasOf = (quotas: Quotas, user: string): QuotaValues =>
 function beside(
   verifier: Verifier,
   before: Verifier | undefined,
-  { overlapMs, nowMs }: { overlapMs: number; nowMs: number },
+  { overlapMs, nowMs, keepsPassword }: { overlapMs: number; nowMs: number; keepsPassword: boolean },
 ): Verifier {
   if (before === undefined || before.salt !== verifier.salt || before.iterations !== verifier.iterations) {
     return verifier;
   }
   const untilMs = nowMs + overlapMs;
   const { storedKey, serverKey } = before;
-  const previous = storedKey === verifier.storedKey ? before.previous : { storedKey, serverKey, untilMs };
+  const isUnchanged = storedKey === verifier.storedKey;
+  const restored = before.previous?.untilMs === NO_EXPIRY_MS ? before.previous : undefined;
+  if (isUnchanged && restored !== undefined) return { ...verifier, previous: restored };
+  if (!isUnchanged && keepsPassword) {
+    return { ...verifier, previous: restored ?? { storedKey, serverKey, untilMs: NO_EXPIRY_MS } };
+  }
+  const previous = isUnchanged ? before.previous : { storedKey, serverKey, untilMs };
   if (previous === undefined || previous.untilMs <= nowMs || overlapMs === 0) return verifier;
   return { ...verifier, previous: previous.untilMs <= untilMs ? previous : { ...previous, untilMs } };
 }
@@ -115,6 +148,7 @@ function beside(
 const isSame = (a: UserRow, b: UserRow): boolean =>
   isSameOwner(a.owner, b.owner) &&
   a.hasQuotas === b.hasQuotas &&
+  a.saltUid === b.saltUid &&
   scramMechanismNames.every((mechanism) => isSameVerifier(a.verifiers[mechanism], b.verifiers[mechanism]));
 
 const isSameVerifier = (a: Verifier | undefined, b: Verifier | undefined): boolean =>

@@ -40,6 +40,8 @@ export type QuotaValues = { readonly [K in QuotaKey]?: number };
 export interface QuotaRow {
   readonly entity: QuotaEntity;
   readonly values: QuotaValues;
+  /** Keys that a User outside its Cluster's namespace set. An administrator set the others. */
+  readonly managedKeys?: readonly QuotaKey[];
 }
 
 /** By `quotaEntityKey`. Replaced, never changed: the same map has the same content. */

@@ -93,10 +93,23 @@ export const aclFields = {
   operation: oneOf(...Object.keys(operations)),
   permission: oneOf(...Object.keys(permissions)),
 };
-export const aclRow = object({ ...aclFields, isManaged: optional(flag), origin: optional(text) });
+export const aclRow = object({
+  ...aclFields,
+  isManaged: optional(flag),
+  origin: optional(text),
+  leftBy: optional(text),
+});
 const securityRows = object({
   decoyKey: text,
-  users: list(object({ name: text, verifiers, owner: optional(resourceOwner), hasQuotas: optional(flag) })),
+  users: list(
+    object({
+      name: text,
+      verifiers,
+      owner: optional(resourceOwner),
+      hasQuotas: optional(flag),
+      saltUid: optional(text),
+    }),
+  ),
   acls: list(aclRow),
 });
 

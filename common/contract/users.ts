@@ -46,9 +46,17 @@ export interface UserRow {
   readonly verifiers: { readonly [M in ScramMechanism]?: Verifier };
   /** The User resource that manages the user, and those of its rules that say so. Absent: a tool made it. */
   readonly owner?: ResourceOwner;
-  /** The quotas of the user are the resource's too. */
+  /** All quotas of the user are the resource's too. A tenant's User has only the `managedKeys` of the quota row. */
   readonly hasQuotas?: boolean;
+  /** After a restore: the uid of the earlier User, from which the salt is derived. */
+  readonly saltUid?: string;
 }
+
+/** As `untilMs`: a password from before a restore, which is valid until the next change of password. */
+export const NO_EXPIRY_MS = Number.MAX_SAFE_INTEGER;
+
+export const hasRestoredPassword = (row: UserRow | undefined): boolean =>
+  Object.values(row?.verifiers ?? {}).some(({ previous }) => previous?.untilMs === NO_EXPIRY_MS);
 
 export const principalOf = (user: string): string => `User:${user}`;
 

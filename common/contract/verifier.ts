@@ -4,6 +4,7 @@ import {
   type ScramMechanism,
   scramMechanismNames,
   scramMechanisms,
+  type UserRow,
   type Verifier,
   type VerifierChange,
 } from "./users.ts";
@@ -51,3 +52,12 @@ export const passwordChanges = (user: string, password: string, salt: string): V
     mechanism,
     verifier: verifierFrom(mechanism, saltedPasswordOf(mechanism, password, salt)),
   }));
+
+/** Whether the verifiers of all mechanisms are those that `passwordChanges` gives for this password and their salt. */
+export const isPasswordOf = (verifiers: UserRow["verifiers"], password: string): boolean =>
+  scramMechanismNames.every((mechanism) => {
+    const stored = verifiers[mechanism];
+    if (stored === undefined) return false;
+    const salted = saltedPasswordOf(mechanism, password, Buffer.from(stored.salt, "base64").toString());
+    return verifierFrom(mechanism, salted).storedKey === stored.storedKey;
+  });

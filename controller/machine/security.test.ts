@@ -3,7 +3,8 @@ import { controllerEpoch } from "#base/ids.ts";
 import type { AclFilter, AclRow } from "#contract/acls.ts";
 import type { AdminResponse } from "#contract/control.ts";
 import type { ManagedUser } from "#contract/managed-user.ts";
-import { type QuotaChange, quotasOfUser } from "#contract/quotas.ts";
+import { type QuotaChange, quotasOfUser, type QuotaValues } from "#contract/quotas.ts";
+import { heldQuotasOf } from "#contract/tenant-quotas.ts";
 import type { ScramMechanism, Verifier } from "#contract/users.ts";
 import { apply, rowsOf } from "./apply.ts";
 import { decide } from "./decide.ts";
@@ -240,6 +241,66 @@ describe("a user of a User resource", () => {
     manage(machine, wanted("x", { quotas: { producer_byte_rate: 2 } }));
     remove(machine, "1");
     expect(quotas()).toEqual([]);
+  });
+
+  describe("of another namespace", () => {
+    const RATE = "producer_byte_rate";
+    const tenant = (quotas?: QuotaValues, maxQuotas: QuotaValues = {}): ManagedUser =>
+      wanted("x", { tenant: { maxQuotas }, ...(quotas && { quotas }) });
+    const quotasIn = (machine: Machine): QuotaValues => heldQuotasOf(machine.state.quotas, "alice").quotas;
+    const set = (machine: Machine, values: QuotaChange["values"], entity: QuotaChange["entity"] = { user: "alice" }) =>
+      machine.take({
+        kind: "quotasAlterRequested",
+        request: { kind: "alterQuotas", changes: [{ entity, values }], validateOnly: false },
+      });
+
+    test("neither changes nor removes a quota that an administrator set", () => {
+      const machine = new Machine();
+      set(machine, { [RATE]: 10, request_percentage: 5 });
+      manage(machine, tenant({ [RATE]: 99, consumer_byte_rate: 7 }));
+      expect(quotasIn(machine)).toEqual({ [RATE]: 10, request_percentage: 5, consumer_byte_rate: 7 });
+      remove(machine, "1");
+      expect(quotasIn(machine)).toEqual({ [RATE]: 10, request_percentage: 5 });
+    });
+
+    test("loses a key to an administrator who sets the same value, until that quota is removed", () => {
+      const machine = new Machine();
+      manage(machine, tenant({ [RATE]: 10 }));
+      set(machine, { [RATE]: 10 });
+      manage(machine, tenant({ [RATE]: 99 }));
+      expect(quotasIn(machine)).toEqual({ [RATE]: 10 });
+      set(machine, { [RATE]: null });
+      manage(machine, tenant({ [RATE]: 99 }));
+      expect(quotasIn(machine)).toEqual({ [RATE]: 99 });
+    });
+
+    test.each([{ user: null }, { "client-id": null }, { user: null, "client-id": null }])(
+      "does not exceed the default quota of %j",
+      (entity) => {
+        const machine = new Machine();
+        set(machine, { [RATE]: 10, consumer_byte_rate: 10 }, entity);
+        manage(machine, tenant({ [RATE]: 99, consumer_byte_rate: 5 }));
+        expect(quotasIn(machine)).toEqual({ [RATE]: 10, consumer_byte_rate: 5 });
+        manage(machine, tenant(undefined, { [RATE]: 50 }));
+        expect(quotasIn(machine)).toEqual({ [RATE]: 10 });
+      },
+    );
+
+    test("keeps control of the quotas that it set under 0.1.0", () => {
+      const machine = new Machine();
+      manage(machine, wanted("x", { quotas: { [RATE]: 99 } }));
+      manage(machine, tenant({ [RATE]: 99 }, { [RATE]: 50 }));
+      expect(quotasIn(machine)).toEqual({ [RATE]: 50 });
+      manage(machine, tenant());
+      expect(quotasIn(machine)).toEqual({});
+    });
+
+    test("does not take the user of a User in a different namespace", () => {
+      const machine = new Machine();
+      manage(machine, wanted("x"));
+      const other = { ...tenant(), owner: { ...owner, namespace: "team" } };
+      expect(manage(machine, other)).toMatchObject({ errorCode: 92, hasChanged: false });
+    });
   });
 
   test("keeps its resource when a tool takes its password", () => {

@@ -1,7 +1,8 @@
 import type { TopicId } from "#base/ids.ts";
 import type { AclRow } from "#contract/acls.ts";
 import { isIdAcl, relatedIdAcls } from "#contract/default-ids.ts";
-import { type HeldUser, quotasOf } from "#contract/managed-user.ts";
+import type { HeldUser } from "#contract/managed-user.ts";
+import { heldQuotasOf } from "#contract/tenant-quotas.ts";
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import { principalOf } from "#contract/users.ts";
 import type { ControllerCondition } from "../../controller/status.ts";
@@ -103,7 +104,7 @@ export class Inspector implements ClusterQuestions {
     this.#idAcls ??= [...security.acls.values()].filter(isIdAcl);
     const own = this.#aclsByPrincipal.get(principalOf(name)) ?? [];
     const acls = [...own, ...relatedIdAcls(own, this.#idAcls)];
-    return { row: security.users.get(name), acls, quotas: quotasOf(quotas, name) };
+    return { row: security.users.get(name), acls, ...heldQuotasOf(quotas, name) };
   }
 
   ownedUsers(): ReturnType<ClusterQuestions["ownedUsers"]> {

@@ -28,7 +28,13 @@ export const TOPIC_CONDITIONS = ["Ready", "FullyReplicated", "Reassigning", ...S
 export type TopicConditionType = (typeof TOPIC_CONDITIONS)[number];
 
 /** Every condition of a User. */
-export const USER_CONDITIONS = ["Ready", "AclsEffective", "TransactionalIdsExclusive", ...SUMMARY_CONDITIONS] as const;
+export const USER_CONDITIONS = [
+  "Ready",
+  "AclsEffective",
+  "TransactionalIdsExclusive",
+  "QuotasApplied",
+  ...SUMMARY_CONDITIONS,
+] as const;
 export type UserConditionType = (typeof USER_CONDITIONS)[number];
 
 const conditionSchema = closed({

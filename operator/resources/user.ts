@@ -242,7 +242,7 @@ export const hasCertificate = (spec: UserSpec): boolean => typeIn(spec) === "Cer
 export const hasSecret = (spec: UserSpec): boolean => typeIn(spec) !== "None";
 
 /** By Kafka's names; undefined: the User says nothing of them. */
-export const quotasIn = ({ quotas }: UserSpec): QuotaValues | undefined =>
+export const quotasIn = ({ quotas }: Pick<UserSpec, "quotas">): QuotaValues | undefined =>
   quotas && {
     ...(quotas.producerByteRate && { producer_byte_rate: quotas.producerByteRate }),
     ...(quotas.consumerByteRate && { consumer_byte_rate: quotas.consumerByteRate }),

@@ -54,9 +54,20 @@ export function userSecretPatch(secret: KubernetesObject, user: UserResource, fi
     labels: changesOf(secret.metadata.labels ?? {}, labels, before.labels),
     annotations: changesOf(secret.metadata.annotations ?? {}, annotations, before.annotations),
   };
-  if (Object.values(changes).every((change) => Object.keys(change).length === 0)) return null;
-  return { data: changes.data, metadata: { labels: changes.labels, annotations: changes.annotations } };
+  if (hasOwner(secret) && Object.values(changes).every((change) => Object.keys(change).length === 0)) return null;
+  const adoption = hasOwner(secret) ? {} : { ownerReferences: [ownerOf(user)] };
+  return { data: changes.data, metadata: { labels: changes.labels, annotations: changes.annotations, ...adoption } };
 }
+
+export const hasOwner = ({ metadata: { ownerReferences = [] } }: KubernetesObject): boolean =>
+  ownerReferences.length > 0;
+
+/** Whether the operator wrote the Secret for this Kafka user, and it has lost its owner, as in a restore. */
+export const isRestoredSecret = (secret: KubernetesObject, username: string): boolean =>
+  !hasOwner(secret) &&
+  Object.entries(MANAGED_LABELS).every(([label, value]) => secret.metadata.labels?.[label] === value) &&
+  textIn(secret, "provider") === "tidemark" &&
+  textIn(secret, "username") === username;
 
 /** @param ours  keys that go when they are not wanted; all others are somebody else's. */
 function changesOf(there: Texts, wanted: Texts, ours: readonly string[]): Record<string, string | null> {

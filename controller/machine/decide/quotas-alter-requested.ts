@@ -15,9 +15,13 @@ export function decideQuotasAlterRequested(
     const errorMessage = quotaProblem(change);
     if (errorMessage !== null) return { errorCode: kafkaErrors.INVALID_REQUEST, errorMessage };
     const key = quotaEntityKey(change.entity);
-    const before = (altered.get(key) ?? quotas.get(key))?.values ?? {};
+    const { values: before = {}, managedKeys: managed = [] } = altered.get(key) ?? quotas.get(key) ?? {};
     const values = changed(before, change);
-    if (!isSame(before, values)) altered.set(key, { entity: change.entity, values });
+    // A key that an administrator sets is no longer the tenant's, even if its value stays.
+    const managedKeys = change.replaces === true ? [] : managed.filter((one) => change.values[one] === undefined);
+    if (!isSame(before, values) || managedKeys.length < managed.length) {
+      altered.set(key, { entity: change.entity, values, ...(managedKeys.length === 0 ? {} : { managedKeys }) });
+    }
     return { errorCode: kafkaErrors.NONE, errorMessage: null };
   });
   const answer = { kind: "admin", response: { kind: "alterQuotas", changes } } as const;

@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { aclProblem } from "#contract/acls.ts";
-import { changeOfUser, type ManagedUser, quotasOf, type UserChange } from "#contract/managed-user.ts";
+import { changeOfUser, type ManagedUser, type UserChange } from "#contract/managed-user.ts";
+import { heldQuotasOf } from "#contract/tenant-quotas.ts";
 import { quotaProblem, quotasOfUser } from "#contract/quotas.ts";
 import { principalOf, userNameProblem, verifierProblem } from "#contract/users.ts";
 import type { Change } from "../changes.ts";
@@ -24,9 +25,13 @@ export function decideUserManageRequested(
     const says = `User ${name} is there already, and was made by a tool.`;
     return decided([], answer(kafkaErrors.DUPLICATE_RESOURCE, says, { hasChanged: false }));
   }
+  if (user.tenant !== undefined && row !== undefined && row.owner?.namespace !== user.owner.namespace) {
+    const says = `User ${name} belongs to a User of another namespace.`;
+    return decided([], answer(kafkaErrors.DUPLICATE_RESOURCE, says, { hasChanged: false }));
+  }
   const problem = problemOf(user);
   if (problem !== null) return decided([], answer(kafkaErrors.INVALID_REQUEST, problem, { hasChanged: false }));
-  const held = { row, acls: [...security.acls.values()], quotas: quotasOf(quotas, name) };
+  const held = { row, acls: [...security.acls.values()], ...heldQuotasOf(quotas, name) };
   const change = changeOfUser(held, user, nowMs);
   if (change === null) return decided([], answer(kafkaErrors.NONE, null, { hasChanged: false }));
   const changes = changesOf(change, security.decoyKey === "" ? decoyKey : security.decoyKey);
@@ -38,13 +43,14 @@ export const changesOf = ({ security, quotas }: UserChange, decoyKey: string): C
   ...(quotas.length === 0 ? [] : [{ kind: "quotas", rows: quotas } as const]),
 ];
 
-function problemOf({ name, verifiers, acls, quotas = {} }: ManagedUser): string | null {
+function problemOf({ name, verifiers, acls, quotas = {}, tenant }: ManagedUser): string | null {
   if (acls.some(({ principal }) => principal !== principalOf(name))) return `A rule names another user than ${name}.`;
   const problems = [
     userNameProblem(name),
     ...Object.values(verifiers).map((verifier) => verifierProblem(name, verifier)),
     ...acls.map(aclProblem),
     quotaProblem(quotasOfUser(name, quotas)),
+    quotaProblem(quotasOfUser(name, tenant?.maxQuotas ?? {})),
   ];
   return problems.find((problem) => problem !== null) ?? null;
 }

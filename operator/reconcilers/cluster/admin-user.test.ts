@@ -1,5 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import type { AdminRequest } from "#contract/control.ts";
+import { isPasswordOf, passwordChanges } from "#contract/verifier.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import { World } from "../testing/world.ts";
 
@@ -38,6 +39,20 @@ describe("the first user of a cluster on which clients log in", () => {
     const [first, second] = alterations(world);
     expect(second?.changes[0]?.verifier?.salt).toBe(first?.changes[0]?.verifier?.salt);
     expect(second?.changes[0]?.verifier?.storedKey).not.toBe(first?.changes[0]?.verifier?.storedKey);
+  });
+
+  test("gets the Secret's password again when a recovery replaces its verifiers, unless they match it", async () => {
+    const world = new World();
+    await world.start(closed);
+    const recover = async (password: string) => {
+      const changes = passwordChanges("admin", password, "recovered");
+      const verifiers = Object.fromEntries(changes.map(({ mechanism, verifier }) => [mechanism, verifier]));
+      world.control.changeSecurity({ users: [{ name: "admin", verifiers }] });
+      await world.pass();
+      return world.control.security().users.get("admin")?.verifiers ?? {};
+    };
+    expect(isPasswordOf(await recover("of the backup"), passwordOf(world))).toBe(true);
+    expect((await recover(passwordOf(world)))["SCRAM-SHA-256"]?.salt).toBe(btoa("recovered"));
   });
 
   test("is not made where nobody logs in, nor from a Secret of somebody else's", async () => {

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { ADMIN_USER } from "#contract/users.ts";
-import { passwordChanges, saltFrom } from "#contract/verifier.ts";
+import { ADMIN_USER, scramMechanismNames } from "#contract/users.ts";
+import { isPasswordOf, passwordChanges, saltFrom } from "#contract/verifier.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import { adminSecretOf, hasUsers, passwordIn } from "../../specs/admin-user.ts";
@@ -14,13 +14,19 @@ export interface AdminUserOptions {
   readonly control: ClusterControl;
   /** As it was last seen; null when there is none. */
   readonly secret: KubernetesObject | null;
-  /** The password that the controller was told last; null before. */
-  readonly told: string | null;
+  /** The result of the last call; it saves hashing the password again. */
+  readonly verified: VerifiedPassword | null;
+}
+
+/** A password, and the stored verifiers that it was found to match. */
+export interface VerifiedPassword {
+  readonly password: string;
+  readonly storedKeys: string;
 }
 
 /** `failed`: one line of what is in the way. */
 export type AdminUserOutcome =
-  | { readonly kind: "done"; readonly password: string | null }
+  | { readonly kind: "done"; readonly verified: VerifiedPassword | null }
   | { readonly kind: "failed"; readonly message: string };
 
 /**
@@ -28,8 +34,8 @@ export type AdminUserOutcome =
  * the password that stands there.
  */
 export async function ensureAdminUser(cluster: ClusterResource, options: AdminUserOptions): Promise<AdminUserOutcome> {
-  const { control, told } = options;
-  if (!hasUsers(cluster)) return { kind: "done", password: null };
+  const { control, verified } = options;
+  if (!hasUsers(cluster)) return { kind: "done", verified: null };
   const secret = options.secret ?? (await madeSecret(cluster, options.ports));
   if (typeof secret === "string") return { kind: "failed", message: secret };
   const name = namesOf(cluster.metadata.name).adminSecret;
@@ -41,8 +47,14 @@ export async function ensureAdminUser(cluster: ClusterResource, options: AdminUs
   }
   const password = passwordIn(secret);
   if (password === null) return { kind: "failed", message: `Secret ${name} has no password; set one, or delete it` };
-  if (password === told) return { kind: "done", password };
-  // The same salt each time: a password that has not changed costs no commit, and cuts nobody off.
+  // What the controller stores decides, not what it was sent: a recovery replaces its users with those of the brokers.
+  const held = await control.read("user", ADMIN_USER);
+  if (held === null) return { kind: "done", verified };
+  const verifiers = held.row?.verifiers ?? {};
+  const storedKeys = scramMechanismNames.map((mechanism) => verifiers[mechanism]?.storedKey).join();
+  const isVerified = verified?.password === password && verified.storedKeys === storedKeys;
+  // A restored Secret has a new uid. The stored salt stays while the password matches, so clients stay connected.
+  if (isVerified || isPasswordOf(verifiers, password)) return { kind: "done", verified: { password, storedKeys } };
   const salt = saltFrom(
     createHash("sha256")
       .update(secret.metadata.uid ?? "")
@@ -50,7 +62,9 @@ export async function ensureAdminUser(cluster: ClusterResource, options: AdminUs
   );
   const changes = passwordChanges(ADMIN_USER, password, salt);
   const problem = problemOf(await control.admin({ kind: "alterUsers", changes }));
-  return problem === null ? { kind: "done", password } : { kind: "failed", message: `user ${ADMIN_USER}: ${problem}` };
+  return problem === null
+    ? { kind: "done", verified: null }
+    : { kind: "failed", message: `user ${ADMIN_USER}: ${problem}` };
 }
 
 /** The Secret; or why it cannot be made. */

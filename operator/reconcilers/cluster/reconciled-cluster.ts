@@ -16,7 +16,7 @@ import { ActionRunner } from "./action-runner.ts";
 import type { Action } from "./actions.ts";
 import { ApplyMemory } from "./apply-memory.ts";
 import { AccountKeys } from "./account-keys.ts";
-import { ensureAdminUser } from "./admin-user.ts";
+import { ensureAdminUser, type VerifiedPassword } from "./admin-user.ts";
 import { ClusterCertificates } from "./certificates.ts";
 import { ClientAuthority } from "./client-authority.ts";
 import { clusterStatus } from "./cluster-conditions.ts";
@@ -75,8 +75,7 @@ export class ReconciledCluster {
   readonly #refusals = new Map<string, string>();
   /** Why requests by annotation are not followed, as people were told last, by the Event's reason. */
   readonly #answers = new Map<string, string>();
-  /** The first user's password, as the controller was told it last. */
-  #adminPassword: string | null = null;
+  #adminPassword: VerifiedPassword | null = null;
   readonly #sinceMs: number;
 
   constructor(ports: ReconcilerPorts, caches: Caches, options: ReconciledClusterOptions) {
@@ -188,8 +187,13 @@ export class ReconciledCluster {
     if (status?.condition !== "active") return false;
     const name = { ...objectNameOf(cluster), name: namesOf(cluster.metadata.name).adminSecret };
     const secret = hasUsers(cluster) ? this.#caches.get("Secret", name) : null;
-    const outcome = await ensureAdminUser(cluster, { ports: this.#ports, control, secret, told: this.#adminPassword });
-    if (outcome.kind === "done") this.#adminPassword = outcome.password;
+    const outcome = await ensureAdminUser(cluster, {
+      ports: this.#ports,
+      control,
+      secret,
+      verified: this.#adminPassword,
+    });
+    if (outcome.kind === "done") this.#adminPassword = outcome.verified;
     this.#answer(cluster, "AdminUserMissing", outcome.kind === "failed" ? outcome.message : null);
     return outcome.kind === "failed";
   }

@@ -11,7 +11,8 @@ import {
 } from "#base/ids.ts";
 import { changeConfig } from "#contract/change-config.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
-import { changeOfUser, quotasOf, removalOfUser } from "#contract/managed-user.ts";
+import { changeOfUser, removalOfUser } from "#contract/managed-user.ts";
+import { heldQuotasOf } from "#contract/tenant-quotas.ts";
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { NO_SECURITY, type Security, type SecurityRows, withSecurityRows } from "#contract/security.ts";
@@ -267,7 +268,6 @@ export class FakeControl implements ClusterControl {
       case "electLeaders":
       case "allocateProducerIds":
       case "alterReassignments":
-      case "alterUsers":
       case "createAcls":
       case "deleteAcls":
       case "alterQuotas":
@@ -281,6 +281,8 @@ export class FakeControl implements ClusterControl {
         return { kind: request.kind, remaining: 0, ...fine };
       case "removeBroker":
         return { kind: "removeBroker", ...fine };
+      case "alterUsers":
+        return this.#alterUsers(request);
       case "manageUser":
       case "removeManagedUser":
         return this.#manage(request);
@@ -299,11 +301,21 @@ export class FakeControl implements ClusterControl {
     return { kind: "setRacks", errorCode: 0, errorMessage: null };
   }
 
+  #alterUsers({ changes }: Extract<AdminRequest, { kind: "alterUsers" }>): AdminResponse {
+    for (const { user: name, mechanism, verifier } of changes) {
+      const { [mechanism]: _, ...others } = this.#security.users.get(name)?.verifiers ?? {};
+      this.changeSecurity({
+        users: [{ name, verifiers: verifier === null ? others : { ...others, [mechanism]: verifier } }],
+      });
+    }
+    return { kind: "alterUsers", changes: changes.map(() => ({ errorCode: 0, errorMessage: null })) };
+  }
+
   #manage(request: Extract<AdminRequest, { kind: "manageUser" | "removeManagedUser" }>): AdminResponse {
     const fine = { errorCode: 0, errorMessage: null };
     const name = request.kind === "manageUser" ? request.user.name : request.name;
     const { users, acls } = this.#security;
-    const held = { row: users.get(name), acls: [...acls.values()], quotas: quotasOf(this.#quotas, name) };
+    const held = { row: users.get(name), acls: [...acls.values()], ...heldQuotasOf(this.#quotas, name) };
     const isRemoval = request.kind === "removeManagedUser";
     const change = isRemoval ? removalOfUser(name, held) : changeOfUser(held, request.user, request.nowMs);
     this.#quotas = withQuotaRows(this.#quotas, change?.quotas ?? []);
@@ -383,14 +395,7 @@ export class FakeControls implements ClusterControls {
 type Unheeded = Extract<
   AdminRequest,
   {
-    kind:
-      | "electLeaders"
-      | "allocateProducerIds"
-      | "alterReassignments"
-      | "alterUsers"
-      | "createAcls"
-      | "deleteAcls"
-      | "alterQuotas";
+    kind: "electLeaders" | "allocateProducerIds" | "alterReassignments" | "createAcls" | "deleteAcls" | "alterQuotas";
   }
 >;
 
@@ -400,7 +405,6 @@ function constantAnswer(request: Unheeded): AdminResponse {
   if (request.kind === "electLeaders") return { kind: "electLeaders", partitions: [] };
   if (request.kind === "allocateProducerIds") return { kind: "allocateProducerIds", first: 0, count: 1 };
   if (request.kind === "alterReassignments") return { kind: "alterReassignments", partitions: [] };
-  if (request.kind === "alterUsers") return { kind: "alterUsers", changes: request.changes.map(() => fine) };
   if (request.kind === "alterQuotas") return { kind: "alterQuotas", changes: request.changes.map(() => fine) };
   if (request.kind === "createAcls") return { kind: "createAcls", acls: request.acls.map(() => fine) };
   return { kind: "deleteAcls", filters: request.filters.map(() => ({ ...fine, deleted: [] })) };

@@ -15,14 +15,17 @@ import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { found } from "../conditions.ts";
+import { holderOf, isLive, lineageOf, ownerOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { isSecurityRemoved } from "../recorded-security.ts";
 import { isNews, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
+import { hasAllowedPrefix, limitsOf } from "../tenant-limits.ts";
 import { timestamp } from "../timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { type UserOutcome, userStatus } from "./user-conditions.ts";
-import { isOfListener, kafkaNameOf, ownerOfUser, planUser, type UserObserved, type UserPlan } from "./user-plan.ts";
+import { isSecretLost, saltUidOf } from "./user-ownership.ts";
+import { isOfListener, kafkaNameOf, planUser, tenantOf, type UserObserved, type UserPlan } from "./user-plan.ts";
 import { type SecretTrouble, UserSecret } from "./user-secret.ts";
 
 const RESYNC_MS = 30_000;
@@ -45,6 +48,18 @@ const NO_AUTHORITY: SecretTrouble = {
   isRetried: true,
 };
 
+const UNCONFIRMED: SecretTrouble = {
+  finding: found(
+    "False",
+    "ObjectRefused",
+    "The API server did not confirm that this User exists. The operator retries.",
+  ),
+  isRetried: true,
+};
+
+/** What the user authenticates with. */
+type Credentials = Pick<ManagedUser, "verifiers" | "keepsPassword">;
+
 /** Where a pod has its token, when it mounts token and Secret as one volume, as docs/security.md shows. */
 const TOKEN_FILE = "/etc/kafka/token";
 
@@ -63,7 +78,8 @@ export class ReconciledUser {
   readonly #status: StatusWriter;
   readonly #secret: UserSecret;
   /** Takes milliseconds to work out. */
-  #hashed: { readonly password: string; readonly verifiers: UserRow["verifiers"] } | null = null;
+  #hashed: { readonly password: string; readonly saltUid: string; readonly verifiers: UserRow["verifiers"] } | null =
+    null;
 
   constructor(ports: ReconcilerPorts, links: UserLinks, uid: string) {
     this.uid = uid;
@@ -96,18 +112,21 @@ export class ReconciledUser {
     ]);
     const topics = new Map(rows?.map((row) => [row.name, row]));
     const cluster = clusterIn(caches.clusters.get(name));
+    const lineage = cluster === null || control === null ? null : await lineageOf(cluster, control);
     const { listener } = user.spec;
     const trust = caches.get("ConfigMap", { namespace: name.namespace, name: namesOf(name.name).trust });
-    const { namespace } = user.metadata;
+    const { namespace = "" } = user.metadata;
+    const limits = cluster === null ? {} : limitsOf(cluster, namespace);
     const login = hasPassword(user.spec) ? "password" : hasCertificate(user.spec) ? "certificate" : "serviceAccount";
     return {
       user,
       rivals: names.rivalsOf(user),
       cluster,
-      held: rows === null ? null : held,
+      held: rows === null || lineage === null ? null : held,
+      lineage: lineage ?? "",
       isOwnTopic: (topic) => {
         const row = topics.get(topic);
-        return row?.owner?.namespace === namespace && row?.madeIn === namespace;
+        return row?.owner?.namespace === namespace && row?.madeIn === namespace && hasAllowedPrefix(limits, topic);
       },
       isSecurityRemoved: cluster !== null && isSecurityRemoved(caches, cluster),
       access:
@@ -120,7 +139,8 @@ export class ReconciledUser {
   async #putInForce(observed: UserObserved, plan: UserPlan): Promise<Outcome> {
     const { user, cluster, access } = observed;
     if (cluster !== null && isPaused(cluster)) return this.#whilePaused(observed, plan);
-    if (!hasSecret(user.spec)) return outcomeOf(await this.#manage(observed, plan, {}), { isBound: false });
+    if (!hasSecret(user.spec))
+      return outcomeOf(await this.#manage(observed, plan, { verifiers: {} }), { isBound: false });
     const looked = await this.#secret.look(user);
     if (looked.kind === "trouble") return outcomeOf(looked, { isBound: false });
     const secret = looked.value;
@@ -130,7 +150,11 @@ export class ReconciledUser {
     if (password !== null)
       await this.#keepUsed(observed, plan, { used: textIn(secret, "password"), next: password.value });
     // Brokers first: until they know a new password, clients go on with the one before.
-    const refusal = await this.#manage(observed, plan, password === null ? {} : this.#verifiersOf(password.value));
+    const verifiers = password === null ? {} : this.#verifiersOf(observed, password.value);
+    const refusal = await this.#manage(observed, plan, {
+      verifiers,
+      keepsPassword: isSecretLost({ ...observed, secret }),
+    });
     if (refusal !== null || access === null) return outcomeOf(refusal, { isBound });
     const certificate = hasCertificate(user.spec) ? this.#secret.certificateFor(user, secret) : undefined;
     if (certificate === null) return outcomeOf(NO_AUTHORITY, { isBound });
@@ -148,20 +172,21 @@ export class ReconciledUser {
    * its users off. Their Secrets stay, for when it does again.
    */
   async #whileBarred(observed: UserObserved, plan: UserPlan): Promise<Outcome> {
-    const { user, cluster, held } = observed;
+    const { user, cluster, held, lineage } = observed;
     const { bar } = plan;
-    const row = held?.row;
+    const { owner, verifiers = {} } = held?.row ?? {};
     const control = this.#ports.controls.get(clusterNameOf(user));
-    const isOurs = row?.owner?.uid === this.uid;
-    if (bar === null || !isOurs || control === null || cluster === null || isPaused(cluster)) {
-      return outcomeOf(null, { isBound: false });
+    const unchanged = outcomeOf(null, { isBound: false });
+    if (bar === null || owner === undefined || control === null || cluster === null || isPaused(cluster)) {
+      return unchanged;
     }
-    if (isOfListener(bar.reason)) {
-      return outcomeOf(await this.#manage(observed, plan, row.verifiers), { isBound: false });
+    // A restored user is adopted only together with its Secret.
+    if (isOfListener(bar.reason) && owner.uid === this.uid) {
+      return outcomeOf(await this.#manage(observed, plan, { verifiers }), { isBound: false });
     }
-    if (bar.reason !== "NamespaceNotAllowed") return outcomeOf(null, { isBound: false });
+    if (bar.reason !== "NamespaceNotAllowed" || holderOf([user], owner, lineage) === undefined) return unchanged;
     const name = kafkaNameOf(user);
-    const problem = problemOf(await control.admin({ kind: "removeManagedUser", name, uid: this.uid }));
+    const problem = problemOf(await control.admin({ kind: "removeManagedUser", name, uid: owner.uid }));
     const where = { cluster: objectKey(clusterNameOf(user)), user: name };
     if (problem === null) this.#ports.logger.info("user deleted: its namespace is not allowed any more", where);
     else this.#ports.logger.warn("a user of a namespace that is not allowed was left", { ...where, why: problem });
@@ -169,19 +194,29 @@ export class ReconciledUser {
   }
 
   /** On a paused Cluster nothing is changed; whether there would be something to change is told. */
-  #whilePaused({ user, held }: UserObserved, plan: UserPlan): Outcome {
+  #whilePaused(observed: UserObserved, plan: UserPlan): Outcome {
+    const { held } = observed;
     const row = held?.row;
-    const wanted = this.#wanted(user, plan, row?.verifiers ?? {});
+    const wanted = this.#wanted(observed, plan, { verifiers: row?.verifiers ?? {} });
     const isSame = row !== undefined && held !== null && changeOfUser(held, wanted, this.#ports.clock.now()) === null;
     const finding = found("False", "Paused", "The Cluster is paused; the user is changed once it is not.");
     return outcomeOf(isSame ? null : { finding, isRetried: false }, { isBound: false });
   }
 
-  #wanted(user: UserResource, plan: UserPlan, verifiers: UserRow["verifiers"]): ManagedUser {
-    const overlapMs = (user.spec.passwordOverlapSeconds ?? OVERLAP_SECONDS) * 1000;
-    const quotas = quotasIn(user.spec);
-    const wanted = { name: kafkaNameOf(user), owner: ownerOfUser(user), verifiers, acls: plan.acls, overlapMs };
-    return quotas === undefined ? wanted : { ...wanted, quotas };
+  #wanted(observed: UserObserved, plan: UserPlan, credentials: Credentials): ManagedUser {
+    const { user, held, lineage } = observed;
+    const [quotas, tenant] = [quotasIn(user.spec), tenantOf(observed)];
+    const saltUid = saltUidOf(user, held?.row, lineage);
+    return {
+      name: kafkaNameOf(user),
+      owner: ownerOf(user, lineage),
+      acls: plan.acls,
+      overlapMs: (user.spec.passwordOverlapSeconds ?? OVERLAP_SECONDS) * 1000,
+      ...credentials,
+      ...(saltUid === this.uid ? {} : { saltUid }),
+      ...(quotas === undefined ? {} : { quotas }),
+      ...(tenant === undefined ? {} : { tenant }),
+    };
   }
 
   /**
@@ -195,21 +230,24 @@ export class ReconciledUser {
   ): Promise<void> {
     const known = observed.held?.row?.verifiers["SCRAM-SHA-256"]?.storedKey;
     if (used === null || used === next || known === undefined) return;
-    const isKnown = (password: string): boolean => this.#verifiersOf(password)["SCRAM-SHA-256"]?.storedKey === known;
-    if (!isKnown(next) && !isKnown(used)) await this.#manage(observed, plan, this.#verifiersOf(used));
+    const isKnown = (password: string): boolean =>
+      this.#verifiersOf(observed, password)["SCRAM-SHA-256"]?.storedKey === known;
+    if (!isKnown(next) && !isKnown(used)) {
+      await this.#manage(observed, plan, { verifiers: this.#verifiersOf(observed, used) });
+    }
   }
 
   /** Tells the controller what is not so yet. @returns what is in the way; null when nothing is. */
-  async #manage(
-    { user, held }: UserObserved,
-    plan: UserPlan,
-    verifiers: UserRow["verifiers"],
-  ): Promise<SecretTrouble | null> {
+  async #manage(observed: UserObserved, plan: UserPlan, credentials: Credentials): Promise<SecretTrouble | null> {
+    const { user, held } = observed;
     const { controls, kubernetes, logger, clock } = this.#ports;
     const cluster = clusterNameOf(user);
-    const [wanted, nowMs] = [this.#wanted(user, plan, verifiers), clock.now()];
+    const [wanted, nowMs] = [this.#wanted(observed, plan, credentials), clock.now()];
     const control = controls.get(cluster);
     if (held === null || control === null || changeOfUser(held, wanted, nowMs) === null) return null;
+    const owner = held.row?.owner;
+    const isRebound = owner !== undefined && (owner.uid !== this.uid || owner.lineage !== observed.lineage);
+    if (isRebound && !(await isLive(kubernetes, user))) return UNCONFIRMED;
     const response = await control.admin({ kind: "manageUser", user: wanted, nowMs });
     const problem = problemOf(response);
     const where = { cluster: objectKey(cluster), user: wanted.name };
@@ -229,12 +267,13 @@ export class ReconciledUser {
   }
 
   /** With the same salt each time: what has not changed costs no commit, and two passwords can be valid at once. */
-  #verifiersOf(password: string): UserRow["verifiers"] {
-    if (this.#hashed?.password !== password) {
-      const salt = saltFrom(createHash("sha256").update(this.uid).digest("hex"));
+  #verifiersOf({ user, held, lineage }: UserObserved, password: string): UserRow["verifiers"] {
+    const saltUid = saltUidOf(user, held?.row, lineage);
+    if (this.#hashed?.password !== password || this.#hashed.saltUid !== saltUid) {
+      const salt = saltFrom(createHash("sha256").update(saltUid).digest("hex"));
       const changes = passwordChanges("", password, salt);
       const verifiers = Object.fromEntries(changes.map(({ mechanism, verifier }) => [mechanism, verifier]));
-      this.#hashed = { password, verifiers };
+      this.#hashed = { password, saltUid, verifiers };
     }
     return this.#hashed.verifiers;
   }

@@ -1,4 +1,4 @@
-import { principalOf } from "#contract/users.ts";
+import { hasRestoredPassword, principalOf } from "#contract/users.ts";
 import type { UserConditionType } from "../../resources/conditions.ts";
 import { aclText } from "../../resources/user-acls.ts";
 import { hasCertificate, hasPassword, hasSecret, secretNameOf } from "../../resources/user.ts";
@@ -48,7 +48,10 @@ function readyOf(observed: UserObserved, plan: UserPlan, { problem }: UserOutcom
   const rights = isFree
     ? "The Cluster has no authorization: everybody may do everything."
     : `${principalOf(name)} has the rights asked for.`;
-  return found("True", "InForce", `${login} ${rights}`.trim());
+  const restored = hasRestoredPassword(observed.held?.row)
+    ? "The password from before the restore is also valid, until the password is next changed."
+    : "";
+  return found("True", "InForce", `${login} ${rights} ${restored}`.trim());
 }
 
 /** `kubectl get` shows only this message, so it names the conditions that have more to say. */

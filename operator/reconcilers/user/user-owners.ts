@@ -4,12 +4,13 @@ import { clusterIn, isPaused } from "../../specs/custom-resources.ts";
 import { Absences, CONFIRM_MS } from "../absences.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
+import { isBound, lineageOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import type { Reconciled } from "../work-queue.ts";
 
 const RESYNC_MS = 30_000;
 
-/** Removes users whose User resource is gone, with their rights, unless it said that they stay. */
+/** Removes users whose User resource is gone, with their rights, unless it said that they stay or they were restored. */
 export class UserOwners {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;
@@ -33,9 +34,13 @@ export class UserOwners {
     let requeueAfterMs = RESYNC_MS;
     if (isPaused(cluster)) return { requeueAfterMs, hasFailed: false };
     let hasFailed = false;
-    for (const row of (await this.#ports.controls.get(name)?.read("ownedUsers")) ?? []) {
+    const control = this.#ports.controls.get(name);
+    const rows = (await control?.read("ownedUsers")) ?? [];
+    const lineage = control === null ? null : await lineageOf(cluster, control);
+    if (lineage === null) return { requeueAfterMs, hasFailed };
+    for (const row of rows) {
       const { owner } = row;
-      if (owner.deletionPolicy === "Retain" || this.#isThere(owner)) {
+      if (owner.deletionPolicy === "Retain" || !isBound(owner, lineage) || this.#isThere(owner)) {
         this.#absences.forget(`${key} ${row.name}`);
         continue;
       }

@@ -19,6 +19,7 @@ function observe(user: UserResource, spec: Partial<ClusterSpec> = {}, over: Part
     rivals: [user],
     cluster,
     held: { row: undefined, acls: [], quotas: {} },
+    lineage: "live",
     isOwnTopic: () => false,
     access: listenerAccessOf(cluster, { trust: null }),
     ...over,
@@ -154,7 +155,14 @@ describe("a User of another namespace", () => {
 describe("a User is barred", () => {
   const reasonOf = (...given: Parameters<typeof observe>) => planUser(observe(...given)).bar?.reason ?? null;
   const rowOf = (owner?: Partial<NonNullable<UserRow["owner"]>>): Partial<UserObserved> => {
-    const whole = { namespace: "apps", name: "other", uid: "9", deletionPolicy: "Delete", ...owner } as const;
+    const whole = {
+      namespace: "apps",
+      name: "other",
+      uid: "9",
+      deletionPolicy: "Delete",
+      lineage: "live",
+      ...owner,
+    } as const;
     return { held: { row: { name: "billing", verifiers: {}, ...(owner && { owner: whole }) }, acls: [], quotas: {} } };
   };
 

@@ -1,16 +1,18 @@
 import { assert } from "#base/assert.ts";
 import type { AclRow } from "#contract/acls.ts";
-import type { HeldUser } from "#contract/managed-user.ts";
-import type { ResourceOwner } from "#contract/resource-owner.ts";
-import { ADMIN_USER, SYSTEM_PREFIX, type UserRow } from "#contract/users.ts";
-import { hasCertificate, hasPassword, hasSecret, usernameOf } from "../../resources/user.ts";
+import type { HeldUser, ManagedUser } from "#contract/managed-user.ts";
+import { ADMIN_USER, SYSTEM_PREFIX } from "#contract/users.ts";
+import { hasCertificate, hasPassword, hasSecret, quotasIn, usernameOf } from "../../resources/user.ts";
 import { aclsOf, aclsWithDefaults } from "../../resources/user-acls.ts";
 import { listenersOf } from "../../specs/broker-json.ts";
 import type { ClusterResource, UserResource } from "../../specs/custom-resources.ts";
 import type { ListenerAccess } from "../../specs/listener-access.ts";
 import { clusterNameOf, type ReferenceBar, referenceBar } from "../cluster-reference.ts";
 import { conditionOf } from "../conditions.ts";
+import { holderOf } from "../ownership.ts";
+import { limitsOf } from "../tenant-limits.ts";
 import { grantedRights } from "./user-grants.ts";
+import { ownershipBar } from "./user-ownership.ts";
 
 export interface UserObserved {
   readonly user: UserResource;
@@ -19,6 +21,8 @@ export interface UserObserved {
   readonly cluster: ClusterResource | null;
   /** Null while the cluster's controller does not decide. */
   readonly held: HeldUser | null;
+  /** As `lineageOf` gives it; it means nothing while `held` is null. */
+  readonly lineage: string;
   readonly isOwnTopic: (name: string) => boolean;
   /** How the User's clients connect; null where the Cluster has no such listener, or its address is not known yet. */
   readonly access: ListenerAccess | null;
@@ -79,18 +83,20 @@ export function kafkaNameOf(user: UserResource): string {
   return usernameOf({ ...user, spec: { ...user.spec, username: whole } });
 }
 
-export const ownerOfUser = ({ metadata, spec }: UserResource): ResourceOwner => ({
-  namespace: metadata.namespace ?? "",
-  name: metadata.name,
-  uid: metadata.uid ?? "",
-  deletionPolicy: spec.deletionPolicy ?? "Delete",
-});
+/** The limits of a User outside its Cluster's namespace; undefined for one inside. */
+export function tenantOf({ user, cluster }: UserObserved): ManagedUser["tenant"] {
+  const { namespace = "" } = user.metadata;
+  if (cluster === null || namespace === cluster.metadata.namespace) return undefined;
+  const { maxQuotas = {} } = limitsOf(cluster, namespace);
+  return { maxQuotas: quotasIn({ quotas: maxQuotas }) ?? {} };
+}
 
 export function planUser(observed: UserObserved): UserPlan {
-  const { user, cluster, held, rivals } = observed;
+  const { user, cluster, held, rivals, lineage } = observed;
   const name = kafkaNameOf(user);
   const barred = (reason: UserBar, message: string): UserPlan => ({ bar: { reason, message }, acls: [], refused: [] });
-  const referred = referenceBar(user, { rivals, name, cluster });
+  const holder = holderOf(rivals, held?.row?.owner, lineage);
+  const referred = referenceBar(user, { rivals, name, cluster, holder });
   if (referred !== null) return barred(referred.reason, referred.message);
   assert(cluster !== null, "what refers to no Cluster is barred");
   if (name === ADMIN_USER) {
@@ -105,7 +111,7 @@ export function planUser(observed: UserObserved): UserPlan {
     return barred("InvalidUsername", message);
   }
   if (held === null) return barred("ControllerNotReady", "The cluster's controller does not decide now.");
-  const foreign = held.row === undefined ? null : foreignUser(observed, held.row);
+  const foreign = ownershipBar({ user, name, cluster, held, lineage });
   if (foreign !== null) return barred(foreign.reason, foreign.message);
   const acls = aclsOf(user.spec, name);
   if (acls.length > ACLS_MAX) {
@@ -117,24 +123,6 @@ export function planUser(observed: UserObserved): UserPlan {
   // Of another namespace's transactional ids the Cluster says which its Users may have.
   const all = namespace === cluster.metadata.namespace ? aclsWithDefaults(user, name) : granted;
   return { bar: hasSecret(user.spec) ? listenerBar(observed, cluster) : null, acls: all, refused };
-}
-
-/** What bars a User from a user that somebody else has; null when it may have it. */
-function foreignUser({ user, rivals }: UserObserved, { name, owner }: UserRow): UserPlan["bar"] {
-  if (owner === undefined) {
-    const next = `Delete it (tidemark users delete ${name}), or choose another username.`;
-    return { reason: "MadeByTool", message: `User ${name} was made with a tool. ${next}` };
-  }
-  // A newer rival had the name, or an earlier User of this name.
-  if (rivals.some(({ metadata }) => metadata.uid === owner.uid)) return null;
-  const isOfNamespace = owner.namespace === user.metadata.namespace;
-  if (isOfNamespace && (owner.name === user.metadata.name || owner.deletionPolicy === "Retain")) return null;
-  const whose = `The user belongs to User ${owner.namespace}/${owner.name}`;
-  const message =
-    owner.deletionPolicy === "Retain"
-      ? `${whose}, which was deleted and left it here. Choose another username.`
-      : `${whose}, which is being looked for.`;
-  return { reason: "OwnedByAnother", message };
 }
 
 function listenerBar(

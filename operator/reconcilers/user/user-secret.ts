@@ -3,7 +3,7 @@ import { hasCertificate, hasPassword, secretNameOf } from "../../resources/user.
 import { authoritiesInSecret } from "../../specs/certificates.ts";
 import type { UserResource } from "../../specs/custom-resources.ts";
 import { namesOf } from "../../specs/naming.ts";
-import { isRenewalAsked, textIn, userSecretOf, userSecretPatch } from "../../specs/user-secret.ts";
+import { isRenewalAsked, isRestoredSecret, textIn, userSecretOf, userSecretPatch } from "../../specs/user-secret.ts";
 import type { Caches } from "../caches.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { type Finding, found } from "../conditions.ts";
@@ -60,6 +60,7 @@ export class UserSecret {
     if (read.kind === "trouble" || read.value === null) return read;
     const owner = read.value.metadata.ownerReferences?.find(({ kind }) => kind === "User");
     if (owner !== undefined && owner.uid === user.metadata.uid) return read;
+    if (isRestoredSecret(read.value, kafkaNameOf(user))) return read;
     if (owner?.name === user.metadata.name) {
       const message = `Secret ${name.name} of the User of this name that was there before goes first.`;
       return trouble("ReplacingPrevious", message, { isRetried: true });

@@ -1,8 +1,10 @@
 import { idOverlapsOf } from "#contract/default-ids.ts";
+import { keysOf, tenantQuotas } from "#contract/tenant-quotas.ts";
 import { principalOf } from "#contract/users.ts";
+import { quotasIn } from "../../resources/user.ts";
 import { mistakesOf } from "../../resources/user-mistakes.ts";
 import { type Finding, found } from "../conditions.ts";
-import { kafkaNameOf, type UserObserved, type UserPlan } from "./user-plan.ts";
+import { kafkaNameOf, tenantOf, type UserObserved, type UserPlan } from "./user-plan.ts";
 
 const LISTED_MAX = 5;
 
@@ -18,6 +20,7 @@ export function warningsOf(observed: UserObserved, plan: UserPlan) {
   return {
     AclsEffective: aclsEffective(observed),
     TransactionalIdsExclusive: plan.bar === null ? idsExclusive(observed) : NOT_APPLIED,
+    QuotasApplied: plan.bar === null ? quotasApplied(observed) : NOT_APPLIED,
   };
 }
 
@@ -39,4 +42,18 @@ function idsExclusive({ user, held }: UserObserved): Finding {
     `The default grant of transactional ids excludes the ids of other Users: ${listed(texts, ", ")}. ` +
     "To choose the ids, set access[].transactionalIds.";
   return found("False", "PrefixOverlap", message);
+}
+
+function quotasApplied(observed: UserObserved): Finding {
+  const { user, held } = observed;
+  const [requested = {}, tenant] = [quotasIn(user.spec), tenantOf(observed)];
+  const ceilings = tenant?.maxQuotas;
+  const applied = held === null || ceilings === undefined ? null : tenantQuotas(held, { requested, ceilings });
+  const overridden = keysOf(requested).flatMap((key) => {
+    if (applied === null || applied.values[key] === requested[key]) return [];
+    const limit = applied.values[key] === ceilings?.[key] ? "the namespace's ceiling" : "the default quota";
+    return `${key} is ${applied.values[key]} (${applied.managedKeys.includes(key) ? limit : "set by an administrator"})`;
+  });
+  if (overridden.length === 0) return found("True", "AsExpected", "No limit overrides spec.quotas.");
+  return found("False", "QuotaOverridden", `The Cluster's limits override spec.quotas: ${overridden.join(", ")}.`);
 }

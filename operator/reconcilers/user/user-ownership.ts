@@ -1,0 +1,88 @@
+import type { HeldUser } from "#contract/managed-user.ts";
+import { hasRestoredPassword, principalOf, type UserRow } from "#contract/users.ts";
+import type { KubernetesObject } from "../../ports/kubernetes.ts";
+import type { ClusterResource, UserResource } from "../../specs/custom-resources.ts";
+import { hasOwner } from "../../specs/user-secret.ts";
+import { isBound } from "../ownership.ts";
+
+export interface OwnershipBar {
+  readonly reason: "MadeByTool" | "OwnedByAnother" | "ReservedName";
+  readonly message: string;
+}
+
+interface Claim {
+  readonly user: UserResource;
+  /** The user's name in Kafka. */
+  readonly name: string;
+  readonly cluster: ClusterResource;
+  readonly held: HeldUser;
+  readonly lineage: string;
+}
+
+/** Why a User must not own the Kafka user of its name; null if it may. */
+export function ownershipBar(claim: Claim): OwnershipBar | null {
+  const { user, name, cluster, held, lineage } = claim;
+  const isTenant = user.metadata.namespace !== cluster.metadata.namespace;
+  if (held.row === undefined) return isTenant ? principalInUse(claim) : null;
+  const { owner } = held.row;
+  if (owner === undefined) {
+    const next = `Delete it (tidemark users delete ${name}), or choose another username.`;
+    return { reason: "MadeByTool", message: `User ${name} was made with a tool. ${next}` };
+  }
+  const isOfNamespace = owner.namespace === user.metadata.namespace;
+  if (isOfNamespace && (owner.name === user.metadata.name || owner.deletionPolicy === "Retain")) return null;
+  const isRestored = !isBound(owner, lineage);
+  // The Cluster's namespace may have another name after a restore.
+  if (isRestored && (isOfNamespace || !isTenant)) return null;
+  const whose = `The Kafka user is owned by User ${owner.namespace}/${owner.name}`;
+  const message =
+    isRestored || owner.deletionPolicy === "Retain"
+      ? `${whose}, and is kept for that namespace. Choose another username.`
+      : `${whose}. The operator is checking whether that resource still exists.`;
+  return { reason: "OwnedByAnother", message };
+}
+
+/**
+ * A principal that authenticates by token or certificate has no stored user, and its name may start with a namespace
+ * and a dot: john.doe. A tenant that created this user would get the principal's access.
+ */
+function principalInUse({ user, name, cluster, held }: Claim): OwnershipBar | null {
+  // The namespace's pods can authenticate as its service accounts in any case.
+  if (user.spec.authentication?.type === "ServiceAccount") return null;
+  const principal = principalOf(name);
+  if (cluster.spec.authorization?.superUsers?.includes(principal) === true) {
+    return { reason: "ReservedName", message: `${principal} is a superuser of the Cluster. Choose another username.` };
+  }
+  const hasAccess = held.acls.some(
+    (acl) => acl.principal === principal && acl.permission === "ALLOW" && acl.leftBy !== user.metadata.namespace,
+  );
+  if (!hasAccess) return null;
+  const next = "Choose another username, or have an administrator remove them until this User is Ready.";
+  return { reason: "MadeByTool", message: `${principal} already has ACLs that a tool created. ${next}` };
+}
+
+/** Whether the stored user comes from a restore, and this User has yet to adopt it. */
+const isAdopting = (user: UserResource, row: UserRow | undefined, lineage: string): boolean =>
+  row?.owner !== undefined && row.owner.uid !== user.metadata.uid && !isBound(row.owner, lineage);
+
+/**
+ * The uid from which the salt of the user's passwords is derived. It stays through restores, so that clients stay
+ * connected. It changes when a User is deleted and created again, which ends the old password at once.
+ */
+export function saltUidOf(user: UserResource, row: UserRow | undefined, lineage: string): string {
+  const { uid = "" } = user.metadata;
+  const isKept = row?.owner?.uid === uid || isAdopting(user, row, lineage);
+  return isKept ? (row?.saltUid ?? row?.owner?.uid ?? uid) : uid;
+}
+
+/** Whether the user was restored without the Secret that had its password, so that the operator generates another. */
+export function isSecretLost(
+  observed: Pick<Claim, "user" | "lineage"> & { held: HeldUser | null; secret: KubernetesObject | null },
+): boolean {
+  const { user, held, lineage, secret } = observed;
+  if (user.spec.passwordSecretRef !== undefined) return false;
+  // A restored Secret has no owner. One that has was generated before the metadata was recovered.
+  if (isAdopting(user, held?.row, lineage)) return secret === null || hasOwner(secret);
+  // The operator stopped between adopting the user and writing the Secret.
+  return secret === null && user.status?.["binding"] === undefined && hasRestoredPassword(held?.row);
+}

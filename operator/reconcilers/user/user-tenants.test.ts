@@ -1,0 +1,98 @@
+import { expect, test } from "@jest/globals";
+import type { AclRow } from "#contract/acls.ts";
+import type { ClusterSpec } from "../../resources/cluster.ts";
+import type { UserSpec } from "../../resources/user.ts";
+import { aclText } from "../../resources/user-acls.ts";
+import { topicObject, userObject, World } from "../testing/world.ts";
+
+const clusterRef = { name: "shop", namespace: "apps" };
+type Allowed = NonNullable<ClusterSpec["allowedNamespaces"]>;
+
+async function withCluster(allowed: Partial<Allowed> = {}): Promise<World> {
+  const world = new World();
+  await world.start({
+    listeners: [{ port: 9092, authentication: {} }],
+    authorization: { superUsers: ["User:team.lead"] },
+    allowedNamespaces: { from: "All", ...allowed },
+  });
+  return world;
+}
+
+async function apply(world: World, name: string, spec: Partial<UserSpec> = {}, namespace = "team"): Promise<void> {
+  world.kubernetes.put(userObject({ clusterRef, ...spec }, { namespace, name }));
+  await world.pass();
+}
+
+function conditionOf(world: World, name: string, type = "Ready") {
+  const status = world.kubernetes.see("User", name, "team")?.["status"] as { conditions: Record<string, string>[] };
+  return status.conditions.find((condition) => condition["type"] === type);
+}
+
+const aclsOf = (world: World): string[] => [...world.control.security().acls.values()].map(aclText).sort();
+const toolAcl = (principal: string): AclRow => ({
+  resourceType: "TOPIC",
+  resourceName: "payments",
+  patternType: "LITERAL",
+  principal,
+  host: "*",
+  operation: "READ",
+  permission: "ALLOW",
+});
+
+test("a tenant's User gets at most the namespace's ceilings, also for quotas that it omits", async () => {
+  const world = await withCluster({ limits: [{ maxQuotas: { producerByteRate: 100, consumerByteRate: 200 } }] });
+  await apply(world, "app", { quotas: { producerByteRate: 999 } });
+  await apply(world, "own", { quotas: { producerByteRate: 999 } }, "apps");
+  expect([...world.control.quotas().values()].map(({ values }) => values)).toEqual([
+    { producer_byte_rate: 100, consumer_byte_rate: 200 },
+    { producer_byte_rate: 999 },
+  ]);
+  expect(conditionOf(world, "app", "QuotasApplied")).toMatchObject({
+    reason: "QuotaOverridden",
+    message: expect.stringContaining("producer_byte_rate is 100 (the namespace's ceiling)"),
+  });
+});
+
+test("a tenant's User loses its own topics outside the namespace's prefixes", async () => {
+  const world = await withCluster();
+  const topics = ["squatted", "team.a"];
+  for (const name of topics) world.kubernetes.put(topicObject({ clusterRef }, { namespace: "team", name }));
+  await apply(world, "app", { access: [{ topics, roles: ["Consumer"] }] });
+  expect(aclsOf(world).length).toBe(2);
+  world.edit({ allowedNamespaces: { from: "All", limits: [{ topicPrefixes: ["{namespace}."] }] } });
+  await world.pass();
+  expect(aclsOf(world)).toEqual(["Allow READ on topic team.a"]);
+});
+
+test("a tenant's User gets no password for a superuser, or for a principal that already has access", async () => {
+  const world = await withCluster();
+  world.control.changeSecurity({ acls: [toolAcl("User:team.member")] });
+  for (const name of ["lead", "member"]) await apply(world, name);
+  expect(["lead", "member"].map((name) => conditionOf(world, name)?.["reason"])).toEqual([
+    "ReservedName",
+    "MadeByTool",
+  ]);
+  expect([...world.control.security().users.keys()]).toEqual(["admin"]);
+});
+
+test("ACLs that a tool added for a tenant's user do not block the next User of that namespace", async () => {
+  const world = await withCluster();
+  await apply(world, "app");
+  world.control.changeSecurity({ acls: [toolAcl("User:team.app")] });
+  world.kubernetes.remove({ kind: "User", namespace: "team", name: "app" });
+  world.kubernetes.remove({ kind: "Secret", namespace: "team", name: "app-kafka" });
+  await world.pass(5000);
+  expect(world.control.security().users.has("team.app")).toBe(false);
+  await apply(world, "app");
+  expect(conditionOf(world, "app")?.["status"]).toBe("True");
+});
+
+test("a tenant's User that is older does not take the user of another User", async () => {
+  const world = await withCluster({ from: "Same" });
+  await apply(world, "app");
+  await apply(world, "team.app", {}, "apps");
+  world.edit({ allowedNamespaces: { from: "All" } });
+  await world.pass();
+  expect(conditionOf(world, "app")?.["reason"]).toBe("ResourceConflict");
+  expect(world.control.security().users.get("team.app")?.owner?.namespace).toBe("apps");
+});
