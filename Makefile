@@ -7,6 +7,7 @@ NODE := $(BIN)/node
 SEED ?= 1
 SEEDS ?= 1
 IMAGE ?= docker.io/local/tidemark:$(shell sed -n 's/^  "version": "\(.*\)",/\1/p' package.json)
+FROM ?= $(shell $(NODE) -p 'require("./test/compat/releases.ts").NEWEST_RELEASE')
 OUT ?= .cache/tidemark-image.tar
 
 .PHONY: help
@@ -38,9 +39,9 @@ compat: setup ## Is all there that was released: commands, routes, APIs, setting
 	@$(NODE) test/compat/main.ts
 
 .PHONY: compat-roll
-compat-roll: setup ## Processes of the released commit become today's one by one, while clients write; then count
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts
-	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --released
+compat-roll: setup ## Upgrade and roll back process by process while clients write (FROM=14566eb: from that release)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/compat/roll.ts --from $(FROM)
+	@$(NODE) test/simulation/store/main.ts --seeds 20 --quiet --from $(FROM)
 
 .PHONY: demo
 demo: setup ## The main job on real data: three brokers, a killed leader, nothing lost (INPUT=file for your own)

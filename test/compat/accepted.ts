@@ -1,4 +1,5 @@
 import { breaches } from "../../operator/resources/check.ts";
+import { asWritten } from "../../operator/resources/read.ts";
 import { clusterCases } from "../crds/cases/cluster.ts";
 import { topicCases } from "../crds/cases/topic.ts";
 import { userCases } from "../crds/cases/user.ts";
@@ -14,7 +15,7 @@ interface Accepted {
 
 /** What is wrong with it now, or null. */
 function refusalOf({ kind, name, spec }: Accepted): string | null {
-  const [breach] = breaches(schemaAsWritten(kind), objectOf(kind, name, spec) as never);
+  const [breach] = breaches(schemaAsWritten(kind), asWritten(objectOf(kind, name, spec) as never));
   return breach === undefined ? null : `refused: ${breach.path} ${breach.says}`;
 }
 

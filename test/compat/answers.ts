@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import path from "node:path";
 import { askJson } from "../../cli/local/json-request.ts";
 import { type Run, Site, until } from "../../cli/up/testing/site.ts";
@@ -60,6 +61,19 @@ class Asked {
       await this.#moves();
       await this.#pages();
       await this.ask("topics", "delete", "orders");
+      return this.facts;
+    } finally {
+      await this.#site.dispose();
+    }
+  }
+
+  /** Runs commands against a stored cluster that has what they show. */
+  async ofFixture(name: string, commands: readonly string[]): Promise<Facts> {
+    try {
+      const archive = path.join(import.meta.dirname, "stored", `${name}.tar.gz`);
+      execFileSync("tar", ["-xzf", archive, "-C", this.#site.folder]);
+      await this.#site.up().says("ready in ");
+      for (const command of commands) await this.ask(...command.split(" "));
       return this.facts;
     } finally {
       await this.#site.dispose();
@@ -138,7 +152,27 @@ class Asked {
   }
 }
 
+const SECURITY_COMMANDS = [
+  "users create bob",
+  "users renew bob",
+  "users list",
+  "users delete bob",
+  "acls add alice write --topic orders",
+  "acls list",
+  "acls remove alice write --topic orders",
+  "quotas set --user alice consumer_byte_rate=1000",
+  "quotas list",
+  "quotas remove --user alice",
+];
+const TRANSACTION_COMMANDS = ["transactions list", "transactions show done-1", "transactions hanging"];
+
 /** What running processes answer to programs. */
 export async function answerSurface(): Promise<Surface> {
-  return { facts: { ...(await new Asked().all()), ...(await operatorAnswers()) }, demands: {} };
+  const facts = {
+    ...(await new Asked().all()),
+    ...(await new Asked().ofFixture("secured", SECURITY_COMMANDS)),
+    ...(await new Asked().ofFixture("transactional", TRANSACTION_COMMANDS)),
+    ...(await operatorAnswers()),
+  };
+  return { facts, demands: {} };
 }

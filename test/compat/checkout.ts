@@ -2,9 +2,6 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
 
-/** The commit that counts as released: whatever it wrote, said and took still holds. */
-export const RELEASED = "14566ebd0b27fef283b8813643708a0a1d3dd8f9";
-
 const root = path.resolve(import.meta.dirname, "../..");
 const CACHE = path.join(root, ".cache", "compat");
 
@@ -30,7 +27,7 @@ function addDependencies(folder: string): void {
  * A folder with the released code, ready to run; made once.
  * @throws Error with one line when this clone lacks the commit.
  */
-export function releasedCheckout(commit = RELEASED): string {
+export function releasedCheckout(commit: string): string {
   const short = commit.slice(0, 7);
   const folder = path.join(CACHE, short);
   const isUsable = existsSync(path.join(folder, "node_modules", ".bin", "node"));

@@ -13,6 +13,8 @@ import { knownMetrics } from "../../charts/generate/registry.ts";
 import { CHANGES_VERSION } from "../../controller/machine/stored-format.ts";
 import { acceptedSurface } from "./accepted.ts";
 import { commandSurface } from "./command-surface.ts";
+import { packageSurface } from "./package-surface.ts";
+import { reasonSurface } from "./reason-surface.ts";
 import { givenBy, type JsonSchema, type Resolve, takenBy } from "./schema-surface.ts";
 import { merged, type Surface } from "./surface.ts";
 
@@ -183,4 +185,6 @@ export const codeSurfaces: Readonly<Record<string, (released: Surface | null) =>
   metrics: metricSurface,
   make: makeSurface,
   processes: processSurface,
+  reasons: () => reasonSurface(root),
+  exports: () => packageSurface(root),
 };

@@ -1,47 +1,64 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { parseArgs } from "node:util";
 import { answerSurface } from "./answers.ts";
 import { codeSurfaces } from "./code-surface.ts";
 import { intended } from "./intended.ts";
+import { RELEASES } from "./releases.ts";
 import { complaints, type Difference, differences, type Surface } from "./surface.ts";
 
 /*
- * `make compat`: is everything still there that the released commit had? `released/` was written from that commit:
- * `node test/compat/main.ts --write`, run in a checkout of it with this folder copied into it. Adding is free.
- * `--code` leaves out what running processes answer, and takes a second.
+ * `make compat`: does everything that a release had still exist? Adding is free. `--code` skips the responses of
+ * running processes, and takes a second.
+ *
+ * `released/COMMIT/` is written by `node test/compat/main.ts --write COMMIT`, run in a checkout of that commit with this
+ * directory copied into it.
  */
 
-const RELEASED = path.join(import.meta.dirname, "released");
+type Collect = (released: Surface | null) => Surface | Promise<Surface>;
+
+const fileOf = (release: string, name: string): string =>
+  path.join(import.meta.dirname, "released", release, `${name}.json`);
+const releasedSurface = (release: string, name: string): Surface =>
+  JSON.parse(readFileSync(fileOf(release, name), "utf8")) as Surface;
 const sorted = <T>(record: Readonly<Record<string, T>>): Record<string, T> =>
   Object.fromEntries(Object.entries(record).sort(([a], [b]) => (a < b ? -1 : 1)));
 
-const options = new Set(process.argv.slice(2));
-const surfaces: Record<string, (released: Surface | null) => Surface | Promise<Surface>> = { ...codeSurfaces };
-if (!options.has("--code")) surfaces["answers"] = answerSurface;
-
-const found: Difference[] = [];
-let count = 0;
-for (const [name, collect] of Object.entries(surfaces)) {
-  const file = path.join(RELEASED, `${name}.json`);
-  if (options.has("--write")) {
+async function write(release: string, surfaces: Readonly<Record<string, Collect>>): Promise<void> {
+  for (const [name, collect] of Object.entries(surfaces)) {
     const { facts, demands } = await collect(null);
-    writeFileSync(file, `${JSON.stringify({ facts: sorted(facts), demands: sorted(demands) }, null, 2)}\n`);
-    continue;
+    const text = JSON.stringify({ facts: sorted(facts), demands: sorted(demands) }, null, 2);
+    mkdirSync(path.dirname(fileOf(release, name)), { recursive: true });
+    writeFileSync(fileOf(release, name), `${text}\n`);
   }
-  const released = JSON.parse(readFileSync(file, "utf8")) as Surface;
-  count += Object.keys(released.facts).length;
-  found.push(...differences(released, await collect(released)));
 }
-const wrong = complaints(found, options.has("--code") ? intended.filter(isOfCode) : intended);
-for (const line of wrong) process.stdout.write(`compat: ${line}\n`);
-if (!options.has("--write")) {
-  const how = wrong.length === 0 ? "all there" : `${wrong.length} broken; put it back, or name it in intended.ts`;
-  process.stdout.write(`compat: ${count} released facts: ${how}\n`);
-}
-process.exit(wrong.length === 0 ? 0 : 1);
 
-/** Whether an entry is of what can be read from the code. */
-function isOfCode({ name }: Difference): boolean {
-  const { facts } = JSON.parse(readFileSync(path.join(RELEASED, "answers.json"), "utf8")) as Surface;
-  return !(name in facts);
+/** Whether a difference shows without running processes. */
+const isOfCode = ({ name }: Difference): boolean =>
+  RELEASES.every((release) => !(name in releasedSurface(release, "answers").facts));
+
+/** @returns whether everything is as released or as intended. */
+async function compare(surfaces: Readonly<Record<string, Collect>>): Promise<boolean> {
+  const found: Difference[] = [];
+  const counts: string[] = [];
+  for (const release of RELEASES) {
+    let count = 0;
+    for (const [name, collect] of Object.entries(surfaces)) {
+      const released = releasedSurface(release, name);
+      count += Object.keys(released.facts).length;
+      found.push(...differences(released, await collect(released)));
+    }
+    counts.push(`${count} of ${release}`);
+  }
+  const wrong = new Set(complaints(found, "answers" in surfaces ? intended : intended.filter(isOfCode)));
+  for (const line of wrong) process.stdout.write(`compat: ${line}\n`);
+  const result = wrong.size === 0 ? "all there" : `${wrong.size} broken; restore each, or list it in intended.ts`;
+  process.stdout.write(`compat: released facts, ${counts.join(" and ")}: ${result}\n`);
+  return wrong.size === 0;
 }
+
+const { values } = parseArgs({ options: { code: { type: "boolean" }, write: { type: "string" } } });
+let answers: Promise<Surface> | undefined;
+const surfaces = { ...codeSurfaces, ...(values.code === true ? {} : { answers: () => (answers ??= answerSurface()) }) };
+if (values.write !== undefined) await write(values.write, surfaces);
+process.exit(values.write !== undefined || (await compare(surfaces)) ? 0 : 1);

@@ -5,20 +5,20 @@ import { releasedCheckout } from "./checkout.ts";
 import { GroupMember } from "./group-member.ts";
 import { IdleShareGroup } from "./idle-share-group.ts";
 import { refusalOfPodOptions } from "./pods.ts";
+import { NEWEST_RELEASE } from "./releases.ts";
 import { RollingCluster, until } from "./rolling-cluster.ts";
 
 /*
  * `make compat-roll`: a cluster of released processes becomes one of today's, process by process, while idempotent
  * clients write. After each step topics are made and deleted, records deleted and offsets committed: whoever leads then
- * has followers, and a controller, of the other code. Clients are told of transactions, of groups of KIP-848 and of
- * share groups only while all code is today's. At the end everything acknowledged is there once and in order.
+ * has followers, and a controller, of the other code. Transactions, KIP-848 groups and share groups are
+ * advertised only while every process supports them. At the end everything acknowledged is there once and in order.
  *
- * `--from COMMIT` takes another commit as the released one, `--order NAME` a single order.
+ * It starts from the newest release, or from `--from COMMIT`. `--order NAME` runs a single order.
  */
 
 const TOPIC = "written";
 const LANES = [0, 1, 2];
-const BROKERS = [0, 1, 2];
 const ACKS_PER_STEP = 20;
 
 type Step = readonly [who: "supervisor" | "controller" | number, by: "today's" | "the released"];
@@ -114,9 +114,8 @@ async function expectTlsAlone(cluster: RollingCluster): Promise<void> {
   });
 }
 
-const TRANSACTIONS = "transaction.version";
-const GROUPS = "group.version";
-const SHARE_GROUPS = "share.version";
+/** What `14566eb` lacks, and `2a462ab` has. */
+const FEATURES = ["transaction.version", "group.version", "share.version"];
 /** Where a share group begins, set when the first upgrade is complete. */
 const SHARES_FROM = 7;
 
@@ -145,14 +144,23 @@ async function expectOffset(admin: Admin, groupId: string, offset: number): Prom
   check(`the offset of group ${groupId}`, found, String(offset));
 }
 
-/** Once there was a transaction, the controller keeps out whoever would misread it. */
-async function expectNoWayBack(kafka: Kafka, cluster: RollingCluster, step: number): Promise<void> {
+/** An aborted and a committed transaction, whichever version has the coordinator and the leader. */
+async function expectTransactions(kafka: Kafka, cluster: RollingCluster, step: number): Promise<void> {
+  const topic = `made-${step}`;
   const producer = kafka.producer({ transactionalId: "roll", maxInFlightRequests: 1, idempotent: true });
   await producer.connect();
-  const transaction = await producer.transaction();
-  await transaction.send({ topic: `made-${step}`, messages: [{ value: "committed" }] });
-  await transaction.commit();
+  for (const end of ["abort", "commit"] as const) {
+    const transaction = await producer.transaction();
+    await transaction.send({ topic, messages: [{ value: end }] });
+    await transaction[end]();
+  }
   await producer.disconnect();
+  await until("only the committed record is read", async () => (await cluster.told("consume", topic)) === "commit\n");
+}
+
+/** After the first transaction, the controller rejects brokers that would misread it. */
+async function expectNoWayBack(kafka: Kafka, cluster: RollingCluster, step: number): Promise<void> {
+  await expectTransactions(kafka, cluster, step);
   const refusal = await cluster.replace(2, "the released").then(() => "none", String);
   check("why a released broker cannot come back", /without transactions/.exec(refusal)?.[0], "without transactions");
   await cluster.replace(2, "today's");
@@ -176,8 +184,8 @@ async function roll(released: string, { steps: order, speaksTls = false }: Order
   const member = new GroupMember({ bootstrap, group: "modern", topic: TOPIC });
   const shares = new IdleShareGroup({ bootstrap, groupId: "shared", topic: TOPIC });
   let groupOffset: number | null = null;
-  let hasShares = false;
-  const knowsTransactions = (await cluster.toldFeatures()).flat().includes(TRANSACTIONS);
+  const releasedFeatures = (await cluster.toldFeatures()).flat();
+  const hasAllFeatures = FEATURES.every((feature) => releasedFeatures.includes(feature));
   const todays = new Set<Step[0]>();
   for (const [step, [who, by]] of order.entries()) {
     if (who === "supervisor") await cluster.adopt();
@@ -185,18 +193,13 @@ async function roll(released: string, { steps: order, speaksTls = false }: Order
     if (by === "today's") todays.add(who);
     else todays.delete(who);
     const isUpgraded = EVERYBODY.every((one) => todays.has(one));
-    await expectFeature(cluster, TRANSACTIONS, knowsTransactions || isUpgraded);
-    // They take all brokers, and a controller that tells brokers what the others can do: `14566eb` does not.
-    const hasGroups = BROKERS.every((broker) => todays.has(broker)) && (todays.has("controller") || knowsTransactions);
-    for (const feature of [GROUPS, SHARE_GROUPS]) await expectFeature(cluster, feature, hasGroups);
-    const config = todays.has("controller") ? NEW_CONFIG : {};
+    const hasGroups = hasAllFeatures || isUpgraded;
+    for (const feature of FEATURES) await expectFeature(cluster, feature, hasGroups);
+    const config = hasAllFeatures || todays.has("controller") ? NEW_CONFIG : {};
     await use({ admin, deleter }, step, { "retention.ms": "3600000", ...config });
-    if (isUpgraded) {
-      // A controller that knows no share groups refuses to make their topic.
-      await expectShares(shares, !hasShares);
-      hasShares = true;
-    }
+    if (hasAllFeatures) await expectTransactions(kafka, cluster, step);
     if (hasGroups) {
+      await expectShares(shares, groupOffset === null);
       groupOffset = step;
       await expectGroup(admin, member, groupOffset);
     } else if (groupOffset !== null) await again(() => expectOffset(admin, "modern", groupOffset!));
@@ -204,7 +207,7 @@ async function roll(released: string, { steps: order, speaksTls = false }: Order
   }
   // Where the others speak TLS alone, a released broker does not get as far as the controller's reason.
   const isUpgraded = EVERYBODY.every((one) => todays.has(one));
-  if (isUpgraded && !speaksTls && !knowsTransactions) await expectNoWayBack(kafka, cluster, order.length - 1);
+  if (isUpgraded && !speaksTls && !hasAllFeatures) await expectNoWayBack(kafka, cluster, order.length - 1);
   if (speaksTls) {
     await expectTlsAlone(cluster);
     await advanced(lanes);
@@ -229,7 +232,7 @@ process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => process.exit(1));
 try {
   const { from, order: only } = parseArgs({ options: { from: { type: "string" }, order: { type: "string" } } }).values;
-  const released = releasedCheckout(from);
+  const released = releasedCheckout(from ?? NEWEST_RELEASE);
   const refusal = refusalOfPodOptions(released);
   if (refusal !== null) throw new Error(`a released broker refuses what today's operator tells its pod: ${refusal}`);
   for (const [name, order] of Object.entries(orders)) {

@@ -1,4 +1,5 @@
 import { expect, test } from "@jest/globals";
+import { declarationSurface } from "./package-surface.ts";
 import { takenBy } from "./schema-surface.ts";
 import { complaints, differences, type Surface } from "./surface.ts";
 
@@ -58,5 +59,16 @@ test("a field that becomes required, or one of certain words, refuses what was t
   expect(complaints(differences(was, is), [])).toEqual([
     "Topic now demands name",
     "Topic.name now demands one of certain words",
+  ]);
+});
+
+test("a member of an exported type that is removed or changed, and a new required option, are breaks", () => {
+  const options = (...members: string[]) =>
+    declarationSurface(`export interface RunOptions {\n${members.map((one) => `  readonly ${one};\n`).join("")}}\n`);
+  const was = options("brokers?: number", "file?: string");
+  expect(complaints(differences(was, options("brokers?: string", "port: number", "http?: boolean")), [])).toEqual([
+    "package type RunOptions.file is gone",
+    "package type RunOptions.brokers was ?: number, is ?: string",
+    "package type RunOptions now demands port",
   ]);
 });

@@ -1,29 +1,35 @@
 import { execFileSync } from "node:child_process";
-import path from "node:path";
-import { afterEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { until } from "../../../cli/up/testing/site.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { askCoordinator, GroupMember } from "../group-member.ts";
+import { fixtureOf, WRITERS } from "./fixtures.ts";
 import { CONSUMERS, SETTING, SHARE_OFFSETS, SHARERS, TOPIC } from "./grouped.ts";
 
 jest.setTimeout(120_000);
 
-const site = new LiveSite();
+let site: LiveSite;
+beforeEach(() => {
+  site = new LiveSite();
+});
 afterEach(() => site.dispose());
 
-test("groups of both kinds open with their settings, members and offsets", async () => {
-  execFileSync("tar", ["-xzf", path.join(import.meta.dirname, "grouped.tar.gz"), "-C", site.folder]);
-  await site.started("--brokers", "1");
-  const [key, value] = SETTING.split("=");
-  expect(await site.json("configs", "show", "--group", CONSUMERS)).toMatchObject([{ key, value, source: "group" }]);
-  const { bootstrap } = site.clusterFile();
-  const member = new GroupMember({ bootstrap, group: CONSUMERS, topic: TOPIC });
-  await until(async () => (await member.beat()) === 2);
-  expect(await site.json("groups", "show", CONSUMERS)).toMatchObject({
-    partitions: expect.arrayContaining([expect.objectContaining({ topic: TOPIC, committed: "1" })]),
-  });
-  const topics = [{ topicName: TOPIC, partitions: [0] }];
-  const asked = { groups: [{ groupId: SHARERS, topics }] } as never;
-  const read = await askCoordinator({ bootstrap, groupId: SHARERS }, SHARE_OFFSETS, asked);
-  expect(read?.groups[0]?.topics[0]?.partitions).toMatchObject([{ startOffset: 1, errorCode: 0 }]);
-});
+test.each(WRITERS)(
+  "written by %s: groups of both kinds open with their settings, members and offsets",
+  async (writer) => {
+    execFileSync("tar", ["-xzf", fixtureOf(writer, "grouped.tar.gz"), "-C", site.folder]);
+    await site.started("--brokers", "1");
+    const [key, value] = SETTING.split("=");
+    expect(await site.json("configs", "show", "--group", CONSUMERS)).toMatchObject([{ key, value, source: "group" }]);
+    const { bootstrap } = site.clusterFile();
+    const member = new GroupMember({ bootstrap, group: CONSUMERS, topic: TOPIC });
+    await until(async () => (await member.beat()) === 2);
+    expect(await site.json("groups", "show", CONSUMERS)).toMatchObject({
+      partitions: expect.arrayContaining([expect.objectContaining({ topic: TOPIC, committed: "1" })]),
+    });
+    const topics = [{ topicName: TOPIC, partitions: [0] }];
+    const asked = { groups: [{ groupId: SHARERS, topics }] } as never;
+    const read = await askCoordinator({ bootstrap, groupId: SHARERS }, SHARE_OFFSETS, asked);
+    expect(read?.groups[0]?.topics[0]?.partitions).toMatchObject([{ startOffset: 1, errorCode: 0 }]);
+  },
+);

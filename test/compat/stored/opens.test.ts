@@ -55,7 +55,7 @@ const batchAt = ({ id, epoch }: StoredProducer, baseSequence: number): Buffer =>
     { producer: { id, epoch, baseSequence } },
   );
 
-describe.each(["stopped", "killed"])("a cluster that the released code wrote and that was %s", (name) => {
+describe.each(["stopped", "killed", "2a462ab/stopped"])("the stored cluster %s", (name) => {
   test("opens with every record, offset, commit and setting", async () => {
     const site = copyOf(name);
     expect(existsSync(path.join(site.folder, "controller", "snapshot"))).toBe(true);

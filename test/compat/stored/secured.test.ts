@@ -10,14 +10,16 @@ import type { ShardObject } from "../../../operator/adapters/kubernetes/shard-ob
 import { ShardStore } from "../../../operator/adapters/kubernetes/shard-store.ts";
 import { FakeApi, FakeShardObjects } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { accessOf, PASSWORD } from "./access.ts";
+import { fixtureOf, type Writer, WRITERS } from "./fixtures.ts";
 
 jest.setTimeout(120_000);
 
 const at = (name: string): string => path.join(import.meta.dirname, name);
-const stored = JSON.parse(readFileSync(at("secured.json"), "utf8")) as {
-  access: { users: { user: string }[]; acls: unknown[]; quotas: unknown[] };
-  shards: ShardObject[];
-};
+const storedBy = (writer: Writer) =>
+  JSON.parse(readFileSync(fixtureOf(writer, "secured.json"), "utf8")) as {
+    access: { users: { user: string }[]; acls: unknown[]; quotas: unknown[] };
+    shards: ShardObject[];
+  };
 let site: Site;
 afterEach(() => site?.dispose());
 
@@ -30,17 +32,18 @@ async function seenBy(user: string, password: string): Promise<string> {
   return `${out}${err}`;
 }
 
-test("a closed cluster opens with its users, their passwords, ACLs and quotas", async () => {
+test.each(WRITERS)("written by %s: a secured cluster opens with users, passwords, ACLs and quotas", async (writer) => {
   site = new Site();
-  execFileSync("tar", ["-xzf", at("secured.tar.gz"), "-C", site.folder]);
+  execFileSync("tar", ["-xzf", fixtureOf(writer, "secured.tar.gz"), "-C", site.folder]);
   await site.up("-f", at("secured.yaml")).says("ready in ");
-  expect(await accessOf(site)).toEqual(stored.access);
+  expect(await accessOf(site)).toEqual(storedBy(writer).access);
   const seen = await seenBy("alice", PASSWORD);
   expect([seen.includes("orders"), seen.includes("wages")]).toEqual([true, false]);
   expect(await seenBy("alice", "another")).toContain("Authentication failed");
 });
 
-test("MetadataShards with users, ACLs and quotas are read whole", async () => {
+test.each(WRITERS)("written by %s: MetadataShards with users, ACLs and quotas are read whole", async (writer) => {
+  const stored = storedBy(writer);
   const api = new FakeApi();
   for (const object of stored.shards) api.put(object);
   const options = { cluster: "log", labels: { "tidemark.dev/cluster": "log" } };

@@ -10,7 +10,9 @@ import { orderedState, type StoredShards } from "./shards.ts";
 test.each([
   { file: "shards.json", format: 1, topics: 2 },
   { file: "journal.json", format: 6, topics: 4 },
-])("MetadataShards of format $format are read whole, and a controller goes on with them", async (fixture) => {
+  { file: "2a462ab/shards.json", format: 1, topics: 2 },
+  { file: "2a462ab/journal.json", format: 6, topics: 4 },
+])("MetadataShards of format $format ($file) are read whole, and a controller goes on with them", async (fixture) => {
   const stored = JSON.parse(readFileSync(path.join(import.meta.dirname, fixture.file), "utf8")) as StoredShards;
   const api = new FakeApi();
   for (const object of stored.shards) api.put(object);

@@ -1,22 +1,28 @@
 import { execFileSync } from "node:child_process";
-import path from "node:path";
-import { afterEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { until } from "../../../cli/up/testing/site.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
+import { fixtureOf, WRITERS } from "./fixtures.ts";
 import { Packer } from "./sharing.ts";
 
 jest.setTimeout(120_000);
 
-const site = new LiveSite();
+let site: LiveSite;
+beforeEach(() => {
+  site = new LiveSite();
+});
 afterEach(() => site.dispose());
 
-test("a share group goes on where it was left: what was finished does not come again, and the rest does", async () => {
-  execFileSync("tar", ["-xzf", path.join(import.meta.dirname, "sharing.tar.gz"), "-C", site.folder]);
-  await site.started("--brokers", "1");
-  const packer = new Packer(site.clusterFile().brokers[0]!.kafka);
-  await until(async () => (await packer.progress())?.startOffset === 2);
-  expect(await packer.progress()).toEqual({ startOffset: 2, lag: 2 });
-  expect(await packer.pack(() => true)).toEqual([2, 4]);
-  await until(async () => (await packer.progress())?.lag === 0);
-  packer.close();
-});
+test.each(WRITERS)(
+  "written by %s: a share group goes on where it was left: what was finished does not come again, and the rest does",
+  async (writer) => {
+    execFileSync("tar", ["-xzf", fixtureOf(writer, "sharing.tar.gz"), "-C", site.folder]);
+    await site.started("--brokers", "1");
+    const packer = new Packer(site.clusterFile().brokers[0]!.kafka);
+    await until(async () => (await packer.progress())?.startOffset === 2);
+    expect(await packer.progress()).toEqual({ startOffset: 2, lag: 2 });
+    expect(await packer.pack(() => true)).toEqual([2, 4]);
+    await until(async () => (await packer.progress())?.lag === 0);
+    packer.close();
+  },
+);

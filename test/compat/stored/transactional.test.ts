@@ -1,24 +1,30 @@
 import { execFileSync } from "node:child_process";
-import path from "node:path";
-import { afterEach, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { until } from "../../../cli/up/testing/site.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
+import { fixtureOf, WRITERS } from "./fixtures.ts";
 import { GROUP, OPEN_ID, TOPIC } from "./transactional.ts";
 
 jest.setTimeout(120_000);
 
-const site = new LiveSite();
+let site: LiveSite;
+beforeEach(() => {
+  site = new LiveSite();
+});
 afterEach(() => site.dispose());
 
 const read = async (): Promise<string> => (await site.told("consume", TOPIC)).out;
 
-test("transactions open as they were left, and the open one ends by its time-out", async () => {
-  execFileSync("tar", ["-xzf", path.join(import.meta.dirname, "transactional.tar.gz"), "-C", site.folder]);
-  await site.started("--brokers", "1");
-  expect(await site.json("transactions", "show", "done-1")).toMatchObject({ state: "CompleteAbort" });
-  await until(async () => (await site.json<unknown[]>("transactions", "list", "--open")).length === 0);
-  expect(await site.json("transactions", "show", OPEN_ID)).toMatchObject({ state: "CompleteAbort" });
-  expect(await site.run(["produce", TOPIC, "--data", site.folder], "after\n").exit()).toBe(0);
-  await until(async () => (await read()) === "kept\nafter\n");
-  expect(await site.json("groups", "show", GROUP)).toMatchObject({ partitions: [{ topic: TOPIC, committed: "1" }] });
-});
+test.each(WRITERS)(
+  "written by %s: transactions open as they were left, and the open one ends by its time-out",
+  async (writer) => {
+    execFileSync("tar", ["-xzf", fixtureOf(writer, "transactional.tar.gz"), "-C", site.folder]);
+    await site.started("--brokers", "1");
+    expect(await site.json("transactions", "show", "done-1")).toMatchObject({ state: "CompleteAbort" });
+    await until(async () => (await site.json<unknown[]>("transactions", "list", "--open")).length === 0);
+    expect(await site.json("transactions", "show", OPEN_ID)).toMatchObject({ state: "CompleteAbort" });
+    expect(await site.run(["produce", TOPIC, "--data", site.folder], "after\n").exit()).toBe(0);
+    await until(async () => (await read()) === "kept\nafter\n");
+    expect(await site.json("groups", "show", GROUP)).toMatchObject({ partitions: [{ topic: TOPIC, committed: "1" }] });
+  },
+);

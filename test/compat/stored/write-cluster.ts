@@ -116,7 +116,10 @@ async function makeTopics(): Promise<void> {
 }
 
 async function deleteAndCommit(round: number): Promise<void> {
-  await run(["produce", "trimmed"], `${Array.from({ length: 20 }, (_, n) => `${round}.${n}`).join("\n")}\n`);
+  await run(
+    ["produce", "trimmed", "--partition", "0"],
+    `${Array.from({ length: 20 }, (_, n) => `${round}.${n}`).join("\n")}\n`,
+  );
   const admin = kafka().admin();
   await admin.connect();
   // The client knows only topics that it was asked about.

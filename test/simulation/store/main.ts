@@ -1,11 +1,13 @@
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { releasedCheckout } from "../../compat/checkout.ts";
+import { OLDEST_RELEASE } from "../../compat/releases.ts";
 import { plant } from "../plants/hook.ts";
 import type { StoreRunOptions } from "./run.ts";
 
 /*
- * node test/simulation/store/main.ts [--seed N] [--seeds M] [--released] [--plant NAME] [--trace] [--quiet]
+ * node test/simulation/store/main.ts [--seed N] [--seeds M] [--plant NAME] [--trace] [--quiet]
+ *   [--from COMMIT]  also run the store of that release; --released names the oldest release
  * Runs M seeds from N on; exit code 1 at the first that breaks an invariant. The same seed always runs the same.
  */
 
@@ -13,9 +15,10 @@ import type { StoreRunOptions } from "./run.ts";
 const EVENTFUL_SEEDS = 20;
 
 const flag = { type: "boolean", default: false } as const;
+const text = { type: "string" } as const;
 const one = { type: "string", default: "1" } as const;
 const { values } = parseArgs({
-  options: { seed: one, seeds: one, plant: { type: "string" }, released: flag, trace: flag, quiet: flag },
+  options: { seed: one, seeds: one, plant: text, from: text, released: flag, trace: flag, quiet: flag },
 });
 
 const inWords = (counts: Readonly<Record<string, number>>): string =>
@@ -23,8 +26,11 @@ const inWords = (counts: Readonly<Record<string, number>>): string =>
     .map((entry) => entry.join(" "))
     .join(", ");
 
-async function releasedStore(): Promise<StoreRunOptions["released"]> {
-  const module = await import(path.join(releasedCheckout(), "operator/adapters/kubernetes/shard-store.ts"));
+const from = values.released ? OLDEST_RELEASE : values.from;
+const isFromOldest = from === OLDEST_RELEASE;
+
+async function releasedStore(commit: string): Promise<NonNullable<StoreRunOptions["released"]>> {
+  const module = await import(path.join(releasedCheckout(commit), "operator/adapters/kubernetes/shard-store.ts"));
   return module.ShardStore;
 }
 
@@ -32,7 +38,8 @@ async function main(): Promise<number> {
   if (values.plant !== undefined) plant(values.plant);
   const { StoreRun, noStoreCounts } = await import("./run.ts");
   const options = {
-    released: values.released ? await releasedStore() : null,
+    released: isFromOldest ? await releasedStore(from) : null,
+    ...(from === undefined || isFromOldest ? {} : { peer: await releasedStore(from) }),
     trace: values.trace ? console.log : null,
   };
   const total = noStoreCounts();
@@ -51,7 +58,7 @@ async function main(): Promise<number> {
     if (!values.quiet) console.log(`seed ${seed} digest ${run.scheduler.digest}: ${inWords(run.counts)}`);
   }
   console.log(`${count} seeds of the store: ${inWords(total)}`);
-  const unseen = names.filter((name) => total[name] === 0 && (values.released || name !== "releasedTakeovers"));
+  const unseen = names.filter((name) => total[name] === 0 && (isFromOldest || name !== "releasedTakeovers"));
   if (count < EVENTFUL_SEEDS || unseen.length === 0) return 0;
   console.log(`FAILED: there were no ${unseen.join(", ")}`);
   return 1;

@@ -51,6 +51,8 @@ export const noStoreCounts = () => ({
 export interface StoreRunOptions {
   /** The store of the first release. It takes over now and then, and reads whatever has no journal. */
   readonly released: typeof ShardStore | null;
+  /** The store of a release that knows journals: its controllers take turns with this version's, under the same rules. */
+  readonly peer?: typeof ShardStore;
   readonly trace: ((line: string) => void) | null;
 }
 
@@ -116,7 +118,9 @@ export class StoreRun {
     const process = new SimulatedProcess(this.scheduler, { name, host: 0, machine });
     // The first release has the planted bugs `attempts-alike` and `given-up-alike`, which take a refusal.
     const objects = this.#api.portOf(process, released === null ? {} : { refusal: 0 });
-    const store = new (released ?? ShardStore)({ objects, clock: process.clock, logger: silent }, this.#storeOptions);
+    const { peer } = this.#options;
+    const current = peer !== undefined && this.#random.chance(0.5) ? peer : ShardStore;
+    const store = new (released ?? current)({ objects, clock: process.clock, logger: silent }, this.#storeOptions);
     process.onThrow = (error) => {
       // The first release ends when it meets a journal.
       if (released === null) this.oracle.fail("S1", `${name} has thrown: ${String(error)}`);
@@ -188,10 +192,11 @@ export class StoreRun {
     this.counts.writes++;
     if (isLate) this.counts.lateWrites++;
     if (writer !== this.#root.writer) this.counts.deposedWrites++;
-    const { released } = this.#options;
+    const { released, peer } = this.#options;
+    const oldest = released !== null && this.#root.index === null ? [released] : [];
     // These ports answer by promises alone, so the reads end before the next event.
     const ports = { objects: new FakeShardObjects(this.#api.content), clock: new FakeClock(), logger: silent };
-    for (const Store of released !== null && this.#root.index === null ? [ShardStore, released] : [ShardStore]) {
+    for (const Store of [ShardStore, ...oldest, ...(peer === undefined ? [] : [peer])]) {
       new Store(ports, this.#storeOptions).load().then(
         (loaded) => this.oracle.onRead(loaded),
         (error: unknown) => this.oracle.fail("S1", String(error)),

@@ -1,0 +1,11 @@
+import path from "node:path";
+
+/**
+ * Who wrote a set of fixtures: the first commit with each format, whose files are in this directory, or a later release,
+ * whose files are in a directory of its name. The programs `write-*.ts` write them, in a checkout of that commit.
+ */
+export const WRITERS = ["the first version of its format", "2a462ab"] as const;
+export type Writer = (typeof WRITERS)[number];
+
+export const fixtureOf = (writer: Writer, name: string): string =>
+  path.join(import.meta.dirname, writer === WRITERS[0] ? "" : writer, name);
