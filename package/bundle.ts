@@ -3,7 +3,7 @@ import path from "node:path";
 import { build, type BuildOptions, type Metafile, type OutputFile, type Plugin } from "esbuild";
 
 /** Native add-ons: npm installs those of the user's platform. */
-const ADD_ONS = ["@node-rs/crc32", "snappy", "lz4-napi"];
+const ADD_ONS = ["@node-rs/crc32", "snappy", "lz4-napi", "fs-native-extensions"];
 /** The oldest Node that the package supports: newer syntax is rewritten for it. */
 const TARGET = "node22.22";
 

@@ -28,8 +28,11 @@ export function generatedFiles(root: string): Generated[] {
   const metrics = read("charts/generate/metrics.template.md").replace("<!-- metrics -->\n", () =>
     metricsTables(knownMetrics()),
   );
+  const { version } = JSON.parse(read("package.json")) as { version: string };
+  const chart = read("charts/tidemark/Chart.yaml").replaceAll(/^(version|appVersion): .*$/gm, `$1: ${version}`);
   return [
     ...crds,
+    { path: "charts/tidemark/Chart.yaml", text: chart },
     { path: "charts/tidemark/README.md", text: readme },
     { path: "docs/metrics.md", text: header + metrics },
     ...Object.entries(dashboards).map(([name, dashboard]) => ({

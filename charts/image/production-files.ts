@@ -39,11 +39,12 @@ export function productionPackages(root: string, platform: Platform): string[] {
     .filter(([folder, locked]) => {
       // The rest are folders of the repository itself.
       if (!folder.startsWith("node_modules/") || locked.link === true) return false;
-      if (locked.dev === true || folder.includes("node_modules/@types/")) return false;
+      // `devOptional` marks a development dependency that a production package would use if it were there.
+      if (locked.dev === true || locked.devOptional === true || folder.includes("node_modules/@types/")) return false;
       if (!fits(locked.os, platform.os) || !fits(locked.cpu, platform.cpu)) return false;
       if (!fits(locked.libc, platform.libc)) return false;
       if (existsSync(path.join(root, folder, "package.json"))) return true;
-      if (locked.optional === true || locked.devOptional === true) return false;
+      if (locked.optional === true) return false;
       throw new Error(`${folder} is needed in production and not installed: run make setup`);
     })
     .map(([folder]) => folder)
@@ -53,6 +54,10 @@ export function productionPackages(root: string, platform: Platform): string[] {
 /** What a package carries for those who read or compile it: no run needs it. Licences stay. */
 const isForReaders = (name: string): boolean =>
   /\.(?:ts|mts|cts|map|md|markdown|tsbuildinfo|flow|coffee)$/i.test(name) && !/^licen[cs]e/i.test(name);
+
+/** Some add-ons ship the binaries of all platforms in one package, each in `prebuilds/OS-CPU`. */
+const isForOtherPlatform = (folder: string, { os, cpu }: Platform): boolean =>
+  path.posix.basename(path.posix.dirname(folder)) === "prebuilds" && path.posix.basename(folder) !== `${os}-${cpu}`;
 
 function filesUnder(
   root: string,
@@ -81,9 +86,9 @@ function entryOf(root: string, file: string): TarEntry {
 export function packageEntries(root: string, platform: Platform): TarEntry[] {
   return productionPackages(root, platform).flatMap((folder) =>
     filesUnder(root, folder, {
-      file: (name) => !isForReaders(name),
+      file: (name) => !isForReaders(name) && !name.endsWith(".bare"),
       // A package inside a package stands in the lock file itself.
-      folder: (name) => path.posix.basename(name) !== "node_modules",
+      folder: (name) => path.posix.basename(name) !== "node_modules" && !isForOtherPlatform(name, platform),
     }).map((file) => entryOf(root, file)),
   );
 }

@@ -2,8 +2,9 @@ apiVersion: v2
 name: tidemark
 description: The operator of Tidemark, a replicated log that speaks the Kafka protocol
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+# `make chart` copies both versions from package.json.
+version: 0.2.0
+appVersion: 0.2.0
 kubeVersion: ">=1.30.0-0"
 keywords: [kafka, log, streaming, operator]
 annotations:

@@ -35,7 +35,8 @@ const reasons: Readonly<Record<string, string>> = {
   ENAMETOOLONG: "the path is too long; give a shorter one",
 };
 
-function failed(file: string, error: unknown): TidemarkError {
+/** The one line for a system error at `file`. */
+export function failed(file: string, error: unknown): TidemarkError {
   const code = codeOf(error);
   if (code === "ENOSPC")
     return new TidemarkError("DISK_FULL", `${file}: the disk is full; make room`, { cause: error });

@@ -2,20 +2,30 @@ import { createHash } from "node:crypto";
 import { existsSync, realpathSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { type FolderLock, holdSocket, isSocketHeld } from "#adapters/folder-lock.ts";
+import { acquireLock, type FolderLock, isLockHeld, LOCK_FILE, type LockNames } from "#adapters/folder-lock.ts";
+import { failed } from "./files.ts";
 
-/*
- * The lock that `tidemark up` has on its data folder. Its name differs from that of a broker's folder, and stays as it
- * is: a supervisor of an earlier version may hold it.
- */
-function socketName(folder: string): string {
+/** The lock that `tidemark up` holds on its data directory. The socket keeps the name that version 0.1.0 uses. */
+function namesOf(folder: string): LockNames {
   const digest = createHash("sha256").update(realpathSync(folder)).digest("hex").slice(0, 32);
-  return process.platform === "linux" ? `\0tidemark-up-${digest}` : path.join(tmpdir(), `tidemark-${digest}.sock`);
+  return {
+    file: path.join(folder, LOCK_FILE),
+    socket: process.platform === "linux" ? `\0tidemark-up-${digest}` : path.join(tmpdir(), `tidemark-${digest}.sock`),
+  };
 }
 
-/** Takes the lock of `folder`, which exists; null when another process has it. */
-export const lockDataFolder = (folder: string): Promise<FolderLock | null> => holdSocket(socketName(folder));
+/**
+ * Locks `folder`, which must exist; null when another process holds the lock.
+ * @throws TidemarkError DISK_FULL, DISK_FAILED
+ */
+export async function lockDataFolder(folder: string): Promise<FolderLock | null> {
+  try {
+    return await acquireLock(namesOf(folder));
+  } catch (error) {
+    throw failed(folder, error);
+  }
+}
 
-/** Whether a process has the lock of `folder`. */
+/** Whether a process holds the lock of `folder`. */
 export const isDataFolderLocked = async (folder: string): Promise<boolean> =>
-  existsSync(folder) && (await isSocketHeld(socketName(folder)));
+  existsSync(folder) && (await isLockHeld(namesOf(folder)));

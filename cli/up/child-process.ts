@@ -40,6 +40,7 @@ export function startChild({ args, logFile, hasLifeline }: ChildOptions): Child 
   try {
     const started = spawn(process.execPath, args, {
       detached: true,
+      windowsHide: true,
       env,
       stdio: [hasLifeline ? "pipe" : "ignore", log ?? "ignore", log ?? "ignore"],
     });

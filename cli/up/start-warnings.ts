@@ -1,3 +1,4 @@
+import { hasFileLocks } from "#adapters/file-lock.ts";
 import { quantityBytes } from "../../operator/resources/quantity.ts";
 import type { Resources } from "../../operator/resources/read.ts";
 import { freeBytes } from "../local/files.ts";
@@ -14,6 +15,9 @@ export function startWarnings(
   ];
   if (!mustLogIn && cluster?.spec.authorization !== undefined) {
     warnings.push("everybody may do everything: here the first listener is the only one, and nobody logs in there");
+  }
+  if (!hasFileLocks()) {
+    warnings.push(`this platform has no file lock add-on: never use ${folder} from two containers at the same time`);
   }
   const { size } = cluster?.spec.storage ?? {};
   const wanted = size === undefined ? 0 : quantityBytes(size) * brokers;

@@ -1,66 +1,93 @@
-import { mkdir, rm, stat } from "node:fs/promises";
+import { mkdir, stat } from "node:fs/promises";
 import { connect, createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { TidemarkError } from "../base/errors.ts";
+import { hasFileLocks, isFileLocked, lockFile } from "./file-lock.ts";
 
-/** A lock on a folder. It lasts until it is released or the process ends, be it by SIGKILL. */
+/** A lock on a directory. It lasts until it is released or the process exits, also by SIGKILL. */
 export interface FolderLock {
   release(): Promise<void>;
 }
 
+/** The two locks of a directory. */
+export interface LockNames {
+  /** The file with the kernel's lock, which excludes every process that can see the directory. */
+  readonly file: string;
+  /**
+   * The local socket that is the only lock of version 0.1.0. On Linux its name is abstract, so it excludes only
+   * processes of the same network namespace.
+   */
+  readonly socket: string;
+}
+
+/** Not `.lock`: version 0.1.0 deletes a file of that name. */
+export const LOCK_FILE = "tidemark.lock";
+
+const isLinux = (): boolean => process.platform === "linux";
+
 /**
- * Locks a folder, made when missing, against every other process of this machine.
- *
- * Node has no flock. On Linux the lock is a socket in the abstract namespace, named by the folder's device and inode.
- * The kernel lets one process listen there, and frees the name when that process ends. A stopped process (SIGSTOP)
- * keeps it. On other systems the lock is a socket file in the folder, which a process that dies leaves behind. The next
- * process tries to connect to it, and replaces the file when nothing answers.
+ * Locks a directory against every other process, and creates the directory if it is missing.
  * @throws TidemarkError FOLDER_IN_USE
  */
 export async function lockFolder(folder: string): Promise<FolderLock> {
   await mkdir(folder, { recursive: true });
-  const name =
-    process.platform === "linux" ? abstractName(await stat(folder, { bigint: true })) : join(folder, SOCKET_FILE);
-  const lock = await holdSocket(name);
-  if (lock === null) throw inUse(folder);
-  return lock;
+  const lock = await acquireLock(namesOf(folder, await stat(folder, { bigint: true })));
+  if (lock !== null) return lock;
+  throw new TidemarkError("FOLDER_IN_USE", `${folder} is in use by another process; stop it, or use another directory`);
 }
 
-/** Whether a process of this machine has locked the folder. A stopped process counts. */
+/** Whether a process has locked the directory. See `isLockHeld`. */
 export async function isFolderHeld(folder: string): Promise<boolean> {
   const found = await stat(folder, { bigint: true }).catch(() => null);
-  if (found === null) return false;
-  return isSocketHeld(process.platform === "linux" ? abstractName(found) : join(folder, SOCKET_FILE));
+  return found !== null && isLockHeld(namesOf(folder, found));
 }
 
-const SOCKET_FILE = ".lock";
-const abstractName = ({ dev, ino }: { dev: bigint; ino: bigint }): string => `\0tidemark-folder-${dev}-${ino}`;
+const namesOf = (folder: string, { dev, ino }: { dev: bigint; ino: bigint }): LockNames => ({
+  file: join(folder, LOCK_FILE),
+  socket: isLinux() ? `\0tidemark-folder-${dev}-${ino}` : join(folder, ".lock"),
+});
 
-/** Whether a process holds the local socket of this name, be it frozen or not. */
-export function isSocketHeld(path: string): Promise<boolean> {
+/** Null when another process holds either lock. */
+export async function acquireLock({ file, socket }: LockNames): Promise<FolderLock | null> {
+  // Only Linux listens: the path of a socket file is limited to about 100 bytes on macOS, and Windows has none.
+  const server = isLinux() ? await listen(socket) : undefined;
+  if (server === null || (server === undefined && (await isListening(socket)))) return null;
+  const closeSocket = async (): Promise<void> => {
+    if (server !== undefined) await new Promise((resolve) => server.close(resolve));
+  };
+  if (server !== undefined && !hasFileLocks()) return { release: closeSocket };
+  let unlock: (() => void) | null = null;
+  try {
+    unlock = await lockFile(file);
+  } finally {
+    if (unlock === null) await closeSocket();
+  }
+  if (unlock === null) return null;
+  return {
+    release: () => {
+      unlock();
+      return closeSocket();
+    },
+  };
+}
+
+/**
+ * Whether a process holds the lock, even a stopped process. On Linux only processes of this network namespace count:
+ * callers want to connect to the holder's loopback ports.
+ */
+export const isLockHeld = async ({ file, socket }: LockNames): Promise<boolean> =>
+  (await isListening(socket)) || (!isLinux() && isFileLocked(file));
+
+function isListening(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);
-    const answer = (isHeld: boolean): void => {
+    const settle = (isHeld: boolean): void => {
       socket.destroy();
       resolve(isHeld);
     };
-    socket.once("connect", () => answer(true)).once("error", () => answer(false));
+    socket.once("connect", () => settle(true)).once("error", () => settle(false));
   });
 }
-
-/** Holds a local socket of this name until released; null when another process holds it. */
-export async function holdSocket(name: string): Promise<FolderLock | null> {
-  const server = await listen(name);
-  if (server !== null) return lockOf(server);
-  // The kernel frees an abstract name with its process. A socket file may be a dead process's.
-  if (name.startsWith("\0") || (await isSocketHeld(name))) return null;
-  await rm(name, { force: true });
-  const second = await listen(name);
-  return second === null ? null : lockOf(second);
-}
-
-const inUse = (folder: string): TidemarkError =>
-  new TidemarkError("FOLDER_IN_USE", `${folder} is in use by another process; stop it, or use another folder`);
 
 /** Null when another process listens at `path`. */
 function listen(path: string): Promise<Server | null> {
@@ -76,7 +103,3 @@ function listen(path: string): Promise<Server | null> {
     });
   });
 }
-
-const lockOf = (server: Server): FolderLock => ({
-  release: () => new Promise((resolve) => server.close(() => resolve())),
-});

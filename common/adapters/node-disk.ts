@@ -183,6 +183,8 @@ export class NodeDisk implements Disk {
   }
 
   async syncFolder(path: string): Promise<void> {
+    // Windows rejects the fsync of a directory. NTFS journals directory entries, and Kafka skips the call too.
+    if (process.platform === "win32") return;
     const full = this.#full(path);
     const descriptor =
       this.#blocking.attempt(() => openSync(full, constants.O_RDONLY)) ??
