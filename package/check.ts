@@ -1,6 +1,7 @@
 /*
  * Installs the package as users do, from what `npm pack` writes and from a git URL of this checkout, each into an empty
  * folder elsewhere; starts a cluster there, sends a record through it, and ends npx, which must leave nothing running.
+ * The git URL is installed and run with Node 20, under which the package has to get a supported Node through npm.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -12,10 +13,14 @@ const root = path.resolve(import.meta.dirname, "..");
 const WAIT_MS_MAX = 60_000;
 const LOOK_MS = 50;
 
+const OLDEST_NODE = "20.20.2";
+
+const pathWith = (node: string): string => `${path.dirname(node)}${path.delimiter}${process.env["PATH"] ?? ""}`;
+
 /** npm under the checkout's Node, whichever the system has, without what an npm around this program has told it. */
 const env = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_|^INIT_CWD$/i.test(name))),
-  PATH: `${path.dirname(process.execPath)}${path.delimiter}${process.env["PATH"] ?? ""}`,
+  PATH: pathWith(process.execPath),
 };
 
 const seconds = (sinceMs: number): string => `${((performance.now() - sinceMs) / 1000).toFixed(1)} s`;
@@ -103,7 +108,11 @@ try {
   checkExamples(path.join(place, "from-tarball"));
   const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" }).trim();
   const url = `git+${pathToFileURL(root).href}#${commit}`;
-  await check("git URL", { source: url, folder: path.join(place, "from-git") });
+  const oldNode = ["exec", "--yes", `--package=node-${process.platform}-${process.arch}@${OLDEST_NODE}`, "--", "node"];
+  env.PATH = pathWith(run("npm", [...oldNode, "-p", "process.execPath"], { cwd: place }).trim());
+  const folder = path.join(place, "from-git");
+  await check(`git URL, Node ${run("node", ["--version"], { cwd: place }).trim()}`, { source: url, folder });
+  run("node", ["-e", 'require("tidemark").startCluster().then((cluster) => cluster.stop())'], { cwd: folder });
 } catch (error) {
   process.stdout.write(`package-check: FAILED: ${Error.isError(error) ? error.message : String(error)}\n`);
   process.exitCode = 1;

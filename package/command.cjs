@@ -1,15 +1,15 @@
 #!/usr/bin/env node
-// The installed command. Plain JavaScript: a Node that cannot run Tidemark says so in one line.
+// The installed command. Plain JavaScript, so that even a very old Node prints one clear line.
 "use strict";
-const version = process.versions.node.split(".").map(Number);
-const isTooOld = version[0] < 22 || (version[0] === 22 && version[1] < 22) || (version[0] === 24 && version[1] < 6);
-if (isTooOld) {
+if (Number(process.versions.node.split(".")[0]) < 20) {
   process.stderr.write(
-    "tidemark: Node " + process.versions.node + " cannot run it: install Node 22.22, 24.6 or later, then try again\n",
+    "tidemark: Node " + process.versions.node + " is not supported; install Node 22.22, 24.6 or later, then retry\n",
   );
   process.exitCode = 1;
-} else {
+} else if (require("./launcher.cjs").isSupported(process.versions.node)) {
   // Before anything else is compiled: the second start takes half the time of the first.
   require("node:module").enableCompileCache();
   void import("./cli-main.js");
+} else {
+  require("./launcher.cjs").relaunch(__filename);
 }

@@ -34,6 +34,7 @@ export async function builtFiles(root: string): Promise<Built> {
       isCommand: false,
     })),
     { name: "index.cjs", content: await libraryModule(root, "package/start-cluster.ts"), isCommand: false },
+    { name: "launcher.cjs", content: await libraryModule(root, "package/launcher.ts"), isCommand: false },
     { name: "index.d.cts", content: readFileSync(path.join(root, "package", "index.d.cts")), isCommand: false },
     text("LICENSES-OF-OTHERS.txt", licenceTexts(components)),
     text("sbom.cdx.json", billOfMaterials(version, components)),

@@ -1,12 +1,21 @@
 /// <reference lib="esnext.disposable" />
 
 export interface ClusterOptions {
-  /** Number of brokers, 1 by default. Topics have up to three replicas, as far as there are brokers. */
+  /** Number of brokers. Default: `spec.replicas` of `file`, or 1 without a file. Topics have up to three replicas. */
   readonly brokers?: number;
-  /** YAML of a Cluster and its Topics, as `kubectl apply` takes it. Its ports are not used. */
+  /** YAML of a Cluster, its Topics and its Users, as `kubectl apply` takes it. Its ports are not used. */
   readonly file?: string;
   /** Whether brokers also serve the HTTP API. */
   readonly http?: boolean;
+  /** Turns on TLS, authentication and ACLs, as `security: Secure` in `file` does. */
+  readonly secure?: boolean;
+}
+
+/** A user's SASL credentials. */
+export interface Credentials {
+  readonly mechanism: "SCRAM-SHA-256" | "SCRAM-SHA-512" | "PLAIN";
+  readonly username: string;
+  readonly password: string;
 }
 
 export interface TestCluster extends AsyncDisposable {
@@ -16,6 +25,14 @@ export interface TestCluster extends AsyncDisposable {
   readonly bootstrap: string;
   /** Base URL of each broker's HTTP API; none unless it was asked for. */
   readonly http: readonly string[];
+  /** The CA certificate as PEM; null without TLS. */
+  readonly ca: string | null;
+  /** The superuser's credentials; null if clients do not authenticate with a password. */
+  readonly admin: Credentials | null;
+  /** The credentials of the Users in `file` that have a password, by user name. */
+  readonly users: Readonly<Record<string, Credentials>>;
+  /** Path of the superuser's client properties, for `--command-config`; null if clients need none. */
+  readonly commandConfig: string | null;
   /** Ends the cluster and deletes its data. */
   stop(): Promise<void>;
 }

@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { Kafka, logLevel } from "kafkajs";
 import { isAlive } from "../cli/local/process-table.ts";
 import { until } from "../cli/up/testing/site.ts";
+import type { Credentials } from "./index.d.cts";
 import { startCluster } from "./start-cluster.ts";
 
 jest.setTimeout(60_000);
@@ -58,6 +59,30 @@ test("a record goes through, and the end leaves neither processes nor data", asy
   await cluster.stop();
   expect(started.map(isAlive)).toEqual([false, false, false]);
   expect(dataFolders()).toEqual([]);
+});
+
+test("a file decides the number of brokers, and a secure cluster returns credentials that work", async () => {
+  const file = path.join(place, "cluster.yaml");
+  const resource = (kind: string, name: string, spec: object) =>
+    JSON.stringify({ apiVersion: "tidemark.dev/v1alpha1", kind, metadata: { name }, spec });
+  const resources = [
+    resource("Cluster", "shop", { replicas: 2, security: "Secure" }),
+    resource("Topic", "orders", { clusterRef: { name: "shop" }, replicationFactor: 2 }),
+    resource("User", "billing", { clusterRef: { name: "shop" } }),
+  ];
+  writeFileSync(file, resources.join("\n---\n"));
+  const cluster = await startCluster({ file });
+  const topicsSeenBy = async ({ mechanism, ...login }: Credentials) => {
+    const sasl = { ...login, mechanism: mechanism.toLowerCase() as "plain" };
+    const options = { brokers: [...cluster.brokers], ssl: { ca: cluster.ca! }, sasl, logLevel: logLevel.NOTHING };
+    const admin = new Kafka(options).admin();
+    await admin.connect();
+    return admin.listTopics().finally(() => admin.disconnect());
+  };
+  expect(cluster.brokers).toHaveLength(2);
+  expect([await topicsSeenBy(cluster.admin!), await topicsSeenBy(cluster.users["billing"]!)]).toEqual([["orders"], []]);
+  expect(readFileSync(cluster.commandConfig!, "utf8")).toContain("SASL_SSL");
+  await cluster.stop();
 });
 
 test("nothing is left when the process that started it is killed", async () => {

@@ -3,7 +3,9 @@ import { once } from "node:events";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
+import { accessOf } from "./cluster-credentials.ts";
 import type { ClusterOptions, TestCluster } from "./index.d.cts";
+import { supportedNode } from "./pinned-node.cjs";
 
 const COMMAND = new URL("../cli/main.ts", import.meta.url);
 
@@ -15,9 +17,12 @@ function environment(): NodeJS.ProcessEnv {
   return { NODE_COMPILE_CACHE: path.join(tmpdir(), "node-compile-cache"), ...Object.fromEntries(inherited) };
 }
 
-function argumentsOf({ brokers = 1, file, http = false }: ClusterOptions): string[] {
+function argumentsOf({ brokers, file, http = false, secure = false }: ClusterOptions): string[] {
+  const count = brokers ?? (file === undefined ? 1 : undefined);
   return [
-    ...["up", "--temporary", "--until-stdin-ends", "--brokers", String(brokers)],
+    ...["up", "--temporary", "--until-stdin-ends"],
+    ...(count === undefined ? [] : ["--brokers", String(count)]),
+    ...(secure ? ["--secure"] : []),
     ...(file === undefined ? [] : ["--file", file]),
     ...(http ? ["--http-port", "0"] : []),
   ];
@@ -45,7 +50,7 @@ const listIn = (said: string, name: string): string[] =>
 
 /** See `index.d.cts`, which users read. */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
-  const cluster = spawn(process.execPath, [fileURLToPath(COMMAND), ...argumentsOf(options)], { env: environment() });
+  const cluster = spawn(supportedNode(), [fileURLToPath(COMMAND), ...argumentsOf(options)], { env: environment() });
   const gone = once(cluster, "close");
   cluster.stdin.on("error", () => {});
   const said = await whenReady(cluster);
@@ -59,5 +64,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
     cluster.stdin.end();
     await gone;
   };
-  return { brokers, bootstrap: brokers.join(","), http: listIn(said, "http"), stop, [Symbol.asyncDispose]: stop };
+  const addresses = { brokers, bootstrap: brokers.join(","), http: listIn(said, "http") };
+  const access = accessOf(/ {2}command-config (.+)/.exec(said)?.[1] ?? null);
+  return { ...addresses, ...access, stop, [Symbol.asyncDispose]: stop };
 }

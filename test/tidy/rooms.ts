@@ -241,7 +241,12 @@ const cli: readonly Room[] = [
 ];
 
 const around: readonly Room[] = [
-  { path: "package", may: [], door: "the build finds what it packs by its imports, and has none of it itself" },
+  {
+    path: "package",
+    // The launcher for an unsupported Node has to exit with npm, as the command does.
+    may: ["cli/local/launch-context"],
+    door: "the build finds what it packs by its imports, and has none of it itself",
+  },
   {
     path: "charts",
     // What the chart says of metrics and resources is written from where they are declared.
