@@ -11,8 +11,8 @@ import { complaints, type Difference, differences, type Surface } from "./surfac
  * `make compat`: does everything that a release had still exist? Adding is free. `--code` skips the responses of
  * running processes, and takes a second.
  *
- * `released/COMMIT/` is written by `node test/compat/main.ts --write COMMIT`, run in a checkout of that commit with this
- * directory copied into it.
+ * `released/COMMIT/` is written by `node test/compat/main.ts --write COMMIT`, run in a checkout of that commit with
+ * this directory copied into it.
  */
 
 type Collect = (released: Surface | null) => Surface | Promise<Surface>;

@@ -51,7 +51,7 @@ export const noStoreCounts = () => ({
 export interface StoreRunOptions {
   /** The store of the first release. It takes over now and then, and reads whatever has no journal. */
   readonly released: typeof ShardStore | null;
-  /** The store of a release that knows journals: its controllers take turns with this version's, under the same rules. */
+  /** The store of a release that knows journals: its controllers take turns with this version's. */
   readonly peer?: typeof ShardStore;
   readonly trace: ((line: string) => void) | null;
 }
