@@ -77,7 +77,9 @@ test("a file decides the number of brokers, and a secure cluster returns credent
     const options = { brokers: [...cluster.brokers], ssl: { ca: cluster.ca! }, sasl, logLevel: logLevel.NOTHING };
     const admin = new Kafka(options).admin();
     await admin.connect();
-    return admin.listTopics().finally(() => admin.disconnect());
+    const topics = await admin.listTopics();
+    await admin.disconnect();
+    return topics;
   };
   expect(cluster.brokers).toHaveLength(2);
   expect([await topicsSeenBy(cluster.admin!), await topicsSeenBy(cluster.users["billing"]!)]).toEqual([["orders"], []]);
