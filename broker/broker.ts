@@ -68,6 +68,7 @@ export class Broker {
         registration: () => this.#registration(),
         keptMetadata: () => this.#metadata.newest,
         diskShortage: () => this.#running?.context.space.shortage ?? null,
+        lacksOauthKeys: () => this.#lacksOauthKeys,
         onChange: (change, update) => this.#onChange(change, update),
         onRegistered: (registered) => this.#registered(registered.clusterId),
         onDirective: (directive) => this.#onDirective(directive),
@@ -216,7 +217,12 @@ export class Broker {
       metadataVersion: this.#metadata.newest.version,
       metadataWriter: this.#metadata.newest.writer,
       abilities: ABILITIES,
+      ...(this.#lacksOauthKeys ? { lacksOauthKeys: true } : {}),
     };
+  }
+
+  get #lacksOauthKeys(): boolean {
+    return this.#running?.authentication?.issuers.lacksKeys === true;
   }
 
   #onChange(change: ImageChange, update: ImageUpdate): void {

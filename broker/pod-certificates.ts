@@ -4,6 +4,7 @@ import type { Certificates } from "#adapters/tls/credentials.ts";
 import { type Clock, sleep } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { PodApi, PodListener } from "./pod-options.ts";
+import { httpCertificateRules } from "./security/http-logins.ts";
 
 /** Name of the HTTP API's folder. No listener may be called so. */
 export const HTTP_API_CERTIFICATE = "http";
@@ -33,7 +34,11 @@ export function listenerCertificates(
   if (api?.hasTls === true) names.push(HTTP_API_CERTIFICATE);
   return new Map(
     names.map((name) => {
-      const trusted = listeners.find((one) => one.name === name)?.logins?.certificates?.authorities ?? null;
+      const rules =
+        name === HTTP_API_CERTIFICATE
+          ? httpCertificateRules(listeners.map(({ logins = null }) => logins))
+          : listeners.find((one) => one.name === name)?.logins?.certificates;
+      const trusted = rules?.authorities ?? null;
       return [name, new CertificateFolder(path.join(folder, name), ports, { isForClients: true, trusted })];
     }),
   );

@@ -17,15 +17,15 @@ export async function runBroker(args: readonly string[]): Promise<void> {
     const tokens = new TokenFiles({ current: options.tokenFile }, () => nodeClock.monotonic());
     const { kafka, http, api, tlsFolder } = options;
     const certificates = certificatesIn(tlsFolder, { clock: nodeClock, logger });
-    const shownBy = ({ tls }: { tls: boolean }) => ({ certificates: tls ? (certificates ?? undefined) : undefined });
     const { host, port, listener: name, advertisedHost, logins } = kafka;
     const at = { host, port };
     const trusted = logins?.certificates?.authorities ?? null;
-    const shown =
-      trusted === null || tlsFolder === null || !kafka.tls
-        ? shownBy(kafka)
-        : { certificates: new CertificateFolder(tlsFolder, { clock: nodeClock, logger }, { trusted }) };
-    const listeners = [{ name, at, advertisedHost, advertisedPort: null, logins, ...shown }];
+    const forClients =
+      trusted === null || tlsFolder === null
+        ? (certificates ?? undefined)
+        : new CertificateFolder(tlsFolder, { clock: nodeClock, logger }, { trusted });
+    const shownBy = ({ tls }: { tls: boolean }) => ({ certificates: tls ? forClients : undefined });
+    const listeners = [{ name, at, advertisedHost, advertisedPort: null, logins, ...shownBy(kafka) }];
     await serve(
       {
         ...options,

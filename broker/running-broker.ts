@@ -5,7 +5,7 @@ import { effectiveBrokerConfig, followerThrottledRate } from "#contract/config-v
 import type { PartitionName } from "#contract/control.ts";
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { MetadataRows } from "#contract/rows.ts";
-import { undisturbed } from "#ports/disk.ts";
+import { replaceFile, undisturbed } from "#ports/disk.ts";
 import type { BrokerPorts, BrokerSetup } from "./broker-setup.ts";
 import type { ControlSession } from "./control/control-session.ts";
 import type { MetadataFile } from "./control/metadata-file.ts";
@@ -27,6 +27,8 @@ import { LogCleaner } from "./replication/log-cleaner.ts";
 import { ReplicaManager } from "./replication/replica-manager.ts";
 import { AccessControl } from "./security/access-control.ts";
 import { Authentication } from "./security/authentication.ts";
+import { OAUTH_KEYS_FILE } from "./security/oauth/stored-keys.ts";
+import { addOauthMetrics } from "./security/oauth/token-issuers.ts";
 import { KafkaServer } from "./server/kafka-server.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
 import { DataFolder } from "./storage/data-folder.ts";
@@ -83,6 +85,7 @@ export class RunningBroker {
     const broker = new RunningBroker(base, folder, earlier && { ...earlier, partitions });
     const damaged = await undisturbed(disk, () => broker.replicas.recover());
     broker.damaged = [...damaged, ...broker.#missingPartitions()];
+    await broker.authentication?.issuers.load();
     await folder.begin();
     return broker;
   }
@@ -151,7 +154,7 @@ export class RunningBroker {
     this.#cleaner.start();
     // A disk that cannot tell is never looked at again.
     if (this.#base.ports.disk.space !== undefined) void context.space.start();
-    this.authentication?.start();
+    this.authentication?.issuers.start();
     context.transactions.start();
     this.#expiry = every(this.#base.ports.clock, context.config().offsetsRetentionCheckIntervalMs, () => {
       context.groups.expire(context.config().offsetsRetentionMinutes * MINUTE_MS);
@@ -162,7 +165,7 @@ export class RunningBroker {
   async stop(): Promise<void> {
     this.peers.stop();
     this.server.stop();
-    this.authentication?.stop();
+    const keysStored = this.authentication?.issuers.stop();
     this.#expiry?.cancel();
     this.#cleaner.stop();
     this.context.space.stop();
@@ -171,6 +174,7 @@ export class RunningBroker {
     this.context.shareStore.stop();
     this.context.shareStates.stop();
     await undisturbed(this.#base.ports.disk, () => this.replicas.stop());
+    await keysStored;
   }
 
   #accessControl(): AccessControl | null {
@@ -181,13 +185,22 @@ export class RunningBroker {
   }
 
   #newAuthentication(): Authentication | null {
-    const { ports, setup, image } = this.#base;
+    const { ports, setup, image, metrics } = this.#base;
     if (setup.security === undefined || setup.security.logins.size === 0) return null;
-    return new Authentication(ports, {
-      logins: setup.security.logins,
-      security: () => image.security,
-      lifetimeMs: () => this.#config.ofBroker().connectionsMaxReauthMs,
-    });
+    const keysFile = {
+      read: () => ports.disk.readFile(OAUTH_KEYS_FILE),
+      write: (content: Uint8Array) => replaceFile(ports.disk, OAUTH_KEYS_FILE, content),
+    };
+    const authentication = new Authentication(
+      { ...ports, keysFile },
+      {
+        logins: setup.security.logins,
+        security: () => image.security,
+        lifetimeMs: () => this.#config.ofBroker().connectionsMaxReauthMs,
+      },
+    );
+    addOauthMetrics(metrics, authentication.issuers);
+    return authentication;
   }
 
   #replicaManager(): ReplicaManager {

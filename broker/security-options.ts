@@ -38,18 +38,29 @@ function certificatesOf(reader: OptionsReader, value: unknown, path: string): Ce
 }
 
 function issuerOf(reader: OptionsReader, value: unknown, path: string): IssuerRules {
-  const keys = ["issuer", "audience", "usernameClaim", "jwksUrl", "jwks", "authorities"];
-  const { issuer, audience, usernameClaim = "sub", ...where } = reader.object(value, path, keys);
+  const keys = [
+    "issuer",
+    "audience",
+    "allowMissingAudience",
+    "usernameClaim",
+    "jwksUrl",
+    "jwks",
+    "authorities",
+    "proxyUrl",
+  ];
+  const { issuer, audience, allowMissingAudience, usernameClaim = "sub", ...where } = reader.object(value, path, keys);
   return {
     issuer: reader.text(issuer, `${path}.issuer`),
     audience: reader.text(audience, `${path}.audience`),
+    allowsMissingAudience: allowMissingAudience === true,
     userClaim: reader.text(usernameClaim, `${path}.usernameClaim`),
     isKubernetes: false,
     keys: keysAt(reader, where, path),
   };
 }
 
-function keysAt(reader: OptionsReader, { jwksUrl, jwks, authorities }: Record<string, unknown>, path: string): KeysAt {
+function keysAt(reader: OptionsReader, fields: Record<string, unknown>, path: string): KeysAt {
+  const { jwksUrl, jwks, authorities, proxyUrl } = fields;
   const known = jwks === undefined ? null : JSON.stringify(jwks);
   if (known !== null && jwksUrl === undefined) return { kind: "text", text: known };
   return {
@@ -57,6 +68,7 @@ function keysAt(reader: OptionsReader, { jwksUrl, jwks, authorities }: Record<st
     before: known,
     url: reader.text(jwksUrl, `${path}.jwksUrl`),
     authorities: authorities === undefined ? null : reader.text(authorities, `${path}.authorities`),
+    ...(proxyUrl === undefined ? {} : { proxyUrl: reader.text(proxyUrl, `${path}.proxyUrl`) }),
   };
 }
 

@@ -14,7 +14,7 @@ import { tokenGuard } from "#adapters/request-guard.ts";
 import { listenTcp, type TcpListener } from "#adapters/tcp-listener.ts";
 import { addCertificateMetrics } from "#adapters/tls/certificate-metrics.ts";
 import type { Certificates } from "#adapters/tls/credentials.ts";
-import type { ClientCertificates } from "#adapters/tls/handshakes.ts";
+import { type ClientCertificates, clientCertificateOf, type HandshakeOptions } from "#adapters/tls/handshakes.ts";
 import { ProcessTls } from "#adapters/tls/process-tls.ts";
 import { ThreadCompactor } from "#adapters/thread-compactor.ts";
 import { assert } from "#base/assert.ts";
@@ -26,6 +26,8 @@ import type { ClientSecurity } from "./broker-setup.ts";
 import { readKeys } from "#adapters/key-document.ts";
 import type { AuthorizationRules } from "./security/access-control.ts";
 import { type ListenerLogins, namesEverybody } from "./security/authentication.ts";
+import { namesBy } from "./security/certificate-names.ts";
+import { httpCertificateRules } from "./security/http-logins.ts";
 import { METADATA_FILES } from "./control/metadata-file.ts";
 import type { HttpApi } from "./http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
@@ -107,7 +109,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
       ? null
       : await listenApi(options.api, (...call) => answerApi(api, ...call), {
           admit: files.admit,
-          startTls: tls.startClientTls(options.api.certificates),
+          startTls: tls.startClientTls(options.api.certificates, apiHandshakeOf(options)),
         });
   const { dataFolder } = options;
   const http = await listenForProcesses(options.http.at, { broker: () => broker, logger, tokens, tls, dataFolder });
@@ -203,9 +205,12 @@ async function apiOf(broker: Broker, { listeners, api }: ServeOptions, logger: L
   assert(gateway !== null, "a broker that has started has what its API works with");
   const { authentication } = gateway;
   const mustLogIn = api?.mustLogIn === true || listeners.every(({ logins }) => namesEverybody(logins));
+  if (api?.certificates === undefined && apiHandshakeOf({ listeners }).clientCertificates === "required") {
+    logger.warn("the HTTP API rejects every client: all listeners require client certificates, and it has no TLS");
+  }
   return new HttpApi({
     ...gateway,
-    visitors: { authentication, access: gateway.broker.access, mustLogIn },
+    visitors: { authentication, access: gateway.broker.access, mustLogIn, certificateOf: clientCertificateOf },
     metrics: broker.metrics,
     logger,
     clock: nodeClock,
@@ -226,9 +231,22 @@ async function closeApi(api: HttpApi | null, listener: ApiListener | null): Prom
   await listener?.close(API_GRACE_MS);
 }
 
-function askedOf(logins: ListenerLogins | null): ClientCertificates | undefined {
-  if (logins?.certificates === undefined) return undefined;
-  return logins.certificates.isRequired ? "required" : "requested";
+const modeOf = ({ isRequired }: { readonly isRequired: boolean }): ClientCertificates =>
+  isRequired ? "required" : "requested";
+
+type ClientHandshake = Pick<HandshakeOptions, "clientCertificates" | "namesUser">;
+
+function handshakeOf(logins: ListenerLogins | null): ClientHandshake {
+  if (logins?.certificates === undefined) return {};
+  const clientCertificates = modeOf(logins.certificates);
+  if (logins.mechanisms.length > 0) return { clientCertificates };
+  const nameOf = namesBy(logins.certificates);
+  return { clientCertificates, namesUser: (subject) => nameOf(subject) !== null };
+}
+
+function apiHandshakeOf({ listeners }: Pick<ServeOptions, "listeners">): ClientHandshake {
+  const rules = httpCertificateRules(listeners.map(({ logins }) => logins));
+  return rules === null ? {} : { clientCertificates: modeOf(rules) };
 }
 
 function listenAll(
@@ -244,7 +262,7 @@ function listenAll(
           if (serving === null) stream.destroy();
           else serving.acceptClient(stream, name, subject);
         },
-        { admit, startTls: tls.startClientTls(certificates, askedOf(logins)) },
+        { admit, startTls: tls.startClientTls(certificates, handshakeOf(logins)) },
       ),
     ),
   );

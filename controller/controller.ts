@@ -207,6 +207,7 @@ export class Controller {
       uncleanElections: this.#uncleanElections,
       reassignments: () => this.#active?.reassigner.list(null) ?? [],
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
+      lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,
     };
   }
 

@@ -61,6 +61,8 @@ export interface RegisteredBroker extends BrokerRow {
   readonly sessionAgeMs: number | null;
   readonly isDraining: boolean;
   readonly node?: string;
+  /** The broker has no key of one of its OAuth issuers. */
+  readonly lacksOauthKeys?: true;
 }
 
 export interface BrokerStatus extends RegisteredBroker {
@@ -75,6 +77,7 @@ export interface Runtime extends Pick<ControllerStanding, "condition" | "reason"
   readonly reassignments: () => readonly Reassignment[];
   /** Milliseconds since a broker's last sign of life; null without a session. */
   readonly silenceMs: (broker: BrokerId) => number | null;
+  readonly lacksOauthKeys: (broker: BrokerId) => boolean;
 }
 
 export function standingOf(state: State, at: Runtime): ControllerStanding {
@@ -84,6 +87,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     sessionAgeMs: at.silenceMs(record.id),
     isDraining: record.isDraining,
     ...(record.node === undefined ? {} : { node: record.node }),
+    ...(at.lacksOauthKeys(record.id) ? { lacksOauthKeys: true as const } : {}),
   }));
   return {
     clusterId: state.clusterId,

@@ -58,4 +58,5 @@ export const emptyView = (condition: ControllerCondition): ControllerView =>
     uncleanElections: 0,
     reassignments: () => [],
     silenceMs: () => null,
+    lacksOauthKeys: () => false,
   });

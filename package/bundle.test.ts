@@ -11,6 +11,19 @@ test("a package that is loaded at its first use is part of what is built", async
   expect(text).not.toMatch(/\(import\.meta\.url\)\("re2js"\)/);
 });
 
+test("a broker loads jose only for OAuth", async () => {
+  const { outputs } = (await bundle(root, ["broker/serve.ts"])).inputs;
+  const hasJose = (file: string): boolean =>
+    Object.keys(outputs[file]?.inputs ?? {}).some((input) => input.includes("node_modules/jose/"));
+  const loadedAtStart = new Set(["dist/broker-serve.js"]);
+  for (const file of loadedAtStart) {
+    for (const { path: next, kind } of outputs[file]?.imports ?? [])
+      if (kind !== "dynamic-import") loadedAtStart.add(next);
+  }
+  expect(loadedAtStart.size).toBeGreaterThan(1);
+  expect([Object.keys(outputs).some(hasJose), [...loadedAtStart].some(hasJose)]).toEqual([true, false]);
+});
+
 test("what is built does not depend on the order in which programs are found", async () => {
   const programs = ["broker/pod-main.ts", "cli/main.ts", "operator/main.ts"];
   const built = async (sources: string[]) =>

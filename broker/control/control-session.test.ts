@@ -71,6 +71,7 @@ function open(options: { isStarted: boolean; controller?: Address } = { isStarte
         registration: () => ({ type: "register", incarnation: "i1" }) as unknown as Registration,
         keptMetadata: () => (image.version === null ? earlier : image),
         diskShortage: () => null,
+        lacksOauthKeys: () => false,
         onChange() {},
         onRegistered: (message) => registered.push(message.controllerEpoch),
         onDirective() {},

@@ -47,6 +47,7 @@ export interface ControlHandlers {
   keptMetadata(): MetadataImage;
   /** Of the broker's disk; null: it has enough space. */
   diskShortage(): DiskShortage | null;
+  lacksOauthKeys(): boolean;
   /** After every change of the image, in the same turn. */
   onChange(change: ImageChange, update: ImageUpdate): void;
   /**
@@ -464,6 +465,7 @@ export class ControlSession {
       brokerEpoch: this.#brokerEpoch,
       applied: this.#image.version,
       ...(diskShortage === null ? {} : { diskShortage }),
+      ...(this.#handlers.lacksOauthKeys() ? { lacksOauthKeys: true } : {}),
     });
   }
 

@@ -13,7 +13,8 @@ import { afterPause } from "../security/login-pause.ts";
  *
  * Behaviour: one message of the login that the last SaslHandshake began. A login that fails is told so after a pause,
  * in the same words whatever was wrong, and the connection is closed. Where too many clients of one address log in at
- * once, those that come last are closed without an answer, after which clients try again.
+ * once, those that come last are closed without an answer, after which clients try again. So are clients whose token
+ * the broker cannot verify because it lacks the issuer's key.
  */
 
 const NOTHING = new Uint8Array(0);

@@ -1,16 +1,13 @@
-import type { Clock } from "#base/clock.ts";
-import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import type { Security } from "#contract/security.ts";
 import { principalOf, type SaslMechanism, type ScramMechanism, type Verifier } from "#contract/users.ts";
 import { ANONYMOUS } from "./access-control.ts";
 import { type CertificateRules, type NameOf, namesBy } from "./certificate-names.ts";
 import { type Credentials, isCurrent, verifierAt } from "./credentials.ts";
-import type { Failed, Login, Proven, ProvenByPassword, ProvenByToken } from "./login.ts";
-import type { ReadKeys } from "./oauth/issuer-keys.ts";
-import { jwtIn } from "./oauth/jwt.ts";
+import type { Login, Proven, ProvenByPassword } from "./login.ts";
 import { OauthLogin } from "./oauth/oauth-login.ts";
-import { type IssuerRules, TokenIssuer } from "./oauth/token-issuer.ts";
+import type { IssuerRules } from "./oauth/token-issuer.ts";
+import { TokenIssuers, type TokenIssuersPorts } from "./oauth/token-issuers.ts";
 import { type Claim, Passwords, PlainLogin } from "./plain.ts";
 import { SaslSession } from "./sasl-session.ts";
 import { ScramLogin } from "./scram.ts";
@@ -37,48 +34,31 @@ export interface AuthenticationOptions {
   lifetimeMs(): number;
 }
 
-export interface AuthenticationPorts {
-  readonly clock: Clock;
+export interface AuthenticationPorts extends TokenIssuersPorts {
   readonly random: Random;
-  readonly logger: Logger;
-  /** Left out: only keys that stand in the settings themselves are known. */
-  readonly readKeys?: ReadKeys;
 }
-
-const NO_TOKEN: Failed = { kind: "failed", why: "the token is no signed JWT" };
-const UNKNOWN_ISSUER: Failed = { kind: "failed", why: "token refused: its issuer (iss) is not known here" };
 
 /** Who may use a broker's listeners. */
 export class Authentication implements Credentials {
+  readonly issuers: TokenIssuers;
   readonly #ports: AuthenticationPorts;
   readonly #options: AuthenticationOptions;
   readonly #passwords: Passwords;
-  /** By their rules as JSON: listeners that accept the same tokens share the keys. */
-  readonly #issuers = new Map<string, TokenIssuer>();
-  /** Of clients that show certificates and do not log in, by listener. */
-  readonly #names = new Map<string, NameOf>();
+  /** For listeners whose clients present certificates and do not use SASL. */
+  readonly #names = new Map<ListenerLogins | undefined, NameOf>();
 
   constructor(ports: AuthenticationPorts, options: AuthenticationOptions) {
     this.#ports = ports;
     this.#options = options;
     this.#passwords = new Passwords(this, { key: ports.random.id() });
-    for (const [listener, { mechanisms, certificates }] of options.logins) {
-      if (mechanisms.length === 0 && certificates !== undefined) this.#names.set(listener, namesBy(certificates));
+    for (const logins of options.logins.values()) {
+      const { mechanisms, certificates } = logins;
+      if (mechanisms.length === 0 && certificates !== undefined) this.#names.set(logins, namesBy(certificates));
     }
-    const readKeys = ports.readKeys ?? (() => Promise.reject(new Error("this process reads no keys")));
-    for (const rules of [...options.logins.values()].flatMap(({ issuers }) => issuers)) {
-      const key = JSON.stringify(rules);
-      if (!this.#issuers.has(key)) this.#issuers.set(key, new TokenIssuer({ ...ports, readKeys }, rules));
-    }
-  }
-
-  /** Begins to read the keys of tokens. */
-  start(): void {
-    for (const issuer of this.#issuers.values()) issuer.start();
-  }
-
-  stop(): void {
-    for (const issuer of this.#issuers.values()) issuer.stop();
+    this.issuers = new TokenIssuers(
+      ports,
+      this.logins.flatMap(({ issuers }) => issuers),
+    );
   }
 
   /** Without its first rows a broker knows nobody, and cannot tell who is somebody. */
@@ -94,6 +74,11 @@ export class Authentication implements Credentials {
     return verifierAt(this.#options.security()?.users.get(user)?.verifiers[mechanism], this.#ports.clock.now());
   }
 
+  /** The settings of each listener that authenticates clients. */
+  get logins(): readonly ListenerLogins[] {
+    return [...this.#options.logins.values()];
+  }
+
   /** Null when the name or the password is wrong. "crowded": too many clients from there wait already. */
   checkPassword(claim: Claim): Promise<ProvenByPassword | null | "crowded"> {
     return this.#passwords.check(claim);
@@ -102,26 +87,6 @@ export class Authentication implements Credentials {
   /** Whether that is a user with a password. */
   knows(user: string): boolean {
     return this.#passwords.knows(user);
-  }
-
-  /** Whether a token of any listener's issuer is accepted. */
-  get acceptsTokens(): boolean {
-    return this.#issuers.size > 0;
-  }
-
-  /** @param listener  only its issuers count; null: those of all listeners. */
-  async checkToken(token: string, listener: string | null = null): Promise<ProvenByToken | Failed> {
-    const jwt = jwtIn(token);
-    if (jwt === null) return NO_TOKEN;
-    const issuers = listener === null ? [...this.#issuers.values()] : this.#issuersOf(listener);
-    let refusal = UNKNOWN_ISSUER;
-    for (const issuer of issuers) {
-      if (issuer.isNamedBy(jwt) === false) continue;
-      const outcome = await issuer.check(jwt);
-      if (!("kind" in outcome)) return outcome;
-      refusal = outcome;
-    }
-    return refusal;
   }
 
   isCurrent(proven: Proven): boolean {
@@ -135,7 +100,7 @@ export class Authentication implements Credentials {
     return new SaslSession({
       mechanisms: logins.mechanisms,
       clock: this.#ports.clock,
-      newLogin: (mechanism) => this.#newLogin(mechanism, { listener, host }),
+      newLogin: (mechanism) => this.#newLogin(mechanism, { issuers: logins.issuers, host }),
       isCurrent: (proven) => this.isCurrent(proven),
       lifetimeMs: this.#options.lifetimeMs,
     });
@@ -147,20 +112,24 @@ export class Authentication implements Credentials {
    * @param subject  of its certificate; null without one.
    */
   principalOf(subject: string | null, listener: string): string | null {
-    const nameOf = this.#names.get(listener);
+    const nameOf = this.#names.get(this.#options.logins.get(listener));
     if (subject === null || nameOf === undefined) return ANONYMOUS;
     const name = nameOf(subject);
     return name === null ? null : principalOf(name);
   }
 
-  #issuersOf(listener: string): TokenIssuer[] {
-    const { issuers = [] } = this.#options.logins.get(listener) ?? {};
-    return issuers.flatMap((rules) => this.#issuers.get(JSON.stringify(rules)) ?? []);
+  /** The user that a certificate names on the first of these listeners that has a name for it; otherwise null. */
+  userOfCertificate(subject: string, listeners: readonly ListenerLogins[]): string | null {
+    for (const logins of listeners) {
+      const user = this.#names.get(logins)?.(subject) ?? null;
+      if (user !== null) return user;
+    }
+    return null;
   }
 
-  #newLogin(mechanism: SaslMechanism, { listener, host }: { listener: string; host: string }): Login {
+  #newLogin(mechanism: SaslMechanism, { issuers, host }: { issuers: readonly IssuerRules[]; host: string }): Login {
     if (mechanism === "PLAIN") return new PlainLogin(this.#passwords, host);
-    if (mechanism === "OAUTHBEARER") return new OauthLogin((token) => this.checkToken(token, listener));
+    if (mechanism === "OAUTHBEARER") return new OauthLogin((token) => this.issuers.check(token, issuers));
     return new ScramLogin(mechanism, { credentials: this, nonce: this.#ports.random.id() });
   }
 }

@@ -24,12 +24,17 @@ export interface Failed {
   readonly user?: string;
 }
 
+/** The broker cannot verify the credentials now. The client may retry; `why` is not a secret. */
+export interface Unavailable {
+  readonly kind: "unavailable";
+  readonly why: string;
+}
+
 /** What follows from one message of a login. */
 export type LoginStep =
   | { readonly kind: "next"; readonly token: Uint8Array }
   | { readonly kind: "done"; readonly token: Uint8Array; readonly proven: Proven }
-  /** Nobody has looked at it: the client may try again. */
-  | { readonly kind: "crowded" }
+  | Unavailable
   | Failed;
 
 /** One login under way, by one mechanism. */
@@ -40,7 +45,7 @@ export interface Login {
 
 /** Also of users who do not exist: a log is read by more people than may know who does. */
 export const WRONG_PASSWORD: Failed = { kind: "failed", why: "wrong name or password" };
-export const CROWDED: LoginStep = { kind: "crowded" };
+export const CROWDED: Unavailable = { kind: "unavailable", why: "too many clients of its address log in at once" };
 export const MALFORMED: Failed = { kind: "failed", why: "the message is none of this mechanism" };
 /** A client names itself, and another user as whom it wants to act. */
 export const SOMEBODY_ELSE: Failed = { kind: "failed", why: "nobody may act as another user" };

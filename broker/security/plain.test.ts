@@ -68,7 +68,7 @@ test("whoever tries many passwords holds up clients of other addresses by one of
 test("of too many who log in at once from one network, the last are sent away unseen", async () => {
   const hosts = ["2001:db8::1", "2001:db8:0:0:9::2"];
   const logins = Array.from({ length: 22 }, (_, count) => logIn(`\0alice\0guess ${count}`, hosts[count % 2]));
-  expect(await logins.at(-1)).toBe("crowded");
+  expect(await logins.at(-1)).toBe("unavailable");
   expect(await logIn("\0alice\0secret", "2001:db8:0:1::1")).toBe("done");
   // What was right lately needs no turn.
   expect(await logIn("\0alice\0secret", hosts[0])).toBe("done");

@@ -27,6 +27,8 @@ export interface Claim {
   readonly user: string;
   readonly password: string;
   readonly host: string;
+  /** The SCRAM credentials that may verify the password. Default: any. */
+  readonly mechanisms?: readonly ScramMechanism[];
 }
 
 /** Checks passwords that come as they are against the verifiers of SCRAM, as it would be done for RFC 4616. */
@@ -51,9 +53,9 @@ export class Passwords {
    * Null when the password is wrong, or nobody has the name; both take equally long. "crowded": it was not looked at,
    * because too many clients from there wait already.
    */
-  async check({ user, password, host }: Claim): Promise<ProvenByPassword | null | "crowded"> {
-    const known = this.#verifierOf(user);
-    const mechanism = known?.mechanism ?? "SCRAM-SHA-256";
+  async check({ user, password, host, mechanisms }: Claim): Promise<ProvenByPassword | null | "crowded"> {
+    const known = this.#verifierOf(user, mechanisms);
+    const mechanism = known?.mechanism ?? mechanisms?.[0] ?? "SCRAM-SHA-256";
     const verifier = known?.verifier ?? decoyVerifier(this.#credentials.decoyKey, user, mechanism);
     const memoryOf = ({ storedKey }: Verifier): string =>
       hmac("sha256", this.#key, `${storedKey} ${password}`).toString("base64");
@@ -76,8 +78,11 @@ export class Passwords {
     return this.#verifierOf(user) !== null;
   }
 
-  #verifierOf(user: string): { mechanism: ScramMechanism; verifier: Verifier } | null {
-    for (const mechanism of scramMechanismNames) {
+  #verifierOf(
+    user: string,
+    mechanisms: readonly ScramMechanism[] = scramMechanismNames,
+  ): { mechanism: ScramMechanism; verifier: Verifier } | null {
+    for (const mechanism of mechanisms) {
       const verifier = this.#credentials.verifierOf(user, mechanism);
       if (verifier !== undefined) return { mechanism, verifier };
     }

@@ -128,15 +128,15 @@ export class SaslSession {
       return { ...answer(kafkaErrors.NONE, null, { isLast: false }), token: step.token, lifetimeMs: 0 };
     }
     this.#login = null;
-    if (step.kind === "crowded") {
+    if (step.kind === "unavailable") {
       // Clients take an answer with an error as final.
-      this.#refusal = "too many clients of its address log in at once";
+      this.#refusal = step.why;
       return null;
     }
     return this.#end(step);
   }
 
-  #end(step: Exclude<LoginStep, { kind: "next" | "crowded" }>): AuthenticateAnswer {
+  #end(step: Exclude<LoginStep, { kind: "next" | "unavailable" }>): AuthenticateAnswer {
     const isSomebodyElse = step.kind === "done" && this.#proven !== null && this.#proven.user !== step.proven.user;
     if (step.kind === "failed" || isSomebodyElse) {
       this.#refusal = step.kind === "failed" ? step.why : "the connection is another user's";

@@ -260,6 +260,20 @@ describe("a client with a token", () => {
     await client.closed();
   });
 
+  test("is disconnected without a final error while the broker has no key, and passwords still work", async () => {
+    const unreachable = { kind: "url", url: "https://issuer.test/keys", authorities: null, before: null } as const;
+    const issuers = [{ ...rules, keys: unreachable }];
+    broker = new TestBroker({ logins: { mechanisms: ["OAUTHBEARER", "PLAIN"], issuers } });
+    setPassword("alice", "secret");
+    const client = broker.connect(SASL_LISTENER);
+    await client.request(saslHandshake, 1, { mechanism: "OAUTHBEARER" });
+    void send(client, `n,,\x01auth=Bearer ${tokenOf("billing")}\x01\x01`);
+    await client.closed();
+    const other = broker.connect(SASL_LISTENER);
+    await other.request(saslHandshake, 1, { mechanism: "PLAIN" });
+    expect((await send(other, "\0alice\0secret")).errorCode).toBe(0);
+  });
+
   test.each([
     ["no token", "n,,\x01auth=Bearer a.b.c\x01\x01"],
     ["another's name", () => `n,a=admin,\x01auth=Bearer ${tokenOf("billing")}\x01\x01`],

@@ -21,6 +21,7 @@ import { DiskSpace } from "../../broker/quotas/disk-space.ts";
 import { ClientQuotas } from "../../broker/quotas/client-quotas.ts";
 import { CleanerFigures } from "../../broker/replication/log-cleaner.ts";
 import { TopicTraffic } from "../../broker/replication/topic-traffic.ts";
+import { addOauthMetrics } from "../../broker/security/oauth/token-issuers.ts";
 import { ServerMetrics } from "../../broker/server/server-metrics.ts";
 import { addControllerMetrics, type MeasuredCluster } from "../../operator/cluster-metrics.ts";
 import { blankOverview } from "../../operator/inspection/inspector.ts";
@@ -71,6 +72,7 @@ function brokerMetrics(): Metrics {
     onChange: () => {},
   };
   new DiskSpace({ clock: nodeClock, logger: silent }, quotas, ofDisk).addMetrics(metrics);
+  addOauthMetrics(metrics, { keyCounts: () => [{ issuer: "kubernetes", count: 1 }] });
   addPageMetrics(metrics, () => null);
   const credentials = { validFromMs: 0, validToMs: 1 } as unknown as Credentials;
   addCertificateMetrics(metrics, [["internal", { current: credentials }]], () => 0);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import { createServer as createHttpServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { type AddressInfo, connect } from "node:net";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -16,6 +16,7 @@ let url: string;
 
 const pages: Readonly<Record<string, (request: IncomingMessage, response: ServerResponse) => void>> = {
   "/keys": (_, response) => response.end('{"keys":[]}'),
+  "/marked": (_, response) => response.end('\uFEFF{"keys":[]}'),
   "/moved": (_, response) => response.writeHead(302, { location: `${url}/keys` }).end(),
   "/huge": (_, response) => response.end("x".repeat(600_000)),
 };
@@ -33,11 +34,43 @@ afterAll(async () => {
 });
 
 const at = (page: string, authorities: string | null = authority.certificate) =>
-  readKeys({ kind: "url", url: `${url}${page}`, authorities });
+  readKeys({ kind: "url", url: `${url}${page}`, authorities }, {});
 
 test("keys are read from a server that the given authority has signed", async () => {
   expect(await at("/keys")).toBe('{"keys":[]}');
   await expect(at("/keys", null)).rejects.toThrow("certificate");
+});
+
+test("a byte order mark is dropped", async () => {
+  expect(await at("/marked")).toBe('{"keys":[]}');
+});
+
+test("keys are fetched through the proxy of the settings or of the environment, whose password is in no error", async () => {
+  let tunnels = 0;
+  const proxy = createHttpServer().on("connect", ({ headers }, client) => {
+    client.on("error", () => {});
+    if (headers["proxy-authorization"] !== undefined) return void client.end("HTTP/1.1 407 Denied\r\n\r\n");
+    tunnels++;
+    const target = connect(Number(new URL(url).port), "127.0.0.1").on("error", () => {});
+    client.write("HTTP/1.1 200 OK\r\n\r\n");
+    client.pipe(target).pipe(client);
+  });
+  await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
+  const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const keys = { kind: "url", url: `${url}/keys`, authorities: authority.certificate } as const;
+  try {
+    expect(await readKeys({ ...keys, proxyUrl: `http://${address}` }, {})).toBe('{"keys":[]}');
+    await readKeys(keys, { HTTPS_PROXY: `http://${address}` });
+    await readKeys(keys, { HTTPS_PROXY: `http://${address}`, NO_PROXY: "127.0.0.1" });
+    expect(tunnels).toBe(2);
+    await expect(readKeys({ ...keys, authorities: null }, { HTTPS_PROXY: `http://${address}` })).rejects.toThrow(
+      "certificate",
+    );
+    const denied = await readKeys(keys, { HTTPS_PROXY: `http://user:secret@${address}` }).catch(String);
+    expect([denied.includes("407"), denied.includes("secret")]).toEqual([true, false]);
+  } finally {
+    proxy.close();
+  }
 });
 
 test("a redirection is not followed, and a document that is too large is not read", async () => {

@@ -1,6 +1,7 @@
 import type { RequestOptions } from "node:https";
 import { open } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
+import { writtenText } from "../base/written-text.ts";
 import { readBody } from "./http-question.ts";
 import { nodeHttp } from "./node-http.ts";
 
@@ -10,16 +11,23 @@ const MS_MAX = 10_000;
 
 /** Where a document with public keys stands; see `KeysAt` of the broker. */
 export type DocumentAt =
-  | { readonly kind: "url"; readonly url: string; readonly authorities: string | null }
+  | { readonly kind: "url"; readonly url: string; readonly authorities: string | null; readonly proxyUrl?: string }
   | { readonly kind: "file"; readonly path: string }
   | { readonly kind: "text"; readonly text: string };
 
 /** Reads a small document, within limits of size and time. Follows no redirection. */
-export function readKeys(at: DocumentAt): Promise<string> {
-  if (at.kind === "text") return Promise.resolve(at.text);
+export async function readKeys(at: DocumentAt, env: NodeJS.ProcessEnv = process.env): Promise<string> {
+  if (at.kind === "text") return at.text;
   if (at.kind === "file") return readSmallFile(at.path);
   const url = new URL(at.url);
-  return url.protocol === "file:" ? readSmallFile(fileURLToPath(url)) : download(url, at.authorities);
+  if (url.protocol === "file:") return readSmallFile(fileURLToPath(url));
+  try {
+    const proxyEnv = at.proxyUrl === undefined ? env : { HTTPS_PROXY: at.proxyUrl };
+    return (await download(url, { authorities: at.authorities, proxyEnv })).replace(/^\uFEFF/, "");
+  } catch (error) {
+    // Node's errors quote the proxy's URL, which may contain a password.
+    throw new Error(String(Error.isError(error) ? error.message : error).replace(/\S+@/g, ""), { cause: error });
+  }
 }
 
 async function readSmallFile(path: string): Promise<string> {
@@ -27,31 +35,40 @@ async function readSmallFile(path: string): Promise<string> {
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(BYTES_MAX + 1), 0, BYTES_MAX + 1, 0);
     if (bytesRead > BYTES_MAX) throw new Error(`${path} has over ${BYTES_MAX} bytes`);
-    return buffer.toString("utf8", 0, bytesRead);
+    return writtenText(buffer.subarray(0, bytesRead));
   } finally {
     await file.close();
   }
 }
 
 /** Loaded only where keys come over the network: an import would cost every broker its memory. */
-const requestOf = (url: URL): typeof import("node:https").request =>
-  url.protocol === "https:" ? process.getBuiltinModule("node:https").request : nodeHttp.request;
+const https = (): typeof import("node:https") => process.getBuiltinModule("node:https");
 
-function download(url: URL, authorities: string | null): Promise<string> {
+/** Plain HTTP is allowed only to the broker's own machine, so it never uses a proxy. */
+function download(
+  url: URL,
+  { authorities, proxyEnv }: { authorities: string | null; proxyEnv: NodeJS.ProcessEnv },
+): Promise<string> {
+  const isHttps = url.protocol === "https:";
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const options: RequestOptions = {
-    headers: { accept: "application/json" },
-    agent: false,
+    // Web application firewalls reject requests without a user agent.
+    headers: { accept: "application/json, application/jwk-set+json", "user-agent": "tidemark" },
+    agent: isHttps && new (https().Agent)({ proxyEnv, timeout: MS_MAX }),
     ...(authorities === null ? {} : { ca: authorities }),
   };
-  const call = requestOf(url)(url, options, (response) => {
+  const call = (isHttps ? https() : nodeHttp).request(url, options, (response) => {
     const { statusCode = 0 } = response;
     if (statusCode === 200) return void readBody(response, BYTES_MAX).then(resolve, reject);
     response.destroy();
     reject(new Error(`its server answers with status ${statusCode}`));
   });
   // A server that sends a byte now and then must not hold this up, so the limit is for all of it.
-  const timer = setTimeout(() => call.destroy(new Error(`no answer in ${MS_MAX / 1000} s`)), MS_MAX);
+  const timer = setTimeout(() => {
+    // A request that still waits for its proxy tunnel has no socket, and emits nothing when it is destroyed.
+    reject(new Error(`no answer in ${MS_MAX / 1000} s`));
+    call.destroy();
+  }, MS_MAX);
   call.on("error", reject);
   call.on("close", () => clearTimeout(timer));
   call.end();

@@ -72,6 +72,8 @@ export interface Registration extends Able {
   readonly metadataVersion: MetadataVersion | null;
   /** `Registered.writer` of that metadata. Absent: the broker needs a snapshot. */
   readonly metadataWriter?: string | undefined;
+  /** See `Heartbeat`. */
+  readonly lacksOauthKeys?: boolean;
 }
 
 /** Keeps the broker's session alive. `applied` is the version of its metadata. */
@@ -81,6 +83,8 @@ export interface Heartbeat {
   readonly applied: MetadataVersion | null;
   /** Absent: the broker's disk has enough space. */
   readonly diskShortage?: DiskShortage;
+  /** The broker has no key of one of its OAuth issuers. Absent: false. */
+  readonly lacksOauthKeys?: boolean;
 }
 
 /**

@@ -65,6 +65,10 @@ export class BrokerSessions {
     return this.#sessions.get(broker)?.holder ?? null;
   }
 
+  lacksOauthKeys(broker: BrokerId): boolean {
+    return this.#sessions.get(broker)?.lacksOauthKeys === true;
+  }
+
   /** @returns false when the broker has no session. */
   send(broker: BrokerId, message: ToBroker): boolean {
     const session = this.#sessions.get(broker);
@@ -138,6 +142,7 @@ export class BrokerSessions {
     if (message.type === "register") {
       if (session.registration !== null) return session.break("it registered twice");
       session.registration = message;
+      session.lacksOauthKeys = message.lacksOauthKeys === true;
       this.#options.detector.heard({ broker: message.brokerId, incarnation: message.incarnation });
       void this.#register(session, message);
       return;
@@ -153,6 +158,7 @@ export class BrokerSessions {
     switch (message.type) {
       case "heartbeat":
         if (message.brokerEpoch !== holder.epoch) return session.break("it speaks under another broker epoch");
+        session.lacksOauthKeys = message.lacksOauthKeys === true;
         return this.#onSpace(holder, message.diskShortage ?? null);
       case "isrProposal":
         return this.#onProposal(session, holder, message);

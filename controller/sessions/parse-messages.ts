@@ -147,11 +147,13 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     metadataVersion: nullable(metadataVersion),
     metadataWriter: optional(text),
     abilities: optional(list(text)),
+    lacksOauthKeys: optional(flag),
   }),
   heartbeat: object({
     brokerEpoch: whole(-1),
     applied: nullable(metadataVersion),
     diskShortage: optional(diskShortage),
+    lacksOauthKeys: optional(flag),
   }),
   isrProposal: object({
     ...partitionName,

@@ -34,6 +34,8 @@ export class Session {
   holder: SessionHolder | null = null;
   /** Null until it has asked to register. */
   registration: Registration | null = null;
+  /** As the broker last reported. It is not stored: every registration and heartbeat repeats it. */
+  lacksOauthKeys = false;
   readonly #joiner = new PieceJoiner();
   readonly #waiting: { readonly chunks: Iterator<Uint8Array>; readonly sizeBytes: number }[] = [];
   #waitingBytes = 0;

@@ -1,4 +1,5 @@
 import Type, { type Static } from "typebox";
+import { JWKS_KEYS_MAX } from "#contract/jwks.ts";
 import { matching, rules } from "./cel.ts";
 import { closed } from "./fields.ts";
 
@@ -11,18 +12,35 @@ const KEY_PART_LENGTH_MAX = 2731;
 const word = (description: string, maxLength = 256) => Type.Optional(Type.String({ description, maxLength }));
 const keyPart = (description: string) => word(description, KEY_PART_LENGTH_MAX);
 
-/** One public key, in the words of RFC 7517. Private parts are no fields: nobody can publish one by accident. */
-const keySchema = closed({
-  kty: Type.Enum(["RSA", "EC", "OKP"], { type: "string", description: "Type of the key." }),
-  kid: word("Name by which tokens refer to it."),
-  use: word("sig, or left out: other keys are not used."),
-  alg: word("The only algorithm that it is for. Left out: each that fits its type."),
-  n: keyPart("Modulus of a key of RSA."),
-  e: keyPart("Exponent of a key of RSA."),
-  crv: word("Curve of any other key."),
-  x: keyPart("First coordinate of any other key."),
-  y: keyPart("Second coordinate of a key of type EC."),
-});
+/** Issuers publish members of their own beside the standard ones; brokers ignore those (RFC 7517, 4 and 5). */
+const extensible = { additionalProperties: true, "x-kubernetes-preserve-unknown-fields": true } as const;
+
+const secret = keyPart("Rejected: only public keys belong here.");
+
+/** One public key, in the words of RFC 7517. Every private key has `d`, and every shared secret has `k`. */
+const keySchema = Type.Object(
+  {
+    kty: Type.String({ maxLength: 256, description: "Type of the key: RSA, EC or OKP. Other types are ignored." }),
+    kid: word("Name by which tokens refer to it."),
+    use: word("sig, or left out: other keys are not used."),
+    alg: word("The only algorithm that it is for. Left out: each that fits its type."),
+    n: keyPart("Modulus of a key of RSA."),
+    e: keyPart("Exponent of a key of RSA."),
+    crv: word("Curve of any other key."),
+    x: keyPart("First coordinate of any other key."),
+    y: keyPart("Second coordinate of a key of type EC."),
+    d: secret,
+    k: secret,
+  },
+  {
+    ...extensible,
+    ...rules({
+      rule: "!has(self.d) && !has(self.k)",
+      message: "must be a public key, without d or k; use the JWKS that the issuer publishes",
+      holds: ({ d, k }: { d?: string; k?: string }) => (d ?? k) === undefined,
+    }),
+  },
+);
 
 interface Oauth {
   readonly jwksUrl?: string;
@@ -45,6 +63,14 @@ export const oauthSchema = closed(
       maxLength: NAME_LENGTH_MAX,
       description: "For whom they are made: must be in their claim aud.",
     }),
+    allowMissingAudience: Type.Optional(
+      Type.Boolean({
+        "x-tidemark-default": false,
+        description:
+          "Also accepts tokens without the claim aud, such as Amazon Cognito's access tokens, whichever service the " +
+          "issuer made them for. A token with aud must still name the audience.",
+      }),
+    ),
     usernameClaim: Type.Optional(
       Type.String({
         minLength: 1,
@@ -57,6 +83,15 @@ export const oauthSchema = closed(
       Type.String({
         maxLength: 2048,
         description: "Where brokers read the issuer's public keys: at their start, every hour, and for new keys.",
+      }),
+    ),
+    proxyUrl: Type.Optional(
+      Type.String({
+        maxLength: 512,
+        description:
+          "HTTP proxy through which brokers fetch an https jwksUrl. If omitted, the variables HTTPS_PROXY and " +
+          "NO_PROXY of the broker's process apply.",
+        ...matching("^https?://[^/@?# ]+/?$", "be a URL such as http://proxy.example.org:3128, without credentials"),
       }),
     ),
     localUrl: Type.Optional(
@@ -73,9 +108,12 @@ export const oauthSchema = closed(
       }),
     ),
     jwks: Type.Optional(
-      closed(
-        { keys: Type.Array(keySchema, { minItems: 1, maxItems: 16, description: "The keys." }) },
-        { description: "The issuer's public keys themselves. Beside jwksUrl: until those there were read." },
+      Type.Object(
+        { keys: Type.Array(keySchema, { minItems: 1, maxItems: JWKS_KEYS_MAX, description: "The keys." }) },
+        {
+          description: "The issuer's JWKS, as it is published. With jwksUrl: used until the first fetch succeeds.",
+          ...extensible,
+        },
       ),
     ),
   },

@@ -1,4 +1,5 @@
 import Type from "typebox";
+import { type PublicJwk, publicMembersOf } from "#contract/jwks.ts";
 import { type SaslMechanism, saslMechanisms, scramMechanismNames } from "#contract/users.ts";
 import { matching, rules } from "./cel.ts";
 import { closed, onKubernetes } from "./fields.ts";
@@ -33,18 +34,20 @@ export function mechanismsOf(authentication: Authentication): readonly SaslMecha
 /** What a listener demands of its clients, as brokers read it. */
 export interface Logins {
   readonly mechanisms: readonly SaslMechanism[];
-  readonly oauth?: Omit<OauthSpec, "localUrl">;
+  readonly oauth?: Omit<OauthSpec, "localUrl" | "jwks"> & { readonly jwks?: { readonly keys: readonly PublicJwk[] } };
   readonly serviceAccounts?: AccountTokens;
   readonly certificates?: CertificatesSpec;
 }
 
+const oauthOf = ({ localUrl: _, jwks, ...oauth }: OauthSpec): NonNullable<Logins["oauth"]> =>
+  jwks === undefined ? oauth : { ...oauth, jwks: { keys: jwks.keys.map(publicMembersOf) } };
+
 /** @param accounts  null where there is no Kubernetes. */
 export function loginsOf({ serviceAccounts, ...rest }: Authentication, accounts: AccountTokens | null): Logins {
   const hasAccounts = serviceAccounts !== undefined && accounts !== null;
-  const { localUrl: _, ...oauth } = rest.oauth ?? {};
   return {
     mechanisms: mechanismsOf(hasAccounts ? { ...rest, serviceAccounts } : rest),
-    ...(rest.oauth === undefined ? {} : { oauth: oauth as NonNullable<Logins["oauth"]> }),
+    ...(rest.oauth === undefined ? {} : { oauth: oauthOf(rest.oauth) }),
     ...(hasAccounts ? { serviceAccounts: accounts } : {}),
     ...(rest.certificates === undefined ? {} : { certificates: rest.certificates }),
   };

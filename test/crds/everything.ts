@@ -39,6 +39,8 @@ const oauth = {
   usernameClaim: "sub",
   jwksUrl: "https://login.example.org/keys",
   localUrl: false,
+  allowMissingAudience: false,
+  proxyUrl: "http://proxy.example.org:3128",
   authorities: PEM,
   jwks: { keys: [jwk] },
 };

@@ -76,8 +76,15 @@ const part = (schema: Schema, value: unknown, steps: readonly Step[], isOptional
 
 function visitFields({ schema, value, steps }: Place, emit: Emit): void {
   const required = schema.required ?? [];
-  emit(refused("an unknown field", { ...(value as Value), notAField: 1 }, "notAField"), steps);
+  const unknown = { ...(value as Value), notAField: 1 };
+  const isOpen = schema["x-kubernetes-preserve-unknown-fields"] === true;
+  emit(isOpen ? allowed("an unknown field", unknown) : refused("an unknown field", unknown, "notAField"), steps);
   for (const [key, of] of Object.entries(schema.properties ?? {})) {
+    // A schema that keeps unknown fields declares some fields only to reject them.
+    if (isOpen && of.description?.startsWith("Rejected:") === true) {
+      emit(refused(`with ${key}`, { ...(value as Value), [key]: "abc" }, String(steps.at(-2))), steps);
+      continue;
+    }
     const isRequired = required.includes(key);
     if (isRequired) {
       const { [key]: _, ...rest } = value as Value;
@@ -149,7 +156,7 @@ function textTrials(schema: Schema): Trial[] {
 /** A text of exactly so many characters that the schema's pattern allows. */
 function longest({ pattern = "" }: Schema, length: number): string {
   const labelKey = `${"a".repeat(Math.max(0, length - 64))}/${"a".repeat(63)}`;
-  const beginnings = ["", "User:", "-----BEGIN CERTIFICATE-----"];
+  const beginnings = ["", "User:", "http://", "-----BEGIN CERTIFICATE-----"];
   const rule = `RULE:${"a".repeat(Math.max(0, length - 7))}//`;
   const candidates = [
     labelKey,

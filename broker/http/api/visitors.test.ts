@@ -166,7 +166,7 @@ describe("where every listener asks who its clients are", () => {
       { ...of, principal: "User:admin", outcome: "done" },
       { ...of, principal: "User:alice", ...refused },
       { ...of, principal: "unknown", ...refused },
-      { ...of, by: "HTTP Bearer", principal: "unknown", ...refused, why: "the token is no signed JWT" },
+      { ...of, by: "HTTP Bearer", principal: "unknown", ...refused, why: "the token is not a signed JWT" },
     ]);
     expect(JSON.stringify(broker.lines)).not.toContain(PASSWORD);
   });

@@ -4,9 +4,17 @@ import type { Operation, ResourceType } from "#contract/acls.ts";
 import { principalOf } from "#contract/users.ts";
 import { type AccessControl, ANONYMOUS, Client } from "../../security/access-control.ts";
 import type { BrokerContext } from "../../handlers/context.ts";
-import type { Authentication } from "../../security/authentication.ts";
+import type { Authentication, ListenerLogins } from "../../security/authentication.ts";
 import { plainAddress } from "../../security/host.ts";
-import { type Failed, MALFORMED, type Proven, WRONG_PASSWORD } from "../../security/login.ts";
+import { listenersOpenTo, type PresentedCertificate, passwordMechanismsOf } from "../../security/http-logins.ts";
+import {
+  CROWDED,
+  type Failed,
+  MALFORMED,
+  type Proven,
+  type Unavailable,
+  WRONG_PASSWORD,
+} from "../../security/login.ts";
 import { Refusal, tryAgain } from "./refusal.ts";
 
 /** Name of this API in the log of what clients were refused. */
@@ -34,7 +42,12 @@ export interface VisitorRules {
   readonly access: AccessControl | null;
   /** Every listener asks who its clients are, and so does this API. */
   readonly mustLogIn: boolean;
+  /** The verified client certificate of a connection. If omitted, no connection has one. */
+  readonly certificateOf?: (socket: Socket) => PresentedCertificate | null;
 }
+
+/** A certificate names its user for as long as the connection lasts. */
+type Identity = Proven | { readonly user: string; readonly isByCertificate: true };
 
 /** Names come with each request (RFC 7617, RFC 6750): users and their rights are those of the Kafka listeners. */
 export class Visitors {
@@ -49,22 +62,30 @@ export class Visitors {
   }
 
   async visitorOf({ headers, socket }: IncomingMessage): Promise<Visitor | Refusal> {
-    const { authentication, access, mustLogIn } = this.#rules;
+    const { authentication, access, mustLogIn, certificateOf } = this.#rules;
     const host = plainAddress(socket.remoteAddress ?? "");
     if (access?.isReady === false) return UNPREPARED;
-    if (authentication === null) return mustLogIn ? notLoggedIn() : this.#visitor(host, null);
+    if (authentication === null) return mustLogIn ? notLoggedIn([]) : this.#visitor(host, null);
     const { authorization } = headers;
-    if (authorization === undefined && !mustLogIn) return this.#visitor(host, null);
+    const certificate = certificateOf?.(socket) ?? null;
+    if (authorization === undefined && certificate === null && !mustLogIn) return this.#visitor(host, null);
     if (!authentication.isReady) return UNPREPARED;
-    if (authorization === undefined) return notLoggedIn(authentication);
-    const outcome = await provenBy(authorization, { authentication, host });
-    if (outcome === "crowded") return CROWDED;
+    const listeners = listenersOpenTo(authentication.logins, certificate);
+    if (authorization === undefined) {
+      const user = certificate && authentication.userOfCertificate(certificate.subject, listeners);
+      if (user === null) return mustLogIn ? notLoggedIn(listeners) : this.#visitor(host, null);
+      const identity = { user, isByCertificate: true } as const;
+      this.#tell(identity, { by: "HTTP certificate", host, socket });
+      return this.#visitor(host, identity);
+    }
+    const outcome = await provenBy(authorization, { authentication, listeners, host });
+    if ("kind" in outcome && outcome.kind === "unavailable") return tryAgain(`${outcome.why}; try again`);
     this.#tell(outcome, { by: BEARER.test(authorization) ? "HTTP Bearer" : "HTTP Basic", host, socket });
-    return "kind" in outcome ? notLoggedIn(authentication) : this.#visitor(host, outcome);
+    return "kind" in outcome ? notLoggedIn(listeners) : this.#visitor(host, outcome);
   }
 
   /** Writes a login into the audit log. */
-  #tell(outcome: Proven | Failed, { by, host, socket }: { by: string; host: string; socket: Socket }): void {
+  #tell(outcome: Identity | Failed, { by, host, socket }: { by: string; host: string; socket: Socket }): void {
     const { user } = outcome;
     const principal = user === undefined ? "unknown" : principalOf(user);
     if ("kind" in outcome) return this.#audit.login({ principal, host }, { by, refusal: outcome.why });
@@ -73,12 +94,13 @@ export class Visitors {
     this.#audit.login({ principal, host }, { by, refusal: null });
   }
 
-  #visitor(host: string, proven: Proven | null): Visitor {
+  #visitor(host: string, proven: Identity | null): Visitor {
     const { access, authentication } = this.#rules;
     const principal = proven === null ? ANONYMOUS : principalOf(proven.user);
     const client = access === null ? null : new Client(access, { principal, host });
     // A stream may last longer than its user's password.
-    const isKnown = (): boolean => proven === null || authentication?.isCurrent(proven) === true;
+    const isKnown = (): boolean =>
+      proven === null || "isByCertificate" in proven || authentication?.isCurrent(proven) === true;
     return {
       user: principal.slice(principalOf("").length),
       may: (operation, type, name) => isKnown() && (client === null || client.may(operation, type, name, API)),
@@ -89,18 +111,29 @@ export class Visitors {
 
 const UNPREPARED = tryAgain("this broker does not know its users yet; try another one");
 
-const CROWDED = tryAgain("too many clients of your address log in at once; try again");
+const PASSWORDS_OFF: Failed = { kind: "failed", why: "no listener accepts a password from this client" };
 
-/** Who has sent that header. */
+/** Who has sent that header. @param listeners  those whose client certificate settings the client meets. */
 async function provenBy(
   header: string,
-  { authentication, host }: { authentication: Authentication; host: string },
-): Promise<Proven | Failed | "crowded"> {
+  {
+    authentication,
+    listeners,
+    host,
+  }: { authentication: Authentication; listeners: readonly ListenerLogins[]; host: string },
+): Promise<Proven | Failed | Unavailable> {
   const [, token] = BEARER.exec(header) ?? [];
-  if (token !== undefined) return authentication.checkToken(token);
+  if (token !== undefined)
+    return authentication.issuers.check(
+      token,
+      listeners.flatMap(({ issuers }) => issuers),
+    );
   const [user, password] = credentialsIn(header);
   if (user === "") return MALFORMED;
-  const proven = await authentication.checkPassword({ user, password, host });
+  const mechanisms = passwordMechanismsOf(listeners);
+  if (mechanisms.length === 0) return PASSWORDS_OFF;
+  const proven = await authentication.checkPassword({ user, password, host, mechanisms });
+  if (proven === "crowded") return CROWDED;
   if (proven !== null) return proven;
   return authentication.knows(user) ? { ...WRONG_PASSWORD, user } : WRONG_PASSWORD;
 }
@@ -112,10 +145,23 @@ function credentialsIn(header: string): [string, string] {
   return colon < 0 ? ["", ""] : [text.slice(0, colon), text.slice(colon + 1)];
 }
 
-function notLoggedIn({ acceptsTokens }: Pick<Authentication, "acceptsTokens"> = { acceptsTokens: false }): Refusal {
-  const [orToken, bearer] = acceptsTokens ? [", or a token", ', Bearer realm="Tidemark"'] : ["", ""];
-  const says = `give the name and the password of a user, by HTTP Basic${orToken}`;
-  return new Refusal({ status: 401, errorCode: 40101 }, says, {
-    "www-authenticate": `Basic realm="Tidemark", charset="UTF-8"${bearer}`,
+const BASIC_SCHEME = {
+  challenge: 'Basic realm="Tidemark", charset="UTF-8"',
+  what: "the name and the password of a user, by HTTP Basic",
+};
+const BEARER_SCHEME = { challenge: 'Bearer realm="Tidemark"', what: "a token" };
+
+/** Offers only the schemes that these listeners accept. */
+function notLoggedIn(listeners: readonly ListenerLogins[]): Refusal {
+  const unauthorized = { status: 401, errorCode: 40101 };
+  const schemes = [
+    ...(passwordMechanismsOf(listeners).length > 0 ? [BASIC_SCHEME] : []),
+    ...(listeners.some(({ issuers }) => issuers.length > 0) ? [BEARER_SCHEME] : []),
+  ];
+  if (schemes.length === 0) {
+    return new Refusal(unauthorized, "authenticate as on a Kafka listener: with its client certificate, over HTTPS");
+  }
+  return new Refusal(unauthorized, `give ${schemes.map(({ what }) => what).join(", or ")}`, {
+    "www-authenticate": schemes.map(({ challenge }) => challenge).join(", "),
   });
 }

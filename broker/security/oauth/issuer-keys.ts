@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
-import type { Jwt } from "./jwt.ts";
-import { type KeySet, keySetIn, NO_KEYS } from "./key-set.ts";
+import { hasKey, type KeySet, keySetIn, NO_KEYS } from "./key-set.ts";
+import type { StoredKeys } from "./stored-keys.ts";
 
 /** Where the keys of an issuer stand, as a JWKS document. */
 export type KeysAt =
@@ -12,12 +12,22 @@ export type KeysAt =
       readonly authorities: string | null;
       /** Another document, which counts until the first one was read; null: none. */
       readonly before: string | null;
+      /** HTTP proxy for an https URL. If omitted, HTTPS_PROXY and NO_PROXY of the process apply. */
+      readonly proxyUrl?: string;
     }
   | { readonly kind: "file"; readonly path: string }
   | { readonly kind: "text"; readonly text: string };
 
 /** Reads a JWKS document. Rejects with one line that says why it cannot be had. */
 export type ReadKeys = (at: KeysAt) => Promise<string>;
+
+export interface IssuerKeysPorts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly readKeys: ReadKeys;
+  /** Null: fetched keys are not stored. */
+  readonly stored: StoredKeys | null;
+}
 
 /** How often keys are read, and how soon again for a token that names a key which is not among them. */
 interface Pace {
@@ -42,6 +52,7 @@ export class IssuerKeys {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #read: ReadKeys;
+  readonly #stored: StoredKeys | null;
   readonly #at: KeysAt;
   readonly #pace: Pace;
   #keys: KeySet = NO_KEYS;
@@ -52,10 +63,11 @@ export class IssuerKeys {
   #timer: Timer | null = null;
   #isStopped = false;
 
-  constructor(ports: { clock: Clock; logger: Logger; readKeys: ReadKeys }, at: KeysAt) {
+  constructor(ports: IssuerKeysPorts, at: KeysAt) {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#read = ports.readKeys;
+    this.#stored = at.kind === "url" ? ports.stored : null;
     this.#at = at;
     this.#pace = at.kind === "file" ? FILE_PACE : URL_PACE;
     const known = at.kind === "text" ? at.text : at.kind === "url" ? at.before : null;
@@ -64,6 +76,21 @@ export class IssuerKeys {
 
   get current(): KeySet {
     return this.#keys;
+  }
+
+  get source(): KeysAt {
+    return this.#at;
+  }
+
+  /** The last fetch has finished and succeeded: a key that is missing is not published. */
+  get isUpToDate(): boolean {
+    return this.#keys !== NO_KEYS && this.#reading === null && this.#failures === 0;
+  }
+
+  /** Uses the keys that an earlier process fetched, until this one has fetched them. To be called before `start`. */
+  restore(): void {
+    const document = this.#stored?.get(this.#at) ?? null;
+    if (document !== null) this.#adopt(document);
   }
 
   start(): void {
@@ -76,8 +103,8 @@ export class IssuerKeys {
   }
 
   /** The keys with which to check the token. One that names an unknown key has them read anew, if that may be. */
-  async for(jwt: Jwt): Promise<KeySet> {
-    if (this.#keys.has(jwt) || this.#at.kind === "text" || this.#isStopped) return this.#keys;
+  async for(keyId: string | null): Promise<KeySet> {
+    if (hasKey(this.#keys, keyId) || this.#at.kind === "text" || this.#isStopped) return this.#keys;
     const isDue = this.#clock.monotonic() - this.#readAtMs >= this.#pace.againMs;
     const reading = this.#reading ?? (isDue ? this.#readNow() : null);
     if (reading === null) return this.#keys;
@@ -92,7 +119,7 @@ export class IssuerKeys {
     this.#timer?.cancel();
     this.#readAtMs = this.#clock.monotonic();
     this.#reading = this.#read(this.#at).then(
-      (text) => this.#over(this.#adopt(text) ? null : "it is no JWKS document with keys that can be used"),
+      (text) => this.#over(this.#adopt(text) ? null : "it is not a JWKS with a supported signing key"),
       (error: unknown) => this.#over(Error.isError(error) ? error.message : String(error)),
     );
     return this.#reading;
@@ -102,6 +129,7 @@ export class IssuerKeys {
   #over(failure: string | null): void {
     this.#reading = null;
     if (this.#isStopped) return;
+    if (failure === null) this.#stored?.set(this.#at, JSON.stringify(this.#keys));
     this.#tell(failure);
     this.#failures = failure === null ? 0 : this.#failures + 1;
     const retryMs = Math.min(RETRY_MS_MAX, RETRY_MS_FIRST * 2 ** (this.#failures - 1));
@@ -111,7 +139,7 @@ export class IssuerKeys {
   /** One line when the keys cannot be read any more, however often that is tried, and one when they can. */
   #tell(reason: string | null): void {
     const at = this.#at.kind === "url" ? this.#at.url : this.#at.kind === "file" ? this.#at.path : "";
-    const { size } = this.#keys;
+    const size = this.#keys.keys.length;
     if (reason === null && this.#failures > 0) this.#logger.info("the keys of tokens can be read", { at, keys: size });
     if (reason === null || this.#failures > 0) return;
     this.#logger.warn("the keys of tokens cannot be read; trying again", { at, reason, earlierOnesGoOn: size > 0 });
@@ -121,7 +149,7 @@ export class IssuerKeys {
   #adopt(text: string): boolean {
     if (text === this.#text) return true;
     const keys = keySetIn(text);
-    if (keys === null || keys.size === 0) return false;
+    if (keys === null) return false;
     this.#keys = keys;
     this.#text = text;
     return true;

@@ -1,43 +1,119 @@
-/** A signed token as a client sent it (RFC 7519, RFC 7515). Nothing of it is known to be true. */
-export interface Jwt {
-  /** Name of the signature's algorithm, such as "RS256". */
-  readonly algorithm: string;
-  /** Which of the issuer's keys has signed it; null where it names none. */
-  readonly keyId: string | null;
-  readonly claims: Readonly<Record<string, unknown>>;
-  /** What the signature covers. */
-  readonly signed: Uint8Array;
-  readonly signature: Uint8Array;
-}
+// Import this module dynamically, or only its types: a broker without OAuth must not load `jose`.
+import {
+  createLocalJWKSet,
+  decodeJwt,
+  decodeProtectedHeader,
+  errors,
+  type JWTPayload,
+  type JWTVerifyGetKey,
+  type JWTVerifyOptions,
+  jwtVerify,
+} from "jose";
+import { signatureAlgorithms } from "#contract/jwks.ts";
+import type { KeySet } from "./key-set.ts";
 
 /** Tokens with hundreds of roles have some ten thousand characters. */
 const LENGTH_MAX = 64 * 1024;
-const TOKEN = /^([\w-]+)\.([\w-]+)\.([\w-]+)$/;
+/** A token without `kid` is verified with at most this many keys. */
+const TRIED_KEYS_MAX = 4;
 
-/** Null for a text that is no signed token. */
-export function jwtIn(text: string): Jwt | null {
-  const [, head = "", body = "", signature = ""] = (text.length <= LENGTH_MAX && TOKEN.exec(text)) || [];
-  const [header, claims] = [head, body].map(objectIn);
-  if (header === null || header === undefined || claims === null || claims === undefined) return null;
-  const { alg, kid = null, crit } = header;
-  // Whoever does not know an extension that is critical must refuse the token: no extension is known here.
-  if (typeof alg !== "string" || crit !== undefined || (kid !== null && typeof kid !== "string")) return null;
-  return {
-    algorithm: alg,
-    keyId: kid,
-    claims,
-    signed: Buffer.from(`${head}.${body}`),
-    signature: Buffer.from(signature, "base64url"),
-  };
+export interface ExpectedClaims {
+  readonly issuer: string;
+  readonly audience: string;
+  /** A token without `aud` is accepted. A token with `aud` must still name the audience. */
+  readonly allowsMissingAudience: boolean;
+  readonly nowMs: number;
+  readonly clockSkewMs: number;
 }
 
-function objectIn(part: string): Record<string, unknown> | null {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(part, "base64url").toString("utf8"));
-    return typeof value === "object" && value !== null && !Array.isArray(value)
-      ? (value as Record<string, unknown>)
-      : null;
-  } catch {
-    return null;
+export type Verification =
+  | { readonly kind: "verified"; readonly claims: Readonly<Record<string, unknown>>; readonly expiresAtMs: number }
+  /** `reason` is for the broker's log. It contains nothing of the token. */
+  | { readonly kind: "rejected"; readonly reason: string };
+
+/** A signed token as a client sent it (RFC 7519). Its fields are unverified: they only select issuer and key. */
+export class Jwt {
+  readonly keyId: string | null;
+  readonly issuer: unknown;
+  readonly #text: string;
+  readonly #hasAudience: boolean;
+
+  /** Null if the text is not a signed JWT. */
+  static parse(text: string): Jwt | null {
+    try {
+      return text.length > LENGTH_MAX ? null : new Jwt(text);
+    } catch {
+      return null;
+    }
   }
+
+  private constructor(text: string) {
+    const { kid } = decodeProtectedHeader(text);
+    const { iss, aud } = decodeJwt(text);
+    this.keyId = typeof kid === "string" ? kid : null;
+    this.issuer = iss;
+    this.#text = text;
+    this.#hasAudience = aud !== undefined;
+  }
+
+  /** Verifies the signature and the registered claims. Never rejects. */
+  async verify(keySet: KeySet, expected: ExpectedClaims): Promise<Verification> {
+    const { issuer, audience, allowsMissingAudience, nowMs, clockSkewMs } = expected;
+    try {
+      const claims = await verifiedClaims(this.#text, lookupOf(keySet), {
+        algorithms: signatureAlgorithms(),
+        issuer,
+        ...(allowsMissingAudience && !this.#hasAudience ? {} : { audience }),
+        requiredClaims: ["exp", "iat"],
+        // oxlint-disable-next-line no-restricted-globals -- jose takes the time of the Clock as a Date.
+        currentDate: new Date(nowMs),
+        clockTolerance: clockSkewMs / 1000,
+      });
+      const expiresAtMs = Number(claims.exp) * 1000;
+      if (Number.isFinite(expiresAtMs)) return { kind: "verified", claims, expiresAtMs };
+      return { kind: "rejected", reason: "its claim exp is not a time" };
+    } catch (error) {
+      return { kind: "rejected", reason: reasonOf(error, audience) };
+    }
+  }
+}
+
+/** Each lookup caches the keys that it has imported. */
+const lookups = new WeakMap<KeySet, JWTVerifyGetKey>();
+
+function lookupOf(keySet: KeySet): JWTVerifyGetKey {
+  const lookup = lookups.get(keySet) ?? createLocalJWKSet({ keys: [...keySet.keys] });
+  lookups.set(keySet, lookup);
+  return lookup;
+}
+
+async function verifiedClaims(text: string, lookup: JWTVerifyGetKey, options: JWTVerifyOptions): Promise<JWTPayload> {
+  try {
+    return (await jwtVerify(text, lookup, options)).payload;
+  } catch (error) {
+    if (!(error instanceof errors.JWKSMultipleMatchingKeys)) throw error;
+    let tried = 0;
+    for await (const key of error) {
+      try {
+        return (await jwtVerify(text, key, options)).payload;
+      } catch (failure) {
+        if (!(failure instanceof errors.JWSSignatureVerificationFailed) || ++tried === TRIED_KEYS_MAX) throw failure;
+      }
+    }
+    throw new errors.JWSSignatureVerificationFailed();
+  }
+}
+
+function reasonOf(error: unknown, audience: string): string {
+  if (error instanceof errors.JWTExpired) return "it has expired";
+  if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is invalid";
+  if (error instanceof errors.JOSEAlgNotAllowed) return "its signature algorithm (alg) is not supported";
+  if (error instanceof errors.JWKSNoMatchingKey) return "its key is not for its signature algorithm (alg)";
+  if (!(error instanceof errors.JWTClaimValidationFailed)) return "it is malformed, or has an unsupported extension";
+  const { claim, reason } = error;
+  if (claim === "aud" && reason === "missing") return "it has no audience (aud); allowMissingAudience accepts that";
+  if (claim === "aud") return `its audience (aud) does not include ${audience}`;
+  if (reason === "missing") return `it lacks the claim ${claim}`;
+  if (claim === "iss") return "its issuer (iss) is not the configured issuer";
+  return reason === "invalid" ? `its claim ${claim} is not a time` : `it is not valid yet (${claim})`;
 }

@@ -1,4 +1,5 @@
-import { type Failed, type Login, type LoginStep, MALFORMED, type ProvenByToken, SOMEBODY_ELSE } from "../login.ts";
+import { type Failed, type Login, type LoginStep, MALFORMED, SOMEBODY_ELSE } from "../login.ts";
+import type { TokenOutcome } from "./token-issuer.ts";
 
 /** Stands before and behind each pair of a first message, which ends with one more. Source: RFC 7628, 3.1. */
 const SEPARATOR = "\u0001";
@@ -8,7 +9,7 @@ const BEARER = /^auth=Bearer +([\w.-]+)$/i;
 /** With it the client gives up by a last message, and is then told that its login has failed. */
 const INVALID_TOKEN = Buffer.from('{"status":"invalid_token"}');
 
-export type CheckToken = (token: string) => Promise<ProvenByToken | Failed>;
+export type CheckToken = (token: string) => Promise<TokenOutcome>;
 
 /** The server's side of one login by OAUTHBEARER. Source: RFC 7628. */
 export class OauthLogin implements Login {
@@ -28,7 +29,7 @@ export class OauthLogin implements Login {
     const isWhole = pairs.length >= 3 && pairs.at(-1) === "" && pairs.at(-2) === "";
     if (start === undefined || bearer === undefined || bearers.length > 1 || !isWhole) return MALFORMED;
     const outcome = await this.#check(bearer);
-    if ("kind" in outcome) return this.#refuse(outcome);
+    if ("kind" in outcome) return outcome.kind === "failed" ? this.#refuse(outcome) : outcome;
     const name = actsAs.replaceAll("=2C", ",").replaceAll("=3D", "=");
     if (name !== "" && name !== outcome.user) return this.#refuse(SOMEBODY_ELSE);
     return { kind: "done", token: new Uint8Array(0), proven: outcome };

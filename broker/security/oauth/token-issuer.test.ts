@@ -3,7 +3,7 @@ import { silent } from "#base/logging.ts";
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
 import { type TokenAlgorithm, TokenMaker } from "../testing/token-maker.ts";
 import type { KeysAt } from "./issuer-keys.ts";
-import { jwtIn } from "./jwt.ts";
+import { Jwt } from "./jwt.ts";
 import { type IssuerRules, TokenIssuer } from "./token-issuer.ts";
 
 const URL: KeysAt = { kind: "url", url: "https://issuer.test/keys", authorities: null, before: null };
@@ -30,7 +30,7 @@ function issuer(rules: Partial<IssuerRules> = {}): TokenIssuer {
   };
   const warn = (message: string): void => void lines.push(message);
   return new TokenIssuer(
-    { clock, logger: { ...silent, warn }, readKeys },
+    { clock, logger: { ...silent, warn }, readKeys, stored: null },
     { issuer: "i", audience: "orders", userClaim: "sub", isKubernetes: false, keys: URL, ...rules },
   );
 }
@@ -40,7 +40,7 @@ const claims = (changes: object = {}): Record<string, unknown> => {
   return { iss: "i", aud: "orders", sub: "billing", iat: nowSeconds, exp: nowSeconds + 300, ...changes };
 };
 
-const outcomeOf = (one: TokenIssuer, token: string) => one.check(jwtIn(token)!);
+const outcomeOf = (one: TokenIssuer, token: string) => one.check(Jwt.parse(token)!);
 const whyNot = async (one: TokenIssuer, token: string): Promise<string> => {
   const outcome = await outcomeOf(one, token);
   return "kind" in outcome ? outcome.why : "accepted";
@@ -54,13 +54,39 @@ describe("a token is accepted", () => {
       user: "billing",
       endMs: clock.monotonic() + 300_000,
     });
-    expect(await whyNot(one, new TokenMaker(algorithm).token(claims()))).toContain("signature is wrong");
+    expect(await whyNot(one, new TokenMaker(algorithm).token(claims()))).toContain("signature is invalid");
   });
 
   test("that names no key, has several audiences, or its user in another claim", async () => {
     const one = issuer({ userClaim: "client_id" });
     const said = claims({ aud: ["other", "orders"], client_id: "shop" });
     expect(await outcomeOf(one, maker.token(said, { kid: undefined }))).toMatchObject({ user: "shop" });
+  });
+
+  test("that names no key, by whichever of several keys has signed it", async () => {
+    const text = JSON.stringify({ keys: [new TokenMaker("ES256", "older").jwk, maker.jwk] });
+    const one = issuer({ keys: { kind: "text", text } });
+    expect(await whyNot(one, maker.token(claims(), { kid: undefined }))).toBe("accepted");
+    expect(await whyNot(one, maker.token(claims({ exp: 1 }), { kid: undefined }))).toContain("expired");
+    expect(await whyNot(one, new TokenMaker().token(claims(), { kid: undefined }))).toContain("signature is invalid");
+  });
+
+  test("without an audience where that is allowed, but never with another audience", async () => {
+    const one = issuer({ allowsMissingAudience: true });
+    expect(await whyNot(one, maker.token(claims({ aud: undefined })))).toBe("accepted");
+    expect(await whyNot(one, maker.token(claims({ aud: "payments" })))).toContain("does not include orders");
+  });
+
+  test("by a JWKS with further members, encryption keys and keys of unknown types", async () => {
+    const rsa = new TokenMaker("RS256");
+    const keys = [
+      null,
+      { kty: "AKP", kid: "key 1", alg: "ML-DSA-44", pub: "AAAA" },
+      { ...new TokenMaker("RS256").jwk, use: "enc", alg: "RSA-OAEP" },
+      { ...rsa.jwk, key_ops: ["sign", "verify"], x5c: ["AAAA"], "x5t#S256": "b", issuer: "https://other" },
+    ];
+    const one = issuer({ keys: { kind: "text", text: JSON.stringify({ keys }) } });
+    expect([await whyNot(one, rsa.token(claims())), one.keys.current.keys.length]).toEqual(["accepted", 1]);
   });
 
   test("within half a minute after its end, for clocks differ", async () => {
@@ -72,15 +98,16 @@ describe("a token is accepted", () => {
 
 describe("a token is refused", () => {
   test.each<[string, object, string]>([
-    ["for another audience", { aud: "payments" }, "audience (aud) does not have orders"],
-    ["of another issuer", { iss: "j" }, "issuer (iss) is another one"],
-    ["without an end", { exp: undefined }, "does not say when it was made and ends"],
-    ["that ends in words", { exp: "tomorrow" }, "does not say when it was made and ends"],
-    ["without a beginning", { iat: undefined }, "does not say when it was made and ends"],
-    ["that has ended", { exp: 1 }, "it has ended"],
-    ["that does not count yet", { nbf: 10_000 }, "does not count yet"],
-    ["without a user", { sub: "" }, "claim sub is no name"],
-    ["for a list of users", { sub: ["a"] }, "claim sub is no name"],
+    ["for another audience", { aud: "payments" }, "audience (aud) does not include orders"],
+    ["without an audience", { aud: undefined }, "has no audience (aud)"],
+    ["of another issuer", { iss: "j" }, "not the configured issuer"],
+    ["without an end", { exp: undefined }, "lacks the claim exp"],
+    ["that ends in words", { exp: "tomorrow" }, "exp is not a time"],
+    ["without a beginning", { iat: undefined }, "lacks the claim iat"],
+    ["that has ended", { exp: 1 }, "it has expired"],
+    ["that does not count yet", { nbf: 10_000 }, "not valid yet"],
+    ["without a user", { sub: "" }, "claim sub is not a user name"],
+    ["for a list of users", { sub: ["a"] }, "claim sub is not a user name"],
     ["for the first user, who has a password", { sub: "admin" }, 'may not name "admin"'],
     ["for a service account of Kubernetes", { sub: "system:serviceaccount:a:b" }, "may not name"],
   ])("%s", async (_, changes, why) => {
@@ -91,10 +118,9 @@ describe("a token is refused", () => {
     const rsa = new TokenMaker("RS256");
     const one = issuer({ keys: { kind: "text", text: rsa.jwks() } });
     const unsigned = rsa.token(claims(), { alg: "none" });
-    for (const token of [unsigned, rsa.confusedToken(claims())]) {
-      expect(await whyNot(one, token)).toContain("signature is wrong");
+    for (const token of [unsigned, unsigned.replace(/[^.]+$/, ""), rsa.confusedToken(claims())]) {
+      expect(await whyNot(one, token)).toContain("algorithm (alg) is not supported");
     }
-    expect(jwtIn(unsigned.replace(/[^.]+$/, ""))).toBeNull();
   });
 
   test("by an algorithm that its key is not for", async () => {
@@ -103,10 +129,9 @@ describe("a token is refused", () => {
     expect(await whyNot(issuer({ keys: { kind: "text", text } }), rsa.token(claims()))).toContain("not for");
   });
 
-  test("with an extension that nobody here knows, and what is no token at all", () => {
-    expect(jwtIn(maker.token(claims(), { crit: ["b64"] }))).toBeNull();
-    for (const text of ["", "a.b", "a.b.c", "e30.e30.", `${"a".repeat(70_000)}.e30.e30`])
-      expect(jwtIn(text)).toBeNull();
+  test("with an extension that nobody here knows, and what is no token at all", async () => {
+    expect(await whyNot(issuer(), maker.token(claims(), { crit: ["exp"] }))).toContain("unsupported extension");
+    for (const text of ["", "a.b", "a.b.c", `${"a".repeat(70_000)}.e30.e30`]) expect(Jwt.parse(text)).toBeNull();
   });
 });
 
@@ -117,7 +142,7 @@ test("Kubernetes names service accounts and nobody else, and its keys say who it
   const user = "system:serviceaccount:shop:billing";
   expect(await outcomeOf(one, token(user))).toMatchObject({ user });
   expect(await whyNot(one, token("system:admin"))).toContain("may not name");
-  expect(await whyNot(one, token(user, "https://other"))).toContain("issuer (iss) is another one");
+  expect(await whyNot(one, token(user, "https://other"))).toContain("not the configured issuer");
 });
 
 describe("keys behind a URL", () => {
@@ -125,7 +150,7 @@ describe("keys behind a URL", () => {
     const fail = () => Promise.reject(new Error("connection refused"));
     documents = [fail, fail];
     const one = issuer();
-    one.start();
+    one.keys.start();
     await clock.advance(500);
     expect([reads, lines]).toEqual([1, ["the keys of tokens cannot be read; trying again"]]);
     await clock.advance(3000);
@@ -137,12 +162,12 @@ describe("keys behind a URL", () => {
     await clock.advance(2 * MINUTE_MS);
     expect(reads).toBeGreaterThan(3);
     expect(await whyNot(one, maker.token(claims()))).toBe("accepted");
-    one.stop();
+    one.keys.stop();
   });
 
   test("are read once a minute for keys that nobody knows, however many tokens name some", async () => {
     const one = issuer();
-    one.start();
+    one.keys.start();
     await settle();
     const [token] = [maker.token(claims(), { kid: "unknown" })];
     for (let round = 0; round < 500; round++) await outcomeOf(one, token);
@@ -150,12 +175,12 @@ describe("keys behind a URL", () => {
     await clock.advance(MINUTE_MS);
     await Promise.all(Array.from({ length: 500 }, () => outcomeOf(one, token)));
     expect(reads).toBe(2);
-    one.stop();
+    one.keys.stop();
   });
 
   test("that are new let in the first token that names them, while other logins wait for nothing", async () => {
     const one = issuer();
-    one.start();
+    one.keys.start();
     await clock.advance(2 * MINUTE_MS);
     const next = new TokenMaker("ES256", "key 2");
     const { promise, resolve } = Promise.withResolvers<string>();
@@ -164,7 +189,7 @@ describe("keys behind a URL", () => {
     expect(await whyNot(one, maker.token(claims()))).toBe("accepted");
     resolve(JSON.stringify({ keys: [maker.jwk, next.jwk] }));
     expect(await first).toBe("accepted");
-    one.stop();
+    one.keys.stop();
   });
 
   test("whose server says nothing hold up no login for longer than five seconds", async () => {
@@ -172,7 +197,7 @@ describe("keys behind a URL", () => {
     const one = issuer();
     const outcome = whyNot(one, maker.token(claims()));
     await clock.advance(5000);
-    expect(await outcome).toContain("has not published");
-    one.stop();
+    expect(await outcome).toContain("cannot fetch");
+    one.keys.stop();
   });
 });

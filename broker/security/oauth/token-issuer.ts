@@ -1,9 +1,9 @@
 import type { Clock } from "#base/clock.ts";
-import type { Logger } from "#base/logging.ts";
 import { ADMIN_USER, SYSTEM_PREFIX } from "#contract/users.ts";
-import type { Failed, ProvenByToken } from "../login.ts";
-import { IssuerKeys, type KeysAt, type ReadKeys } from "./issuer-keys.ts";
+import type { Failed, ProvenByToken, Unavailable } from "../login.ts";
+import { IssuerKeys, type IssuerKeysPorts, type KeysAt } from "./issuer-keys.ts";
 import type { Jwt } from "./jwt.ts";
+import { hasKey } from "./key-set.ts";
 
 /** Whose tokens are accepted, and which of them. */
 export interface IssuerRules {
@@ -11,6 +11,8 @@ export interface IssuerRules {
   readonly issuer: string | null;
   /** Must be among a token's `aud`. */
   readonly audience: string;
+  /** Tokens without `aud` are accepted too. Default: false. */
+  readonly allowsMissingAudience?: boolean;
   /** Claim with the user's name. */
   readonly userClaim: string;
   /** The issuer is Kubernetes: its users are service accounts, and nobody else's are. */
@@ -18,64 +20,68 @@ export interface IssuerRules {
   readonly keys: KeysAt;
 }
 
+export type TokenOutcome = ProvenByToken | Failed | Unavailable;
+
 /** Kafka's `sasl.oauthbearer.clock.skew.seconds`. */
 const SKEW_MS = 30_000;
 const NAME_LENGTH_MAX = 1000;
 const SERVICE_ACCOUNT = new RegExp(`^${SYSTEM_PREFIX}serviceaccount:[^:]+:[^:]+$`);
 
-const refuse = (why: string): Failed => ({ kind: "failed", why: `token refused: ${why}` });
+const KEYS_UNAVAILABLE: Unavailable = {
+  kind: "unavailable",
+  why: "the broker cannot fetch the OAuth issuer's keys to verify the token",
+};
+
+const reject = (why: string): Failed => ({ kind: "failed", why: `token refused: ${why}` });
 
 /** Who issues tokens, and what must be true of them. Source: Kafka's BrokerJwtValidator; RFC 7519, 4.1. */
 export class TokenIssuer {
+  readonly keys: IssuerKeys;
   readonly #rules: IssuerRules;
   readonly #clock: Clock;
-  readonly #keys: IssuerKeys;
 
-  constructor(ports: { clock: Clock; logger: Logger; readKeys: ReadKeys }, rules: IssuerRules) {
+  constructor(ports: IssuerKeysPorts, rules: IssuerRules) {
     this.#rules = rules;
     this.#clock = ports.clock;
-    this.#keys = new IssuerKeys(ports, rules.keys);
+    this.keys = new IssuerKeys(ports, rules.keys);
   }
 
-  start(): void {
-    this.#keys.start();
+  /** For the metrics. */
+  get name(): string {
+    return this.#rules.issuer ?? "kubernetes";
   }
 
-  stop(): void {
-    this.#keys.stop();
+  /** Whether the token claims to be of this issuer; null while the document that names the issuer is missing. */
+  isNamedBy(jwt: Jwt): boolean | null {
+    const issuer = this.#rules.issuer ?? this.keys.current.issuer;
+    return issuer === null ? null : jwt.issuer === issuer;
   }
 
-  /** Whether the token says to be of this issuer; null while it is not known who that is. */
-  isNamedBy({ claims }: Jwt): boolean | null {
-    const issuer = this.#rules.issuer ?? this.#keys.current.issuer;
-    return issuer === null ? null : claims["iss"] === issuer;
+  async check(jwt: Jwt): Promise<TokenOutcome> {
+    const keys = await this.keys.for(jwt.keyId);
+    if (!hasKey(keys, jwt.keyId)) {
+      // Clients do not retry a rejected token, and the issuer may have published its key since the last fetch.
+      if (!this.keys.isUpToDate) return KEYS_UNAVAILABLE;
+      return reject("it is signed with a key that the issuer has not published");
+    }
+    const { audience, allowsMissingAudience = false } = this.#rules;
+    const issuer = this.#rules.issuer ?? keys.issuer;
+    if (issuer === null) return reject("the document with the keys names no issuer");
+    const expected = { issuer, audience, allowsMissingAudience, nowMs: this.#clock.now(), clockSkewMs: SKEW_MS };
+    const result = await jwt.verify(keys, expected);
+    return result.kind === "rejected" ? reject(result.reason) : this.#userOf(result.claims, result.expiresAtMs);
   }
 
-  async check(jwt: Jwt): Promise<ProvenByToken | Failed> {
-    const keys = await this.#keys.for(jwt);
-    if (!keys.has(jwt)) return refuse("it is signed with a key that the issuer has not published");
-    if (!keys.hasSigned(jwt)) return refuse("its signature is wrong, or made by an algorithm that its key is not for");
-    // Known only now where the document with the keys names the issuer.
-    if (this.isNamedBy(jwt) !== true) return refuse("its issuer (iss) is another one");
-    return this.#checkClaims(jwt.claims);
-  }
-
-  #checkClaims(claims: Jwt["claims"]): ProvenByToken | Failed {
-    const { audience, userClaim } = this.#rules;
-    const nowMs = this.#clock.now();
-    const { exp, iat, nbf = 0, aud } = claims;
-    if (![aud].flat().includes(audience)) return refuse(`its audience (aud) does not have ${audience}`);
-    if (!Number.isFinite(exp) || !Number.isFinite(iat)) return refuse("it does not say when it was made and ends");
-    const endMs = (exp as number) * 1000;
-    if (endMs + SKEW_MS <= nowMs) return refuse("it has ended");
-    if (!Number.isFinite(nbf) || (nbf as number) * 1000 - SKEW_MS > nowMs) return refuse("it does not count yet");
+  #userOf(claims: Readonly<Record<string, unknown>>, expiresAtMs: number): ProvenByToken | Failed {
+    const { userClaim } = this.#rules;
     const user = claims[userClaim];
     if (typeof user !== "string" || user === "" || user.length > NAME_LENGTH_MAX) {
-      return refuse(`its claim ${userClaim} is no name`);
+      return reject(`its claim ${userClaim} is not a user name`);
     }
-    if (!this.#mayName(user)) return refuse(`its issuer may not name ${JSON.stringify(user)}`);
-    // A token that ended within the tolerated difference between two clocks lasts until the end of that.
-    const leftMs = endMs > nowMs ? endMs - nowMs : endMs + SKEW_MS - nowMs;
+    if (!this.#mayName(user)) return reject(`its issuer may not name ${JSON.stringify(user)}`);
+    const nowMs = this.#clock.now();
+    // A token that expired within the tolerated clock skew lasts until the end of that tolerance.
+    const leftMs = expiresAtMs > nowMs ? expiresAtMs - nowMs : expiresAtMs + SKEW_MS - nowMs;
     return { user, endMs: this.#clock.monotonic() + leftMs };
   }
 

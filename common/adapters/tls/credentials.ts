@@ -48,7 +48,8 @@ function parsed<T>(what: string, parse: () => T): T {
   }
 }
 
-const certificatesIn = (text: string): string[] => text.match(CERTIFICATE) ?? [];
+/** The PEM blocks of certificates in a text. */
+export const certificatesIn = (text: string): string[] => text.match(CERTIFICATE) ?? [];
 
 /**
  * Checks the files. OpenSSL itself would accept a key of another type than the certificate's, and then fail every

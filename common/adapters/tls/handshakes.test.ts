@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from "@jest/globals";
 import { createHash } from "node:crypto";
 import { connect, type Socket } from "node:net";
+import { Duplex } from "node:stream";
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from "node:tls";
 import { silent } from "../../base/logging.ts";
 import type { ByteStream } from "../../ports/network.ts";
@@ -23,6 +24,7 @@ afterEach(async () => {
 interface Options {
   isBetweenProcesses?: boolean;
   clientCertificates?: ClientCertificates;
+  namesUser?: (subject: string) => boolean;
   current?: () => Credentials;
   limits?: { msMax?: number; countMax?: number };
 }
@@ -31,6 +33,7 @@ interface Options {
 async function echoing({
   isBetweenProcesses = false,
   clientCertificates,
+  namesUser,
   current = () => credentials,
   limits = {},
 }: Options = {}) {
@@ -55,7 +58,7 @@ async function echoing({
           return current();
         },
       },
-      { isBetweenProcesses, clientCertificates },
+      { isBetweenProcesses, clientCertificates, namesUser },
     ),
   });
   undo.push(async () => {
@@ -285,6 +288,37 @@ describe("a port whose clients show certificates", () => {
       "a client's certificate is not trusted; closing",
       "a client came without a certificate; closing",
     ]);
+  });
+
+  test.each([
+    [{ maxVersion: "TLSv1.2" }, "HANDSHAKE_FAILURE"],
+    [{ ciphers: "TLS_AES_128_GCM_SHA256" }, "CERTIFICATE_REQUIRED"],
+    [{ ciphers: "TLS_AES_256_GCM_SHA384" }, "CERTIFICATE_REQUIRED"],
+    [{ ciphers: "TLS_CHACHA20_POLY1305_SHA256" }, "CERTIFICATE_REQUIRED"],
+  ] as const)("tells a rejected client why by a TLS alert, with %j", async (options, missing) => {
+    const namesUser = (subject: string): boolean => subject === "CN=billing";
+    const { port } = await echoing({ clientCertificates: "required", namesUser, current: () => trusting(clients) });
+    const validity = { fromMs: Date.now() - 20_000, toMs: Date.now() - 10_000 };
+    const { certificate: cert, key } = newCertificate(clients, { name: "billing", hosts: [], validity });
+    const alerts: string[] = [];
+    for (const presented of [{}, { cert, key }, signedBy(strangers), signedBy(clients, "unmapped")]) {
+      const socket = client(port, { ...options, ...presented });
+      alerts.push((await ended(socket)).replace(/^.*_ALERT_/, ""));
+    }
+    expect(alerts).toEqual([missing, "CERTIFICATE_EXPIRED", "UNKNOWN_CA", "ACCESS_DENIED"]);
+  });
+
+  test("sends nothing after the alert, which has used the first nonce of the connection", async () => {
+    const { port } = await echoing({ clientCertificates: "required", current: () => trusting(clients) });
+    const transport = connect(port, host);
+    const received: Buffer[] = [];
+    // The relay sees every byte, also after the TLS client has stopped reading.
+    const relay = new Duplex({ read() {}, write: (chunk: Buffer, _, done) => transport.write(chunk, () => done()) });
+    transport.on("data", (chunk: Buffer) => received.push(chunk) && relay.push(chunk));
+    client(port, { socket: relay }).on("error", () => {});
+    await ended(transport);
+    const alertRecordBytes = 5 + 3 + 16;
+    expect([...Buffer.concat(received).subarray(-alertRecordBytes, -19)]).toEqual([23, 3, 3, 0, 19]);
   });
 
   test("lets in clients without one where it only asks, and no client with a bad one", async () => {

@@ -2,8 +2,9 @@ import type { Socket } from "node:net";
 import { createSecureContext, type SecureContext, TLSSocket } from "node:tls";
 import type { Logger } from "../../base/logging.ts";
 import type { StartTls } from "../tcp-listener.ts";
+import { ClientCertificate } from "./client-certificate.ts";
 import { type Certificates, type Credentials, speaksNoTls } from "./credentials.ts";
-import { subjectOf } from "./distinguished-name.ts";
+import { type Alert, alertFor, alerts, FatalAlert } from "./fatal-alert.ts";
 
 /** Time for a handshake. Node has no limit for a TLSSocket that is made by hand. */
 const HANDSHAKE_MS_MAX = 10_000;
@@ -22,10 +23,10 @@ function collectYoung(): void {
 /** A method of TLS sockets that Node does not document. */
 interface Handle {
   /** What OpenSSL found wrong with the client's certificate. */
-  verifyError(): Error | undefined;
+  verifyError(): NodeJS.ErrnoException | null | undefined;
 }
 
-interface HandshakeOptions {
+export interface HandshakeOptions {
   /**
    * Asks for a client certificate. A client without one may connect: the kubelet has none. A certificate that is not of
    * a process of the same cluster ends the connection; otherwise `clusterOf` names the cluster.
@@ -33,6 +34,8 @@ interface HandshakeOptions {
   readonly isBetweenProcesses: boolean;
   /** Of other clients. Left out: they are not asked for any. */
   readonly clientCertificates?: ClientCertificates | undefined;
+  /** Whether a trusted certificate names a user. If not, the client gets an alert, and `onOpen` must close it. */
+  readonly namesUser?: ((subject: string) => boolean) | undefined;
 }
 
 /** `requested`: a client without a certificate may connect. One that nobody trusted has signed ends the connection. */
@@ -43,6 +46,12 @@ const clusters = new WeakMap<object, string>();
 
 /** Host name of the cluster (see `processHostOf`) to which the client belongs; null if it showed no certificate. */
 export const clusterOf = (socket: object): string | null => clusters.get(socket) ?? null;
+
+const clientCertificatesBySocket = new WeakMap<object, ClientCertificate>();
+
+/** The verified certificate that the client of a connection presented; null if it presented none. */
+export const clientCertificateOf = (socket: object): ClientCertificate | null =>
+  clientCertificatesBySocket.get(socket) ?? null;
 
 /** For a handshake in which the client has yet to say which server it wants. */
 const NO_CERTIFICATE = createSecureContext({ ca: [], minVersion: "TLSv1.2" });
@@ -87,6 +96,7 @@ export class Handshakes {
       find,
       isBetweenProcesses,
       clientCertificates,
+      namesUser,
     }: HandshakeOptions & {
       context: SecureContext;
       find: (host: string) => Credentials | null;
@@ -101,6 +111,7 @@ export class Handshakes {
       requestCert: isBetweenProcesses || clientCertificates !== undefined,
       rejectUnauthorized: false,
     });
+    const fatalAlert = clientCertificates === undefined ? null : new FatalAlert(socket, accepted);
     const remote = `${accepted.remoteAddress ?? "unknown"}:${accepted.remotePort ?? 0}`;
     const timer = setTimeout(() => socket.destroy(), this.#limits.msMax);
     const fail = (error: NodeJS.ErrnoException): void => {
@@ -110,15 +121,25 @@ export class Handshakes {
     const finish = (): void => {
       clearTimeout(timer);
       this.#unfinished.delete(socket);
+      fatalAlert?.dispose();
     };
     socket.on("error", fail);
     // Only the servers of node:tls turn this event into "error".
     socket.on("_tlsError", fail);
     socket.on("close", finish);
     socket.once("secure", () => {
+      const alert = fatalAlert && this.#verify(socket, { remote, isRequired: clientCertificates === "required" });
+      if (alert !== null) {
+        fatalAlert?.send(alert);
+        // Closing with unread bytes would reset the connection, and the client could lose the alert. Until the client
+        // closes, the connection counts as an unfinished handshake.
+        return void socket.on("end", () => socket.destroy()).resume();
+      }
+      const subject = clientCertificateOf(socket)?.subject ?? null;
+      if (subject !== null && namesUser?.(subject) === false) fatalAlert?.send(alerts.accessDenied);
       finish();
       const refusal = isBetweenProcesses ? refusalOf(socket, find(socket.servername || "")?.cluster ?? "") : null;
-      if (refusal === null) return this.#open(socket, { remote, clientCertificates }, onOpen);
+      if (refusal === null) return onOpen(socket, subject);
       this.#logger.warn("closing a connection whose certificate is not of this cluster", { remote, ...refusal });
       socket.destroy();
     });
@@ -126,46 +147,44 @@ export class Handshakes {
     if (this.#unfinished.size > this.#limits.countMax) this.#unfinished.values().next().value?.destroy();
   }
 
-  /** Nothing of a client is read before its certificate has been judged. */
-  #open(
-    socket: TLSSocket,
-    { remote, clientCertificates }: { remote: string; clientCertificates: ClientCertificates | undefined },
-    onOpen: Parameters<StartTls>[1],
-  ): void {
-    const certificate = clientCertificates === undefined ? undefined : socket.getPeerX509Certificate();
-    if (certificate === undefined) {
-      if (clientCertificates !== "required") return onOpen(socket, null);
+  /** Verifies the client's certificate before any request is read. @returns the alert that rejects it, or null. */
+  #verify(socket: TLSSocket, { remote, isRequired }: { remote: string; isRequired: boolean }): Alert | null {
+    const leaf = socket.getPeerX509Certificate();
+    if (leaf === undefined) {
+      if (!isRequired) return null;
       this.#logger.warn("a client came without a certificate; closing", { remote });
-      return void socket.destroy();
+      return alerts.certificateRequired;
     }
-    const reason = faultOf(socket);
-    const subject = subjectOf(certificate);
-    if (reason === null) return onOpen(socket, subject);
-    this.#logger.warn("a client's certificate is not trusted; closing", { remote, subject, reason });
-    socket.destroy();
+    const certificate = new ClientCertificate(leaf);
+    const fault = faultOf(socket);
+    if (fault === null) {
+      clientCertificatesBySocket.set(socket, certificate);
+      return null;
+    }
+    const { subject } = certificate;
+    this.#logger.warn("a client's certificate is not trusted; closing", { remote, subject, reason: fault.message });
+    return alertFor(fault);
   }
 
   #log({ code, message }: NodeJS.ErrnoException, remote: string): void {
     // Load balancers connect only to see whether the port is open.
-    if (code === "ECONNRESET") return;
+    if (code === "ECONNRESET" || code === "EPIPE") return;
     if (speaksNoTls(code)) this.#logger.warn("a client without TLS came to a port that needs it; closing", { remote });
     else this.#logger.warn("a TLS handshake failed; closing", { remote, reason: code ?? message });
   }
 }
 
 /** What OpenSSL found wrong with the client's certificate. */
-function faultOf(socket: TLSSocket): string | null {
-  const error = (socket as unknown as { _handle: Handle })._handle.verifyError();
-  return error === undefined || error === null ? null : error.message;
-}
+const faultOf = (socket: TLSSocket): NodeJS.ErrnoException | null =>
+  (socket as unknown as { _handle: Handle })._handle.verifyError() ?? null;
 
 /** Null if the client may connect. Remembers that it belongs to `cluster` if it showed a certificate. */
 function refusalOf(socket: TLSSocket, cluster: string): { subject: string; reason: string } | null {
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) return null;
   const { subject } = certificate;
-  const reason = faultOf(socket);
-  if (reason !== null) return { subject, reason };
+  const fault = faultOf(socket);
+  if (fault !== null) return { subject, reason: fault.message };
   if (certificate.checkHost(cluster, { subject: "never" }) === undefined) {
     return { subject, reason: `it is not valid for ${cluster}` };
   }

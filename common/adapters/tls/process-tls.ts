@@ -1,7 +1,7 @@
 import type { Logger } from "../../base/logging.ts";
 import type { StartTls } from "../tcp-listener.ts";
 import type { Certificates } from "./credentials.ts";
-import { type ClientCertificates, Handshakes } from "./handshakes.ts";
+import { type HandshakeOptions, Handshakes } from "./handshakes.ts";
 import type { PeerTls } from "./peer-tls.ts";
 
 /** The TLS of a broker or controller, with the other processes of the cluster and with clients. */
@@ -33,8 +33,8 @@ export class ProcessTls {
   /** For a port of clients. `certificates` undefined: it is a plaintext port. */
   startClientTls(
     certificates: Certificates | undefined,
-    clientCertificates?: ClientCertificates,
+    options: Omit<HandshakeOptions, "isBetweenProcesses"> = {},
   ): StartTls | undefined {
-    return certificates && this.#handshakes.with(certificates, { isBetweenProcesses: false, clientCertificates });
+    return certificates && this.#handshakes.with(certificates, { ...options, isBetweenProcesses: false });
   }
 }

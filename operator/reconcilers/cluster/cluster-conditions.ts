@@ -194,6 +194,13 @@ function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, h
     const message = `${who} yet to register.${podTrouble(observed)}`;
     return isNew ? found("False", "BrokersStarting", message) : found("True", "BrokerMissing", message);
   }
+  const keyless = status.brokers.flatMap(({ id, lacksOauthKeys }) => (lacksOauthKeys === true ? [id] : []));
+  if (keyless.length > 0) {
+    const message =
+      `Broker ${keyless.join(", ")} has no key of an OAuth issuer, so clients with its tokens cannot authenticate ` +
+      "there. The broker's log says why the keys cannot be fetched.";
+    return found("True", "OAuthKeysMissing", message);
+  }
   return found("False", "AllWell", "Every broker is there and in sync.");
 }
 

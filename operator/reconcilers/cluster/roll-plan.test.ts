@@ -97,6 +97,18 @@ describe("a roll", () => {
     expect(replaced(roll())).toEqual([1]);
   });
 
+  test("pauses while a restarted broker has no OAuth keys, and restarts only brokers that have none to lose", () => {
+    const keyless = (...ids: number[]) => ({
+      status: overviewWith({
+        brokers: [0, 1, 2].map((id) => brokerWith(id, ids.includes(id) ? { lacksOauthKeys: true } : {})),
+      }),
+    });
+    const begun = pods(podWith(0), renewed(1), podWith(2));
+    expect(roll({ ...begun, ...keyless(1) })).toMatchObject({ kind: "wait", reason: "WaitingForBroker" });
+    expect(replaced(roll({ ...begun, ...keyless() }))).toEqual([2]);
+    expect(replaced(roll({ ...begun, ...keyless(0, 1) }))).toEqual([0]);
+  });
+
   test("is over when every pod has the newest revision", () => {
     expect(roll(pods(renewed(0), renewed(1), renewed(2))).kind).toBe("upToDate");
   });

@@ -141,7 +141,13 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   const silent = input.pods.find((pod) => !input.alive.has(pod.broker));
   if (silent !== undefined)
     return wait("WaitingForBroker", `Broker ${silent.broker} has no session with the controller.`);
-  const next = [...outdated].sort(
+  // A broker without OAuth keys has none to lose. Restarting any other could leave OAuth clients without a broker.
+  const keyless = input.pods.filter((pod) => brokerOf(status, pod)?.lacksOauthKeys === true);
+  const eligible = keyless.length === 0 ? outdated : outdated.filter((pod) => keyless.includes(pod));
+  if (eligible.length === 0) {
+    return wait("WaitingForBroker", `The roll is paused until the OAuth issuer's keys reach ${listed(keyless)}.`);
+  }
+  const next = [...eligible].sort(
     (a, b) => (input.leads.get(a.broker) ?? 0) - (input.leads.get(b.broker) ?? 0) || b.broker - a.broker,
   )[0]!;
   const renewed = input.pods.filter((pod) => !outdated.includes(pod));
@@ -159,7 +165,7 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   const why = next.revision === input.updateRevision ? ", whose address has changed" : "";
   const left = `${outdated.length} of ${input.pods.length} are left`;
   // The first broker tries the new template alone.
-  const mates = input.restartsNodes && renewed.length > 0 ? outdated.filter(({ node }) => node === next.node) : [];
+  const mates = input.restartsNodes && renewed.length > 0 ? eligible.filter(({ node }) => node === next.node) : [];
   const pods = together(next, mates, status);
   return { kind: "replace", pods, message: `Replacing ${listed(pods)}${why}; ${left}.` };
 }

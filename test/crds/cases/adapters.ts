@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { silent } from "#base/logging.ts";
-import { jwtIn } from "../../../broker/security/oauth/jwt.ts";
+import { Jwt } from "../../../broker/security/oauth/jwt.ts";
 import { TokenIssuer } from "../../../broker/security/oauth/token-issuer.ts";
 import { type State, stateOf } from "../../../controller/machine/state.ts";
 import type { StoreWrite } from "../../../controller/store/metadata-store.ts";
@@ -137,14 +137,17 @@ export const adapters: readonly Behaviour[] = [
         const rules = { issuer: null, audience, userClaim: "sub", isKubernetes: true } as const;
         const readKeys = () => Promise.reject(new Error("nothing is read"));
         const at = { kind: "text", text: keys.value } as const;
-        const issuer = new TokenIssuer({ clock: nodeClock, logger: silent, readKeys }, { ...rules, keys: at });
+        const issuer = new TokenIssuer(
+          { clock: nodeClock, logger: silent, readKeys, stored: null },
+          { ...rules, keys: at },
+        );
         const outcomes = await Promise.all(
           [audience, "other"].map(async (wanted) => {
-            const outcome = await issuer.check(jwtIn(await tokenOf(client, "billing", wanted))!);
+            const outcome = await issuer.check(Jwt.parse(await tokenOf(client, "billing", wanted))!);
             return "kind" in outcome ? outcome.why : outcome.user;
           }),
         );
-        const refusal = `token refused: its audience (aud) does not have ${audience}`;
+        const refusal = `token refused: its audience (aud) does not include ${audience}`;
         return differs("what came of it", outcomes, ["system:serviceaccount:default:billing", refusal]);
       }),
   },

@@ -320,6 +320,10 @@ spec:
                                 description: "For whom they are made: must be in their claim aud."
                                 minLength: 1
                                 maxLength: 1024
+                              allowMissingAudience:
+                                type: boolean
+                                description: Also accepts tokens without the claim aud, such as Amazon Cognito's access tokens, whichever service the
+                                  issuer made them for. A token with aud must still name the audience.
                               usernameClaim:
                                 type: string
                                 description: "Claim with the user's name. Left out: sub."
@@ -329,6 +333,14 @@ spec:
                                 type: string
                                 description: "Where brokers read the issuer's public keys: at their start, every hour, and for new keys."
                                 maxLength: 2048
+                              proxyUrl:
+                                type: string
+                                description: HTTP proxy through which brokers fetch an https jwksUrl. If omitted, the variables HTTPS_PROXY and NO_PROXY
+                                  of the broker's process apply.
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^https?://[^/@?# ]+/?$')
+                                    message: must be a URL such as http://proxy.example.org:3128, without credentials
                               localUrl:
                                 type: boolean
                                 description: jwksUrl is a file, or http on the broker's own machine, for tests. All others must be https.
@@ -341,27 +353,29 @@ spec:
                                     message: must be certificates in PEM
                               jwks:
                                 type: object
-                                description: "The issuer's public keys themselves. Beside jwksUrl: until those there were read."
+                                description: "The issuer's JWKS, as it is published. With jwksUrl: used until the first fetch succeeds."
                                 required:
                                   - keys
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   keys:
                                     type: array
                                     description: The keys.
                                     minItems: 1
-                                    maxItems: 16
+                                    maxItems: 100
                                     items:
                                       type: object
                                       required:
                                         - kty
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      x-kubernetes-validations:
+                                        - rule: "!has(self.d) && !has(self.k)"
+                                          message: must be a public key, without d or k; use the JWKS that the issuer publishes
                                       properties:
                                         kty:
                                           type: string
-                                          description: Type of the key.
-                                          enum:
-                                            - RSA
-                                            - EC
-                                            - OKP
+                                          description: "Type of the key: RSA, EC or OKP. Other types are ignored."
+                                          maxLength: 256
                                         kid:
                                           type: string
                                           description: Name by which tokens refer to it.
@@ -393,6 +407,14 @@ spec:
                                         y:
                                           type: string
                                           description: Second coordinate of a key of type EC.
+                                          maxLength: 2731
+                                        d:
+                                          type: string
+                                          description: "Rejected: only public keys belong here."
+                                          maxLength: 2731
+                                        k:
+                                          type: string
+                                          description: "Rejected: only public keys belong here."
                                           maxLength: 2731
                           certificates:
                             type: object
