@@ -31,7 +31,7 @@ export type TopicConditionType = (typeof TOPIC_CONDITIONS)[number];
 export const USER_CONDITIONS = [
   "Ready",
   "AclsEffective",
-  "TransactionalIdsExclusive",
+  "PrefixesExclusive",
   "QuotasApplied",
   ...SUMMARY_CONDITIONS,
 ] as const;

@@ -124,6 +124,7 @@ export class ReconciledUser {
       cluster,
       held: rows === null || lineage === null ? null : held,
       lineage: lineage ?? "",
+      namespacesInUse: () => names.ofCluster(name).map(({ metadata }) => metadata.namespace ?? ""),
       isOwnTopic: (topic) => {
         const row = topics.get(topic);
         return row?.owner?.namespace === namespace && row?.madeIn === namespace && hasAllowedPrefix(limits, topic);

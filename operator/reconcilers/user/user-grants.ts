@@ -1,8 +1,9 @@
-import { type AclRow, impliedBy, type ResourceType } from "#contract/acls.ts";
+import { type AclRow, aclKey, EVERY_HOST, impliedBy, type ResourceType } from "#contract/acls.ts";
 import { isIdAcl, patternCovers } from "#contract/default-ids.ts";
 import type { NamespaceGrant } from "../../resources/rights.ts";
 import { kafkaWord, patternOf } from "../../resources/user-acls.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
+import { isAllowed } from "../cluster-reference.ts";
 
 export interface AskedRights {
   readonly acls: readonly AclRow[];
@@ -11,38 +12,86 @@ export interface AskedRights {
   readonly namespace: string;
   /** Whether a Topic of that namespace has made the topic, and has it still. */
   readonly isOwnTopic: (name: string) => boolean;
+  /** The namespaces of the Cluster's Users. */
+  readonly namespacesInUse: () => readonly string[];
 }
 
 export interface GrantedRights {
   readonly granted: readonly AclRow[];
   readonly refused: readonly AclRow[];
+  /** Deny ACLs for the names of other namespaces that lie inside a granted prefix. */
+  readonly excluded: readonly AclRow[];
 }
+
+const PLACEHOLDER = "{namespace}";
+/** What follows the placeholder can continue the name of a namespace: team-* covers team-b-*. */
+const AMBIGUOUS = /\{namespace\}[-a-z0-9*]/;
 
 /**
  * What a User may have of the rights that it asks for. In its Cluster's own namespace that is everything. A User of
  * another namespace may have topics of its own, and what `spec.allowedNamespaces.access` of the Cluster names.
  */
-export function grantedRights({ acls, cluster, namespace, isOwnTopic }: AskedRights): GrantedRights {
-  if (namespace === cluster.metadata.namespace) return { granted: acls, refused: [] };
-  const grants = (cluster.spec.allowedNamespaces?.access ?? []).filter(
+export function grantedRights(asked: AskedRights): GrantedRights {
+  const { acls, cluster, namespace, isOwnTopic } = asked;
+  if (namespace === cluster.metadata.namespace) return { granted: acls, refused: [], excluded: [] };
+  const grants = grantsOf(cluster, namespace);
+  const ofOthers = namesOfLongerNamespaces(asked);
+  const [granted, refused, excluded] = [[], [], new Map()] as [AclRow[], AclRow[], Map<string, AclRow>];
+  for (const acl of acls) {
+    const isOwn = acl.resourceType === "TOPIC" && acl.patternType === "LITERAL" && isOwnTopic(acl.resourceName);
+    const covering = grants
+      .filter((grant) => isOperationIn(grant, acl))
+      .flatMap((grant) => namesOf(grant, acl.resourceType))
+      .filter((name) => patternCovers(expand(name, namespace), acl));
+    const isCertain = isOwn || acl.permission === "DENY" || covering.some((name) => !AMBIGUOUS.test(name));
+    const foreign = isCertain ? [] : ofOthers.filter(({ resourceType }) => resourceType === acl.resourceType);
+    if ((!isOwn && covering.length === 0) || foreign.some((other) => patternCovers(other, acl))) {
+      refused.push(acl);
+      continue;
+    }
+    granted.push(withOrigin(acl));
+    for (const other of foreign.filter((one) => patternCovers(acl, one))) {
+      const deny: AclRow = {
+        ...other,
+        principal: acl.principal,
+        host: EVERY_HOST,
+        operation: "ALL",
+        permission: "DENY",
+      };
+      excluded.set(aclKey(deny), deny);
+    }
+  }
+  return { granted, refused, excluded: [...excluded.values()] };
+}
+
+const grantsOf = (cluster: ClusterResource, namespace: string): NamespaceGrant[] =>
+  (cluster.spec.allowedNamespaces?.access ?? []).filter(
     ({ namespaces }) => namespaces === undefined || namespaces.includes(namespace),
   );
-  const isGranted = (acl: AclRow): boolean =>
-    (acl.resourceType === "TOPIC" && acl.patternType === "LITERAL" && isOwnTopic(acl.resourceName)) ||
-    grants.some((grant) => covers(grant, acl, namespace));
-  const { true: granted = [], false: refused = [] } = Object.groupBy(acls, (acl) => `${isGranted(acl)}`);
-  return { granted: granted.map(withOrigin), refused };
+
+const expand = (name: string, namespace: string) => patternOf(name.replaceAll(PLACEHOLDER, namespace));
+
+type Resources = Pick<AclRow, "resourceType" | "resourceName" | "patternType">;
+
+/** What the placeholder grants to the allowed namespaces whose names start with this namespace's name. */
+function namesOfLongerNamespaces({ cluster, namespace, namespacesInUse }: AskedRights): Resources[] {
+  const templatesOf = (one: string) =>
+    grantsOf(cluster, one).flatMap((grant) =>
+      (["TOPIC", "GROUP", "TRANSACTIONAL_ID"] as const).flatMap((resourceType) =>
+        namesOf(grant, resourceType).flatMap((name) => (name.includes(PLACEHOLDER) ? { resourceType, name } : [])),
+      ),
+    );
+  if (!templatesOf(namespace).some(({ name }) => AMBIGUOUS.test(name))) return [];
+  return [...new Set([...(cluster.spec.allowedNamespaces?.names ?? []), ...namespacesInUse()])]
+    .filter((other) => other !== namespace && other.startsWith(namespace))
+    .filter((other) => other !== cluster.metadata.namespace && isAllowed(cluster, other))
+    .flatMap((other) => templatesOf(other).map(({ resourceType, name }) => ({ resourceType, ...expand(name, other) })));
 }
 
 /** Marks the ids that the User produces with, so that no default grant of another User covers them. */
 function withOrigin(acl: AclRow): AclRow {
   const isWriting = acl.permission === "ALLOW" && (acl.operation === "WRITE" || acl.operation === "ALL");
   return isIdAcl(acl) && isWriting ? { ...acl, origin: "namespace" } : acl;
-}
-
-function covers(grant: NamespaceGrant, acl: AclRow, namespace: string): boolean {
-  const names = namesOf(grant, acl.resourceType).map((name) => name.replaceAll("{namespace}", namespace));
-  return isOperationIn(grant, acl) && names.some((name) => patternCovers(patternOf(name), acl));
 }
 
 function namesOf({ topics = [], groups = [], transactionalIds = [] }: NamespaceGrant, type: ResourceType) {

@@ -26,7 +26,7 @@ const denied = (world: World): string[] =>
     .filter(({ permission }) => permission === "DENY")
     .map((acl) => `${acl.principal}: ${aclText(acl)}`)
     .sort();
-const exclusive = (world: World, name: string) => world.condition("TransactionalIdsExclusive", "User", name);
+const exclusive = (world: World, name: string) => world.condition("PrefixesExclusive", "User", name);
 const EXCLUSION = "User:billing: Deny ALL on transactional id billing-eu*";
 
 test.each([

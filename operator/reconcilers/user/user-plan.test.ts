@@ -21,6 +21,7 @@ function observe(user: UserResource, spec: Partial<ClusterSpec> = {}, over: Part
     held: { row: undefined, acls: [], quotas: {} },
     lineage: "live",
     isOwnTopic: () => false,
+    namespacesInUse: () => [],
     access: listenerAccessOf(cluster, { trust: null }),
     ...over,
   };
@@ -143,6 +144,20 @@ describe("a User of another namespace", () => {
       "Allow DESCRIBE on topic p",
       "Allow DELETE on group teams",
     ]);
+  });
+
+  test("does not get the names of a namespace whose name starts with that of its own", () => {
+    const user = foreign({ access: [{ groups: ["team-*", "team-b-app", "team-app"], roles: ["Consumer"] }] });
+    const namespacesInUse = (): string[] => ["team", "team-b", "other"];
+    const rightsBy = (...groups: string[]) =>
+      rightsOf(planUser(observe(user, allowing([{ groups }]), { namespacesInUse })));
+    expect(rightsBy("{namespace}-*")).toEqual({
+      bar: null,
+      granted: ["Allow READ on group team-*", "Allow READ on group team-app", "Deny ALL on group team-b-*"],
+      refused: ["Allow READ on group team-b-app"],
+    });
+    const shared = ["team-*", "team-b-app", "team-app"].map((name) => `Allow READ on group ${name}`);
+    expect(rightsBy("{namespace}-*", "team-*").granted).toEqual(shared);
   });
 
   test("gets every name only where every name is granted", () => {

@@ -24,6 +24,8 @@ export interface UserObserved {
   /** As `lineageOf` gives it; it means nothing while `held` is null. */
   readonly lineage: string;
   readonly isOwnTopic: (name: string) => boolean;
+  /** The namespaces of the Cluster's Users. */
+  readonly namespacesInUse: () => readonly string[];
   /** How the User's clients connect; null where the Cluster has no such listener, or its address is not known yet. */
   readonly access: ListenerAccess | null;
   /** The Cluster's spec has lost security settings that its brokers keep, so `access` is wrong. */
@@ -61,6 +63,8 @@ export interface UserPlan {
   readonly acls: readonly AclRow[];
   /** Those that it asks for and may not have. */
   readonly refused: readonly AclRow[];
+  /** Of `acls`: those that deny the names of other namespaces. */
+  readonly excluded: readonly AclRow[];
 }
 
 /** Names with a meaning of their own, under which nobody logs in. */
@@ -94,7 +98,12 @@ export function tenantOf({ user, cluster }: UserObserved): ManagedUser["tenant"]
 export function planUser(observed: UserObserved): UserPlan {
   const { user, cluster, held, rivals, lineage } = observed;
   const name = kafkaNameOf(user);
-  const barred = (reason: UserBar, message: string): UserPlan => ({ bar: { reason, message }, acls: [], refused: [] });
+  const barred = (reason: UserBar, message: string): UserPlan => ({
+    bar: { reason, message },
+    acls: [],
+    refused: [],
+    excluded: [],
+  });
   const holder = holderOf(rivals, held?.row?.owner, lineage);
   const referred = referenceBar(user, { rivals, name, cluster, holder });
   if (referred !== null) return barred(referred.reason, referred.message);
@@ -119,10 +128,11 @@ export function planUser(observed: UserObserved): UserPlan {
     return barred("TooManyRights", `${says} Name several topics or groups by what their names begin with: orders-*.`);
   }
   const { namespace = "" } = user.metadata;
-  const { granted, refused } = grantedRights({ acls, cluster, namespace, isOwnTopic: observed.isOwnTopic });
+  const { isOwnTopic, namespacesInUse } = observed;
+  const { granted, refused, excluded } = grantedRights({ acls, cluster, namespace, isOwnTopic, namespacesInUse });
   // Of another namespace's transactional ids the Cluster says which its Users may have.
-  const all = namespace === cluster.metadata.namespace ? aclsWithDefaults(user, name) : granted;
-  return { bar: hasSecret(user.spec) ? listenerBar(observed, cluster) : null, acls: all, refused };
+  const all = namespace === cluster.metadata.namespace ? aclsWithDefaults(user, name) : [...granted, ...excluded];
+  return { bar: hasSecret(user.spec) ? listenerBar(observed, cluster) : null, acls: all, refused, excluded };
 }
 
 function listenerBar(

@@ -2,6 +2,7 @@ import { idOverlapsOf } from "#contract/default-ids.ts";
 import { keysOf, tenantQuotas } from "#contract/tenant-quotas.ts";
 import { principalOf } from "#contract/users.ts";
 import { quotasIn } from "../../resources/user.ts";
+import { aclText } from "../../resources/user-acls.ts";
 import { mistakesOf } from "../../resources/user-mistakes.ts";
 import { type Finding, found } from "../conditions.ts";
 import { kafkaNameOf, tenantOf, type UserObserved, type UserPlan } from "./user-plan.ts";
@@ -19,7 +20,7 @@ function listed(texts: readonly string[], separator: string): string {
 export function warningsOf(observed: UserObserved, plan: UserPlan) {
   return {
     AclsEffective: aclsEffective(observed),
-    TransactionalIdsExclusive: plan.bar === null ? idsExclusive(observed) : NOT_APPLIED,
+    PrefixesExclusive: plan.bar === null ? prefixesExclusive(observed, plan) : NOT_APPLIED,
     QuotasApplied: plan.bar === null ? quotasApplied(observed) : NOT_APPLIED,
   };
 }
@@ -30,10 +31,16 @@ function aclsEffective({ user }: UserObserved): Finding {
   return found("False", "NeverMatches", listed(mistakes, " "));
 }
 
-function idsExclusive({ user, held }: UserObserved): Finding {
+function prefixesExclusive({ user, held }: UserObserved, { excluded }: UserPlan): Finding {
+  if (excluded.length > 0) {
+    const message =
+      `A prefix of this namespace covers the names of another namespace: ${listed(excluded.map(aclText), ", ")}. ` +
+      "In the Cluster's allowedNamespaces.access, a dot after {namespace} keeps namespaces apart.";
+    return found("False", "PrefixOverlap", message);
+  }
   const overlaps = idOverlapsOf(principalOf(kafkaNameOf(user)), held?.acls ?? []);
   if (overlaps.length === 0)
-    return found("True", "AsExpected", "No default grant of this User overlaps another User's ids.");
+    return found("True", "AsExpected", "No granted prefix has to exclude another User's names.");
   const texts = overlaps.map(
     ({ resourceName, patternType, principal }) =>
       `${resourceName}${patternType === "PREFIXED" ? "*" : ""} (${principal})`,
