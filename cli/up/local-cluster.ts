@@ -170,7 +170,8 @@ export class LocalCluster {
     const frozen = this.#frozenProcesses();
     this.#lookTimer = every(this.#clock, LOOK_AGAIN_MS, () => {
       this.#boundLogs();
-      void this.#unlessRefused(async () => void (await this.#renewAccess()));
+      // The start applies the users itself, and prints what it did.
+      if (this.#startFault === null) void this.#unlessRefused(async () => void (await this.#renewAccess()));
       // Who leaves dead brokers dead may have frozen one on purpose, in a debugger.
       if (this.#options.restarts) void frozen.look();
     });

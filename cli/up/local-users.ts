@@ -3,8 +3,9 @@ import path from "node:path";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { BINDING_FILES, bindingFiles } from "#contract/client-access.ts";
+import { idOverlapsOf } from "#contract/default-ids.ts";
 import type { ManagedUser } from "#contract/managed-user.ts";
-import type { UserRow } from "#contract/users.ts";
+import { principalOf, type UserRow } from "#contract/users.ts";
 import { passwordChanges, saltFrom } from "#contract/verifier.ts";
 import {
   hasPassword,
@@ -54,13 +55,23 @@ export class LocalUsers {
         const did = await manage(controller, managedUser(user, { password, clusterId: at.clusterId }));
         const where = password === "" ? "" : `; clients take ${path.join(folder, "client.properties")}`;
         applied.push({ what: `user ${name}`, did: `${did}${where}` });
-        for (const mistake of mistakesOf(user, name))
-          applied.push({ what: `user ${name}`, did: `warning: ${mistake}` });
+        for (const warning of this.#warningsOf(user))
+          applied.push({ what: `user ${name}`, did: `warning: ${warning}` });
         this.#told.set(name, password);
       }
       if (password !== "") this.#writeFiles(folder, { name, password, bootstrap: at.bootstrap });
     }
     return applied;
+  }
+
+  /** What conditions would report on Kubernetes. */
+  #warningsOf(user: User): string[] {
+    const name = usernameOf(user);
+    const acls = this.#users.flatMap((one) => aclsWithDefaults(one, usernameOf(one)));
+    const overlaps = idOverlapsOf(principalOf(name), acls).map(
+      ({ resourceName, principal }) => `Its default transactional ids exclude ${resourceName}*, those of ${principal}.`,
+    );
+    return [...mistakesOf(user, name), ...overlaps];
   }
 
   #writeFiles(folder: string, of: { name: string; password: string; bootstrap: string }): void {

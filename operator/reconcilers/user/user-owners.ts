@@ -10,7 +10,7 @@ import type { Reconciled } from "../work-queue.ts";
 
 const RESYNC_MS = 30_000;
 
-/** Removes users whose User resource is gone, with their rights, unless it said that they stay or they were restored. */
+/** Removes the users of deleted Users, with their ACLs. Retained users and restored users stay. */
 export class UserOwners {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;

@@ -59,7 +59,8 @@ function quotasApplied(observed: UserObserved): Finding {
   const overridden = keysOf(requested).flatMap((key) => {
     if (applied === null || applied.values[key] === requested[key]) return [];
     const limit = applied.values[key] === ceilings?.[key] ? "the namespace's ceiling" : "the default quota";
-    return `${key} is ${applied.values[key]} (${applied.managedKeys.includes(key) ? limit : "set by an administrator"})`;
+    const source = applied.managedKeys.includes(key) ? limit : "set by an administrator";
+    return `${key} is ${applied.values[key]} (${source})`;
   });
   if (overridden.length === 0) return found("True", "AsExpected", "No limit overrides spec.quotas.");
   return found("False", "QuotaOverridden", `The Cluster's limits override spec.quotas: ${overridden.join(", ")}.`);
