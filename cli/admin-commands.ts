@@ -10,12 +10,14 @@ const REPLICAS_MAX = 32_767;
 function groupsCommand(): Command {
   const load = () => import("./groups/groups.ts");
   return new Command("groups")
+    .alias("consumer-groups")
     .summary("show and change consumer groups")
     .addCommand(
       command("list", "every group, with its state").action(async (options) => (await load()).listGroups(options)),
     )
     .addCommand(
       command("show", "members of a group, what it has committed, and how far it is behind")
+        .alias("describe")
         .argument("<group>", "name of the group")
         .action(async (group: string, options) => (await load()).showGroup(group, options)),
     )
@@ -51,8 +53,9 @@ function topicsCommand(): Command {
     )
     .addCommand(
       command("show", "leader, replicas and offsets of every partition")
-        .argument(topic, about)
-        .action(async (name: string, options) => (await load()).showTopic(name, options)),
+        .alias("describe")
+        .argument("[topic]", `${about} (default: every topic)`)
+        .action(async (name: string | undefined, options) => (await load()).showTopics(name, options)),
     )
     .addCommand(
       command("create", "a new topic; what is not said is as the brokers' defaults say")
@@ -60,10 +63,12 @@ function topicsCommand(): Command {
         .option("--partitions <n>", "number of partitions", wholeNumber(1, PARTITIONS_MAX))
         .option("--replication-factor <n>", "replicas of each", wholeNumber(1, REPLICAS_MAX))
         .option("--config <key=value>", "a setting of the topic; may be given several times", collect, [])
+        .option("--if-not-exists", "succeed without a change if the topic exists")
         .action(async (name: string, options) => (await load()).createTopic(name, options)),
     )
     .addCommand(
       command("grow", "more partitions for a topic; keys may then go to other partitions than before")
+        .alias("alter")
         .argument(topic, about)
         .requiredOption("--partitions <n>", "how many it has then", wholeNumber(1, PARTITIONS_MAX))
         .action(async (name: string, options) => (await load()).growTopic(name, options)),
@@ -71,6 +76,7 @@ function topicsCommand(): Command {
     .addCommand(
       command("delete", "a topic with all its records")
         .argument(topic, about)
+        .option("--if-exists", "succeed if the topic does not exist")
         .action(async (name: string, options) => (await load()).deleteTopic(name, options)),
     );
 }
@@ -86,6 +92,7 @@ function configsCommand(): Command {
     .summary("show and change settings of topics, brokers and groups")
     .addCommand(
       of("show", "what is set")
+        .alias("describe")
         .option("--all", "what is in force, defaults too")
         .action(async (options) => (await load()).showConfigs(options)),
     )

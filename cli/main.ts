@@ -1,5 +1,6 @@
 import { enableCompileCache } from "node:module";
 import { CommanderError } from "commander";
+import { withOwnSpellings } from "./kafka-spellings.ts";
 import { endWithLauncher } from "./local/launch-context.ts";
 import { program } from "./program.ts";
 import { exitWith, FAILED, USAGE } from "./terminal/exit.ts";
@@ -10,7 +11,8 @@ process.removeAllListeners("warning");
 if (process.argv[2] !== "up") endWithLauncher(process.env);
 
 try {
-  await program().parseAsync(process.argv);
+  const root = program();
+  await root.parseAsync(withOwnSpellings(root, process.argv.slice(2)), { from: "user" });
 } catch (error) {
   if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : USAGE;
   else exitWith(FAILED, error);

@@ -9,6 +9,7 @@ import {
   dataOption,
   partitionOption,
   wholeNumber,
+  withOutput,
 } from "./terminal/command-options.ts";
 
 function upCommand(): Command {
@@ -53,10 +54,9 @@ function upCommand(): Command {
 }
 
 function statusCommand(): Command {
-  return new Command("status")
+  return withOutput(new Command("status"))
     .summary("show brokers, topics and what is missing")
     .addOption(dataOption())
-    .option("--json", "the controller's own answer")
     .action(async (options) => (await import("./status.ts")).status(options));
 }
 
@@ -88,7 +88,8 @@ function produceCommand(): Command {
 }
 
 function consumeCommand(): Command {
-  return clientCommand("consume", "print the records of a topic")
+  const output = new Option("-o, --output <form>", "the same as --format json").choices(["json"]);
+  return withOutput(clientCommand("consume", "print the records of a topic"), output)
     .description(
       "Prints records to standard output, in order within each partition: alone up to the ends as of the start, as a " +
         "member of a group until ctrl-C.",
@@ -101,6 +102,9 @@ function consumeCommand(): Command {
       new Option("--from-time <time>", "2026-11-28T12:00:00Z, milliseconds since 1970, or as -15m, -1h, -2d").conflicts(
         ["offset", "from"],
       ),
+    )
+    .addOption(
+      new Option("--from-beginning", "the same as --offset beginning").conflicts(["offset", "from", "fromTime"]),
     )
     .addOption(partitionOption())
     .option("--max <n>", "stop after so many records", wholeNumber(1, Number.MAX_SAFE_INTEGER))
@@ -120,7 +124,6 @@ function consumeCommand(): Command {
         "\\n, \\t",
       "value",
     )
-    .addOption(new Option("--json", "another name of --format json"))
     .addOption(encodingOption("--key-encoding <how>", "how keys are shown"))
     .addOption(encodingOption("--value-encoding <how>", "how values are shown"))
     .action(async (topic: string, options) => (await import("./consume/consume.ts")).consume(topic, options));

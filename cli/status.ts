@@ -1,4 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
+import { printable } from "#base/printable.ts";
 import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
 import { topicHealth } from "./client/topic-health.ts";
 import type { ClusterFile } from "./local/cluster-file.ts";
@@ -10,11 +11,11 @@ import {
 } from "./local/controller-client.ts";
 import { controllerStanding } from "./local/process-standing.ts";
 import { endWithReader } from "./terminal/exit.ts";
-import { idCell, table } from "./terminal/table.ts";
+import { idCell, jsonText, type Output, table } from "./terminal/table.ts";
 
 export interface StatusOptions {
   readonly data: string;
-  readonly json?: boolean;
+  readonly output: Output;
 }
 
 /** `tidemark status`: what runs, who leads, and whom an offline partition waits for. */
@@ -29,7 +30,7 @@ export async function status(options: StatusOptions): Promise<void> {
     const says = `the controller at ${running.controller.url} does not answer; brokers serve on without it`;
     throw new TidemarkError("PEER_UNREACHABLE", `${says}; is \`tidemark up\` running?`);
   }
-  const text = options.json === true ? `${JSON.stringify(answer, null, 2)}\n` : report(running, answer);
+  const text = options.output === "json" ? `${jsonText(answer)}\n` : report(running, answer);
   process.stdout.write(text);
 }
 
@@ -74,7 +75,7 @@ function report(running: ClusterFile, answer: ControllerStatus): string {
   if (troubled.length > 0) {
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
-  return `${lines.join("\n")}\n`;
+  return `${lines.map(printable).join("\n")}\n`;
 }
 
 /** Of what it has, or is on its way to. */
@@ -82,10 +83,11 @@ const replicaCount = (partition: PartitionStatus | undefined): number =>
   partition === undefined ? 0 : partition.replicas.length - partition.removing.length;
 
 function topicRows(answer: ControllerStatus): string[][] {
+  const byTopic = Map.groupBy(answer.partitions, ({ topicId }) => topicId);
   return [...answer.topics]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((topic) => {
-      const partitions = answer.partitions.filter((partition) => partition.topicId === topic.topicId);
+      const partitions = byTopic.get(topic.topicId) ?? [];
       return [topic.name, String(topic.partitionCount), String(replicaCount(partitions[0])), topicHealth(partitions)];
     });
 }

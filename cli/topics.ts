@@ -1,6 +1,7 @@
 import type { TidemarkError } from "#base/errors.ts";
 import { AdminClient, EARLIEST, LATEST, noSuchTopic } from "./client/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
+import { refusalIn } from "./client/client-errors.ts";
 import { topicHealth } from "./client/topic-health.ts";
 import { topicPartitionKey } from "./client/topic-partition.ts";
 import { endWithReader } from "./terminal/exit.ts";
@@ -15,6 +16,7 @@ export interface CreateOptions extends TopicOptions {
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly config: readonly string[];
+  readonly ifNotExists?: boolean;
 }
 
 /** `tidemark topics list`: every topic, with how many partitions and replicas it has and what is missing. */
@@ -35,30 +37,51 @@ export async function listTopics(options: TopicOptions): Promise<void> {
   });
 }
 
-/** `tidemark topics show`: leader, replicas and offsets of every partition. */
-export async function showTopic(topic: string, options: TopicOptions): Promise<void> {
+/** `tidemark topics show`: leader, replicas and offsets of every partition of one topic, or of all. */
+export async function showTopics(named: string | undefined, options: TopicOptions): Promise<void> {
   endWithReader();
   await AdminClient.with(options, async (client) => {
-    const rows = (await client.cluster([topic])).topics.get(topic);
-    if (rows === undefined) throw noSuchTopic(topic);
-    const places = rows.filter(({ leader }) => leader >= 0).map(({ partition }) => ({ topic, partition }));
+    const { topics } = await client.cluster(named === undefined ? null : [named]);
+    if (named !== undefined && !topics.has(named)) throw noSuchTopic(named);
+    const sorted = [...topics].sort(([a], [b]) => (a < b ? -1 : 1));
+    const places = sorted.flatMap(([topic, rows]) =>
+      rows.filter(({ leader }) => leader >= 0).map(({ partition }) => ({ topic, partition })),
+    );
     const [beginnings, ends] = [await client.offsetsAt(places, EARLIEST), await client.offsetsAt(places, LATEST)];
-    const partitions = rows.map((row) => ({
-      ...row,
-      beginning: beginnings.get(topicPartitionKey({ topic, ...row }))?.toString() ?? null,
-      end: ends.get(topicPartitionKey({ topic, ...row }))?.toString() ?? null,
+    const found = sorted.map(([topic, rows]) => ({
+      topic,
+      partitions: rows.map((row) => ({
+        ...row,
+        beginning: beginnings.get(topicPartitionKey({ topic, ...row }))?.toString() ?? null,
+        end: ends.get(topicPartitionKey({ topic, ...row }))?.toString() ?? null,
+      })),
     }));
-    const cells = partitions.map(({ partition, leader, isr, replicas, beginning, end }) => [
-      `${partition}`,
-      leader < 0 ? "none" : `${leader}`,
-      idCell(isr),
-      idCell(replicas),
-      beginning ?? "-",
-      end ?? "-",
-    ]);
-    const heads = ["PARTITION", "LEADER", "ISR", "REPLICAS", "BEGINNING", "END"];
-    print(options.output, { json: { topic, partitions }, rows: [heads, ...cells] });
+    const cells = found.flatMap(({ topic, partitions }) =>
+      partitions.map(({ partition, leader, isr, replicas, beginning, end }) => [
+        topic,
+        `${partition}`,
+        leader < 0 ? "none" : `${leader}`,
+        idCell(isr),
+        idCell(replicas),
+        beginning ?? "-",
+        end ?? "-",
+      ]),
+    );
+    const rows = [["TOPIC", "PARTITION", "LEADER", "ISR", "REPLICAS", "BEGINNING", "END"], ...cells];
+    if (named === undefined) print(options.output, { json: found, rows });
+    else print(options.output, { json: found[0], rows: rows.map((row) => row.slice(1)) });
   });
+}
+
+/** Whether `request` succeeded; false when it failed with the error of Kafka's that the user has asked to accept. */
+async function isDone(request: Promise<unknown>, accepted: string | null): Promise<boolean> {
+  try {
+    await request;
+    return true;
+  } catch (error) {
+    if (accepted !== null && refusalIn(error)?.error === accepted) return false;
+    throw error;
+  }
 }
 
 /** `tidemark topics create`. What is not said is as the brokers' defaults say. */
@@ -66,10 +89,14 @@ export async function createTopic(topic: string, options: CreateOptions): Promis
   const configs = Object.entries(assignments(options.config)).map(([name, value]) => ({ name, value }));
   const { partitions = -1, replicationFactor: replicas = -1 } = options;
   await AdminClient.with(options, async (client) => {
-    await client.ask((admin) => admin.createTopics({ topics: [topic], partitions, replicas, configs }));
+    const accepted = options.ifNotExists === true ? "TOPIC_ALREADY_EXISTS" : null;
+    const isNew = await client.ask((admin) =>
+      isDone(admin.createTopics({ topics: [topic], partitions, replicas, configs }), accepted),
+    );
     const rows = await client.made(topic);
     const made = { topic, partitions: rows.length, replicationFactor: rows[0]?.replicas.length ?? 0 };
-    const text = `topic ${topic}: created with ${made.partitions} partitions, ${made.replicationFactor} replicas each`;
+    const state = isNew ? "created" : "exists";
+    const text = `topic ${topic}: ${state} with ${made.partitions} partitions, ${made.replicationFactor} replicas each`;
     print(options.output, { json: made, rows: [[text]] });
   });
 }
@@ -84,10 +111,18 @@ export async function growTopic(topic: string, options: TopicOptions & { readonl
 }
 
 /** `tidemark topics delete`: with all its records. */
-export async function deleteTopic(topic: string, options: TopicOptions): Promise<void> {
+export async function deleteTopic(
+  topic: string,
+  options: TopicOptions & { readonly ifExists?: boolean },
+): Promise<void> {
   await AdminClient.with(options, async (client) => {
-    await client.ask((admin) => admin.deleteTopics({ topics: [topic] }), missing(topic));
-    print(options.output, { json: { deleted: topic }, rows: [[`topic ${topic} is deleted`]] });
+    const accepted = options.ifExists === true ? "UNKNOWN_TOPIC_OR_PARTITION" : null;
+    const existed = await client.ask(
+      (admin) => isDone(admin.deleteTopics({ topics: [topic] }), accepted),
+      missing(topic),
+    );
+    const text = `topic ${topic} ${existed ? "is deleted" : "does not exist"}`;
+    print(options.output, { json: { deleted: existed ? topic : null }, rows: [[text]] });
   });
 }
 

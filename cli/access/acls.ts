@@ -10,10 +10,12 @@ import {
   type ResourceType,
   resourceTypes,
 } from "#contract/acls.ts";
+import { ADMIN_PRINCIPAL } from "#contract/users.ts";
 import { AdminClient } from "../client/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { endWithReader } from "../terminal/exit.ts";
+import { endWithReader, warn } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
+import { expectMatchable, spelled, userNameOf } from "./matchable.ts";
 
 export interface AclOptions extends ClientOptions {
   readonly output: Output;
@@ -24,6 +26,7 @@ export interface AclOptions extends ClientOptions {
   readonly prefix?: boolean;
   readonly host: string;
   readonly deny?: boolean;
+  readonly literal?: boolean;
 }
 
 type Created = createAclsV3.CreateAclsResponse;
@@ -53,9 +56,11 @@ function resourceIn(options: AclOptions): { type: ResourceType; name: string; pa
 
 function rowOf(user: string, operation: string, options: AclOptions): AclRow {
   const { type, name, patternType } = resourceIn(options);
-  const known = operation.toUpperCase().replaceAll("-", "_");
-  if (!Object.hasOwn(operations, known)) {
-    const words = Object.keys(operations).map((word) => word.toLowerCase().replaceAll("_", "-"));
+  // Kafka's tools write DescribeConfigs.
+  const bare = (word: string): string => word.toUpperCase().replaceAll(/[-_]/g, "");
+  const known = Object.keys(operations).find((word) => bare(word) === bare(operation));
+  if (known === undefined) {
+    const words = Object.keys(operations).map(spelled);
     throw new TidemarkError("BAD_INPUT", `${operation} is no operation; there are ${words.join(", ")}`);
   }
   return {
@@ -132,23 +137,33 @@ const numbered = (row: AclRow) => ({
 
 /** `tidemark acls add`: allows a user something, or denies it. */
 export async function addAcl(user: string, operation: string, options: AclOptions): Promise<void> {
-  const row = rowOf(user, operation, options);
+  const isLiteral = options.literal === true;
+  const row = rowOf(isLiteral ? user : userNameOf(user), operation, options);
+  if (!isLiteral) expectMatchable(row);
   const { askAny } = await import("../client/any-broker.ts");
   await AdminClient.with(options, (client) =>
     client.ask((admin) => askAny<unknown[], Created>(admin, "CreateAcls", [[numbered(row)]])),
   );
+  if (row.permission === "DENY" && row.principal === ADMIN_PRINCIPAL) {
+    warn("warning: ACLs do not apply to superusers, and in a Tidemark cluster admin is one");
+  }
   print(options.output, { json: row, rows: [HEAD, shown(row)] });
 }
 
-/** `tidemark acls remove`: the ACL that `add` made of the same arguments. */
+/** `tidemark acls remove`: the ACL that `add` made of the same arguments. Any stored form can be named. */
 export async function removeAcl(user: string, operation: string, options: AclOptions): Promise<void> {
-  const row = rowOf(user, operation, options);
+  // Version 0.1.0 stored `User:alice` as User:User:alice: the same arguments still remove that ACL.
+  const users = new Set(options.literal === true ? [user] : [userNameOf(user), user]);
+  const rows = [...users].map((one) => rowOf(one, operation, options));
   const { askAny } = await import("../client/any-broker.ts");
-  const { filterResults } = await AdminClient.with(options, (client) =>
-    client.ask((admin) => askAny<unknown[], Deleted>(admin, "DeleteAcls", [[numbered(row)]])),
-  );
-  if (filterResults.every(({ matchingAcls }) => matchingAcls.length === 0)) {
+  const removed = await AdminClient.with(options, async (client) => {
+    for (const row of rows) {
+      const { filterResults } = await client.ask((admin) =>
+        askAny<unknown[], Deleted>(admin, "DeleteAcls", [[numbered(row)]]),
+      );
+      if (filterResults.some(({ matchingAcls }) => matchingAcls.length > 0)) return row;
+    }
     throw new TidemarkError("BAD_INPUT", "there is no such ACL; `tidemark acls list` lists them");
-  }
-  print(options.output, { json: { removed: row }, rows: [["removed:", ...shown(row)]] });
+  });
+  print(options.output, { json: { removed }, rows: [["removed:", ...shown(removed)]] });
 }

@@ -1,6 +1,7 @@
 import { Command } from "commander";
-import { adminCommand as command } from "../terminal/command-options.ts";
+import { adminCommand as command, once } from "../terminal/command-options.ts";
 
+const LITERAL = "use names exactly as written, even if they look like a principal or a pattern";
 const PASSWORD_FILE = "file with the password in its first line; - is standard input (default: a random one, shown)";
 
 export function usersCommand(): Command {
@@ -11,9 +12,9 @@ export function usersCommand(): Command {
     .summary("who can log in to brokers by a password")
     .addCommand(command("list", "every user").action(async (options) => (await load()).listUsers(options)))
     .addCommand(
-      withPassword("create", "a new user").action(async (user: string, options) =>
-        (await load()).setPassword(user, options, { isNew: true }),
-      ),
+      withPassword("create", "a new user")
+        .option("--literal", LITERAL)
+        .action(async (user: string, options) => (await load()).setPassword(user, options, { isNew: true })),
     )
     .addCommand(
       withPassword("renew", "another password for a user; whoever is logged in by the old one is cut off").action(
@@ -27,18 +28,21 @@ export function usersCommand(): Command {
     );
 }
 
+const oneHost = (host: string, before: string): string => once(host, before === "*" ? undefined : before);
+
 export function aclsCommand(): Command {
   const load = () => import("./acls.ts");
   const ofOne = (name: string, summary: string): Command =>
     command(name, summary)
-      .argument("<user>", "name of the user; * is everybody")
+      .argument("<user>", "name of the user, or User:NAME; * is every user")
       .argument("<operation>", "read, write, describe, create, delete, alter, all, …")
-      .option("--topic <name>", "on this topic; * is all")
-      .option("--group <name>", "on this consumer group")
-      .option("--transactional-id <id>", "on this transactional id")
+      .option("--topic <name>", "on this topic; * is all", once)
+      .option("--group <name>", "on this consumer group", once)
+      .option("--transactional-id <id>", "on this transactional id", once)
       .option("--on-cluster", "on the cluster")
       .option("--prefix", "on all whose name begins so")
-      .option("--host <address>", "from this address, or a range such as 10.0.0.0/8", "*")
+      .option("--host <address>", "from this address, or a range such as 10.0.0.0/8", oneHost, "*")
+      .option("--literal", LITERAL)
       .option("--deny", "deny it: that wins over whatever allows it");
   return new Command("acls")
     .summary("what users may do")
@@ -59,9 +63,10 @@ export function quotasCommand(): Command {
   const load = () => import("./quotas.ts");
   const ofOne = (name: string, summary: string): Command =>
     command(name, summary)
-      .option("--user <name>", "for this user; * is each that has no quota of its own")
-      .option("--client-id <id>", "for this client id, alone or of that user; * likewise")
-      .option("--ip <address>", "for connections from this address; * likewise");
+      .option("--user <name>", "for this user; * is each that has no quota of its own", once)
+      .option("--client-id <id>", "for this client id, alone or of that user; * likewise", once)
+      .option("--ip <address>", "for connections from this address; * likewise", once)
+      .option("--literal", LITERAL);
   return new Command("quotas")
     .summary("how much clients may do")
     .addCommand(command("list", "every quota").action(async (options) => (await load()).listQuotas(options)))

@@ -2,6 +2,7 @@ import { TidemarkError } from "#base/errors.ts";
 import {
   type QuotaChange,
   type QuotaEntity,
+  quotaEntityKey,
   type QuotaKey,
   quotaKeys,
   quotaProblem,
@@ -14,12 +15,14 @@ import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { assignments } from "../terminal/key-values.ts";
 import { type Output, print } from "../terminal/table.ts";
+import { nameProblem, rejectName, userNameOf, userProblem } from "./matchable.ts";
 
 export interface QuotaOptions extends ClientOptions {
   readonly output: Output;
   readonly user?: string;
   readonly clientId?: string;
   readonly ip?: string;
+  readonly literal?: boolean;
 }
 
 /** A quota as commands show it. */
@@ -40,7 +43,7 @@ const EACH = "*";
 const HEAD = ["FOR", "QUOTA", "VALUE"];
 
 /** Whom the options name. @throws TidemarkError BAD_INPUT */
-function entityIn({ user, clientId, ip }: QuotaOptions): QuotaEntity {
+function entityIn({ user, clientId, ip, literal = false }: QuotaOptions): QuotaEntity {
   const named: readonly (readonly [QuotaType, string | undefined])[] = [
     ["user", user],
     ["client-id", clientId],
@@ -48,7 +51,19 @@ function entityIn({ user, clientId, ip }: QuotaOptions): QuotaEntity {
   ];
   const parts = named.filter(([, name]) => name !== undefined);
   if (parts.length === 0) throw new TidemarkError("BAD_INPUT", "give --user, --client-id, both, or --ip");
-  return Object.fromEntries(parts.map(([type, name]) => [type, name === EACH ? null : name]));
+  return Object.fromEntries(parts.map(([type, name]) => [type, name === EACH && !literal ? null : name]));
+}
+
+/** The same, where `--user` may be a principal. */
+const meantEntityIn = (options: QuotaOptions): QuotaEntity =>
+  entityIn(
+    options.user === undefined || options.literal === true ? options : { ...options, user: userNameOf(options.user) },
+  );
+
+/** @throws TidemarkError BAD_INPUT for an entity that no client would match. */
+function expectMatchable({ user, "client-id": clientId }: QuotaEntity): void {
+  if (typeof user === "string") rejectName(userProblem(user), { what: "--user", name: user });
+  if (typeof clientId === "string") rejectName(nameProblem(clientId), { what: "--client-id", name: clientId });
 }
 
 /** @throws TidemarkError BAD_INPUT */
@@ -98,20 +113,24 @@ export async function listQuotas(options: ClientOptions & { readonly output: Out
 
 /** `tidemark quotas set`: limits for whom the options name; other quotas that it has stay. */
 export async function setQuotas(words: readonly string[], options: QuotaOptions): Promise<void> {
-  const quota: Quota = { entity: entityIn(options), quotas: valuesIn(words) };
+  const quota: Quota = { entity: meantEntityIn(options), quotas: valuesIn(words) };
+  if (options.literal !== true) expectMatchable(quota.entity);
   await AdminClient.with(options, (client) => alter(client, { entity: quota.entity, values: { ...quota.quotas } }));
   print(options.output, { json: quota, rows: [HEAD, ...rowsOf(quota)] });
 }
 
 /** `tidemark quotas remove`: the named quotas, or all that the entity has. */
 export async function removeQuotas(named: readonly string[], options: QuotaOptions): Promise<void> {
-  const entity = entityIn(options);
+  // Version 0.1.0 stored `--user User:alice` as written: the same options still remove that quota.
+  const entities = [meantEntityIn(options), entityIn(options)];
   const unknown = named.find((key) => !Object.hasOwn(quotaKeys, key));
   if (unknown !== undefined) {
     throw new TidemarkError("BAD_INPUT", `${unknown} is no quota; there are ${Object.keys(quotaKeys).join(", ")}`);
   }
   const removed = await AdminClient.with(options, async (client) => {
-    const held = (await quotasOf(client)).find((quota) => wordsFor(quota.entity) === wordsFor(entity))?.quotas ?? {};
+    const stored = new Map((await quotasOf(client)).map(({ entity, quotas }) => [quotaEntityKey(entity), quotas]));
+    const entity = entities.find((one) => stored.has(quotaEntityKey(one))) ?? entities[0]!;
+    const held = stored.get(quotaEntityKey(entity)) ?? {};
     const keys = (Object.keys(held) as QuotaKey[]).filter((key) => named.length === 0 || named.includes(key));
     if (keys.length === 0) {
       const says = `there is no such quota for ${wordsFor(entity)}; \`tidemark quotas list\` lists them`;

@@ -8,6 +8,7 @@ import type { ClientOptions } from "../client/broker-access.ts";
 import { refusalIn } from "../client/client-errors.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
+import { rejectName, userProblem } from "./matchable.ts";
 import { passwordIn } from "./password-file.ts";
 
 export interface UserOptions extends ClientOptions {
@@ -16,6 +17,7 @@ export interface UserOptions extends ClientOptions {
 
 export interface PasswordOptions extends UserOptions {
   readonly passwordFile?: string;
+  readonly literal?: boolean;
 }
 
 interface User {
@@ -87,6 +89,7 @@ export async function setPassword(
   { isNew }: { readonly isNew: boolean },
 ): Promise<void> {
   if (!isNew) refuseFirst(user);
+  else if (options.literal !== true) rejectName(userProblem(user), { what: "user", name: user });
   const { passwordFile } = options;
   const given = passwordFile === undefined ? null : await passwordIn(passwordFile);
   const password = given ?? randomBytes(24).toString("base64url");

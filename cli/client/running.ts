@@ -39,7 +39,8 @@ export function addressOf(broker: string): { host: string; port: number } {
 export function bootstrapOf(list: string): string[] {
   const brokers = list
     .split(",")
-    .map((one) => one.trim())
+    // Kafka's clients accept the name of a listener in front, as in SASL_SSL://host:port, and ignore it.
+    .map((one) => one.trim().replace(/^(?!https?:)[\w.-]+:\/\//i, ""))
     .filter((one) => one !== "");
   for (const broker of brokers) {
     if (!/^(\[[0-9a-fA-F:]+\]|[^:\s]+):[0-9]{1,5}$/.test(broker)) {

@@ -24,7 +24,7 @@ export interface ConsumeOptions extends ClientOptions {
   readonly untilEnd?: boolean;
   readonly uncommitted?: boolean;
   readonly format: string;
-  readonly json?: boolean;
+  readonly output?: "json";
   readonly keyEncoding?: Encoding;
   readonly valueEncoding?: Encoding;
 }
@@ -102,7 +102,7 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   const start = startOf(options);
   checkGroup(options, start);
   const encodings = { key: options.keyEncoding ?? "utf8", value: options.valueEncoding ?? "utf8" } as const;
-  const format = formatter(options.json === true ? "json" : options.format, encodings);
+  const format = formatter(options.output ?? options.format, encodings);
   const printer = new Printer(format, options.max ?? options.count ?? Number.POSITIVE_INFINITY);
   const access = await brokerAccess(options);
   const client = await clientOf(access, options);

@@ -2,7 +2,7 @@ import { TidemarkError } from "#base/errors.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../client/topic-partition.ts";
 import { endWithReader } from "../terminal/exit.ts";
-import { type Output, print } from "../terminal/table.ts";
+import { type Output, print, printLine } from "../terminal/table.ts";
 import { type Committed, GroupAdmin, type GroupView, hasMembers, noSuchGroup } from "./group-admin.ts";
 import { partitionLag } from "./partition-lag.ts";
 import { resetTarget } from "./reset-target.ts";
@@ -62,7 +62,7 @@ export async function showGroup(id: string, options: GroupOptions): Promise<void
     );
     if (options.output === "table") {
       const count = members.length;
-      process.stdout.write(`group ${id}: ${state}, ${count} ${count === 1 ? "member" : "members"}\n`);
+      printLine(`group ${id}: ${state}, ${count} ${count === 1 ? "member" : "members"}`);
     }
     print(options.output, {
       json,

@@ -3,7 +3,7 @@ import { TidemarkError } from "#base/errors.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
 import { openToRead } from "../local/files.ts";
 import type { CodecName } from "../terminal/command-options.ts";
-import { FAILED, INTERRUPTED, lineFor } from "../terminal/exit.ts";
+import { FAILED, INTERRUPTED, lineFor, warn } from "../terminal/exit.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { InputLines } from "./input-lines.ts";
 import { type LineReader, lineReader, type RecordOptions } from "./line-reader.ts";
@@ -25,8 +25,7 @@ export async function produce(topic: string, files: readonly string[], options: 
   const inputs = files.length === 0 ? [STANDARD_INPUT] : files.map(openedFile);
   const { compression } = options;
   const access = await brokerAccess(options);
-  const onWait = (why: string): void =>
-    void process.stderr.write(`tidemark: topic ${topic}: ${why}; trying again for up to two minutes\n`);
+  const onWait = (why: string): void => warn(`topic ${topic}: ${why}; trying again for up to two minutes`);
   const acks = ACKS[options.acks] ?? -1;
   const producer = await TopicProducer.connected(access, { topic, acks, compression, onWait });
   const choice = new Partitioner(Math.floor(Math.random() * 2 ** 31));
@@ -38,15 +37,13 @@ export async function produce(topic: string, files: readonly string[], options: 
   } catch (error) {
     await sender.drained();
     feed.end();
-    process.stderr.write(`tidemark: ${lineFor(error)}; ${ackedText(sender)}\n`);
+    warn(`${lineFor(error)}; ${ackedText(sender)}`);
     process.exit(FAILED);
   }
   feed.end();
   if (sender.fault !== null) {
     const why = sender.fault.message;
-    process.stderr.write(
-      `tidemark: topic ${topic}: ${why}; ${sender.safe} records were acked, later ones may not be\n`,
-    );
+    warn(`topic ${topic}: ${why}; ${sender.safe} records were acked, later ones may not be`);
     process.exit(FAILED);
   }
   await producer.close();

@@ -3,7 +3,7 @@ import { noSuchTopic } from "../client/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { type TopicPartition, topicPartitionKey } from "../client/topic-partition.ts";
 import { readText, writeNewText } from "../local/files.ts";
-import { endWithReader, FAILED } from "../terminal/exit.ts";
+import { endWithReader, FAILED, warn } from "../terminal/exit.ts";
 import { idCell, type Output, print } from "../terminal/table.ts";
 import { bytesText } from "../terminal/units.ts";
 import { type Outcome, ReassignAdmin, THROTTLE_KEY } from "./admin.ts";
@@ -181,6 +181,6 @@ function report(output: Output, outcomes: readonly Outcome[], what: string): voi
   const refused = outcomes.filter(({ refusal }) => refusal !== null);
   const rows = taken.map((one) => [`${nameOf(one)} ${what}`]);
   if (output === "json" || rows.length > 0) print(output, { json: outcomes, rows });
-  for (const one of refused) process.stderr.write(`tidemark: ${nameOf(one)}: ${one.refusal}\n`);
+  for (const one of refused) warn(`${nameOf(one)}: ${one.refusal}`);
   if (refused.length > 0) process.exitCode = FAILED;
 }

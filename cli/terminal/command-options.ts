@@ -10,6 +10,12 @@ const DATA_DEFAULT = "tidemark-data";
 /** For options that may be given several times. */
 export const collect = (value: string, before: readonly string[]): string[] => [...before, value];
 
+/** For options whose second value would silently replace the first. */
+export function once(value: string, before: string | undefined): string {
+  if (before !== undefined) throw new InvalidArgumentError("it may be given only once; run the command for each.");
+  return value;
+}
+
 export function wholeNumber(least: number, most: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
@@ -38,7 +44,7 @@ export const dataOption = (): Option =>
 
 export const bootstrapOption = (): Option =>
   new Option(
-    "--bootstrap <host:port,…>",
+    "--bootstrap-server, --bootstrap <host:port,…>",
     `brokers to ask first (default: those of --data; without a ${DATA_DEFAULT}, 127.0.0.1:9092)`,
   );
 
@@ -62,11 +68,17 @@ export const clientCommand = (name: string, summary: string): Command => {
 };
 
 /** The same, with an answer for people or programs. */
-export const adminCommand = (name: string, summary: string): Command =>
-  clientCommand(name, summary).addOption(outputOption());
+export const adminCommand = (name: string, summary: string): Command => withOutput(clientCommand(name, summary));
 
 export const partitionOption = (): Option =>
   new Option("--partition <n>", "this partition only").argParser(wholeNumber(0, 2 ** 31 - 1));
 
-export const outputOption = (): Option =>
-  new Option("--output <form>", "a table for people, or json for programs").choices(outputs).default("table");
+const outputOption = (): Option =>
+  new Option("-o, --output <form>", "a table for people, or json for programs").choices(outputs).default("table");
+
+/** Adds `--output`, and `--json` as its short form. */
+export const withOutput = (command: Command, output: Option = outputOption()): Command =>
+  command
+    .addOption(output)
+    .option("--json", "the same as --output json")
+    .on("option:json", () => command.setOptionValue("output", "json"));

@@ -1,4 +1,5 @@
 import { isTidemarkError } from "#base/errors.ts";
+import { withoutControls } from "#base/printable.ts";
 
 /** Something went wrong that the line on standard error tells. */
 export const FAILED = 1;
@@ -10,7 +11,7 @@ export const INTERRUPTED = 130;
 const BROKEN = 70;
 
 /** Messages quote what files and servers say: what would move a terminal's cursor is shown as a mark. */
-const firstLine = (text: string): string => (text.split("\n", 1)[0] ?? text).replaceAll(/\p{Cc}/gu, "\ufffd");
+const firstLine = (text: string): string => withoutControls(text.split("\n", 1)[0] ?? text);
 
 /** One line for an error: ours says what to do; any other is a bug and says so. */
 export function lineFor(error: unknown): string {
@@ -19,9 +20,14 @@ export function lineFor(error: unknown): string {
   return `this is a bug of Tidemark, please report it: ${what}`;
 }
 
+/** Writes one line to standard error. It may quote what a broker or a file says. */
+export function warn(text: string): void {
+  process.stderr.write(`tidemark: ${withoutControls(text)}\n`);
+}
+
 /** Ends the process with one line on standard error, never a stack trace. */
 export function exitWith(code: number, error: unknown): never {
-  process.stderr.write(`tidemark: ${lineFor(error)}\n`);
+  warn(lineFor(error));
   process.exit(isTidemarkError(error) ? code : BROKEN);
 }
 

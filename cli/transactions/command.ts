@@ -14,6 +14,7 @@ export const transactionsCommand = (): Command =>
     )
     .addCommand(
       command("show", "the transaction of one id, with its partitions")
+        .alias("describe")
         .argument("<id>", "the transactional.id of a producer")
         .action(async (id: string, options) => (await load()).showTransaction(id, options)),
     )

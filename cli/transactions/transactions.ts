@@ -1,7 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader } from "../terminal/exit.ts";
-import { type Output, print } from "../terminal/table.ts";
+import { type Output, print, printLine } from "../terminal/table.ts";
 import { spanText } from "../terminal/units.ts";
 import { hangingOf, type OpenTransaction, ownerOf } from "./hanging.ts";
 import { TransactionAdmin, type TransactionView } from "./transaction-admin.ts";
@@ -52,7 +52,7 @@ export async function showTransaction(id: string, options: TransactionOptions): 
   if (options.output === "table") {
     const age = isOpen(one) ? `, open for ${ageOf(one.startMs)} of at most ${spanText(one.timeoutMs / 1000)}` : "";
     const who = `producer ${one.producerId}, epoch ${one.producerEpoch}; broker ${one.coordinator} coordinates it`;
-    process.stdout.write(`${id}: ${one.state}${age}; ${who}\n`);
+    printLine(`${id}: ${one.state}${age}; ${who}`);
   }
   const rows = one.partitions.map(({ topic, partition }) => [topic, String(partition)]);
   print(options.output, {

@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { changedConditions } from "./conditions.ts";
+import { changedConditions, conditionsOf, found } from "./conditions.ts";
 
 const conditionOf = (type: string, status: "True" | "False" | "Unknown", reason: string) => ({
   type,
@@ -24,4 +24,10 @@ test.each([
   ["Ready", ["True", "Serving"], ["True", "Serving"], false],
 ] as const)("%s from %j to %j is told: %s", (type, before, after, isTold) => {
   expect(isNews(type, [...before], [...after])).toBe(isTold);
+});
+
+test("control characters of a quoted name are escaped in the message of a condition", () => {
+  const findings = { Ready: found("False", "Refused", "user a\u001b[2J\nforged") };
+  const [ready] = conditionsOf(findings, { previous: [], generation: 1, now: "2026-01-01T00:00:00Z" });
+  expect(ready?.message).toBe(String.raw`user a\u001b[2J\u000aforged`);
 });

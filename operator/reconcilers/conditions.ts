@@ -1,3 +1,4 @@
+import { printable } from "#base/printable.ts";
 import { type Condition, SUMMARY_CONDITIONS } from "../resources/conditions.ts";
 
 /** A condition before it is known since when it holds. */
@@ -36,7 +37,8 @@ export function conditionsOf<Type extends string>(
       type,
       status,
       reason,
-      message: cut(message),
+      // Messages quote names that tenants and clients choose, and kubectl prints them.
+      message: cut(printable(message)),
       observedGeneration: at.generation,
       lastTransitionTime: old?.status === status ? old.lastTransitionTime : at.now,
     };

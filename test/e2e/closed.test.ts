@@ -55,6 +55,16 @@ test("on a closed cluster commands log in by themselves, and users may do what A
   await site.json("acls", "remove", "alice", "read", "--topic", "orders");
   expect(await topicsSeenBy("alice", password)).toEqual([]);
 
+  // A principal names its user. What was stored as written is removed by the same words.
+  const rule = ["User:alice", "DescribeConfigs", "--topic", "orders"];
+  expect(await site.json("acls", "add", ...rule)).toMatchObject({ principal: "User:alice" });
+  await site.json("acls", "add", ...rule, "--literal");
+  for (const principal of ["User:alice", "User:User:alice"]) {
+    expect(await site.json("acls", "remove", ...rule)).toMatchObject({ removed: { principal } });
+  }
+  const quota = ["set", "producer_byte_rate=1000", "--user", "User:alice"];
+  expect(await site.json("quotas", ...quota)).toMatchObject({ entity: { user: "alice" } });
+
   // A user may change its own password, though brokers cut it off for that.
   for (const right of ["alter", "describe"]) await site.json("acls", "add", "alice", right, "--on-cluster");
   const own = path.join(site.folder, "alice.properties");

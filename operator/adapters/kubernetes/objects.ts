@@ -1,3 +1,4 @@
+import { printable } from "#base/printable.ts";
 import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
@@ -199,7 +200,7 @@ export class KubernetesObjects implements Kubernetes {
       involvedObject: { apiVersion: object.apiVersion, kind: object.kind, name, namespace, uid },
       type,
       reason,
-      message: message.slice(0, 1024),
+      message: printable(message).slice(0, 1024),
       source: { component: MANAGER },
       reportingComponent: MANAGER,
       firstTimestamp: at,

@@ -1,3 +1,4 @@
+import { printable } from "#base/printable.ts";
 import { hasRestoredPassword, principalOf } from "#contract/users.ts";
 import type { UserConditionType } from "../../resources/conditions.ts";
 import { aclText } from "../../resources/user-acls.ts";
@@ -73,7 +74,7 @@ function loginText({ user, access }: UserObserved): string {
 function otherAclsOf({ user, held }: UserObserved): string[] {
   const principal = principalOf(kafkaNameOf(user));
   const others = (held?.acls ?? []).filter((acl) => acl.principal === principal && acl.isManaged !== true).map(aclText);
-  const texts = others.map((text) => text.slice(0, TEXT_LENGTH_MAX)).sort();
+  const texts = others.map((text) => printable(text).slice(0, TEXT_LENGTH_MAX)).sort();
   if (texts.length <= OTHERS_MAX) return texts;
   return [...texts.slice(0, OTHERS_MAX - 1), `and ${texts.length - OTHERS_MAX + 1} more`];
 }
