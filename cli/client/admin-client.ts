@@ -1,10 +1,10 @@
-import type { Admin, Broker, listOffsetsV9, metadataV12 } from "@platformatic/kafka";
+import { Admin, type Broker, type listOffsetsV9, type metadataV12 } from "@platformatic/kafka";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { brokerAccess, type ClientOptions } from "./broker-access.ts";
-import { reasons, throwIfBug, refusalIn } from "./client-errors.ts";
-import { reroute } from "./dial.ts";
+import { denialIn, denialText, reasons, refusalIn, throwIfPermanent } from "./client-errors.ts";
 import { Patience } from "./patience.ts";
+import { reroute } from "./reroute.ts";
 import { byTopic, type TopicPartition, topicPartitionKey } from "./topic-partition.ts";
 
 /** A partition as brokers see it. */
@@ -46,7 +46,6 @@ export class AdminClient {
   /** Runs `use`, and lets go of every connection. */
   static async with<T>(options: ClientOptions, use: (client: AdminClient) => Promise<T>): Promise<T> {
     const access = await brokerAccess(options);
-    const { Admin } = await import("@platformatic/kafka");
     const admin = new Admin({
       clientId: "tidemark",
       bootstrapBrokers: [...access.brokers],
@@ -58,7 +57,7 @@ export class AdminClient {
       // A little longer: after that another broker is asked.
       requestTimeout: 20_000,
     });
-    reroute(admin.connections, access.dial);
+    reroute(admin.connections, access);
     try {
       return await use(new AdminClient(admin, access.name));
     } finally {
@@ -75,10 +74,12 @@ export class AdminClient {
     try {
       return await call(this.#admin);
     } catch (error) {
+      throwIfPermanent(error);
+      const denial = denialIn(error);
+      if (denial !== null) throw new TidemarkError("REFUSED", denial, { cause: error });
       const refusal = refusalIn(error);
       if (refusal !== null)
         throw explain(refusal.error) ?? new TidemarkError("REFUSED", refusal.text, { cause: error });
-      throwIfBug(error);
       const says = `${this.#name} cannot be asked: ${reasons(error).at(-1) ?? "no reason given"}`;
       throw new TidemarkError("PEER_UNREACHABLE", `${says}; is the cluster running?`, { cause: error });
     }
@@ -96,7 +97,9 @@ export class AdminClient {
       ]),
     );
     const denied = topics.find(({ errorCode }) => errorCode === kafkaErrors.TOPIC_AUTHORIZATION_FAILED);
-    if (denied !== undefined) throw new TidemarkError("REFUSED", `topic ${denied.name}: your user may not see it`);
+    if (denied !== undefined) {
+      throw new TidemarkError("REFUSED", `topic ${denied.name}: ${denialText("TOPIC_AUTHORIZATION_FAILED")}`);
+    }
     const known = topics.filter(({ errorCode, name }) => typeof name === "string" && !NO_TOPIC.includes(errorCode));
     return {
       brokers: new Map(brokers.map(({ nodeId, host, port, rack }) => [nodeId, { host, port, rack: rack ?? null }])),
@@ -155,7 +158,7 @@ export class AdminClient {
       return found;
     };
     return new Patience(LEADER_PATIENCE_MS).with(look, (error, isOver) => {
-      if (isOver) throw error;
+      if (isOver || (isTidemarkError(error) && error.code === "REFUSED")) throw error;
     });
   }
 

@@ -29,22 +29,23 @@ export interface ClientOptions {
 /** @throws TidemarkError BAD_INPUT, PEER_UNREACHABLE, REFUSED. */
 export async function brokerAccess(options: ClientOptions): Promise<BrokerAccess> {
   const access = await accessOf(options);
-  return { ...access, dial: answeringDial(access.dial, access.security), close: () => access.close() };
-}
-
-async function accessOf(options: ClientOptions): Promise<BrokerAccess> {
-  const { data, isDataNamed = false, bootstrap, cluster } = options;
-  if (bootstrap === undefined && cluster === undefined) return localAccess(options);
-  const access = cluster === undefined ? namedAccess(bootstrap ?? "", options) : await clusterAccess(cluster, options);
-  if (!isDataNamed) return access;
-  const { expectClusterOf } = await import("./same-cluster.ts");
   try {
-    await expectClusterOf(data, access);
+    const { bootstrap, cluster, data, isDataNamed = false } = options;
+    const dial = answeringDial(access.dial, { security: access.security });
+    if (isDataNamed && (bootstrap ?? cluster) !== undefined) {
+      await (await import("./same-cluster.ts")).expectClusterOf(data, { ...access, dial });
+    }
+    return { ...access, dial };
   } catch (error) {
     access.close();
     throw error;
   }
-  return access;
+}
+
+async function accessOf(options: ClientOptions): Promise<BrokerAccess> {
+  const { bootstrap, cluster } = options;
+  if (cluster !== undefined) return clusterAccess(cluster, options);
+  return bootstrap === undefined ? localAccess(options) : namedAccess(bootstrap, options);
 }
 
 async function clusterAccess(cluster: string, options: ClientOptions): Promise<BrokerAccess> {

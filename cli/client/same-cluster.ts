@@ -1,10 +1,11 @@
 import path from "node:path";
-import type { metadataV12 } from "@platformatic/kafka";
+import { Admin, type metadataV12 } from "@platformatic/kafka";
 import { TidemarkError } from "#base/errors.ts";
 import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
 import type { BrokerAccess } from "./access.ts";
-import { reasons, throwIfBug } from "./client-errors.ts";
-import { reroute } from "./dial.ts";
+import { askAny } from "./any-broker.ts";
+import { reasons, throwIfPermanent } from "./client-errors.ts";
+import { reroute } from "./reroute.ts";
 
 /**
  * Somebody named a data folder and other brokers besides: they must be of the same cluster, or nobody knows which was
@@ -22,7 +23,6 @@ export async function expectClusterOf(data: string, access: BrokerAccess): Promi
 }
 
 async function clusterIdAt({ brokers, dial, security, name }: BrokerAccess): Promise<string | null> {
-  const [{ Admin }, { askAny }] = await Promise.all([import("@platformatic/kafka"), import("./any-broker.ts")]);
   const admin = new Admin({
     clientId: "tidemark",
     bootstrapBrokers: [...brokers],
@@ -32,7 +32,7 @@ async function clusterIdAt({ brokers, dial, security, name }: BrokerAccess): Pro
     connectTimeout: 3000,
     requestTimeout: 5000,
   });
-  reroute(admin.connections, dial);
+  reroute(admin.connections, { dial, security });
   try {
     const answer = await askAny<[string[], boolean, boolean], metadataV12.MetadataResponse>(admin, "Metadata", [
       [],
@@ -41,7 +41,7 @@ async function clusterIdAt({ brokers, dial, security, name }: BrokerAccess): Pro
     ]);
     return answer.clusterId ?? null;
   } catch (cause) {
-    throwIfBug(cause);
+    throwIfPermanent(cause);
     const why = reasons(cause).at(-1) ?? "no reason given";
     throw new TidemarkError("PEER_UNREACHABLE", `${name} cannot be asked: ${why}; is the cluster running?`, { cause });
   } finally {

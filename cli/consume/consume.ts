@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { TidemarkError } from "#base/errors.ts";
 import type { BrokerAccess } from "../client/access.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
-import { reroute } from "../client/dial.ts";
+import { reroute } from "../client/reroute.ts";
 import { endWithReader, exitWith, FAILED, INTERRUPTED } from "../terminal/exit.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { GroupReader } from "./group-reader.ts";
@@ -148,7 +148,7 @@ async function clientOf(
     timeout: 15_000,
     requestTimeout: group === undefined ? ANSWER_MS_MAX : ANSWER_MS_MAX_OF_GROUPS,
   });
-  reroute(client.connections, dial);
+  reroute(client.connections, { dial, security });
   if (!uncommitted) (await import("./aborted-batches.ts")).leaveOutAborted(client);
   return client;
 }

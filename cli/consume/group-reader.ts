@@ -1,5 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
-import { reasons, throwIfBug } from "../client/client-errors.ts";
+import { denialIn, reasons, throwIfPermanent } from "../client/client-errors.ts";
 import { Patience, pause } from "../client/patience.ts";
 import type { ReadRecord } from "./record-format.ts";
 import { type Start, startIn } from "./start-offset.ts";
@@ -158,9 +158,11 @@ export class GroupReader {
   }
 
   #judge(error: unknown, isOver: boolean): void {
-    throwIfBug(error);
+    throwIfPermanent(error);
     const why = reasons(error);
     const { group } = this.#options;
+    const denial = denialIn(error);
+    if (denial !== null) throw new TidemarkError("REFUSED", `group ${group}: ${denial}`, { cause: error });
     const refusal = why.find((one) => Object.hasOwn(refusals, one));
     if (refusal !== undefined) {
       throw new TidemarkError("REFUSED", `group ${group}: ${refusals[refusal]} (${refusal})`, { cause: error });

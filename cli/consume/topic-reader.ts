@@ -1,7 +1,7 @@
 import type { Consumer } from "@platformatic/kafka";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { EARLIEST, LATEST, noSuchTopic } from "../client/admin-client.ts";
-import { reasons, throwIfBug } from "../client/client-errors.ts";
+import { denialIn, reasons, throwIfPermanent } from "../client/client-errors.ts";
 import { Patience } from "../client/patience.ts";
 import type { ReadRecord } from "./record-format.ts";
 import { type Start, startIn } from "./start-offset.ts";
@@ -120,9 +120,11 @@ export class TopicReader {
   /** Throws what will not get better by waiting. */
   #judge(error: unknown, isOver: boolean): void {
     if (isTidemarkError(error)) throw error;
-    throwIfBug(error);
+    throwIfPermanent(error);
     const why = reasons(error);
     const { topic, from } = this.#options;
+    const denial = denialIn(error);
+    if (denial !== null) throw new TidemarkError("REFUSED", `topic ${topic}: ${denial}`, { cause: error });
     if (why.some((one) => one === "UNKNOWN_TOPIC_OR_PARTITION" || one.startsWith("Unknown topic"))) {
       throw noSuchTopic(topic);
     }

@@ -3,6 +3,7 @@ import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { AdminClient, EARLIEST, LATEST } from "../client/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
+import { denialText } from "../client/client-errors.ts";
 import { Patience } from "../client/patience.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition } from "../client/topic-partition.ts";
 
@@ -213,7 +214,7 @@ export class GroupAdmin {
 }
 
 const refused = (group: string, errorCode: number): TidemarkError =>
-  new TidemarkError("REFUSED", `group ${group}: ${kafkaErrorName(errorCode)}`);
+  new TidemarkError("REFUSED", `group ${group}: ${denialText(kafkaErrorName(errorCode)) ?? kafkaErrorName(errorCode)}`);
 
 /** @throws TidemarkError REFUSED for any other error. */
 function isGone(group: string, errorCode: number): boolean {

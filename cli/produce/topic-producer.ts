@@ -2,9 +2,9 @@ import { type Broker, kGetApi, kGetConnection, Producer } from "@platformatic/ka
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { RecordBatchWriter } from "../../broker/wire/record-batch-writer.ts";
 import type { BrokerAccess } from "../client/access.ts";
-import { reasons, throwIfBug, refusalIn } from "../client/client-errors.ts";
-import { reroute } from "../client/dial.ts";
+import { denialIn, reasons, refusalIn, throwIfPermanent } from "../client/client-errors.ts";
 import { Patience } from "../client/patience.ts";
+import { reroute } from "../client/reroute.ts";
 import type { CodecName } from "../terminal/command-options.ts";
 import type { NewRecord } from "./new-record.ts";
 import { sendProduce, writeBatches } from "./produce-request.ts";
@@ -79,12 +79,12 @@ export class TopicProducer {
       retries: 5,
       retryDelay: 100,
     });
-    reroute(client.connections, access.dial);
+    reroute(client.connections, access);
     try {
       await client.listApis();
     } catch (cause) {
       await client.close(true).catch(() => {});
-      throwIfBug(cause);
+      throwIfPermanent(cause);
       const says = `no broker can be reached at ${access.name} (${reasons(cause).at(-1)}); is the cluster running?`;
       throw new TidemarkError("PEER_UNREACHABLE", says, { cause });
     }
@@ -185,6 +185,9 @@ export class TopicProducer {
   /** Throws what will not get better by waiting. */
   #judge(error: unknown, isOver: boolean): void {
     if (isTidemarkError(error)) throw error;
+    throwIfPermanent(error);
+    const denial = denialIn(error);
+    if (denial !== null) throw new TidemarkError("REFUSED", denial, { cause: error });
     const refusal = refusalIn(error);
     if (isUnknownTopic(error)) {
       if (isOver) {

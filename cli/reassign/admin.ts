@@ -8,6 +8,7 @@ import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { AdminClient } from "../client/admin-client.ts";
 import { askAny, askAnyBy, askAnyInParts, electPreferred } from "../client/any-broker.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
+import { denialText } from "../client/client-errors.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../client/topic-partition.ts";
 import type { Assigned, Seat } from "./plan.ts";
 
@@ -212,4 +213,4 @@ function sizeOf(sizes: Sizes, place: TopicPartition & { readonly leader: number 
 }
 
 const refusalOf = (errorCode: number, says: string | null): string | null =>
-  errorCode === 0 ? null : (says ?? protocolErrorsCodesById[errorCode] ?? `error ${errorCode}`);
+  errorCode === 0 ? null : (denialText(protocolErrorsCodesById[errorCode] ?? "") ?? says ?? protocolErrorsCodesById[errorCode] ?? `error ${errorCode}`);

@@ -1,4 +1,5 @@
-import { isTidemarkError } from "#base/errors.ts";
+import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
+import { refusalIn } from "../client/client-errors.ts";
 import { Patience, pause } from "../client/patience.ts";
 import { endWithReader, INTERRUPTED } from "../terminal/exit.ts";
 import { StatusLine } from "../terminal/progress-line.ts";
@@ -65,9 +66,11 @@ async function watch(first: readonly Progressing[], look: () => Promise<Progress
     };
     // Brokers and controllers come back: what moves goes on meanwhile.
     moving = await patience.with(lookSoon, (error, isOver) => {
-      if (isOver || !isTidemarkError(error)) throw error;
+      if (isOver || !isTidemarkError(error) || isFinal(error)) throw error;
     });
     journey.update(moving);
   }
   line.close(text);
 }
+
+const isFinal = (error: TidemarkError): boolean => !error.isRetriable && refusalIn(error.cause)?.isRetriable !== true;

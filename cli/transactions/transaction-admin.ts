@@ -12,7 +12,7 @@ import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { AdminClient, type ClusterView } from "../client/admin-client.ts";
 import { abortInPartition, askAny, askBroker, askBrokerBy, askBrokerInParts } from "../client/any-broker.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { refusalIn } from "../client/client-errors.ts";
+import { denialText, refusalIn } from "../client/client-errors.ts";
 import { Patience } from "../client/patience.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition } from "../client/topic-partition.ts";
 import type { KnownTransaction, OpenTransaction } from "./hanging.ts";
@@ -106,7 +106,8 @@ export class TransactionAdmin {
     const refused = known.find(({ errorCode }) => errorCode !== 0);
     if (refused === undefined) return known.map((one) => viewOf(one, id));
     if (refused.errorCode !== kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED) throw isMoving();
-    throw new TidemarkError("REFUSED", `transactional id ${refused.transactionalId}: your user may not see it`);
+    const denial = denialText("TRANSACTIONAL_ID_AUTHORIZATION_FAILED");
+    throw new TidemarkError("REFUSED", `transactional id ${refused.transactionalId}: ${denial}`);
   }
 
   /** @throws TidemarkError BAD_INPUT when no coordinator knows the id. */
@@ -194,7 +195,8 @@ export class TransactionAdmin {
         askBrokerBy(admin, brokerOf(view, leader), abortInPartition, [open]),
       );
       if (errorCode === 0) return;
-      const says = `${open.topic}-${open.partition}: its leader does not abort it: ${kafkaErrorName(errorCode)}`;
+      const name = kafkaErrorName(errorCode);
+      const says = `${open.topic}-${open.partition}: its leader does not abort it: ${denialText(name) ?? name}`;
       throw new TidemarkError("REFUSED", says);
     });
   }

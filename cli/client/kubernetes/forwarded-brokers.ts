@@ -1,8 +1,11 @@
 import type { KubeConfig } from "@kubernetes/client-node/dist/config.js";
 import { Admin } from "@platformatic/kafka";
 import { TidemarkError } from "#base/errors.ts";
+import { answeringDial } from "../answering-dial.ts";
+import { reasons as reasonsIn, throwIfPermanent } from "../client-errors.ts";
 import type { ClientSecurity } from "../client-security.ts";
-import type { Address, Dial } from "../dial.ts";
+import { type Address, type Dial, directDial } from "../dial.ts";
+import { reroute } from "../reroute.ts";
 import { PodRelay } from "./pod-relay.ts";
 
 export interface ForwardOptions {
@@ -40,12 +43,18 @@ export class ForwardedBrokers implements Dial {
     this.#options = options;
   }
 
-  /** @throws TidemarkError PEER_UNREACHABLE when no broker of them can be asked, with the reason of the first. */
+  /**
+   * @throws TidemarkError PEER_UNREACHABLE when no broker of them can be asked, with the reason of the first; REFUSED
+   * at once when one rejects the client.
+   */
   static async open(options: ForwardOptions): Promise<ForwardedBrokers> {
     const forwarded = new ForwardedBrokers(options);
     const reasons: string[] = [];
     for (const broker of options.brokers) {
-      const reason = await forwarded.#askOne(broker);
+      const reason = await forwarded.#askOne(broker).catch((cause: unknown) => {
+        forwarded.close();
+        throw cause;
+      });
       if (reason === null) return forwarded;
       reasons.push(reason);
     }
@@ -78,9 +87,12 @@ export class ForwardedBrokers implements Dial {
 
   /** Who is there may have changed. That nobody answers shows where the address is used. */
   async #look(): Promise<void> {
-    for (const broker of [...this.#relays.keys()]) if ((await this.#askOne(broker)) === null) break;
-    this.#lookedAtMs = performance.now();
-    this.#looking = null;
+    try {
+      for (const broker of [...this.#relays.keys()]) if ((await this.#askOne(broker)) === null) break;
+    } finally {
+      this.#lookedAtMs = performance.now();
+      this.#looking = null;
+    }
   }
 
   /** Has one broker name all; null, or why it could not be asked. */
@@ -95,13 +107,17 @@ export class ForwardedBrokers implements Dial {
       connectTimeout: ANSWER_MS_MAX,
       timeout: ANSWER_MS_MAX,
     });
+    const { security, name } = this.#options;
+    reroute(admin.connections, { dial: answeringDial(directDial, { security, name, timeoutMs: ANSWER_MS_MAX }), security });
     try {
       const { brokers } = await admin.metadata({ topics: [], forceUpdate: true, autocreateTopics: false });
       for (const [id, address] of brokers) this.#byAddress.set(keyOf(address), await this.#relayOf(id));
       this.#answered = relay;
       return null;
     } catch (error) {
-      const says = Error.isError(error) ? error.message.split("\n", 1)[0]! : String(error);
+      throwIfPermanent(error);
+      if (relay.isDenied) throw new TidemarkError("REFUSED", `${name}: ${relay.fault}`);
+      const says = reasonsIn(error).at(-1);
       return relay.fault ?? `pod ${this.#options.podOf(broker)} does not answer: ${says}`;
     } finally {
       await admin.close();

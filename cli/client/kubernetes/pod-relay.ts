@@ -31,6 +31,8 @@ export class PodRelay {
   readonly #sockets = new Set<Socket>();
   /** Why the last connection did not reach the pod; null while all is well. */
   fault: string | null = null;
+  /** The API server has denied the user a tunnel, as it will for every pod. */
+  isDenied = false;
 
   private constructor(config: KubeConfig, to: PodPort) {
     this.#config = config;
@@ -72,6 +74,7 @@ export class PodRelay {
       socket.once("close", () => tunnel.close());
     } catch (error) {
       this.fault = faultOf(error, this.#to);
+      this.isDenied = /\((forbidden|unauthorized)\)$/.test(this.fault);
       socket.destroy();
     }
   }
