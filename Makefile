@@ -125,6 +125,10 @@ conformance-ci: setup ## The part of conformance that CI runs: two minutes, ever
 conformance-security: setup ## Logins and rights of three users, answer by answer beside a real Kafka (needs Java and Maven)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/security/main.ts $(ARGS)
 
+.PHONY: client-config-check
+client-config-check: setup ## Properties files that we read and write, against Kafka's own classes (needs Java and Maven)
+	@$(NODE) test/conformance/client-config/main.ts
+
 .PHONY: dump-check
 dump-check: setup ## Apache Kafka's DumpLogSegments over files that our brokers wrote (needs Java and Maven)
 	@$(NODE) test/dump-log-segments.ts

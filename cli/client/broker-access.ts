@@ -1,10 +1,11 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
-import { TidemarkError } from "#base/errors.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { CLIENT_FILE } from "../local/cluster-file.ts";
+import { warn } from "../terminal/exit.ts";
 import type { BrokerAccess } from "./access.ts";
 import { answeringDial } from "./answering-dial.ts";
-import { bootstrapIn, type ClientSecurity, clientSecurityIn, PLAIN } from "./client-security.ts";
+import { type ClientConfig, clientConfigIn, type ClientSecurity, PLAIN } from "./client-security.ts";
 import { directDial } from "./dial.ts";
 import { localDial } from "./local-dial.ts";
 import { bootstrapOf, brokersOn } from "./running.ts";
@@ -26,58 +27,61 @@ export interface ClientOptions {
   readonly commandConfig?: string;
 }
 
+/** Reaches the cluster with these settings; null: with those that the cluster itself provides, if any. */
+type Open = (security: ClientSecurity | null) => Promise<BrokerAccess>;
+
 /** @throws TidemarkError BAD_INPUT, PEER_UNREACHABLE, REFUSED. */
 export async function brokerAccess(options: ClientOptions): Promise<BrokerAccess> {
-  const access = await accessOf(options);
-  try {
-    const { bootstrap, cluster, data, isDataNamed = false } = options;
-    const dial = answeringDial(access.dial, { security: access.security });
-    if (isDataNamed && (bootstrap ?? cluster) !== undefined) {
-      await (await import("./same-cluster.ts")).expectClusterOf(data, { ...access, dial });
+  const { bootstrap, cluster, data, isDataNamed = false } = options;
+  const { config, open } = await targetOf(options);
+  const opened = async (security: ClientSecurity | null, { isTrial = false } = {}): Promise<BrokerAccess> => {
+    const found = await open(security);
+    const access = { ...found, dial: answeringDial(found.dial, { security: found.security }) };
+    try {
+      if (isTrial) await (await import("./same-cluster.ts")).clusterIdAt(access);
+      if (isDataNamed && (bootstrap ?? cluster) !== undefined) {
+        await (await import("./same-cluster.ts")).expectClusterOf(data, access);
+      }
+      return access;
+    } catch (error) {
+      access.close();
+      throw error;
     }
-    return { ...access, dial };
-  } catch (error) {
-    access.close();
+  };
+  if (config === null || config.asUtf8 === null) return opened(config?.security ?? null);
+  // Only a broker can tell in which encoding the file has its password.
+  return opened(config.security, { isTrial: true }).catch((error: unknown) => {
+    if (isTidemarkError(error) && error.code === "REFUSED") return opened(config.asUtf8);
     throw error;
+  });
+}
+
+async function targetOf(options: ClientOptions): Promise<{ config: ClientConfig | null; open: Open }> {
+  const { bootstrap, cluster, data, isDataNamed = false, commandConfig, kubeconfig, context } = options;
+  const config = commandConfig === undefined ? null : configIn(commandConfig);
+  if (cluster !== undefined) {
+    const { kubernetesAccess } = await import("./kubernetes/kubernetes-access.ts");
+    const place = { file: kubeconfig ?? null, context: context ?? null };
+    return { config, open: (security) => kubernetesAccess(cluster, { ...place, security }) };
   }
-}
-
-async function accessOf(options: ClientOptions): Promise<BrokerAccess> {
-  const { bootstrap, cluster } = options;
-  if (cluster !== undefined) return clusterAccess(cluster, options);
-  return bootstrap === undefined ? localAccess(options) : namedAccess(bootstrap, options);
-}
-
-async function clusterAccess(cluster: string, options: ClientOptions): Promise<BrokerAccess> {
-  const { kubeconfig, context, commandConfig } = options;
-  const security = commandConfig === undefined ? null : clientSecurityIn(commandConfig);
-  const { kubernetesAccess } = await import("./kubernetes/kubernetes-access.ts");
-  return kubernetesAccess(cluster, { file: kubeconfig ?? null, context: context ?? null, security });
-}
-
-function namedAccess(bootstrap: string, options: ClientOptions): BrokerAccess {
   refuseKubernetes(options);
-  const brokers = bootstrapOf(bootstrap);
-  return { brokers, name: brokers.join(","), dial: directDial, security: securityOf(options), close: () => {} };
-}
-
-async function localAccess(options: ClientOptions): Promise<BrokerAccess> {
-  refuseKubernetes(options);
-  const { data, isDataNamed = false } = options;
-  const brokers = await brokersOn(data, { isNamed: isDataNamed });
-  if (brokers === null) {
-    const { commandConfig } = options;
-    const named = commandConfig === undefined ? null : bootstrapIn(commandConfig);
-    return namedAccess(named ?? BOOTSTRAP_DEFAULT, options);
-  }
+  const local = bootstrap === undefined ? await brokersOn(data, { isNamed: isDataNamed }) : null;
+  const brokers = local ?? bootstrapOf(bootstrap ?? config?.bootstrap ?? BOOTSTRAP_DEFAULT);
+  const dial = local === null ? directDial : localDial(data);
   // A cluster that speaks TLS, or on which clients log in, has this file in its data folder.
   const own = path.resolve(data, CLIENT_FILE);
-  const security = securityOf(existsSync(own) ? { commandConfig: own, ...options } : options);
-  return { brokers, name: brokers.join(","), dial: localDial(data), security, close: () => {} };
+  return {
+    config: config ?? (local !== null && existsSync(own) ? configIn(own) : null),
+    open: async (security) => ({ brokers, name: brokers.join(","), dial, security: security ?? PLAIN, close() {} }),
+  };
 }
 
-const securityOf = ({ commandConfig }: ClientOptions): ClientSecurity =>
-  commandConfig === undefined ? PLAIN : clientSecurityIn(commandConfig);
+function configIn(file: string): ClientConfig {
+  const config = clientConfigIn(file);
+  const unused = [...new Set(config.unused)];
+  if (unused.length > 0) warn(`warning: ${file}: no effect on this command: ${unused.join(", ")}`);
+  return config;
+}
 
 function refuseKubernetes({ kubeconfig, context }: ClientOptions): void {
   const alone = kubeconfig === undefined ? "--context" : "--kubeconfig";

@@ -1,10 +1,12 @@
+import { createPrivateKey } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "@jest/globals";
+import { authorityOf, processFiles } from "#adapters/tls/testing/certificates.ts";
 import { writeClientFile } from "../local/client-file.ts";
 import { brokerAccess } from "./broker-access.ts";
-import { clientSecurityIn } from "./client-security.ts";
+import { clientConfigIn, type ClientSecurity } from "./client-security.ts";
 
 let folder: string;
 const inFolder = (name: string): string => path.join(folder, name);
@@ -16,7 +18,9 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule";
 
-function read(lines: readonly string[]): ReturnType<typeof clientSecurityIn> {
+const clientSecurityIn = (file: string): ClientSecurity => clientConfigIn(file).security;
+
+function read(lines: readonly string[]): ClientSecurity {
   writeFileSync(inFolder("given.properties"), lines.join("\n"));
   return clientSecurityIn(inFolder("given.properties"));
 }
@@ -56,10 +60,14 @@ test("a token is read from its file at each login, for somebody keeps it fresh",
 
 test("a certificate of the client's own stands in the file, or in one that it names", () => {
   const ssl = ["security.protocol=SSL", "ssl.keystore.type=PEM"];
-  const parts = ["ssl.keystore.certificate.chain=chain", "ssl.keystore.key=key"];
-  expect(read([...ssl, ...parts])).toEqual({ tls: { cert: "chain", key: "key" } });
-  writeFileSync(inFolder("own.pem"), "both");
-  expect(read([...ssl, "ssl.keystore.location=own.pem"])).toEqual({ tls: { cert: "both", key: "both" } });
+  const { chain: cert, key } = processFiles(authorityOf("ca"));
+  const parts = [`ssl.keystore.certificate.chain=${cert}`, `ssl.keystore.key=${key}`].map((line) => line.replaceAll("\n", " "));
+  expect(read([...ssl, ...parts])).toEqual({ tls: { cert, key } });
+  const encrypted = createPrivateKey(key).export({ format: "pem", type: "pkcs8", cipher: "aes-256-cbc", passphrase: "pw" });
+  writeFileSync(inFolder("own.pem"), `${encrypted.toString()}${cert}`);
+  expect(read([...ssl, "ssl.keystore.location=own.pem", "ssl.key.password=pw"])).toEqual({ tls: { cert, key } });
+  expect(() => read([...ssl, "ssl.keystore.location=own.pem"])).toThrow("set ssl.key.password");
+  expect(() => read([...ssl, parts[0]!])).toThrow("ssl.keystore.key must be set with");
   expect(() => read(["security.protocol=SSL", ...parts])).toThrow("ssl.keystore.type must be PEM, not JKS");
   expect(() => read([...ssl, "ssl.keystore.location=none"])).toThrow("ssl.keystore.location names no file");
 });
@@ -79,4 +87,43 @@ test("without a data folder the file also names the brokers, unless the command 
   const config = { data: inFolder("none"), commandConfig };
   expect((await brokerAccess(config)).brokers).toEqual(["one:9092", "two:9093"]);
   expect((await brokerAccess({ ...config, bootstrap: "three:1" })).brokers).toEqual(["three:1"]);
+});
+
+const LOGIN = ["security.protocol=SASL_SSL", "sasl.mechanism=PLAIN", `sasl.jaas.config=${SCRAM} required username=a password=b;`];
+
+test.each([
+  ["config.providers=file", "config.providers is not supported"],
+  ["ssl.truststore.location=store.jks", "names a JKS file"],
+  ["ssl.keystore.type=PKCS11", "ssl.keystore.type must be PEM or PKCS12"],
+  ["ssl.ca.location=ca.pem", "ssl.ca.location is not supported"],
+  ["ssl.engine.factory.class=x.Y", "ssl.engine.factory.class is not supported"],
+  ["ssl.enabled.protocols=TLSv1.1", "ssl.enabled.protocols must include"],
+  ["ssl.cipher.suites=TLS_NONE", "has TLS_NONE"],
+  ["sasl.client.callback.handler.class=x.Y", "sasl.client.callback.handler.class is not supported"],
+  ["sasl.jaas.config=x.Krb5LoginModule required;", "names x.Krb5LoginModule"],
+  [`sasl.jaas.config=${SCRAM} required username=a password=b tokenauth=true;`, "delegation tokens"],
+  [`sasl.jaas.config=${SCRAM} required username=a password=b@c;`, "put values in quotes"],
+  [String.raw`ssl.truststore.location=C:\users\ca.p12`, "line 4 has a malformed"],
+])("%s is rejected: %s", (line, says) => {
+  writeFileSync(inFolder("store.jks"), Buffer.from("feedfeed00000002", "hex"));
+  expect(() => read([...LOGIN, line])).toThrow(says);
+});
+
+test("cipher suites have Java's names, and limit the versions of TLS to those that they are for", () => {
+  const suites = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256";
+  expect(read([...LOGIN, `ssl.cipher.suites=${suites}`]).tls).toEqual({
+    ciphers: "ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-CHACHA20-POLY1305",
+    maxVersion: "TLSv1.2",
+  });
+});
+
+test("settings without an effect are listed, but no stray line, which may be a secret", () => {
+  read([...LOGIN, "request.timeout.ms=1", "ssl.client.auth=none", "MIGHAgEAMBMGByqGSM49"]);
+  const unused = ["request.timeout.ms", "ssl.client.auth", "a line that is not a setting"];
+  expect(clientConfigIn(inFolder("given.properties")).unused).toEqual(unused);
+});
+
+test("the password of a file of version 0.1.0 is found, though it is UTF-8 with a raw line feed", () => {
+  read([...LOGIN, `sasl.jaas.config=${SCRAM} required username="a" password="\u00e4\\n\\\nb";`]);
+  expect(clientConfigIn(inFolder("given.properties")).asUtf8?.sasl).toMatchObject({ password: "\u00e4\nb" });
 });

@@ -1,97 +1,107 @@
-import path from "node:path";
+import { isUtf8 } from "node:buffer";
 import type { ConnectionOptions } from "node:tls";
-import { fileURLToPath } from "node:url";
-import { TidemarkError } from "#base/errors.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { writtenText } from "#base/written-text.ts";
 import type { PasswordLogin } from "#contract/client-access.ts";
 import { propertiesIn } from "#contract/client-properties.ts";
-import { saslMechanisms } from "#contract/users.ts";
-import { readText } from "../local/files.ts";
-
-interface TokenLogin {
-  readonly mechanism: "OAUTHBEARER";
-  /** Read at each login: the token in it is replaced before it ends. */
-  readonly token: () => string;
-}
+import { readBytes } from "../local/files.ts";
+import { loginIn, type TokenLogin } from "./config/sasl-settings.ts";
+import { Settings } from "./config/settings.ts";
+import { tlsIn } from "./config/tls-settings.ts";
 
 /** Options for every Kafka client that a command creates. */
 export interface ClientSecurity {
   readonly tls?: ConnectionOptions;
   readonly sasl?: PasswordLogin | TokenLogin;
+  /** Quotas may name it. */
+  readonly clientId?: string;
+}
+
+/** What a file of `--command-config` says. */
+export interface ClientConfig {
+  /** Null when the file names no brokers. */
+  readonly bootstrap: string | null;
+  readonly security: ClientSecurity;
+  /** The same with the file read as UTF-8, where that gives other credentials than Java's ISO 8859-1. */
+  readonly asUtf8: ClientSecurity | null;
+  /** Settings that have no effect on a command. */
+  readonly unused: readonly string[];
 }
 
 export const PLAIN: ClientSecurity = {};
 
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
-/** `name="value"` in `sasl.jaas.config`, with backslashes before quotes. */
-const JAAS_OPTION = /([\w.]+)\s*=\s*"((?:\\.|[^"\\])*)"/g;
-
-type Refuse = (name: string, what: string) => never;
+/** Settings of brokers, of Kerberos and of token refresh: they do not change how a command connects. */
+const INERT =
+  /^(ssl\.(client\.auth|principal\.|allow\.)|sasl\.(kerberos\.|enabled\.|mechanism\.|server\.|oauthbearer\.|login\.(refresh|retry|connect|read)\.))/;
 
 /**
- * Reads the security settings of a file that Kafka's tools take with `--command-config`.
+ * Reads a file that Kafka's tools take with `--command-config`, once: it may be a pipe.
  * @throws TidemarkError BAD_INPUT that names the setting which is not supported.
  */
-export function clientSecurityIn(file: string): ClientSecurity {
-  const text = readText(file);
-  if (text === null) throw new TidemarkError("BAD_INPUT", `${file}: no such file`);
-  const settings = propertiesIn(text);
-  const refuse: Refuse = (name, what) => {
-    throw new TidemarkError("BAD_INPUT", `${file}: ${name} ${what}`);
-  };
-  const protocol = (settings.get("security.protocol") ?? "PLAINTEXT").trim().toUpperCase();
-  if (!PROTOCOLS.includes(protocol)) refuse("security.protocol", `must be ${PROTOCOLS.join(", ")}, not ${protocol}`);
-  return {
-    ...(protocol.endsWith("SSL") ? { tls: tlsIn(settings, file, refuse) } : {}),
-    ...(protocol.startsWith("SASL") ? { sasl: loginIn(settings, refuse) } : {}),
-  };
+export function clientConfigIn(file: string): ClientConfig {
+  const bytes = readBytes(file);
+  if (bytes === null) throw new TidemarkError("BAD_INPUT", `${file}: no such file`);
+  const [java, unicode] = [bytes.toString("latin1"), writtenText(bytes)];
+  // Java would misread a byte order mark; what it stands for is not in doubt.
+  const hasMark = /^(\u00ef\u00bb\u00bf|\u00ff\u00fe|\u00fe\u00ff)/.test(java);
+  const text = hasMark ? unicode : java;
+  if (text.includes("\0")) throw new TidemarkError("BAD_INPUT", `${file}: is not a properties file; save it as UTF-8`);
+  if (text === unicode || !isUtf8(bytes)) return configOf(file, text);
+  // Editors write UTF-8, and so did version 0.1.0.
+  const [asJava, asUtf8] = [attempt(file, java), attempt(file, unicode)];
+  if (asJava === null) return asUtf8 ?? configOf(file, unicode);
+  const credentials = ({ security }: ClientConfig): string => JSON.stringify(security.sasl ?? null);
+  return asUtf8 === null || credentials(asUtf8) === credentials(asJava) ? asJava : { ...asJava, asUtf8: asUtf8.security };
 }
 
-/** `bootstrap.servers` of such a file; null when it names none. */
-export const bootstrapIn = (file: string): string | null =>
-  propertiesIn(readText(file) ?? "")
-    .get("bootstrap.servers")
-    ?.trim() || null;
-
-function tlsIn(settings: ReadonlyMap<string, string>, file: string, refuse: Refuse): ConnectionOptions {
-  const read = (name: string): string | null => {
-    const location = settings.get(name);
-    if (location === undefined) return null;
-    return readText(path.resolve(path.dirname(file), location)) ?? refuse(name, `names no file: ${location}`);
-  };
-  const trusted = settings.get("ssl.truststore.certificates") ?? read("ssl.truststore.location");
-  const own = read("ssl.keystore.location");
-  const [chain, key] = [settings.get("ssl.keystore.certificate.chain") ?? own, settings.get("ssl.keystore.key") ?? own];
-  for (const store of [trusted === null ? [] : "truststore", chain === null && key === null ? [] : "keystore"].flat()) {
-    const type = settings.get(`ssl.${store}.type`)?.trim() ?? "JKS";
-    if (type !== "PEM") refuse(`ssl.${store}.type`, `must be PEM, not ${type}`);
+function attempt(file: string, text: string): ClientConfig | null {
+  try {
+    return configOf(file, text);
+  } catch (error) {
+    if (isTidemarkError(error)) return null;
+    throw error;
   }
-  return {
-    ...(trusted === null ? {} : { ca: trusted }),
-    ...(chain === null || key === null ? {} : { cert: chain, key }),
+}
+
+function configOf(file: string, text: string): ClientConfig {
+  const settings = new Settings(file, propertiesOf(file, text));
+  if (settings.get("config.providers")) {
+    settings.reject("config.providers", "is not supported; write the values into the file");
+  }
+  const protocol = (settings.get("security.protocol") ?? "PLAINTEXT").toUpperCase();
+  if (!PROTOCOLS.includes(protocol)) {
+    settings.reject("security.protocol", `must be ${PROTOCOLS.join(", ")}, not ${protocol}`);
+  }
+  const [hasTls, hasSasl] = [protocol.endsWith("SSL"), protocol.startsWith("SASL")];
+  const clientId = settings.get("client.id");
+  const security = {
+    ...(hasTls ? { tls: tlsIn(settings) } : {}),
+    ...(hasSasl ? { sasl: loginIn(settings) } : {}),
+    ...(clientId ? { clientId } : {}),
   };
+  const bootstrap = settings.get("bootstrap.servers") || null;
+  // A password that this kind of store does not need changes nothing either.
+  const isSecurity = (key: string): boolean =>
+    (key === "security.providers" || (hasTls && key.startsWith("ssl.")) || (hasSasl && key.startsWith("sasl."))) &&
+    !INERT.test(key) &&
+    !/^ssl\.(key|keystore|truststore)\.password$/.test(key);
+  const { unread } = settings;
+  const unsupported = unread.find((key) => isSecurity(key) && settings.get(key) !== "");
+  if (unsupported !== undefined) settings.reject(unsupported, "is not supported; remove it");
+  return { bootstrap, security, asUtf8: null, unused: unread.map(shownKey) };
 }
 
-function loginIn(settings: ReadonlyMap<string, string>, refuse: Refuse): NonNullable<ClientSecurity["sasl"]> {
-  const named = settings.get("sasl.mechanism")?.trim() ?? "GSSAPI";
-  const mechanism = saslMechanisms.find((one) => one === named);
-  if (mechanism === undefined) return refuse("sasl.mechanism", `must be ${saslMechanisms.join(", ")}, not ${named}`);
-  if (mechanism === "OAUTHBEARER") return tokenLoginIn(settings, refuse);
-  const config = settings.get("sasl.jaas.config") ?? "";
-  const given = new Map(
-    [...config.matchAll(JAAS_OPTION)].map(([, name = "", value = ""]) => [name, value.replace(/\\(.)/g, "$1")]),
-  );
-  const [username, password] = [given.get("username"), given.get("password")];
-  if (username !== undefined && password !== undefined) return { mechanism, username, password };
-  return refuse("sasl.jaas.config", 'must have username="…" and password="…"');
-}
+/** A line that lacks its key or its continuation mark becomes a key itself, and may be part of a secret. */
+const shownKey = (key: string): string =>
+  /^(option .*|acks|retries|username|password|[a-z][a-z0-9_-]*(\.[a-z0-9_-]+)+)$/.test(key)
+    ? key
+    : "a line that is not a setting";
 
-/** Kafka's clients take a token from a file by the same setting. */
-function tokenLoginIn(settings: ReadonlyMap<string, string>, refuse: Refuse): TokenLogin {
-  const name = "sasl.oauthbearer.token.endpoint.url";
-  const url = settings.get(name)?.trim() ?? "";
-  if (!url.startsWith("file:///")) return refuse(name, "must name the token's file: file:///PATH");
-  const file = fileURLToPath(url);
-  const token = (): string => (readText(file) ?? refuse(name, `names no file: ${file}`)).trim();
-  token();
-  return { mechanism: "OAUTHBEARER", token };
+function propertiesOf(file: string, text: string): Map<string, string> {
+  try {
+    return propertiesIn(text);
+  } catch (cause) {
+    throw isTidemarkError(cause) ? new TidemarkError("BAD_INPUT", `${file}: ${cause.message}`, { cause }) : cause;
+  }
 }

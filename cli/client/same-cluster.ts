@@ -22,7 +22,8 @@ export async function expectClusterOf(data: string, access: BrokerAccess): Promi
   throw new TidemarkError("BAD_INPUT", `${access.name} is another cluster than that of --data ${data}; ${other}`);
 }
 
-async function clusterIdAt({ brokers, dial, security, name }: BrokerAccess): Promise<string | null> {
+/** @throws TidemarkError PEER_UNREACHABLE, REFUSED */
+export async function clusterIdAt({ brokers, dial, security, name }: BrokerAccess): Promise<string | null> {
   const admin = new Admin({
     clientId: "tidemark",
     bootstrapBrokers: [...brokers],

@@ -59,8 +59,14 @@ export function makeFolder(folder: string): void {
 
 /** Text of a file, in whichever encoding its first bytes name; null when there is none. */
 export function readText(file: string): string | null {
+  const bytes = readBytes(file);
+  return bytes === null ? null : writtenText(bytes);
+}
+
+/** Null when there is no such file. */
+export function readBytes(file: string): Buffer | null {
   try {
-    return writtenText(readFileSync(file));
+    return readFileSync(file);
   } catch (error) {
     if (codeOf(error) === "ENOENT") return null;
     throw failed(file, error);

@@ -34,7 +34,13 @@ interface CertificateLogin {
   readonly key: string;
 }
 
-const quoted = (text: string): string => `"${text.replace(/["\\]/g, "\\$&")}"`;
+const octal = (character: string): string => `\\${character.charCodeAt(0).toString(8).padStart(3, "0")}`;
+
+/**
+ * A string of JAAS. Java ends one at a line break, and config providers and frameworks replace `${…}`: both are written
+ * as octal escapes.
+ */
+const quoted = (text: string): string => `"${text.replace(/["\\]/g, "\\$&").replace(/\p{Cc}|\$(?=\{)/gu, octal)}"`;
 
 const SECURITY = "org.apache.kafka.common.security";
 

@@ -8,10 +8,12 @@ test("settings are read as they were written, a certificate as lines that a pers
     "bootstrap.servers": "127.0.0.1:9092,127.0.0.1:9093",
     "ssl.truststore.certificates": PEM + PEM,
     odd: " C:\\new = 1",
+    unicode: "\u00e4\u{1f511}\r\n\n  b\t",
     "after.it": "#!",
   };
   const text = propertiesText(settings);
   expect(text).toContain("ssl.truststore.certificates=-----BEGIN CERTIFICATE-----\\n\\\nMIIB+/==\\n\\\n-----END");
+  expect(text).toMatch(/^[\n -~]+$/);
   expect(Object.fromEntries(propertiesIn(text))).toEqual(settings);
 });
 

@@ -284,6 +284,12 @@ const around: readonly Room[] = [
     door: "Kafka and Tidemark are asked alike: by frames of the protocol",
   },
   {
+    path: "test/conformance/client-config",
+    // It gives the same files to Kafka's classes and to the command's reader.
+    may: ["common", "bench/jars", "cli/client/client-security", "cli/up/testing"],
+    door: "Java and the command read the same files: nothing else is compared here",
+  },
+  {
     path: "bench",
     may: ["common", "broker", "cli/local"],
     door: "a bench measures one room, or what users have: the command, a client, free ports",
