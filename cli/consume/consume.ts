@@ -73,7 +73,7 @@ class Printer {
   async print(records: readonly ReadRecord[]): Promise<number> {
     const wanted = records.slice(0, this.#recordsMax - this.records);
     if (wanted.length === 0) return 0;
-    const text = Buffer.concat(wanted.map((record) => this.#format(record)));
+    const text = Buffer.concat(wanted.map((record) => this.#formatted(record)));
     this.records += wanted.length;
     this.bytes += text.length;
     const isRoom = process.stdout.write(text);
@@ -81,6 +81,17 @@ class Printer {
     if (!process.stdout.isTTY) this.#line.show(() => this.text());
     if (!isRoom) await once(process.stdout, "drain");
     return wanted.length;
+  }
+
+  #formatted(record: ReadRecord): Buffer {
+    try {
+      return this.#format(record);
+    } catch (cause) {
+      if (!Error.isError(cause) || !/string length|string longer/i.test(cause.message)) throw cause;
+      const { topic, partition, offset } = record;
+      const says = `the record at offset ${offset} is too large for this format; write it to a file with --format value`;
+      throw new TidemarkError("REFUSED", `${topic}-${partition}: ${says}`, { cause });
+    }
   }
 
   text(): string {
@@ -102,7 +113,7 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   const start = startOf(options);
   checkGroup(options, start);
   const encodings = { key: options.keyEncoding ?? "utf8", value: options.valueEncoding ?? "utf8" } as const;
-  const format = formatter(options.output ?? options.format, encodings);
+  const format = formatter(options.output ?? options.format, encodings, { isTerminal: process.stdout.isTTY === true });
   const printer = new Printer(format, options.max ?? options.count ?? Number.POSITIVE_INFINITY);
   const access = await brokerAccess(options);
   const client = await clientOf(access, options);
@@ -149,7 +160,6 @@ async function clientOf(
     requestTimeout: group === undefined ? ANSWER_MS_MAX : ANSWER_MS_MAX_OF_GROUPS,
   });
   reroute(client.connections, { dial, security });
-  if (!uncommitted) (await import("./aborted-batches.ts")).leaveOutAborted(client);
   return client;
 }
 
@@ -179,7 +189,7 @@ class Reading {
     this.#client = client;
     this.#what = what;
     this.#options = options;
-    this.#reader = new TopicReader(client, what);
+    this.#reader = new TopicReader(client, { ...what, isCommittedOnly: options.uncommitted !== true });
   }
 
   run(): Promise<void> {

@@ -97,3 +97,8 @@ describe("cutting input into lines", () => {
     expect(fill).toThrow("standard input has a line of over");
   });
 });
+
+test("for a terminal, control characters of a record are escaped, and those of the format are not", () => {
+  const format = formatter("%v\\0", { key: "utf8", value: "utf8" }, { isTerminal: true });
+  expect(format({ ...record, value: Buffer.from("a\u001b[2J\tb\n") }).toString()).toBe("a\\u001b[2J\tb\n\0");
+});

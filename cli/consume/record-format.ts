@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { TidemarkError } from "#base/errors.ts";
+import { printable, printableLines } from "#base/printable.ts";
 
 export interface ReadRecord {
   readonly topic: string;
@@ -53,16 +54,23 @@ function shown(bytes: Buffer | null, encoding: Encoding): Buffer {
 
 /**
  * Compiles `value`, `key-value`, `json`, or a format such as `%k\t%v\n`. Unless they are encoded, keys and values are
- * printed byte for byte; nothing stands for null.
+ * printed byte for byte; nothing stands for null. For a terminal their control characters are escaped.
  * @throws TidemarkError BAD_INPUT naming an unknown `%x` or `\x`.
  */
-export function formatter(format: string, how: Encodings = PLAIN): Formatter {
-  if (format === "json") return (record) => json(record, how);
+export function formatter(format: string, how: Encodings = PLAIN, { isTerminal = false } = {}): Formatter {
+  if (format === "json") return (record) => json(record, how, isTerminal);
   const template = Object.hasOwn(templates, format) ? templates[format]! : format;
   const parts: Field[] = [];
-  for (const [token] of template.matchAll(/%.?|\\.?|[^%\\]+/gs)) parts.push(part(token));
+  for (const [token] of template.matchAll(/%.?|\\.?|[^%\\]+/gs)) {
+    parts.push(isTerminal && token.startsWith("%") ? escaping(part(token)) : part(token));
+  }
   return (record) => Buffer.concat(parts.map((one) => one(record, how)));
 }
+
+const escaping =
+  (field: Field): Field =>
+  (record, how) =>
+    Buffer.from(printableLines(field(record, how).toString()));
 
 function part(token: string): Field {
   const letter = token.slice(1);
@@ -85,7 +93,7 @@ function part(token: string): Field {
  * One object a line, which `tidemark produce --format json` reads. What its text cannot say, bytes that are no UTF-8 or
  * headers in an order that no object keeps, stands there a second time as base64.
  */
-function json(record: ReadRecord, how: Encodings): Buffer {
+function json(record: ReadRecord, how: Encodings, isTerminal: boolean): Buffer {
   const { topic, partition, offset, timestampMs, key, value } = record;
   const headers = headersOf(record);
   const text = JSON.stringify({
@@ -100,7 +108,7 @@ function json(record: ReadRecord, how: Encodings): Buffer {
     ...(isText(value, how.value) ? {} : { valueBase64: value?.toString("base64") }),
     ...(isWhole(headers, record) ? {} : { headersBase64: record.headers.map(base64Of) }),
   });
-  return Buffer.concat([Buffer.from(text), LINE_FEED]);
+  return Buffer.concat([Buffer.from(isTerminal ? printable(text) : text), LINE_FEED]);
 }
 
 const isText = (bytes: Buffer | null, how: Encoding): boolean => how !== "utf8" || bytes === null || isUtf8(bytes);

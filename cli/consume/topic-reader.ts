@@ -1,18 +1,22 @@
-import type { Consumer } from "@platformatic/kafka";
+import { setImmediate } from "node:timers/promises";
+import type { Broker, Consumer } from "@platformatic/kafka";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { EARLIEST, LATEST, noSuchTopic } from "../client/admin-client.ts";
 import { denialIn, reasons, throwIfPermanent } from "../client/client-errors.ts";
 import { Patience } from "../client/patience.ts";
+import { type FetchedPartition, fetchFrom } from "./fetch-request.ts";
+import { chunksOf } from "./fetched-records.ts";
 import type { ReadRecord } from "./record-format.ts";
 import { type Start, startIn } from "./start-offset.ts";
 
 export type ReadingClient = Consumer<Buffer, Buffer, Buffer, Buffer>;
-type FetchResponse = Awaited<ReturnType<ReadingClient["fetch"]>>;
 
 export interface ReaderOptions {
   readonly topic: string;
   /** Whom it is read from, for messages. */
   readonly from: string;
+  /** Records of open and aborted transactions are left out. */
+  readonly isCommittedOnly: boolean;
 }
 
 /** How far one partition is read. */
@@ -40,10 +44,9 @@ export interface PartitionBounds {
 interface TopicMetadata {
   readonly id: string;
   readonly partitions: readonly { readonly leader: number }[];
+  readonly brokers: ReadonlyMap<number, Broker>;
 }
 
-const PARTITION_BYTES_MAX = 1024 * 1024;
-const WAIT_MS = 500;
 /** How long a leader may be missing before we give up. */
 export const PATIENCE_MS = 30_000;
 
@@ -148,18 +151,18 @@ export class TopicReader {
     if (found === undefined) {
       throw new TidemarkError("BAD_INPUT", `topic ${topic} is for brokers only; this command cannot read it`);
     }
-    return found;
+    return { ...found, brokers: metadata.brokers };
   }
 
   /** One loop of fetches for each leader, until one of them fails or all are at their end. */
   async #pumpAll(cursors: readonly Cursor[], metadata: TopicMetadata, options: ReadOptions): Promise<void> {
-    const byLeader = Map.groupBy(cursors, ({ partition }) => metadata.partitions[partition]?.leader ?? -1);
-    const [leaderless] = byLeader.get(-1) ?? [];
+    const byLeader = Map.groupBy(cursors, ({ partition }) => metadata.brokers.get(metadata.partitions[partition]?.leader ?? -1));
+    const [leaderless] = byLeader.get(undefined) ?? [];
     if (leaderless !== undefined) throw new TransientError(`partition ${leaderless.partition} has no leader`);
     const state = { hasFailed: false };
-    const pumps = [...byLeader].map(async ([node, mine]) => {
+    const pumps = [...byLeader].map(async ([leader, mine]) => {
       try {
-        await this.#pump({ node, topicId: metadata.id, cursors: mine }, options, state);
+        await this.#pump({ leader: leader!, topicId: metadata.id, cursors: mine }, options, state);
       } catch (error) {
         state.hasFailed = true;
         throw error;
@@ -170,44 +173,36 @@ export class TopicReader {
   }
 
   async #pump(
-    { node, topicId, cursors }: { node: number; topicId: string; cursors: readonly Cursor[] },
+    { leader, topicId, cursors }: { leader: Broker; topicId: string; cursors: readonly Cursor[] },
     options: ReadOptions,
     state: { hasFailed: boolean },
   ): Promise<void> {
+    const { topic, isCommittedOnly } = this.#options;
+    // Brokers fill a response in the order of the request, so a partition that was served goes to the end.
+    const queue = new Map(cursors.map((cursor) => [cursor.partition, cursor]));
     while (!options.isOver() && !state.hasFailed) {
-      const open = cursors.filter(isOpen);
-      if (open.length === 0) return;
-      const response = await this.#client.fetch({
-        node,
-        maxWaitTime: WAIT_MS,
-        minBytes: 1,
-        maxBytes: 8 * PARTITION_BYTES_MAX,
-        topics: [{ topicId, partitions: open.map(fetchPartition) }],
-      });
+      const from = [...queue.values()].filter(isOpen);
+      if (from.length === 0) return;
+      const partitions = await fetchFrom(this.#client, { leader, topic, topicId, isCommittedOnly, from });
       this.#patience.renew();
-      await this.#deliver(response, open, options);
+      for (const fetched of partitions) {
+        const cursor = queue.get(fetched.partition);
+        if (cursor === undefined || fetched.batches.length === 0) continue;
+        queue.delete(cursor.partition);
+        queue.set(cursor.partition, cursor);
+        await this.#deliver(fetched, cursor, options);
+      }
     }
   }
 
-  async #deliver(response: FetchResponse, cursors: readonly Cursor[], options: ReadOptions): Promise<void> {
-    for (const { partitionIndex, records: batches } of response.responses.flatMap((one) => one.partitions)) {
-      const cursor = cursors.find((one) => one.partition === partitionIndex);
-      if (cursor === undefined || batches === null || batches === undefined) continue;
-      const records: ReadRecord[] = [];
-      for (const batch of batches) {
-        const isControl = (batch.attributes & 0b10_0000) !== 0;
-        for (const record of isControl ? [] : batch.records) {
-          const offset = batch.firstOffset + BigInt(record.offsetDelta);
-          if (offset < cursor.next || !isOpen({ ...cursor, next: offset })) continue;
-          const timestampMs = batch.firstTimestamp + record.timestampDelta;
-          const { key, value, headers } = record;
-          const { partition } = cursor;
-          records.push({ topic: this.#options.topic, partition, offset, timestampMs, key, value, headers });
-        }
-        const after = batch.firstOffset + BigInt(batch.lastOffsetDelta) + 1n;
-        if (after > cursor.next) cursor.next = after;
-      }
-      if (records.length > 0 && !options.isOver()) await options.onRecords(records, cursor.next);
+  async #deliver(fetched: FetchedPartition, cursor: Cursor, options: ReadOptions): Promise<void> {
+    if (options.isOver()) return;
+    for (const { records, next } of chunksOf(this.#options.topic, fetched, cursor)) {
+      cursor.next = next;
+      if (records.length > 0) await options.onRecords(records, next);
+      // Writes to a file never wait, and signals and heartbeats need a turn.
+      await setImmediate();
+      if (options.isOver()) return;
     }
   }
 }
@@ -216,11 +211,3 @@ export class TopicReader {
 class TransientError extends Error {
   override readonly name = "TransientError";
 }
-
-const fetchPartition = (cursor: Cursor) => ({
-  partition: cursor.partition,
-  currentLeaderEpoch: -1,
-  fetchOffset: cursor.next,
-  lastFetchedEpoch: -1,
-  partitionMaxBytes: PARTITION_BYTES_MAX,
-});

@@ -230,7 +230,8 @@ const cli: readonly Room[] = [
     ],
     door: "finding and dialling a cluster knows no command",
   },
-  { path: "cli/consume", may: commands, door: commandDoor },
+  // It decompresses one batch at a time and within a limit, which the client library does not.
+  { path: "cli/consume", may: [...commands, "broker/wire"], door: commandDoor },
   // It reads the JSON that `consume` prints, and writes batches faster than the client library does.
   { path: "cli/produce", may: [...commands, "cli/consume/record-format", "broker/wire"], door: commandDoor },
   { path: "cli/groups", may: commands, door: commandDoor },

@@ -6,6 +6,7 @@ import { afterEach, expect, test } from "@jest/globals";
 import { ApiClient, parsedJson } from "./api-client.ts";
 import { ApiShardObjects } from "./api-shard-objects.ts";
 import { podAccess } from "./credentials.ts";
+import { listPages } from "./list-pages.ts";
 
 let server: Server | null = null;
 let client: ApiClient | null = null;
@@ -163,4 +164,29 @@ test("an owner is also taken from a shard that the API server's cache does not k
 test("a cache that is behind is told apart from an API server that does not answer", async () => {
   const objects = await objectsOf(504, { message: "Timeout: Too large resource version: 9, current: 7" });
   expect(await objects.list("9")).toEqual({ kind: "conflict" });
+});
+
+test("a list of very large objects is read in smaller pages, and completely", async () => {
+  const padding = "x".repeat(1_000_000);
+  const api = await clientOf((request, response) => {
+    const query = new URL(request.url ?? "", "http://api").searchParams;
+    const from = Number(query.get("continue"));
+    const to = Math.min(10, from + Number(query.get("limit")));
+    const items = Array.from({ length: to - from }, (_, at) => ({ metadata: { name: `${from + at}` }, padding }));
+    answering(200, { items, metadata: { resourceVersion: "7", continue: to < 10 ? `${to}` : "" } })(request, response);
+  });
+  const [names, sizes] = [[] as string[], [] as number[]];
+  const get: Parameters<typeof listPages>[0] = async (page) => {
+    const answer = await api.request({ method: "GET", ...page, timeoutMs: 30_000 });
+    sizes.push(answer.sizeBytes ?? 0);
+    return answer;
+  };
+  expect(await listPages(get, { path: "/", labels: undefined, onItem: ({ metadata }) => void names.push(metadata.name) })).toBe("7");
+  expect(names.join("")).toBe("0123456789");
+  expect(Math.max(...sizes)).toBeLessThan(5_000_000);
+});
+
+test("a watch ends when a line does not", async () => {
+  const api = await clientOf((_, response) => void response.write(Buffer.alloc(33 * 1024 * 1024, "x")));
+  expect(await api.stream("/watch", { silenceMsMax: 60_000, onLine: () => {} }).done).toContain("a line of over");
 });

@@ -8,6 +8,8 @@ import type { ApiAccess } from "./credentials.ts";
 const nodeHttps: typeof import("node:https") = process.getBuiltinModule("node:https");
 
 const BODY_BYTES_MAX = 256 * 1024 * 1024;
+/** A line of a watch is one object, and the API server accepts none over 3 MiB. Escapes in JSON may multiply that. */
+const LINE_BYTES_MAX = 32 * 1024 * 1024;
 /** Of requests, which are over soon. A watch keeps its connection, so each has one of its own beside these. */
 const SOCKETS_MAX = 32;
 
@@ -21,6 +23,8 @@ export interface ApiRequest {
   /** Types of the answer; JSON when absent. */
   readonly accept?: string;
   readonly timeoutMs: number;
+  /** A larger body is not read to its end: the answer has `isTooLarge`. */
+  readonly bytesMax?: number;
 }
 
 /** `status` 0: no answer, or half of one; then `body` is null. */
@@ -31,6 +35,7 @@ export interface ApiAnswer {
   readonly message: string;
   /** Of the body's text, where there is a body. */
   readonly sizeBytes?: number;
+  readonly isTooLarge?: boolean;
 }
 
 /** A watch that stands; `done` resolves, never rejects, when it ended for whatever reason. */
@@ -128,8 +133,9 @@ export class ApiClient {
         call.destroy();
       });
       call.on("response", (response) => {
-        readText(response).then(
-          (text) => resolve(answerOf(response.statusCode ?? 0, text)),
+        const { bytesMax = BODY_BYTES_MAX } = request;
+        readText(response, bytesMax).then(
+          (text) => resolve(text === null ? tooLarge(bytesMax) : answerOf(response.statusCode ?? 0, text)),
           (error: unknown) => fail(String(error)),
         );
       });
@@ -142,12 +148,20 @@ export class ApiClient {
   }
 }
 
-async function readText(response: IncomingMessage): Promise<string> {
+const tooLarge = (bytesMax: number): ApiAnswer => ({
+  status: 0,
+  body: null,
+  message: `an answer of over ${bytesMax} bytes`,
+  isTooLarge: true,
+});
+
+/** Null for more than `bytesMax`. */
+async function readText(response: IncomingMessage, bytesMax: number): Promise<string | null> {
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     sizeBytes += chunk.length;
-    if (sizeBytes > BODY_BYTES_MAX) throw new Error(`an answer of over ${BODY_BYTES_MAX} bytes`);
+    if (sizeBytes > bytesMax) return null;
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString("utf8");
@@ -195,8 +209,8 @@ function parsed(line: Buffer): unknown {
 
 function readLines(response: IncomingMessage, onLine: (line: unknown) => void, end: (why: string) => void): void {
   if (response.statusCode !== 200) {
-    readText(response).then(
-      (text) => end(`${response.statusCode}: ${answerOf(response.statusCode ?? 0, text).message}`),
+    readText(response, LINE_BYTES_MAX).then(
+      (text) => end(`${response.statusCode}: ${answerOf(response.statusCode ?? 0, text ?? "").message}`),
       (error: unknown) => end(String(error)),
     );
     return;
@@ -210,6 +224,9 @@ function readLines(response: IncomingMessage, onLine: (line: unknown) => void, e
   };
   response.on("data", (chunk: Buffer) => {
     for (const line of lines.push(chunk)) if (line.length > 0 && !response.destroyed) take(line);
+    if (lines.restBytes <= LINE_BYTES_MAX) return;
+    end(`a line of over ${LINE_BYTES_MAX} bytes`);
+    response.destroy();
   });
   response.on("end", () => end("the API server ended the stream"));
   response.on("close", () => end("the stream was closed"));

@@ -1,9 +1,11 @@
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
-import type { ApiAnswer } from "./api-client.ts";
+import type { ApiAnswer, ApiRequest } from "./api-client.ts";
 import { selectorQuery } from "./paths.ts";
 
 /** A page of pods has a megabyte or two, and takes the event loop some ten milliseconds. */
 const PAGE_SIZE = 200;
+/** Tenants can make objects of a megabyte each: a page of those would not fit the operator's memory. */
+const PAGE_BYTES_MAX = 8 * 1024 * 1024;
 
 interface ListBody {
   readonly items?: readonly KubernetesObject[];
@@ -19,16 +21,24 @@ export interface Listing {
 
 /** Reads a list page by page. @returns its resource version, or the answer that was no page. */
 export async function listPages(
-  get: (path: string) => Promise<ApiAnswer>,
+  get: (page: Pick<ApiRequest, "path" | "bytesMax">) => Promise<ApiAnswer>,
   { path, labels, onItem }: Listing,
 ): Promise<string | ApiAnswer> {
-  const query = new URLSearchParams({ limit: String(PAGE_SIZE), ...selectorQuery(labels) });
+  let limit = PAGE_SIZE;
+  const query = new URLSearchParams({ limit: String(limit), ...selectorQuery(labels) });
   for (;;) {
-    const answer = await get(`${path}?${query}`);
+    const answer = await get({ path: `${path}?${query}`, ...(limit === 1 ? {} : { bytesMax: PAGE_BYTES_MAX }) });
+    if (answer.isTooLarge === true && limit > 1) {
+      limit = Math.ceil(limit / 4);
+      query.set("limit", String(limit));
+      continue;
+    }
     if (answer.status !== 200) return answer;
     const { items, metadata: { resourceVersion = "", continue: next = "" } = {} } = answer.body as ListBody;
     for (const item of items ?? []) onItem(item);
     if (next === "") return resourceVersion;
     query.set("continue", next);
+    if ((answer.sizeBytes ?? 0) < PAGE_BYTES_MAX / 8) limit = Math.min(PAGE_SIZE, limit * 4);
+    query.set("limit", String(limit));
   }
 }

@@ -85,7 +85,7 @@ export class KubernetesObjects implements Kubernetes {
     const accept = options.isMetadataOnly === true ? METADATA_ONLY : "application/json";
     const slim = new SlimObjects({ ...kinds[kind], kind });
     const value: KubernetesObject[] = [];
-    const end = await listPages((path) => this.#ask({ method: "GET", path, accept }), {
+    const end = await listPages((page) => this.#ask({ method: "GET", ...page, accept }), {
       path: collectionPath(kind, options.namespace),
       labels: options.labels,
       onItem: (item) => value.push(slim.of(item)),

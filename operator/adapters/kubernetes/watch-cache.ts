@@ -214,7 +214,7 @@ class WatchedPart {
     const { client } = this.#ports;
     const generation = this.#generation;
     const found = new Map<string, KubernetesObject>();
-    const end = await listPages((path) => client.request({ method: "GET", path, timeoutMs: LIST_TIMEOUT_MS }), {
+    const end = await listPages((page) => client.request({ method: "GET", ...page, timeoutMs: LIST_TIMEOUT_MS }), {
       path: this.#path,
       labels: this.#options.labels,
       onItem: (item) => {
