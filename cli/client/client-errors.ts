@@ -18,7 +18,8 @@ const innerOf = (error: Error): unknown[] =>
   [...((error as Nested).errors ?? []), error.cause].filter((one) => one !== undefined);
 
 /** `error` and every error in it, outermost first. */
-const errorsIn = (error: unknown): Error[] => (Error.isError(error) ? [error, ...innerOf(error).flatMap(errorsIn)] : []);
+const errorsIn = (error: unknown): Error[] =>
+  Error.isError(error) ? [error, ...innerOf(error).flatMap(errorsIn)] : [];
 
 /** All that a client learns from a broker that rejects its certificate without a TLS alert. */
 const CLOSED = "Connection closed";

@@ -61,9 +61,16 @@ test("a token is read from its file at each login, for somebody keeps it fresh",
 test("a certificate of the client's own stands in the file, or in one that it names", () => {
   const ssl = ["security.protocol=SSL", "ssl.keystore.type=PEM"];
   const { chain: cert, key } = processFiles(authorityOf("ca"));
-  const parts = [`ssl.keystore.certificate.chain=${cert}`, `ssl.keystore.key=${key}`].map((line) => line.replaceAll("\n", " "));
+  const parts = [`ssl.keystore.certificate.chain=${cert}`, `ssl.keystore.key=${key}`].map((line) =>
+    line.replaceAll("\n", " "),
+  );
   expect(read([...ssl, ...parts])).toEqual({ tls: { cert, key } });
-  const encrypted = createPrivateKey(key).export({ format: "pem", type: "pkcs8", cipher: "aes-256-cbc", passphrase: "pw" });
+  const encrypted = createPrivateKey(key).export({
+    format: "pem",
+    type: "pkcs8",
+    cipher: "aes-256-cbc",
+    passphrase: "pw",
+  });
   writeFileSync(inFolder("own.pem"), `${encrypted.toString()}${cert}`);
   expect(read([...ssl, "ssl.keystore.location=own.pem", "ssl.key.password=pw"])).toEqual({ tls: { cert, key } });
   expect(() => read([...ssl, "ssl.keystore.location=own.pem"])).toThrow("set ssl.key.password");
@@ -89,7 +96,11 @@ test("without a data folder the file also names the brokers, unless the command 
   expect((await brokerAccess({ ...config, bootstrap: "three:1" })).brokers).toEqual(["three:1"]);
 });
 
-const LOGIN = ["security.protocol=SASL_SSL", "sasl.mechanism=PLAIN", `sasl.jaas.config=${SCRAM} required username=a password=b;`];
+const LOGIN = [
+  "security.protocol=SASL_SSL",
+  "sasl.mechanism=PLAIN",
+  `sasl.jaas.config=${SCRAM} required username=a password=b;`,
+];
 
 test.each([
   ["config.providers=file", "config.providers is not supported"],

@@ -52,7 +52,9 @@ export function clientConfigIn(file: string): ClientConfig {
   const [asJava, asUtf8] = [attempt(file, java), attempt(file, unicode)];
   if (asJava === null) return asUtf8 ?? configOf(file, unicode);
   const credentials = ({ security }: ClientConfig): string => JSON.stringify(security.sasl ?? null);
-  return asUtf8 === null || credentials(asUtf8) === credentials(asJava) ? asJava : { ...asJava, asUtf8: asUtf8.security };
+  return asUtf8 === null || credentials(asUtf8) === credentials(asJava)
+    ? asJava
+    : { ...asJava, asUtf8: asUtf8.security };
 }
 
 function attempt(file: string, text: string): ClientConfig | null {

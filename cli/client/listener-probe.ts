@@ -114,7 +114,9 @@ async function transportFailure(target: Target, first: Exchange): Promise<string
       return "the listener does not use TLS; set security.protocol to PLAINTEXT or SASL_PLAINTEXT, or use another port";
     }
   }
-  return first.end === "notKafka" ? "the port does not speak the Kafka protocol; use the port of a Kafka listener" : null;
+  return first.end === "notKafka"
+    ? "the port does not speak the Kafka protocol; use the port of a Kafka listener"
+    : null;
 }
 
 async function requiresSasl(target: Target): Promise<boolean> {

@@ -20,7 +20,11 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const ca = authorityOf("ca");
 const EXPIRED = { fromMs: Date.now() - 7_200_000, toMs: Date.now() - 3_600_000 };
 const issued = (hosts: string[], validity = thisHour()): KeyPair => newCertificate(ca, { name: "x", hosts, validity });
-const TRUST = { "security.protocol": "SSL", "ssl.truststore.type": "PEM", "ssl.truststore.certificates": ca.certificate };
+const TRUST = {
+  "security.protocol": "SSL",
+  "ssl.truststore.type": "PEM",
+  "ssl.truststore.certificates": ca.certificate,
+};
 
 /** Responds to the probes' requests with an empty body, and to the library's with the start of a huge response. */
 function respond(socket: Socket): void {
@@ -55,7 +59,11 @@ const own = ({ certificate, key }: KeyPair) => ({
   "ssl.keystore.certificate.chain": certificate,
   "ssl.keystore.key": key,
 });
-const http = (socket: Socket): void => void socket.on("error", () => {}).resume().end("HTTP/1.1 400 Bad Request\r\n\r\n");
+const http = (socket: Socket): void =>
+  void socket
+    .on("error", () => {})
+    .resume()
+    .end("HTTP/1.1 400 Bad Request\r\n\r\n");
 
 test.each<[string, () => Server, Record<string, string>]>([
   ["the listener requires TLS", () => tlsServer(valid()), {}],

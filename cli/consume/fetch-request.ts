@@ -67,7 +67,10 @@ function partitionsIn(_id: number, key: number, version: number, received: Recei
 }
 
 /** One fetch outside a fetch session. Rejects with the client library's errors. */
-export function fetchFrom(client: Consumer<Buffer, Buffer, Buffer, Buffer>, wish: FetchWish): Promise<FetchedPartition[]> {
+export function fetchFrom(
+  client: Consumer<Buffer, Buffer, Buffer, Buffer>,
+  wish: FetchWish,
+): Promise<FetchedPartition[]> {
   return new Promise((resolve, reject) => {
     client[kGetConnection](wish.leader, (failure, connection) => {
       if (failure) return reject(failure);

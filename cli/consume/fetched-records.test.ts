@@ -27,7 +27,17 @@ const offsetsOf = (found: Iterable<Chunk>): bigint[] =>
 
 test("records of an aborted transaction are left out up to its marker, and those of other producers stay", () => {
   const [abort, commit] = [{ isCommit: false }, { isCommit: true }];
-  const log = [data(1), data(2), end(1, abort), data(1), end(1, commit), data(1), end(2, commit), end(1, abort), batch()];
+  const log = [
+    data(1),
+    data(2),
+    end(1, abort),
+    data(1),
+    end(1, commit),
+    data(1),
+    end(2, commit),
+    end(1, abort),
+    batch(),
+  ];
   const aborted = [5, 0].map((firstOffset) => ({ producerId: 1, firstOffset }));
   expect(offsetsOf(chunks(log, aborted))).toEqual([1n, 3n, 8n]);
 });
@@ -47,7 +57,9 @@ test.each(["gzip", "snappy", "lz4", "zstd"] as const)("batches of %s are decompr
 });
 
 test("a small batch that decompresses beyond the limit is named, not read", () => {
-  expect(() => offsetsOf(chunks([batch({ compression: "zstd" }, MAX_OPENED_BYTES)]))).toThrow("offset 0 cannot be read");
+  expect(() => offsetsOf(chunks([batch({ compression: "zstd" }, MAX_OPENED_BYTES)]))).toThrow(
+    "offset 0 cannot be read",
+  );
 });
 
 test("with LogAppendTime a record has the broker's timestamp", () => {

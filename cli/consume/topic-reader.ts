@@ -156,7 +156,9 @@ export class TopicReader {
 
   /** One loop of fetches for each leader, until one of them fails or all are at their end. */
   async #pumpAll(cursors: readonly Cursor[], metadata: TopicMetadata, options: ReadOptions): Promise<void> {
-    const byLeader = Map.groupBy(cursors, ({ partition }) => metadata.brokers.get(metadata.partitions[partition]?.leader ?? -1));
+    const byLeader = Map.groupBy(cursors, ({ partition }) =>
+      metadata.brokers.get(metadata.partitions[partition]?.leader ?? -1),
+    );
     const [leaderless] = byLeader.get(undefined) ?? [];
     if (leaderless !== undefined) throw new TransientError(`partition ${leaderless.partition} has no leader`);
     const state = { hasFailed: false };

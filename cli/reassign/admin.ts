@@ -213,4 +213,9 @@ function sizeOf(sizes: Sizes, place: TopicPartition & { readonly leader: number 
 }
 
 const refusalOf = (errorCode: number, says: string | null): string | null =>
-  errorCode === 0 ? null : (denialText(protocolErrorsCodesById[errorCode] ?? "") ?? says ?? protocolErrorsCodesById[errorCode] ?? `error ${errorCode}`);
+  errorCode === 0
+    ? null
+    : (denialText(protocolErrorsCodesById[errorCode] ?? "") ??
+      says ??
+      protocolErrorsCodesById[errorCode] ??
+      `error ${errorCode}`);

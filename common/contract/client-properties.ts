@@ -26,7 +26,10 @@ function unescaped(text: string, lineNumber: number): string {
   return text.replace(/\\(?:u([0-9a-fA-F]{4})|(.)|$)/gs, (_, code: string | undefined, letter = "") => {
     if (code !== undefined) return String.fromCharCode(Number.parseInt(code, 16));
     if (letter !== "u") return ESCAPES[letter] ?? letter;
-    throw new TidemarkError("BAD_INPUT", `line ${lineNumber} has a malformed \\uXXXX escape; write a backslash as \\\\`);
+    throw new TidemarkError(
+      "BAD_INPUT",
+      `line ${lineNumber} has a malformed \\uXXXX escape; write a backslash as \\\\`,
+    );
   });
 }
 

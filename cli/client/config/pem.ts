@@ -15,7 +15,11 @@ function blocksOf(text: string, label: RegExp): string[] {
       // OpenSSL's traditional encrypted keys have two header lines.
       const [whole = "", cipher] = /^\s*Proc-Type: 4,ENCRYPTED\s*DEK-Info: (\S+)/.exec(body) ?? [];
       const headers = cipher === undefined ? "" : `Proc-Type: 4,ENCRYPTED\nDEK-Info: ${cipher}\n\n`;
-      const lines = body.slice(whole.length).replace(/\s/g, "").match(/.{1,64}/g) ?? [];
+      const lines =
+        body
+          .slice(whole.length)
+          .replace(/\s/g, "")
+          .match(/.{1,64}/g) ?? [];
       return `-----BEGIN ${name}-----\n${headers}${lines.join("\n")}\n-----END ${name}-----\n`;
     });
 }
@@ -45,6 +49,8 @@ export function privateKeyIn(text: string, password: () => string | undefined, r
     if ((error as NodeJS.ErrnoException).code !== "ERR_OSSL_EVP_UNSUPPORTED") {
       return reject("has a key that ssl.key.password does not decrypt");
     }
-    return reject("has a key encrypted with DES, RC2 or RC4, which is not supported; use `openssl pkcs8 -topk8 -v2 aes256`");
+    return reject(
+      "has a key encrypted with DES, RC2 or RC4, which is not supported; use `openssl pkcs8 -topk8 -v2 aes256`",
+    );
   }
 }

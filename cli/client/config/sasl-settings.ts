@@ -57,7 +57,10 @@ function tokenLoginIn(settings: Settings): TokenLogin {
   const [, file] = /^file:(?:\/\/(?:localhost)?)?(\/(?!\/).*)$/is.exec(settings.get(key) ?? "") ?? [];
   if (file === undefined) return settings.reject(key, "must name the token's file: file:///PATH");
   // Java takes the path as it is written; a URL has %20 for a space.
-  const paths = [file, file.replace(/(%[0-9a-f]{2})+/gi, (run) => Buffer.from(run.replaceAll("%", ""), "hex").toString())];
+  const paths = [
+    file,
+    file.replace(/(%[0-9a-f]{2})+/gi, (run) => Buffer.from(run.replaceAll("%", ""), "hex").toString()),
+  ];
   const token = (): string => {
     const text = readText(paths[0]!) ?? readText(paths[1]!) ?? settings.reject(key, `names no file: ${file}`);
     return text.trim() || settings.reject(key, `names an empty file: ${file}`);

@@ -71,7 +71,11 @@ export function identityIn(settings: Settings): { cert: string; key: string } | 
   if (chain !== undefined || key !== undefined) {
     const [ofChain, ofKey] = [rejecting(settings, chainKey), rejecting(settings, keyKey)];
     const certificates = certificatesIn(chain ?? ofChain(`must be set with ${keyKey}`), ofChain);
-    return identityOf(privateKeyIn(key ?? ofKey(`must be set with ${chainKey}`), password, ofKey), certificates, ofChain);
+    return identityOf(
+      privateKeyIn(key ?? ofKey(`must be set with ${chainKey}`), password, ofKey),
+      certificates,
+      ofChain,
+    );
   }
   const store = storeIn(settings, "keystore");
   if (store === undefined) return undefined;

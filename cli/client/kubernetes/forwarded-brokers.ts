@@ -108,7 +108,10 @@ export class ForwardedBrokers implements Dial {
       timeout: ANSWER_MS_MAX,
     });
     const { security, name } = this.#options;
-    reroute(admin.connections, { dial: answeringDial(directDial, { security, name, timeoutMs: ANSWER_MS_MAX }), security });
+    reroute(admin.connections, {
+      dial: answeringDial(directDial, { security, name, timeoutMs: ANSWER_MS_MAX }),
+      security,
+    });
     try {
       const { brokers } = await admin.metadata({ topics: [], forceUpdate: true, autocreateTopics: false });
       for (const [id, address] of brokers) this.#byAddress.set(keyOf(address), await this.#relayOf(id));

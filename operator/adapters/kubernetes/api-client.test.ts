@@ -181,7 +181,9 @@ test("a list of very large objects is read in smaller pages, and completely", as
     sizes.push(answer.sizeBytes ?? 0);
     return answer;
   };
-  expect(await listPages(get, { path: "/", labels: undefined, onItem: ({ metadata }) => void names.push(metadata.name) })).toBe("7");
+  expect(
+    await listPages(get, { path: "/", labels: undefined, onItem: ({ metadata }) => void names.push(metadata.name) }),
+  ).toBe("7");
   expect(names.join("")).toBe("0123456789");
   expect(Math.max(...sizes)).toBeLessThan(5_000_000);
 });

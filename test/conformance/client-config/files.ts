@@ -30,8 +30,7 @@ export const pemFiles: Readonly<Record<string, string>> = {
 const SASL = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\n";
 const MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule";
 const jaas = (options: string): string => `${SASL}sasl.jaas.config=${MODULE} required ${options}\n`;
-const ssl = (...lines: string[]): string =>
-  ["security.protocol=SSL", ...lines.map((line) => `ssl.${line}`)].join("\n");
+const ssl = (...lines: string[]): string => ["security.protocol=SSL", ...lines.map((line) => `ssl.${line}`)].join("\n");
 const oneLine = (pem: string): string => pem.replaceAll("\n", " ");
 const store = (kind: string, file: string, type = "PKCS12"): string[] =>
   [`type=${type}`, `location=${file}`, "password=changeit"].map((line) => `${kind}store.${line}`);
@@ -50,9 +49,18 @@ const HANDWRITTEN: Readonly<Record<string, string | Buffer>> = {
   separators: jaas('username="a" password="b";').replace("protocol=", "protocol : ").replace("ism=", "ism "),
   latin1: Buffer.from(jaas('username="a" password="p\u00e4\u00a0\u00df";'), "latin1"),
   utf8: jaas('username="a" password="p\u00e4\u20ac";'),
-  pemFile: ssl("truststore.type=PEM ", "truststore.location=ca.pem \t", "keystore.type=PEM", "keystore.location=client.pem"),
+  pemFile: ssl(
+    "truststore.type=PEM ",
+    "truststore.location=ca.pem \t",
+    "keystore.type=PEM",
+    "keystore.location=client.pem",
+  ),
   pemOfWindows: ssl("truststore.type=PEM", "truststore.location=windows.pem"),
-  pemInline: ssl("truststore.type=PEM", `truststore.certificates=${oneLine(pemFiles["ca.pem"]!)}`, ...inline(client.key)),
+  pemInline: ssl(
+    "truststore.type=PEM",
+    `truststore.certificates=${oneLine(pemFiles["ca.pem"]!)}`,
+    ...inline(client.key),
+  ),
   pemEncrypted: ssl("keystore.type=PEM", "keystore.location=encrypted.pem", "key.password=changeit"),
   pkcs12: ssl(...store("trust", "trust.p12"), ...store("key", "key.p12"), "key.password=changeit"),
   pkcs12OfJava8: ssl(...store("trust", "trust-java8.p12"), ...store("key", "key-java8.p12")),

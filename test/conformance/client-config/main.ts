@@ -22,7 +22,8 @@ const digestsOf = (pem: unknown): string[] =>
 function ourReading(file: string): string {
   try {
     const { sasl, tls } = clientConfigIn(file).security;
-    const login = sasl && "username" in sasl ? [`username=${hex(sasl.username)}`, `password=${hex(sasl.password)}`] : [];
+    const login =
+      sasl && "username" in sasl ? [`username=${hex(sasl.username)}`, `password=${hex(sasl.password)}`] : [];
     if (tls === undefined) return login.join(" ");
     const versions = new Set([tls.minVersion ?? "TLSv1.2", tls.maxVersion ?? "TLSv1.3"]);
     const stores = [`trusted=${digestsOf(tls.ca).sort().join()}`, `chain=${digestsOf(tls.cert).join()}`];
@@ -77,7 +78,9 @@ async function check(jars: string, site: Site): Promise<boolean> {
     if (both.java !== "rejected") accepted++;
     if (isRight(sample, both)) continue;
     wrong++;
-    console.log(`${file}: ${JSON.stringify(String(sample.bytes).slice(-100))}\n  Java: ${both.java}\n  ours: ${both.ours}`);
+    console.log(
+      `${file}: ${JSON.stringify(String(sample.bytes).slice(-100))}\n  Java: ${both.java}\n  ours: ${both.ours}`,
+    );
   }
   console.log(`${samples.length} files, of which Java accepts ${accepted}; ${wrong} differences`);
   return wrong === 0;
