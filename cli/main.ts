@@ -8,7 +8,11 @@ import { exitWith, FAILED, USAGE } from "./terminal/exit.ts";
 enableCompileCache();
 // Node's and the client libraries' own warnings are not for those who use the command.
 process.removeAllListeners("warning");
-if (process.argv[2] !== "up") endWithLauncher(process.env);
+if (process.argv[2] !== "up") {
+  endWithLauncher(process.env);
+  // The client library decodes some of what other clients wrote in its socket's callback, where nothing can catch.
+  process.on("uncaughtException", (error) => exitWith(FAILED, error));
+}
 
 try {
   const root = program();

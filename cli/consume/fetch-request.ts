@@ -50,6 +50,7 @@ function requestOf({ topic, topicId, isCommittedOnly, from }: FetchWish, version
     maxBytes: 8 * PARTITION_BYTES_MAX,
     isolationLevel: isCommittedOnly ? 1 : 0,
     topics: [{ topic, topicId: topicId.replaceAll("-", "") as TopicId, partitions }],
+    forgottenTopicsData: [],
   });
   return Payload.create().append(Buffer.concat(body.chunks()));
 }

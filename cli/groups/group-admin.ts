@@ -1,4 +1,4 @@
-import type { Admin, Broker, consumerGroupDescribeV0 as described } from "@platformatic/kafka";
+import type { Admin, Broker, consumerGroupDescribeV0 as described, describeGroupsV5 } from "@platformatic/kafka";
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { AdminClient, EARLIEST, LATEST } from "../client/admin-client.ts";
@@ -6,6 +6,7 @@ import type { ClientOptions } from "../client/broker-access.ts";
 import { denialText } from "../client/client-errors.ts";
 import { Patience } from "../client/patience.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition } from "../client/topic-partition.ts";
+import { assignedPartitions } from "./member-assignment.ts";
 
 export interface Committed extends TopicPartition {
   readonly offset: bigint;
@@ -76,19 +77,22 @@ export class GroupAdmin {
 
   /** Null when there is no such group. */
   async describe(id: string): Promise<GroupView | null> {
-    const groups = await this.#client.ask((admin) => admin.describeGroups({ groups: [id] }));
-    const group = groups.get(id);
-    if (group === undefined || group.state === "Dead") return this.#describeNew(id);
-    const members = [...group.members.values()].map((member) => ({
-      id: member.id,
+    // The library's own method decodes every member as a consumer, and throws outside any promise when that fails.
+    const { askBrokerInParts } = await import("../client/any-broker.ts");
+    type Answer = describeGroupsV5.DescribeGroupsResponse;
+    const group = await this.#atCoordinator(id, async (admin, at) => {
+      const request: [string[], boolean] = [[id], false];
+      return (await askBrokerInParts<typeof request, Answer>(admin, at, "DescribeGroups", request)).groups[0]!;
+    });
+    if (isGone(id, group.errorCode) || group.groupState === "Dead") return this.#describeNew(id);
+    const members = group.members.map((member) => ({
+      id: member.memberId,
       instanceId: member.groupInstanceId ?? null,
       clientId: member.clientId,
       host: member.clientHost.replace(/^\//, ""),
-      partitions: [...(member.assignments?.values() ?? [])].flatMap(({ topic, partitions }) =>
-        partitions.map((partition) => ({ topic, partition })),
-      ),
+      partitions: assignedPartitions(group.protocolType, member.memberAssignment),
     }));
-    return { kind: "classic", state: group.state, protocol: group.protocol, members };
+    return { kind: "classic", state: group.groupState, protocol: group.protocolData, members };
   }
 
   /** A group of another kind, of which the request for classic groups knows nothing. */

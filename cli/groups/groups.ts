@@ -43,15 +43,21 @@ export async function showGroup(id: string, options: GroupOptions): Promise<void
     if (group === null && committed.length === 0) throw noSuchGroup(id);
     const places = placesOf(group, committed);
     const bounds = await admin.bounds(places);
+    const offsets = new Map(committed.map((one) => [topicPartitionKey(one), one.offset]));
+    // Several members of a share group may read a partition.
+    const owners = Map.groupBy(
+      (group?.members ?? []).flatMap(({ id: owner, partitions: owned }) => owned.map((place) => ({ owner, place }))),
+      ({ place }) => topicPartitionKey(place),
+    );
     const partitions = places.map((place): PartitionView => {
-      const offset = committed.find((one) => topicPartitionKey(one) === topicPartitionKey(place))?.offset;
+      const offset = offsets.get(topicPartitionKey(place));
       const log = bounds.get(topicPartitionKey(place));
       const lag = offset === undefined || log === undefined ? null : partitionLag(offset, log);
-      // Several members of a share group may read a partition.
-      const owners = (group?.members ?? []).filter(({ partitions: owned }) =>
-        owned.some((one) => topicPartitionKey(one) === topicPartitionKey(place)),
-      );
-      const member = owners.length === 0 ? null : owners.map((owner) => owner.id).join();
+      const member =
+        owners
+          .get(topicPartitionKey(place))
+          ?.map(({ owner }) => owner)
+          .join() ?? null;
       const text = (value: bigint | null | undefined): string | null => value?.toString() ?? null;
       return { ...place, committed: text(offset), end: text(log?.end), lag: text(lag), member };
     });

@@ -1,7 +1,7 @@
 import type { Kind, KubernetesObject } from "../../ports/kubernetes.ts";
 
-/** kubectl keeps a second copy of the whole object in it. */
-const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+/** Other annotations are never read, and may have 256 KiB: kubectl keeps a second copy of the whole object in one. */
+const OWN_PREFIX = "tidemark.dev/";
 const CONDITIONS_KNOWN_MAX = 2000;
 
 /** Makes objects of one kind as small as a cache can hold them. */
@@ -21,8 +21,8 @@ export class SlimObjects {
     if (this.#type.kind !== "Topic" && this.#type.kind !== "User")
       return Object.assign(object, this.#type, { metadata });
     if (metadata.annotations !== undefined) {
-      const { [LAST_APPLIED]: _copy, ...annotations } = metadata.annotations;
-      metadata.annotations = annotations;
+      const own = Object.entries(metadata.annotations).filter(([key]) => key.startsWith(OWN_PREFIX));
+      metadata.annotations = Object.fromEntries(own);
     }
     const status = object["status"] as { conditions?: unknown } | undefined;
     if (Array.isArray(status?.conditions)) status.conditions = status.conditions.map((one) => this.#shared(one));

@@ -5,6 +5,7 @@ import java.security.*;
 import java.security.cert.Certificate;
 import java.util.*;
 import java.util.stream.*;
+import javax.net.ssl.SSLEngine;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
@@ -98,7 +99,10 @@ public class ReadConfig {
       }
       parts.add("trusted=" + String.join(",", trusted));
       parts.add("chain=" + String.join(",", chain));
-      Stream<String> versions = Arrays.stream(factory.createClientSslEngine("host", 1, null).getEnabledProtocols());
+      SSLEngine engine = factory.createClientSslEngine("host", 1, null);
+      // A client offers TLS 1.3 only if it has a cipher suite for it.
+      boolean hasNewer = Arrays.stream(engine.getEnabledCipherSuites()).anyMatch(suite -> suite.startsWith("TLS_AES_"));
+      Stream<String> versions = Arrays.stream(engine.getEnabledProtocols()).filter(one -> hasNewer || !one.equals("TLSv1.3"));
       parts.add("versions=" + versions.sorted().collect(Collectors.joining(",")));
     }
     return String.join(" ", parts);

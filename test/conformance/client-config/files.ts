@@ -56,11 +56,7 @@ const HANDWRITTEN: Readonly<Record<string, string | Buffer>> = {
     "keystore.location=client.pem",
   ),
   pemOfWindows: ssl("truststore.type=PEM", "truststore.location=windows.pem"),
-  pemInline: ssl(
-    "truststore.type=PEM",
-    `truststore.certificates=${oneLine(pemFiles["ca.pem"]!)}`,
-    ...inline(client.key),
-  ),
+  pemInline: ssl("truststore.type=PEM", `truststore.certificates=${oneLine(ca.certificate)}`, ...inline(client.key)),
   pemEncrypted: ssl("keystore.type=PEM", "keystore.location=encrypted.pem", "key.password=changeit"),
   pkcs12: ssl(...store("trust", "trust.p12"), ...store("key", "key.p12"), "key.password=changeit"),
   pkcs12OfJava8: ssl(...store("trust", "trust-java8.p12"), ...store("key", "key-java8.p12")),

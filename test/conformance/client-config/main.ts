@@ -89,7 +89,11 @@ async function check(jars: string, site: Site): Promise<boolean> {
 const jars = await kafkaJars();
 if (jars.ok) {
   const site = new Site();
-  const isSound = await check(jars.folder, site).finally(() => site.dispose());
-  console.log(isSound ? "client config check: passed" : "client config check: FAILED");
-  process.exitCode = isSound ? 0 : 1;
+  try {
+    const isSound = await check(jars.folder, site);
+    console.log(isSound ? "client config check: passed" : "client config check: FAILED");
+    process.exitCode = isSound ? 0 : 1;
+  } finally {
+    await site.dispose();
+  }
 } else console.log(`client config check: not run, ${jars.reason}`);
