@@ -488,6 +488,24 @@ describe("planned moves", () => {
     }
   });
 
+  test("leadership goes back to a restarted broker only when clients' DNS caches have expired", async () => {
+    const cluster = new TestCluster({ clientDnsCacheMs: 30_000 });
+    await cluster.start(2);
+    await cluster.createTopic("t", [[1, 2]]);
+    await cluster.pass(40_000);
+    cluster.broker(1).die();
+    await cluster.pass(200);
+    await cluster.join(new FakeBroker(1, { incarnation: "1b" as Incarnation }));
+    cluster.broker(2).propose(cluster.row(), [
+      { broker: 1, brokerEpoch: 3 },
+      { broker: 2, brokerEpoch: 2 },
+    ]);
+    await cluster.pass(29_000);
+    expect(cluster.row()).toMatchObject({ leader: 2, isr: [1, 2] });
+    await cluster.pass(7000);
+    expect(cluster.row().leader).toBe(1);
+  });
+
   test("a preferred election says what became of each partition", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);

@@ -70,6 +70,8 @@ export interface ControllerOptions {
   readonly tls?: ControllerTls;
   /** Least time between two looks whether the store is still this controller's. Left out: a second. */
   readonly claimLookMs?: (() => number) | undefined;
+  /** How long clients may resolve a restarted broker to its old address; it leads again after that. Default: 0. */
+  readonly clientDnsCacheMs?: number | undefined;
   readonly onEnd: (end: ControllerEnd) => void;
   /** After each commit, with its rows. With null: it has begun or ceased to decide. */
   readonly onChange?: (rows: MetadataRows | null) => void;
@@ -312,18 +314,13 @@ export class Controller {
       every(clock, HEARTBEAT_INTERVAL_MS, () => this.#heartbeat()),
       every(clock, WATCH_MS, () => void this.#watch()),
     ];
-    const preferredLeaders = new PreferredLeaders(
-      { clock, logger },
-      { handOvers, state: () => queue.state, hasSession: (broker) => sessions.holder(broker) !== null },
-    );
+    const hasSession = (broker: BrokerId): boolean => sessions.holder(broker) !== null;
+    const links = { handOvers, state: () => queue.state, hasSession };
+    const { clientDnsCacheMs = 0 } = this.#options;
+    const preferredLeaders = new PreferredLeaders({ clock, logger }, { ...links, clientDnsCacheMs });
     const reassigner = new Reassigner(
       { clock, logger },
-      {
-        handOvers,
-        state: () => queue.state,
-        hasSession: (broker) => sessions.holder(broker) !== null,
-        submit: (event, done) => queue.submit(event, done),
-      },
+      { ...links, submit: (event, done) => queue.submit(event, done) },
     );
     this.#begin({ queue, sessions, detector, handOvers, comparison, preferredLeaders, reassigner, timers }, state);
   }

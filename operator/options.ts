@@ -5,6 +5,9 @@ import { isSecurityLevel, type SecurityLevel, securityLevels } from "./resources
 
 /** Brokers' manifests, probes and the chart name this port. Only operators that share a machine need another. */
 const HTTP_PORT = 8080;
+/** The JVM and CoreDNS cache an address for 30 s, and a new pod's DNS record takes a few seconds to appear. */
+const CLIENT_DNS_CACHE_MS = 35_000;
+const SECONDS_MAX = 600;
 
 /** What an operator process is told by its pod. */
 export interface OperatorOptions {
@@ -24,6 +27,8 @@ export interface OperatorOptions {
   readonly clusterSecurity: SecurityLevel;
   readonly logLevel: LogLevel;
   readonly leaseTiming: LeaseTiming;
+  /** How long clients may resolve the name of a recreated pod to its old IP address. */
+  readonly clientDnsCacheMs: number;
   /** Of the container; null: the system is asked. */
   readonly memoryLimitBytes: number | null;
 }
@@ -71,17 +76,21 @@ export function operatorOptions(env: NodeJS.ProcessEnv): OperatorOptions {
     clusterSecurity,
     logLevel,
     leaseTiming: leaseTimingOf(env),
+    clientDnsCacheMs: millisecondsIn(env, "CLIENT_DNS_CACHE_SECONDS", { defaultMs: CLIENT_DNS_CACHE_MS, least: 0 }),
   };
 }
 
+/** Reads a variable that is given in seconds. */
+function millisecondsIn(env: NodeJS.ProcessEnv, name: string, rule: { defaultMs: number; least: number }): number {
+  const seconds = Number(env[name] ?? rule.defaultMs / 1000);
+  if (Number.isInteger(seconds) && seconds >= rule.least && seconds <= SECONDS_MAX) return seconds * 1000;
+  throw new TidemarkError("BAD_INPUT", `${name} must be an integer from ${rule.least} to ${SECONDS_MAX}`);
+}
+
 function leaseTimingOf(env: NodeJS.ProcessEnv): LeaseTiming {
-  const millisecondsOf = (name: string, defaultMs: number): number => {
-    const seconds = Number(env[name] ?? defaultMs / 1000);
-    if (Number.isInteger(seconds) && seconds >= 5 && seconds <= 600) return seconds * 1000;
-    throw new TidemarkError("BAD_INPUT", `${name} must be an integer from 5 to 600`);
-  };
-  const durationMs = millisecondsOf("LEASE_DURATION_SECONDS", DEFAULT_LEASE_TIMING.durationMs);
-  const failoverMs = millisecondsOf("LEASE_FAILOVER_SECONDS", DEFAULT_LEASE_TIMING.failoverMs);
+  const read = (name: string, defaultMs: number): number => millisecondsIn(env, name, { defaultMs, least: 5 });
+  const durationMs = read("LEASE_DURATION_SECONDS", DEFAULT_LEASE_TIMING.durationMs);
+  const failoverMs = read("LEASE_FAILOVER_SECONDS", DEFAULT_LEASE_TIMING.failoverMs);
   if (failoverMs <= durationMs) return { durationMs, failoverMs };
   throw new TidemarkError("BAD_INPUT", "LEASE_FAILOVER_SECONDS must not exceed LEASE_DURATION_SECONDS");
 }

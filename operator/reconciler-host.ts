@@ -29,6 +29,7 @@ export interface Composition {
     readonly brokerImage: string;
     readonly brokerUser: "fixed" | "platform";
     readonly clusterSecurity: SecurityLevel;
+    readonly clientDnsCacheMs: number;
   };
   /** Told of every look at an object. */
   readonly meter: ReconcileMeter;
@@ -67,6 +68,7 @@ export class ReconcilerHost {
           namespace: options.podNamespace,
           version: VERSION,
           security: options.clusterSecurity,
+          clientDnsCacheMs: options.clientDnsCacheMs,
           domain: clusterDomain(),
         },
       },

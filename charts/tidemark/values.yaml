@@ -26,6 +26,10 @@ lease:
   # The same if the operator's port accepts no connections: it has crashed, or its node is lost. At most durationSeconds.
   failoverSeconds: 5
 
+# How long clients may cache the IP address of a broker's pod. For this time after a broker has restarted, it is not made
+# leader again, and no other broker is restarted or evicted. 0 makes rolls faster, but stalls Java clients for up to 30 s.
+clientDnsCacheSeconds: 35
+
 # Namespaces whose Clusters, Topics and Users are served. Empty: all, with a ClusterRole; otherwise Roles in these alone.
 watchNamespaces: []
 

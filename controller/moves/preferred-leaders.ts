@@ -1,5 +1,5 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
-import type { BrokerId } from "#base/ids.ts";
+import type { BrokerId, Incarnation } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { movesToPreferred } from "../machine/leader-moves.ts";
 import { clusterConfigOf, type State } from "../machine/state.ts";
@@ -17,6 +17,8 @@ export interface PreferredLeadersLinks {
   readonly handOvers: HandOvers;
   state(): State;
   hasSession(broker: BrokerId): boolean;
+  /** See `ControllerOptions.clientDnsCacheMs`. */
+  readonly clientDnsCacheMs: number;
 }
 
 /** Gives leadership back to preferred leaders, a few partitions at a time (`auto.leader.rebalance.enable`). */
@@ -25,6 +27,8 @@ export class PreferredLeaders {
   readonly #logger: Logger;
   readonly #links: PreferredLeadersLinks;
   readonly #resting: RestingPartitions;
+  /** When this controller first saw each broker's current process. */
+  readonly #seen = new Map<BrokerId, { readonly incarnation: Incarnation; readonly atMs: number }>();
   #isRunning = false;
   #timer: Timer | null = null;
 
@@ -43,10 +47,25 @@ export class PreferredLeaders {
     this.#timer?.cancel();
   }
 
+  /** Brokers that have run for so long that no client has the address of an earlier process cached. */
+  #resolvableBrokers({ brokers }: State): Set<BrokerId> {
+    const nowMs = this.#clock.monotonic();
+    const resolvable = new Set<BrokerId>();
+    for (const { id, incarnation } of brokers.values()) {
+      const known = this.#seen.get(id);
+      const seen = known?.incarnation === incarnation ? known : { incarnation, atMs: nowMs };
+      this.#seen.set(id, seen);
+      if (nowMs - seen.atMs >= this.#links.clientDnsCacheMs) resolvable.add(id);
+    }
+    return resolvable;
+  }
+
   async #run(): Promise<void> {
     const state = this.#links.state();
     if (this.#isRunning || !clusterConfigOf(state).autoLeaderRebalanceEnable) return;
+    const resolvable = this.#resolvableBrokers(state);
     const moves = movesToPreferred(state)
+      .filter((move) => resolvable.has(move.target))
       .filter((move) => !this.#resting.has(move))
       .filter((move) => this.#links.hasSession(move.leader) && this.#links.hasSession(move.target))
       .slice(0, Math.max(MOVES_MIN, state.holdings.partitionCount * MOVED_SHARE));

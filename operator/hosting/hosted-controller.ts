@@ -214,6 +214,7 @@ export class HostedController implements ControllerCalls {
         isRecovering,
         tls: { isSpokenByAll: () => this.#ports.areAllOperatorsNew(), settleMs: TLS_SETTLE_MS },
         claimLookMs: this.#ports.claimLookMs,
+        clientDnsCacheMs: this.#options.clientDnsCacheMs,
         onEnd: (end) => this.#onEnd(controller, end),
         onChange: (rows) => {
           this.#hasState = true;

@@ -32,6 +32,8 @@ export interface ClusterControlOptions {
   readonly isPaused?: boolean;
   /** As the Cluster says: the controller of a large one begins in a thread of its own. */
   readonly size?: { readonly partitions: number; readonly brokers: number };
+  /** Read when the controller starts. See `ControllerOptions.clientDnsCacheMs`. */
+  readonly clientDnsCacheMs?: number;
   /** Any text. When it changes, the controller is started anew. */
   readonly restart?: string | undefined;
 }

@@ -123,6 +123,10 @@ spec:
               value: {{ $lease.durationSeconds | quote }}
             - name: LEASE_FAILOVER_SECONDS
               value: {{ $lease.failoverSeconds | quote }}
+            {{- if hasKey .Values "clientDnsCacheSeconds" }}
+            - name: CLIENT_DNS_CACHE_SECONDS
+              value: {{ .Values.clientDnsCacheSeconds | quote }}
+            {{- end }}
             - name: LOG_LEVEL
               value: {{ .Values.logLevel | quote }}
           ports:

@@ -15,6 +15,8 @@ export interface BudgetInput {
   readonly status: ClusterOverview | null;
   readonly sharing: SharingObserved;
   readonly roll: RollPlan;
+  /** See `brokersWithNewAddresses`. */
+  readonly newAddresses: readonly number[];
   /** Wall clock. */
   readonly nowMs: number;
 }
@@ -63,6 +65,7 @@ export function planBudget(input: BudgetInput): BudgetPlan {
   // Evictions of exempt pods leave no trace in the budget: block all evictions before any other pod may go.
   if (wasExempt.length > 0) return plan(exempt.every((pod) => wasExempt.includes(pod)) ? { exempt } : {});
   if (exempt.length > 0 && isStatusCurrent(input)) return plan({ exempt }, { ifVersion: version });
+  if (input.newAddresses.length > 0) return plan({});
   return plan({ maxUnavailable: maxUnavailableOf(input) ?? before?.maxUnavailable ?? 1 });
 }
 

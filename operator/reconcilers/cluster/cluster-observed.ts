@@ -22,6 +22,8 @@ export interface OperatorSettings {
   readonly security: SecurityLevel;
   /** DNS domain of the Kubernetes cluster, such as cluster.local. */
   readonly domain: string;
+  /** How long clients may resolve the name of a recreated pod to its old IP address. */
+  readonly clientDnsCacheMs: number;
 }
 
 /** What earlier steps had for an answer; kept by the shell, for as long as it lives. */

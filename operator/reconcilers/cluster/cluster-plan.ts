@@ -23,6 +23,7 @@ import { type ClusterObserved, decidingStatus } from "./cluster-observed.ts";
 import { imageInForce } from "./default-image.ts";
 import { heldActions } from "./hold-plan.ts";
 import { claimsBeforehand, lastingActions } from "./lasting-objects.ts";
+import { brokersWithNewAddresses } from "./new-addresses.ts";
 import { outsideServicesOf } from "./outside-services.ts";
 import { planRacks, type RackPlan } from "./rack-plan.ts";
 import { planReplace, type ReplacePlan } from "./replace-plan.ts";
@@ -71,6 +72,8 @@ export interface ClusterFacts {
   readonly replace: ReplacePlan;
   readonly rack: RackPlan;
   readonly spread: SpreadPlan;
+  /** See `brokersWithNewAddresses`. */
+  readonly newAddresses: readonly number[];
   /** Settings of running brokers that are yet to be set. */
   readonly configChanges: number;
 }
@@ -117,11 +120,12 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     replace,
     rack: planRacks(observed),
     spread: planSpread(cluster.spec, status, observed.sharing),
+    newAddresses: brokersWithNewAddresses(observed),
     configChanges: dynamic.changes.length,
   };
   const outside = outsideServicesOf(new Set([cluster, served]), brokers);
   const isTerminating = statefulSet?.metadata.deletionTimestamp !== undefined;
-  const budget = budgetOf(observed, roll);
+  const budget = budgetOf(observed, facts);
   const actions: Action[] = [
     ...objectActions(context, budget),
     ...outsideServiceActions(outside, observed.services),
@@ -176,11 +180,11 @@ const progressReasonOf = (cluster: ClusterResource): string | undefined => condi
 
 const ROLLING: ReadonlySet<string> = new Set(["Rolling", "WaitingForISR", "WaitingForBroker"]);
 
-function budgetOf(observed: ClusterObserved, roll: RollPlan): BudgetPlan {
+function budgetOf(observed: ClusterObserved, { roll, newAddresses }: ClusterFacts): BudgetPlan {
   const { others, statefulSet, pods, sharing, nowMs } = observed;
   const present = others.find(({ kind }) => kind === "PodDisruptionBudget") ?? null;
   const brokers = replicasOf(statefulSet) ?? 0;
-  return planBudget({ present, brokers, pods, status: decidingStatus(observed), sharing, roll, nowMs });
+  return planBudget({ present, brokers, pods, status: decidingStatus(observed), sharing, roll, newAddresses, nowMs });
 }
 
 /** Versions of the settings that a pod or a template still names. */
@@ -226,6 +230,7 @@ function rollOf(observed: ClusterObserved, advertised: Advertised): RollPlan {
     leads: new Map((status?.brokers ?? []).map(({ id, leads }) => [id as number, leads])),
     hasPreviousTemplate: previousTemplateOf(statefulSet) !== null,
     astray: new Set(astrayBrokers(advertised, sessions).filter((broker) => ready.has(broker))),
+    newAddresses: brokersWithNewAddresses(observed),
     restartsNodes: observed.cluster.spec.brokersPerNode !== undefined,
     wasRolling: ROLLING.has(progressReasonOf(observed.cluster) ?? ""),
     nowMs: observed.nowMs,

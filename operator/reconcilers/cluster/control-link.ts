@@ -20,6 +20,7 @@ export interface ControlLinkOptions {
   readonly onNews: (news: ClusterNews) => void;
   /** `spec.security` of new Clusters that do not say it. */
   readonly security: SecurityLevel;
+  readonly clientDnsCacheMs: number;
 }
 
 /** Starts the controller of one Cluster, and tells it when its token, configuration or owner has changed. */
@@ -141,6 +142,7 @@ export class ControlLink {
       metadataOwner: isDeletedWithCluster(cluster) ? owner : null,
       isPaused: isPaused(cluster),
       size: { partitions: partitionCountOf(cluster), brokers: cluster.spec.replicas },
+      clientDnsCacheMs: this.#options.clientDnsCacheMs,
       restart: cluster.metadata.annotations?.[RESTART_CONTROLLER_ANNOTATION],
     });
     if (this.#control === control) return;

@@ -33,7 +33,7 @@ import { replicasOf, updateRevisionOf } from "./stateful-set-plan.ts";
 
 /** Something is under way that no watch tells of. */
 const WAITING_MS = 2000;
-/** Another Cluster takes the operator's image first. */
+/** Another Cluster takes the operator's image first, or clients' DNS caches have yet to expire. */
 const TURN_MS = 5000;
 /** Somebody may have changed a certificate of their own, and no watch tells. */
 const FOREIGN_MS = 10_000;
@@ -83,8 +83,8 @@ export class ReconciledCluster {
     this.uid = uid;
     this.#ports = ports;
     this.#caches = caches;
-    const { security } = settings;
-    this.#link = new ControlLink(ports, caches, { refusals: this.#refusals, onNews, security });
+    const { security, clientDnsCacheMs } = settings;
+    this.#link = new ControlLink(ports, caches, { refusals: this.#refusals, onNews, security, clientDnsCacheMs });
     const writer = new SecretWriter(ports, caches, this.#refusals);
     this.#certificates = new ClusterCertificates(ports, caches, writer);
     this.#listenerCertificates = new ListenerCertificates(ports, caches, writer);
@@ -227,7 +227,7 @@ function possible(actions: readonly Action[], unread: ReadonlySet<Kind>): readon
 }
 
 /** Time until the next look, if no watch asks for one before. */
-function restOf(observed: ClusterObserved, { roll, scale }: ClusterFacts): number {
+function restOf(observed: ClusterObserved, { roll, scale, newAddresses }: ClusterFacts): number {
   const { unread, status, waitsFor, certificates, statefulSet, hold } = observed;
   if (hold.finding !== null && unread.size === 0 && status?.condition === "active") return RESYNC_MS;
   // The watch tells when Kubernetes has seen a template. While it does not, all Clusters would be looked at in vain.
@@ -235,6 +235,6 @@ function restOf(observed: ClusterObserved, { roll, scale }: ClusterFacts): numbe
   // The watch of a kind that can be read again stays silent as long as no object of that kind exists.
   const isWaiting = unread.size > 0 || isRolling || scale.finding !== null || status?.condition !== "active";
   if (isWaiting) return WAITING_MS;
-  if (waitsFor !== null) return TURN_MS;
+  if (waitsFor !== null || newAddresses.length > 0) return TURN_MS;
   return certificates.isForeign ? FOREIGN_MS : RESYNC_MS;
 }

@@ -80,6 +80,7 @@ const roll = ({
     ]),
     hasPreviousTemplate: true,
     astray: new Set(),
+    newAddresses: [],
     restartsNodes: false,
     wasRolling: false,
     nowMs: NOW_MS,

@@ -24,6 +24,8 @@ export interface RollInput {
   readonly hasPreviousTemplate: boolean;
   /** Brokers that tell clients an address that is theirs no more: they read it at their start only. */
   readonly astray: ReadonlySet<number>;
+  /** See `brokersWithNewAddresses`. */
+  readonly newAddresses: readonly number[];
   /** The brokers of a node may restart together. */
   readonly restartsNodes: boolean;
   /** It was rolling when it was last looked at, and is until everybody is back. */
@@ -161,6 +163,10 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
       "WaitingForISR",
       `Without broker ${next.broker} these were below min.insync.replicas: ${nameThem(short)}.`,
     );
+  }
+  const recent = input.newAddresses.filter((broker) => broker !== next.broker);
+  if (recent.length > 0) {
+    return wait("Rolling", `Waiting for clients' DNS caches to drop the old address of broker ${recent.join(", ")}.`);
   }
   const why = next.revision === input.updateRevision ? ", whose address has changed" : "";
   const left = `${outdated.length} of ${input.pods.length} are left`;

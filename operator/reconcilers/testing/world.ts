@@ -68,6 +68,7 @@ export class World {
     version: this.version,
     security: "Open" as SecurityLevel,
     domain: "cluster.local",
+    clientDnsCacheMs: 0,
   };
   /** What becomes of a new pod: ready, starting, or Kubernetes' word for why it does not run. */
   podFate: (pod: string, template: object) => string = () => "ready";

@@ -46,7 +46,8 @@ async function install(binaries: Binaries, kube: Kube): Promise<void> {
   await kube.makeNamespace(OPERATOR_NAMESPACE);
   const chart = path.join(root, "charts/tidemark");
   const where = ["--kubeconfig", kube.kubeconfigFile, "--namespace", OPERATOR_NAMESPACE];
-  const values = ["--set", `image.tag=${tag}`, "--set", "rbac.nodes=true"];
+  // The scenarios' kafkajs clients cache no addresses. Scenario 45 tests the default with Java's DNS cache.
+  const values = ["--set", `image.tag=${tag}`, "--set", "rbac.nodes=true", "--set", "clientDnsCacheSeconds=0"];
   const args = ["upgrade", "--install", RELEASE, chart, ...where, ...values, "--wait", "--timeout=100s"];
   await run(binaries.at("helm"), args, { timeoutMs: INSTALL_LIMIT_MS });
   const isActive = async (): Promise<boolean> => (await kube.activeOperator(OPERATOR_NAMESPACE)) !== null;

@@ -16,7 +16,7 @@ const TWO_RETRIES_MS = 11_000;
 /** Other Clusters have budgets of their own, which could block each of the two drains in turn. */
 async function drain({ kube }: Context, node: string): Promise<string> {
   const selector = `--pod-selector=${GROUP}/cluster=${cluster.name}`;
-  await kube.kubectl(["drain", node, selector, "--delete-emptydir-data", "--timeout=150s"]);
+  await kube.kubectl(["drain", node, selector, "--delete-emptydir-data", "--timeout=110s"]);
   return node;
 }
 
