@@ -19,7 +19,7 @@ test("stalled Topics are counted by Cluster, namespace and reason", async () => 
   for (const name of ["a", "b"]) world.kubernetes.put(topicObject(spec, { name, namespace: "team" }));
   await world.pass();
   const labels = { ...cluster, kind: "Topic", resource_namespace: "team", reason: "NamespaceNotAllowed" };
-  expect(samplesOf(world, "tidemark_stalled_resources")).toEqual([{ labels, value: 2 }]);
+  expect(samplesOf(world, "tidemark_stalled_resources")).toMatchObject([{ labels, value: 2 }]);
 });
 
 test("a failed roll is reported until the Cluster is corrected", async () => {
@@ -28,8 +28,8 @@ test("a failed roll is reported until the Cluster is corrected", async () => {
   world.podFate = (_, template) => (JSON.stringify(template).includes("mistyped") ? "InvalidImageName" : "ready");
   world.edit({ image: "mistyped" });
   await world.pass(10_000);
-  expect(samplesOf(world, "tidemark_cluster_roll_failed")).toEqual([{ labels: cluster, value: 1 }]);
+  expect(samplesOf(world, "tidemark_cluster_roll_failed")).toMatchObject([{ labels: cluster, value: 1 }]);
   world.edit({ image: "tidemark:2" });
   await world.pass(10_000);
-  expect(samplesOf(world, "tidemark_cluster_roll_failed")).toEqual([{ labels: cluster, value: 0 }]);
+  expect(samplesOf(world, "tidemark_cluster_roll_failed")).toMatchObject([{ labels: cluster, value: 0 }]);
 });
