@@ -2,6 +2,7 @@ import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { Patience } from "#base/patience.ts";
 import { REPLICATION_PATH } from "#contract/control.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { Following } from "./following.ts";
@@ -76,7 +77,10 @@ export class LinkToLeader {
   readonly #buffers = new FrameBuffers();
   #stream: ByteStream | null = null;
   #dialled: Address | null = null;
-  #isDialling = false;
+  /** The dial in progress. A dial to a newer address replaces it. */
+  #dialling: object | null = null;
+  /** Without it, a follower that is short of CPU time never connects, and blocks acks=all until it leaves the ISR. */
+  readonly #patience: Patience;
   #isFlushQueued = false;
   #isStopped = false;
   #redialMs = RETRY_MS_MIN;
@@ -89,6 +93,7 @@ export class LinkToLeader {
   constructor(host: LinkToLeaderHost, leader: BrokerId) {
     this.#host = host;
     this.leader = leader;
+    this.#patience = new Patience(host.clock);
   }
 
   get isConnected(): boolean {
@@ -132,8 +137,7 @@ export class LinkToLeader {
   onBrokers(): void {
     const address = this.#host.addressOf(this.leader);
     if (address === null || this.#copies.size === 0) return;
-    const dialled = this.#dialled;
-    if (dialled !== null && dialled.host === address.host && dialled.port === address.port) return;
+    if (this.#hasDialled(address)) return;
     this.#stream?.destroy();
     if (this.#stream === null) this.#dialNow();
   }
@@ -146,6 +150,10 @@ export class LinkToLeader {
     this.#stream?.destroy();
   }
 
+  #hasDialled({ host, port }: Address): boolean {
+    return this.#dialled?.host === host && this.#dialled.port === port;
+  }
+
   #dialNow(): void {
     this.#redialMs = RETRY_MS_MIN;
     this.#redial?.cancel();
@@ -154,13 +162,21 @@ export class LinkToLeader {
   }
 
   async #dial(): Promise<void> {
-    if (this.#isDialling || this.#isStopped || this.#stream !== null || this.#copies.size === 0) return;
+    if (this.#isStopped || this.#stream !== null || this.#copies.size === 0) return;
     const address = this.#host.addressOf(this.leader);
     if (address === null) return this.#redialLater();
-    this.#isDialling = true;
+    if (this.#dialling !== null && this.#hasDialled(address)) return;
+    const dialling = {};
+    this.#dialling = dialling;
     this.#dialled = address;
-    const result = await this.#host.network.exchange(address, REPLICATION_PATH, { timeoutMs: DIAL_TIMEOUT_MS });
-    this.#isDialling = false;
+    const result = await this.#patience.attempt(DIAL_TIMEOUT_MS, (limit) =>
+      this.#host.network.exchange(address, REPLICATION_PATH, limit),
+    );
+    if (this.#dialling !== dialling) {
+      if (result.kind === "accepted") result.stream.destroy();
+      return;
+    }
+    this.#dialling = null;
     if (result.kind === "accepted") {
       if (this.#isStopped || this.#copies.size === 0) result.stream.destroy();
       else this.#connect(result.stream);
