@@ -2,7 +2,6 @@ import type { ClusterOverview } from "../../ports/cluster-overview.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import { type Budget, budgetIn } from "../../specs/disruption-budget.ts";
 import type { BrokerPod } from "./pods.ts";
-import type { RollPlan } from "./roll-plan.ts";
 import type { SharingObserved } from "./shared-nodes.ts";
 
 export interface BudgetInput {
@@ -14,7 +13,8 @@ export interface BudgetInput {
   /** Null while the controller is not active. */
   readonly status: ClusterOverview | null;
   readonly sharing: SharingObserved;
-  readonly roll: RollPlan;
+  /** A roll is about to delete a pod that is ready. */
+  readonly isRestarting: boolean;
   /** See `brokersWithNewAddresses`. */
   readonly newAddresses: readonly number[];
   /** Wall clock. */
@@ -46,7 +46,7 @@ const statusOf = (present: KubernetesObject | null): BudgetStatus => present?.["
 
 /** Plans the brokers' PodDisruptionBudget. docs/adr/0037 explains why each transition is safe. */
 export function planBudget(input: BudgetInput): BudgetPlan {
-  const { present, roll, sharing } = input;
+  const { present, sharing } = input;
   const before = present === null ? null : budgetIn(present);
   const wasExempt = before?.exempt ?? [];
   const version = present?.metadata.resourceVersion;
@@ -57,7 +57,7 @@ export function planBudget(input: BudgetInput): BudgetPlan {
     ...rest,
   });
   // A roll deletes pods without the eviction API, so it blocks evictions first.
-  if (roll.kind === "replace" && roll.pods.some(({ isReady }) => isReady)) {
+  if (input.isRestarting) {
     const isEvicting = input.pods.some((pod) => pod.isTerminating || isDisrupted(pod, present));
     return isEvicting || wasExempt.length > 0 ? plan({}, { mayRestart: false }) : plan({}, { ifVersion: version });
   }

@@ -144,10 +144,8 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     ...(budget.mayRestart ? rollActions(observed, roll) : []),
   ];
   const { finding, recordActions } = observed.hold;
-  return {
-    actions: [...recordActions, ...(finding === null ? actions : heldActions(actions, observed, context))],
-    facts,
-  };
+  const allowed = finding === null ? actions : heldActions(actions, observed, context);
+  return { actions: [...recordActions, ...allowed], facts };
 }
 
 /** Pods may change their nodes during a roll, so replicas are moved apart only while no broker restarts. */
@@ -184,7 +182,11 @@ function budgetOf(observed: ClusterObserved, { roll, newAddresses }: ClusterFact
   const { others, statefulSet, pods, sharing, nowMs } = observed;
   const present = others.find(({ kind }) => kind === "PodDisruptionBudget") ?? null;
   const brokers = replicasOf(statefulSet) ?? 0;
-  return planBudget({ present, brokers, pods, status: decidingStatus(observed), sharing, roll, newAddresses, nowMs });
+  // A roll that is on hold deletes no pod, and must not block drains meanwhile.
+  const isRestarting =
+    observed.hold.finding === null && roll.kind === "replace" && roll.pods.some(({ isReady }) => isReady);
+  const status = decidingStatus(observed);
+  return planBudget({ present, brokers, pods, status, sharing, isRestarting, newAddresses, nowMs });
 }
 
 /** Versions of the settings that a pod or a template still names. */

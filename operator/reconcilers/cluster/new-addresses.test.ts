@@ -1,7 +1,8 @@
 import { expect, test } from "@jest/globals";
 import { World } from "../testing/world.ts";
 
-const restarts = (world: World): number => world.kubernetes.writes.filter((one) => /^delete Pod /.test(one)).length;
+const restarts = (world: World): number =>
+  world.kubernetes.writes.filter((one) => one.startsWith("delete Pod ")).length;
 const budget = (world: World): unknown => world.kubernetes.see("PodDisruptionBudget", "shop")?.["spec"];
 
 test("a roll and a drain wait until clients resolve the restarted broker to its new address", async () => {
