@@ -104,7 +104,14 @@ export class ControlPlane implements Venue {
       flags,
       program: this.#program,
       folder: this.folder,
-      environment: { ...this.server.podEnvironment(), POD_NAMESPACE: NAMESPACE, BROKER_IMAGE: IMAGE, ...environment },
+      environment: {
+        ...this.server.podEnvironment(),
+        POD_NAMESPACE: NAMESPACE,
+        BROKER_IMAGE: IMAGE,
+        // Simulated brokers have no clients.
+        CLIENT_DNS_CACHE_SECONDS: "0",
+        ...environment,
+      },
     });
     this.#operators.push(operator);
     await until(`${name} is ready`, async () => (await operator.get("/readyz")).ok);

@@ -4,7 +4,7 @@ import { type Context, figuresOf } from "../context.ts";
 
 export const name = "freeze both operators, and kill a leader meanwhile";
 
-/** Twice the length of the Lease before the kill, and as long after it; less than the kubelet's patience. */
+/** Together longer than the Lease, and shorter than the liveness probe allows. */
 const BEFORE_MS = 10_000;
 const AFTER_MS = 8000;
 /** Frozen operators can do nothing to brokers that go on. */

@@ -57,6 +57,8 @@ interface Step {
 function stepsOf(release: string, earlier: EarlierChart, tag: string): readonly Step[] {
   const upgrade = (to: string, toTag: string): string[] => {
     const values = ["--reset-values", "--set", `image.tag=${toTag}`, "--set", "rbac.nodes=true"];
+    // As at the installation. The earlier chart rejects this value.
+    if (to === chart) values.push("--set", "clientDnsCacheSeconds=0");
     return ["upgrade", release, to, ...values, "--wait", "--timeout=120s"];
   };
   return [
