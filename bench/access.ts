@@ -6,10 +6,12 @@ import type { ScramUser } from "./scram-login.ts";
 export interface Access {
   /** Settings of Kafka's own clients and tools. */
   readonly propertiesFile: string;
-  /** Certificate of the authority, as PEM. */
-  readonly ca: string;
+  /** Certificate of the authority, as PEM. Null: the port is plaintext. */
+  readonly ca: string | null;
   /** Undefined: the brokers ask for no login. */
   readonly user?: ScramUser;
+  /** The user's credentials as the value of an HTTP Authorization header. */
+  readonly authorization?: string;
 }
 
 /** Where a broker listens, and how clients get in. */
@@ -26,9 +28,9 @@ const KEY_EXCHANGE = "X25519:P-256";
 /** A connection over which the broker serves requests. @throws Error when the broker refuses the login. */
 export async function openConnection({ host, port, access }: Place): Promise<Connection> {
   if (access === undefined) return new Connection({ host, port });
-  const connection = new Connection({ host, port }, () =>
-    connectTls({ host, port, ca: access.ca, ecdhCurve: KEY_EXCHANGE }),
-  );
+  const { ca } = access;
+  const open = ca === null ? undefined : () => connectTls({ host, port, ca, ecdhCurve: KEY_EXCHANGE });
+  const connection = new Connection({ host, port }, open);
   try {
     await access.user?.logIn(connection);
     return connection;

@@ -143,6 +143,10 @@ const notes: readonly string[] = [
     "that the same broker leads, its time counted from when it was due. Tidemark compacts at half a core at most,",
     "so that clients are served meanwhile ([ADR 18](adr/0018-compaction-without-gaps.md)).",
   ),
+  paragraph(
+    "- Requests at the limits: one broker with a heap of 256 MiB gets the requests of `bench/limits/` one after the",
+    "other, while another client sends ApiVersions every 5 ms ([request limits](request-limits.md)).",
+  ),
 ];
 
 export interface Told {

@@ -32,8 +32,8 @@ export interface StartOptions {
   readonly brokers?: number;
   /** Tidemark only: the heap limit of each process. */
   readonly heapMebibytes?: number;
-  /** Tidemark only: further fields of the Cluster's spec, beside `config`. */
-  readonly spec?: Readonly<Record<string, unknown>>;
+  /** Tidemark only, with `config`: clients authenticate on a plaintext port, and ACLs are enforced. */
+  readonly hasAuthorizer?: boolean;
 }
 
 export const brokerCountOf = ({ isAlone, brokers = 3 }: StartOptions): number => (isAlone === true ? 1 : brokers);

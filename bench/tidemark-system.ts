@@ -38,10 +38,15 @@ function readCluster(folder: string): ClusterFile | undefined {
 }
 
 /** What `up --secure` leaves in the data folder for clients. */
-function accessTo(data: string): Access {
+function accessTo(data: string, { hasTls }: StartOptions): Access {
   const read = (name: string): string => readFileSync(path.join(data, name), "utf8");
-  const user = new ScramUser("admin", read("admin-password").trim());
-  return { propertiesFile: path.join(data, "client.properties"), ca: read("tls/ca.crt"), user };
+  const password = read("admin-password").trim();
+  return {
+    propertiesFile: path.join(data, "client.properties"),
+    ca: hasTls === true ? read("tls/ca.crt") : null,
+    user: new ScramUser("admin", password),
+    authorization: `Basic ${Buffer.from(`admin:${password}`).toString("base64")}`,
+  };
 }
 
 function brokersOf(cluster: ClusterFile, access: Access | undefined): RunningBroker[] {
@@ -59,6 +64,8 @@ function brokersOf(cluster: ClusterFile, access: Access | undefined): RunningBro
   });
 }
 
+const AUTHORIZER = { listeners: [{ port: 9092, authentication: {} }], authorization: {} };
+
 /** What `up` is told: nothing but places, unless there is more to say. A Cluster's file carries the configuration. */
 function flagsFor(folder: string, options: StartOptions): string[] {
   const { restartsBrokers, servesHttp, hasTls, config } = options;
@@ -69,7 +76,7 @@ function flagsFor(folder: string, options: StartOptions): string[] {
   if (hasTls === true) flags.push("--secure");
   if (config === undefined) return flags;
   const file = path.join(folder, "cluster.yaml");
-  const spec = { replicas, config, ...options.spec };
+  const spec = { replicas, config, ...(options.hasAuthorizer === true ? AUTHORIZER : {}) };
   const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "bench" }, spec };
   // JSON is YAML.
   writeFileSync(file, JSON.stringify(cluster));
@@ -100,7 +107,7 @@ export const tidemarkOf = (checkout: string): System => ({
         // The file of an earlier start names processes that have ended.
         return found?.brokers.length === count && found.brokers.every(({ pid }) => isAlive(pid)) ? found : undefined;
       });
-      if (startOptions.hasTls === true) access = accessTo(data);
+      if (startOptions.hasTls === true || startOptions.hasAuthorizer === true) access = accessTo(data, startOptions);
       await untilUsable(brokersOf(cluster, access)[0] as RunningBroker, [supervisor], count);
     } catch (error) {
       await end([supervisor], 0);

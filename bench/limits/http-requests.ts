@@ -7,6 +7,7 @@ import { type Generated, TOPIC } from "./kafka-requests.ts";
 /** The request line and the headers may take 16 KiB together. */
 const HEAD_BYTES = 15_000;
 
+/** The request line is the first chunk, so that the sender can add a header behind it. */
 export function httpRequest(request: {
   method: string;
   target: string;
@@ -15,8 +16,8 @@ export function httpRequest(request: {
 }): Uint8Array[] {
   const { method, target, headers = "", body = "" } = request;
   const bytes = Buffer.from(body);
-  const head = `${method} ${target} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n${headers}`;
-  return [Buffer.from(`${head}content-length: ${bytes.length}\r\n\r\n`), bytes];
+  const head = `host: localhost\r\nconnection: close\r\n${headers}content-length: ${bytes.length}\r\n\r\n`;
+  return [Buffer.from(`${method} ${target} HTTP/1.1\r\n`), Buffer.from(head), bytes];
 }
 
 const fill = (part: string, bytes: number): string => part.repeat(Math.floor(bytes / part.length));
@@ -76,12 +77,14 @@ function requestsOf(route: Route): Generated[] {
     "long content type": { target: short, headers: `content-type: ${fill(" ;", HEAD_BYTES)}\r\n` },
     "long event id": { target: short, headers: `last-event-id: ${fill("0:0,", HEAD_BYTES)}\r\n` },
   };
+  // The route with a partition reads its body as the route without one does.
+  const bodies = method === "POST" ? bodiesOf(route).slice(path.includes("{partition}") ? -3 : 0) : [];
   const generated = (name: string, bytes: () => Uint8Array[]): Generated => {
     return { name: `${method} ${path}: ${name}`, isQuick: !path.includes("{partition}"), port: "http", bytes };
   };
   return [
     ...Object.entries(heads).map(([name, head]) => generated(name, () => httpRequest({ method, ...head }))),
-    ...(method === "POST" ? bodiesOf(route) : []).map(({ name, type, body }) =>
+    ...bodies.map(({ name, type, body }) =>
       generated(name, () => httpRequest({ method, target, headers: `content-type: ${type}\r\n`, body: body() })),
     ),
   ];

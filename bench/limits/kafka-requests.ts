@@ -2,11 +2,7 @@ import type { Handler } from "../../broker/handlers/handler.ts";
 import { handlers } from "../../broker/handlers/table.ts";
 import { encodeRequest } from "../../broker/wire/frame.ts";
 import { buildBatch } from "../../broker/wire/record-batch-builder.ts";
-import {
-  REPEATED_TEXT_BYTES_MAX,
-  REQUEST_ENTRIES_MAX,
-  REQUEST_TEXT_BYTES_MAX,
-} from "../../broker/wire/request-limits.ts";
+import { REPEATED_TEXT_BYTES_MAX, entriesMaxOf, REQUEST_TEXT_BYTES_MAX } from "../../broker/wire/request-limits.ts";
 import { type AnyField, inRange, type Shape } from "../../broker/wire/schema.ts";
 
 /** An existing topic, so that generated requests get past the first checks of their handlers. */
@@ -29,6 +25,8 @@ interface Plan {
   readonly topicId: string;
   /** The length of the array at a path, joined by dots. Other arrays have one element. */
   readonly lengths: ReadonlyMap<string, number>;
+  /** Arrays that do not lead to one of `lengths` are empty instead. */
+  readonly isBare?: boolean;
   /** Elements differ in their names and numbers. Otherwise they repeat one valid element. */
   readonly isDistinct: boolean;
   /** Strings in the elements of the array at this path have the greatest length that the protocol allows. */
@@ -37,7 +35,7 @@ interface Plan {
 
 const STRING_BYTES_MAX = 32_767;
 /** Leaves room for the single elements of the other arrays. */
-const ENTRIES = REQUEST_ENTRIES_MAX - 100;
+const SPARE_ENTRIES = 100;
 
 /** Values with which a field is valid and makes the most work. Other numbers are 0, other booleans true. */
 const valid: readonly (readonly [RegExp, unknown])[] = [
@@ -74,7 +72,7 @@ class Builder {
   struct(shape: Shape, path: string, index: number | null): Record<string, unknown> {
     const struct: Record<string, unknown> = {};
     for (const [name, field] of Object.entries(shape)) {
-      if (!inRange(field.versions, this.#plan.version)) continue;
+      if (!inRange(field.versions, this.#plan.version) || field.tag !== undefined) continue;
       const at = path === "" ? name : `${path}.${name}`;
       const known = valid.find(([pattern]) => pattern.test(name))?.[1];
       const fits = known === null ? inRange(field.nullableVersions, this.#plan.version) : known !== undefined;
@@ -93,6 +91,7 @@ class Builder {
     // A null array asks for everything, which makes the larger response.
     const isOnPath = [...lengths.keys()].some((one) => one === path || one.startsWith(`${path}.`));
     if (!isOnPath && inRange(field.nullableVersions, version)) return null;
+    if (!isOnPath && this.#plan.isBare === true) return [];
     const { shape } = element;
     const first = shape === undefined ? this.#scalar(element, path, null) : this.struct(shape, path, null);
     if (!isDistinct || length === 1) return new Array<unknown>(length).fill(first);
@@ -156,13 +155,18 @@ function variantsOf(handler: Handler, { path, field, version }: ArrayAt & { vers
   const oldest = oldestVersion(handler, at);
   const inner = (of: number): number => arraysOf(field.element?.shape ?? {}, of).length;
   // Each element brings one element of each array within it.
-  const most = Math.floor(ENTRIES / (1 + inner(version)));
+  const entries = entriesMaxOf(handler.api.name) - SPARE_ENTRIES;
+  const most = Math.floor(entries / (1 + inner(version)));
   const variants: Variant[] = [
     { kind: "repeated", version, lengths: new Map([[at, most]]), isDistinct: false },
     { kind: "distinct", version, lengths: new Map([[at, most]]), isDistinct: true },
   ];
-  // An element has at most three strings, and so may the elements within it.
-  const longCount = Math.floor(REQUEST_TEXT_BYTES_MAX / STRING_BYTES_MAX / 3) - 1;
+  if (most < entries) {
+    variants.push({ kind: "bare", version, lengths: new Map([[at, entries]]), isDistinct: true, isBare: true });
+  }
+  const strings = Object.values(field.element?.shape ?? {}).filter(({ kind }) => kind === "string").length;
+  // The longest strings count eightfold.
+  const longCount = Math.floor(REQUEST_TEXT_BYTES_MAX / STRING_BYTES_MAX / 8 / Math.max(1, strings)) - 1;
   variants.push({
     kind: "long names",
     version: oldest,
@@ -172,10 +176,14 @@ function variantsOf(handler: Handler, { path, field, version }: ArrayAt & { vers
   });
   if (path.length === 1) return variants;
   const longAt = path.slice(0, -1).join(".");
-  for (const count of [Math.floor(REPEATED_TEXT_BYTES_MAX / STRING_BYTES_MAX / (1 + inner(oldest))) - 8, most]) {
-    const lengths = new Map([[at, count]]);
-    variants.push({ kind: `${count} under a long name`, version: oldest, lengths, isDistinct: true, longAt });
-  }
+  const count = Math.floor(REPEATED_TEXT_BYTES_MAX / STRING_BYTES_MAX / (1 + inner(oldest))) - 8;
+  variants.push({
+    kind: "under a long name",
+    version: oldest,
+    lengths: new Map([[at, count]]),
+    isDistinct: true,
+    longAt,
+  });
   const side = Math.floor((most * 0.9) ** (1 / path.length));
   const lengths = new Map(path.map((_, depth) => [path.slice(0, depth + 1).join("."), side]));
   return [...variants, { kind: "nested", version, lengths, isDistinct: false }];
@@ -199,8 +207,12 @@ function requestsOf(handler: Handler, topicId: string): Generated[] {
       generated(`${array.path.join(".")}, ${variant.kind}`, variant, array === deepest && variant.kind === "repeated"),
     ),
   );
-  const plain = { version: served.max, lengths: new Map(), isDistinct: false, longAt: "" };
-  return [generated("long strings", plain, true), ...requests];
+  const versions = Array.from({ length: served.max - served.min + 1 }, (_, index) => served.min + index);
+  const single = versions.flatMap((version) => {
+    const plan = { version, lengths: new Map(), isDistinct: false };
+    return [generated("one entry", plan, true), generated("long strings", { ...plan, longAt: "" }, true)];
+  });
+  return [...single, ...requests];
 }
 
 /**

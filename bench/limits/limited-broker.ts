@@ -3,6 +3,7 @@ import { connect } from "node:net";
 import { metadata } from "../../broker/wire/apis/03-metadata.ts";
 import { findCoordinator } from "../../broker/wire/apis/10-find-coordinator.ts";
 import { createTopics } from "../../broker/wire/apis/19-create-topics.ts";
+import { openConnection } from "../access.ts";
 import { ask } from "../ask.ts";
 import { Connection } from "../connection.ts";
 import { nowMs, sleep } from "../machine.ts";
@@ -37,24 +38,24 @@ export class LimitedBroker {
   readonly #other: Connection;
   #topicId = "";
 
-  private constructor(running: Running) {
+  private constructor(running: Running, other: Connection) {
     this.#running = running;
     this.#broker = running.brokers[0]!;
-    this.#other = new Connection(this.#broker);
+    this.#other = other;
   }
 
   static async start(folder: string): Promise<LimitedBroker> {
-    const spec = { authorization: { superUsers: ["User:ANONYMOUS"] } };
     const config = { "auto.create.topics.enable": "false", "group.initial.rebalance.delay.ms": "0" };
     const options = { brokers: 1, heapMebibytes: HEAP_MEBIBYTES, restartsBrokers: false, servesHttp: true };
-    const broker = new LimitedBroker(await tidemarkSystem.start(folder, { ...options, config, spec }));
+    const running = await tidemarkSystem.start(folder, { ...options, config, hasAuthorizer: true });
     try {
+      const broker = new LimitedBroker(running, await openConnection(running.brokers[0]!));
       await broker.#prepare();
+      return broker;
     } catch (error) {
-      await broker.stop();
+      await running.stop();
       throw error;
     }
-    return broker;
   }
 
   /** Batches come first: the other requests leave state behind, which then shares the heap with the rest. */
@@ -102,9 +103,13 @@ export class LimitedBroker {
   }
 
   /** Resolves to the size of the response, which is read and dropped. */
-  #exchange({ port }: Generated, chunks: readonly Uint8Array[]): Promise<number> {
-    const { host, httpUrl = "" } = this.#broker;
+  async #exchange({ port }: Generated, chunks: readonly Uint8Array[]): Promise<number> {
+    const { host, httpUrl = "", access } = this.#broker;
     const socket = connect(port === "kafka" ? this.#broker.port : Number(new URL(httpUrl).port), host);
+    if (port === "kafka") {
+      await access?.user?.logIn(new Connection(this.#broker, () => socket));
+      socket.removeAllListeners("data");
+    }
     let [received, expected] = [0, Number.POSITIVE_INFINITY];
     return new Promise((resolve, reject) => {
       socket.setTimeout(RESPONSE_MS_MAX, () => {
@@ -118,7 +123,10 @@ export class LimitedBroker {
       });
       // A broker that rejects a request may close before it has read all of it.
       socket.on("error", () => {}).on("close", () => resolve(received));
-      for (const chunk of chunks) socket.write(chunk);
+      for (const [index, chunk] of chunks.entries()) {
+        socket.write(chunk);
+        if (port === "http" && index === 0) socket.write(`authorization: ${access?.authorization}\r\n`);
+      }
     });
   }
 

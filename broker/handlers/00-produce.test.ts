@@ -41,6 +41,29 @@ function setUp(spec: Partial<TopicSpec> = {}): { broker: TestBroker; client: Tes
   return { broker, client: broker.connect(), replica: replica! };
 }
 
+describe("a compacted topic's batch that decompresses to more than the event loop takes", () => {
+  const large = (key: string | null) => ({ key, value: Buffer.alloc(9 * 1024 * 1024), timestamp: NOW });
+
+  test.each(["gzip", "zstd", "lz4", "snappy"] as const)(
+    "is checked later, and order holds (%s)",
+    async (compression) => {
+      const { client } = setUp({ config: { "cleanup.policy": "compact" } });
+      const small = buildBatch([{ key: "k", value: "v", timestamp: NOW }]);
+      const batches = [buildBatch([large("k")], { compression }), buildBatch([large(null)], { compression }), small];
+      const topicData = [
+        { name: "t", partitionData: batches.map((records) => ({ index: 0 as PartitionIndex, records })) },
+      ];
+      const first = client.request(produce, 11, { transactionalId: null, acks: 1, timeoutMs: 1000, topicData });
+      expect(await send(client, small, { acks: 1 })).toMatchObject({ errorCode: 0, baseOffset: 2 });
+      expect((await first).responses[0]?.partitionResponses).toMatchObject([
+        { errorCode: 0, baseOffset: 0 },
+        { errorCode: 87, recordErrors: [{ batchIndex: 0 }] },
+        { errorCode: 0, baseOffset: 1 },
+      ]);
+    },
+  );
+});
+
 describe("acks", () => {
   test.each([3, 11])("all: answered only when everything is committed (v%i)", async (version) => {
     const { client, replica } = setUp();

@@ -8,7 +8,7 @@ import { type CreateTopicsRequest, type CreateTopicsResponse, createTopics } fro
 import { mayToAll } from "./cluster-rights.ts";
 import type { BrokerContext } from "./context.ts";
 import { adopted, askController } from "./controller-calls.ts";
-import { decideEach, refused } from "./decide-each.ts";
+import { CONFIGS_MAX, decideEach, TOO_MANY_CONFIGS, refused } from "./decide-each.ts";
 import { type Call, handler } from "./handler.ts";
 import { MutationQuota } from "./mutation-quota.ts";
 
@@ -73,6 +73,7 @@ const reservedProblem = (broker: BrokerContext, name: string): Outcome | null =>
 function draftOf({ name, numPartitions, replicationFactor, assignments, configs }: Asked): NewTopic | Outcome {
   const badName = topicNameProblem(name);
   if (badName !== null) return refused(kafkaErrors.INVALID_TOPIC_EXCEPTION, badName);
+  if (configs.length > CONFIGS_MAX) return TOO_MANY_CONFIGS;
   const config: Record<string, string> = {};
   for (const { name: key, value } of configs) {
     if (value === null) return refused(kafkaErrors.INVALID_CONFIG, `no value given for ${key}`);

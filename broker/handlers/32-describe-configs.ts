@@ -30,22 +30,11 @@ type Asked = DescribeConfigsRequest["resources"][number];
 type Result = DescribeConfigsResponse["results"][number];
 type Detail = Pick<DescribeConfigsRequest, "includeSynonyms" | "includeDocumentation">;
 
-/** Every name of a group has settings. So a client could invent names until the answer fills the broker's memory. */
-const GROUPS_MAX = 10_000;
-const TOO_MANY_GROUPS: Outcome = {
-  errorCode: kafkaErrors.INVALID_REQUEST,
-  errorMessage: `ask for at most ${GROUPS_MAX} groups at once`,
-};
-
 export const describeConfigsHandler = handler(
   describeConfigs,
   { served: { min: 1, max: 4 } },
   (request, call, broker) => {
-    let groups = 0;
-    const results = resourcesOnce(request.resources).map((asked) => {
-      const isTooMany = resourceKind(asked.resourceType) === "group" && ++groups > GROUPS_MAX;
-      return isTooMany ? refusalOf(asked, TOO_MANY_GROUPS) : describe({ broker, call }, asked, request);
-    });
+    const results = resourcesOnce(request.resources).map((asked) => describe({ broker, call }, asked, request));
     call.answer({ throttleTimeMs: 0, results });
   },
 );

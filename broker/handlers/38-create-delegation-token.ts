@@ -10,6 +10,7 @@ import { ANONYMOUS, withoutTokens } from "./switched-off.ts";
  */
 
 const NEVER = -1;
+const REQUESTER_SINCE = 3;
 
 export const createDelegationTokenHandler = handler(
   createDelegationToken,
@@ -18,8 +19,8 @@ export const createDelegationTokenHandler = handler(
     call.answer({
       ...withoutTokens(call),
       ...ANONYMOUS,
-      tokenRequesterPrincipalType: ANONYMOUS.principalType,
-      tokenRequesterPrincipalName: ANONYMOUS.principalName,
+      tokenRequesterPrincipalType: call.header.apiVersion >= REQUESTER_SINCE ? ANONYMOUS.principalType : "",
+      tokenRequesterPrincipalName: call.header.apiVersion >= REQUESTER_SINCE ? ANONYMOUS.principalName : "",
       issueTimestampMs: NEVER,
       expiryTimestampMs: NEVER,
       maxTimestampMs: NEVER,

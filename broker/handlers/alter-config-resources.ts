@@ -4,7 +4,7 @@ import { topicNameProblem } from "#contract/topic-name.ts";
 import { configDenial, resourceKind, unknownResourceType } from "./config-resources.ts";
 import type { BrokerContext } from "./context.ts";
 import { askController } from "./controller-calls.ts";
-import { decideEach, refused } from "./decide-each.ts";
+import { CONFIGS_MAX, decideEach, TOO_MANY_CONFIGS, refused } from "./decide-each.ts";
 import type { Call } from "./handler.ts";
 import { repeated } from "./repeated.ts";
 
@@ -61,6 +61,7 @@ function alterationOf<Asked extends Named>(
   if (badName !== null) return { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage: badName };
   const changes = changesOf(asked);
   if (typeof changes === "string") return invalid(changes);
+  if (changes.changes.length > CONFIGS_MAX) return TOO_MANY_CONFIGS;
   const [twice] = repeated(changes.changes.map(({ key }) => key));
   return twice === undefined ? { kind, name, ...changes } : invalid(`config ${twice} is named twice`);
 }

@@ -54,15 +54,14 @@ test("entries of one topic that ask for different things keep their places", asy
   expect(topics.map(({ partitions }) => partitions.map(({ partitionIndex }) => partitionIndex))).toEqual([[0], [1]]);
 });
 
-test("DescribeConfigs refuses the groups beyond the ten thousandth, and nothing else", async () => {
+test("DescribeConfigs answers for more than ten thousand groups", async () => {
   const groups = Array.from({ length: 10_001 }, (_, number) => ({ resourceType: 32, resourceName: `g${number}` }));
   const resources = [...groups, { resourceType: 2, resourceName: "t" }].map((one) => ({
     ...one,
     configurationKeys: [],
   }));
   const { results } = await alone.client.request(describeConfigs, 4, { resources });
-  const refused = results.filter(({ errorCode }) => errorCode !== 0);
-  expect(refused.map(({ resourceName, errorCode }) => [resourceName, errorCode])).toEqual([["g10000", 42]]);
+  expect(results.filter(({ errorCode }) => errorCode === 0)).toHaveLength(10_002);
 });
 
 test("ListOffsets answers for many partitions of a topic with a huge name", async () => {

@@ -38,4 +38,8 @@ export async function decideEach<Asked, Wish extends object, Result extends Outc
 
 export const refused = (errorCode: number, errorMessage: string): Outcome => ({ errorCode, errorMessage });
 
+/** Several times the keys that exist. One resource is never handled in parts, so it needs a limit of its own. */
+export const CONFIGS_MAX = 1000;
+export const TOO_MANY_CONFIGS = refused(kafkaErrors.INVALID_CONFIG, `a resource has at most ${CONFIGS_MAX} configs`);
+
 const LEFT_OUT = refused(kafkaErrors.UNKNOWN_SERVER_ERROR, "the controller left it out");

@@ -154,10 +154,15 @@ export class Answer implements Call<unknown> {
     tell?.(response);
     if (!this.isOpen) return;
     const { apiVersion: version, correlationId } = this.header;
-    this.errorCode = firstErrorIn(response);
-    this.chunks = this.#isBareToken
-      ? bareToken(response as SaslAuthenticateResponse)
-      : encodeResponse(this.handler.api, { version, correlationId }, this.#withThrottle(response) as never);
+    this.errorCode ||= firstErrorIn(response);
+    const throttled = this.#isBareToken ? response : this.#withThrottle(response);
+    try {
+      this.chunks = this.#isBareToken
+        ? bareToken(response as SaslAuthenticateResponse)
+        : encodeResponse(this.handler.api, { version, correlationId }, throttled as never);
+    } catch (cause) {
+      return this.fail(unencodable(cause));
+    }
     this.#end(state);
   }
 
@@ -176,6 +181,10 @@ export class Answer implements Call<unknown> {
     this.#owner.onReady(this);
   }
 }
+
+/** A writer's assertion would stop the broker. But encoding changes no state, so only the connection has to close. */
+export const unencodable = (cause: unknown): Error =>
+  new Error(`a response could not be encoded: ${String(cause)}`, { cause });
 
 /** A failed login has no answer of this kind: the client sees the connection close. */
 function bareToken({ errorCode, authBytes }: SaslAuthenticateResponse): Uint8Array[] {

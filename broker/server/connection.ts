@@ -1,9 +1,6 @@
 import { assert } from "#base/assert.ts";
-import type { Clock } from "#base/clock.ts";
-import type { Logger } from "#base/logging.ts";
 import { writeAndGiveBack } from "#base/memory-pool.ts";
 import type { ByteStream } from "#ports/network.ts";
-import type { BrokerContext } from "../handlers/context.ts";
 import { type Handler, NO_LISTENER } from "../handlers/handler.ts";
 import type { Deadline } from "../replication/deadlines.ts";
 import { Meter } from "../quotas/meter.ts";
@@ -17,9 +14,11 @@ import { Reader } from "../wire/reader.ts";
 import { decodedBytesOf, limitRequest } from "../wire/request-limits.ts";
 import { Answer, type AnswerOwner, type BegunRequest } from "./answer.ts";
 import { AnswerQueue } from "./answer-queue.ts";
+import type { ConnectionShared } from "./connection-shared.ts";
 import { type FrameProblem, ownBytes, VIEW_BYTES_MAX } from "./frames.ts";
+import { handleInParts } from "./handle-in-parts.ts";
 import { Inbox } from "./inbox.ts";
-import { type AccountShared, MemoryAccount } from "./memory-account.ts";
+import { MemoryAccount } from "./memory-account.ts";
 import { Mute } from "./mute.ts";
 import {
   API_VERSIONS_KEY,
@@ -28,37 +27,9 @@ import {
   PRODUCE_KEY,
   SASL_AUTHENTICATE_KEY,
   waitsForRebalance,
+  weightOf,
 } from "./request-kinds.ts";
-import type { ServerMetrics } from "./server-metrics.ts";
-
-/** What one connection may keep in memory. While it has more, the broker does not read from the client. */
-export interface ConnectionLimits {
-  /** `socket.request.max.bytes`. A client that announces a larger request loses its connection. */
-  readonly requestBytesMax: number;
-  /** Requests begun and not answered. */
-  readonly inFlightMax: number;
-  /** Bytes of those requests; one is always allowed. */
-  readonly inFlightBytesMax: number;
-  /** Bytes of answers that the client has not taken. */
-  readonly outputBytesMax: number;
-}
-
-export interface ConnectionShared extends AccountShared {
-  readonly broker: BrokerContext;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly limits: ConnectionLimits;
-  readonly metrics: ServerMetrics;
-  /** What clients have sent that have not logged in yet. */
-  readonly strangers: { bytes: number };
-  /** By API key. */
-  readonly handlers: ReadonlyMap<number, Handler>;
-  /** The answer, in version 0, to an ApiVersions request of a version that is not served. */
-  readonly apiVersionsRefusal: unknown;
-  onClosed(connection: Connection): void;
-  /** A handler threw, and its connection is closed. The process decides whether it goes on. */
-  onBug(error: unknown): void;
-}
+import { type Cut, cutFor, PART_ENTRIES } from "./request-parts.ts";
 
 /** Whose connection it is. */
 interface ConnectionClient {
@@ -71,9 +42,7 @@ interface ConnectionClient {
 
 /** A connection's only request in flight is free up to this decoded size: heartbeats never wait for memory. */
 const FREE_DECODED_BYTES = 8 * 1024;
-/** A request with more entries is long work, whatever its API. */
-const QUICK_ENTRIES_MAX = 1000;
-/** So is a request behind more pipelined requests: one read can bring thousands. */
+/** A request behind more pipelined requests is long work: one read can bring thousands. */
 const QUICK_DEPTH_MAX = 128;
 const USER_PREFIX = "User:";
 /** Kafka's `sasl.server.max.receive.size`: for clients that have not logged in. */
@@ -108,7 +77,7 @@ export class Connection implements AnswerOwner {
   #meter: Meter | null = null;
   /** Null until the client is held back for the first time. */
   #mute: Mute | null = null;
-  readonly #shared: ConnectionShared;
+  readonly #shared: ConnectionShared<Connection>;
   readonly #inbox: Inbox;
   readonly #answers = new AnswerQueue();
   /** `open`: requests are begun. `closing`: none are begun, and ready answers leave. `gone`: the stream has ended. */
@@ -128,7 +97,7 @@ export class Connection implements AnswerOwner {
   /** What it has sent before its login; part of what all strangers have sent. */
   #strangeBytes = 0;
 
-  constructor(stream: ByteStream, client: ConnectionClient, shared: ConnectionShared) {
+  constructor(stream: ByteStream, client: ConnectionClient, shared: ConnectionShared<Connection>) {
     this.#stream = stream;
     this.listener = client.listener;
     this.session = client.session;
@@ -363,18 +332,20 @@ export class Connection implements AnswerOwner {
     const { startedAtMs } = frame;
     const isLargeFrame = frame.reader.end > VIEW_BYTES_MAX;
     if (slices.isUsedUp && (isLargeFrame || !isQuick(key) || this.#wasLong)) return this.#waitForSlice();
-    const reader = limitRequest(frame.isOwn ? frame.reader : lasting(frame.reader, handler));
+    const reader = limitRequest(frame.isOwn ? frame.reader : lasting(frame.reader, handler), handler.api.name);
     const header = readRequestHeaderRest(reader, start, handler.api);
     const body = handler.api.readRequest(reader, version);
-    const isLong = reader.entries > QUICK_ENTRIES_MAX || !isQuick(key) || this.#answers.length > QUICK_DEPTH_MAX;
+    const isLong = reader.entries > PART_ENTRIES || !isQuick(key) || this.#answers.length > QUICK_DEPTH_MAX;
     this.#wasLong = isLong;
-    if (!this.#takeMemory(key, decodedBytesOf(reader))) {
+    if (!this.#takeMemory(key, decodedBytesOf(reader, handler.api.name) * weightOf(key))) {
       if (isLong) slices.spendSince(startedAtMs);
       return false;
     }
     const answer = this.#enqueue({ header, handler, requestBytes: reader.end, startedAtMs });
     if (!isLong) return this.#run(handler, body, answer);
     slices.spendSince(startedAtMs);
+    const cut = reader.entries > PART_ENTRIES && this.listener !== NO_LISTENER && cutFor(handler.api.name, body);
+    if (cut) return this.#runInParts(body, answer, cut);
     // Decoding has used up the slice. A small frame may be a view on the socket's buffer, and cannot wait.
     if (slices.isUsedUp && isLargeFrame) return this.#await(answer, this.#runLater(body, answer));
     const decodedAtMs = this.#shared.clock.monotonic();
@@ -396,6 +367,12 @@ export class Connection implements AnswerOwner {
       this.#work();
     });
     return false;
+  }
+
+  #runInParts(body: unknown, answer: Answer, cut: Cut): void {
+    const { broker, logger } = this.#shared;
+    const audit = (part: unknown) => broker.audit.watch(answer.handler.api, part, this);
+    this.#await(answer, handleInParts({ body, cut, answer, broker, logger, audit }));
   }
 
   async #runLater(body: unknown, answer: Answer): Promise<void> {

@@ -8,7 +8,8 @@ import { handlers, versionRefusal } from "../handlers/table.ts";
 import { ConnectionLimits } from "../quotas/connection-limits.ts";
 import { ANONYMOUS } from "../security/access-control.ts";
 import type { Authentication } from "../security/authentication.ts";
-import { Connection, type ConnectionLimits as Limits, type ConnectionShared, hostOf } from "./connection.ts";
+import { Connection, hostOf } from "./connection.ts";
+import type { ConnectionShared, ConnectionLimits as Limits } from "./connection-shared.ts";
 import { ServerMetrics } from "./server-metrics.ts";
 
 const IN_FLIGHT_MAX = 256;
@@ -35,7 +36,7 @@ export class KafkaServer {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #connections = new Set<Connection>();
-  readonly #shared: ConnectionShared;
+  readonly #shared: ConnectionShared<Connection>;
   readonly #sweeper: Timer | null;
   readonly #authentication: Authentication | null;
   readonly #limits: ConnectionLimits;

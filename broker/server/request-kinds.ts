@@ -3,6 +3,8 @@ const FETCH_KEY = 1;
 const JOIN_GROUP_KEY = 11;
 const SYNC_GROUP_KEY = 14;
 export const API_VERSIONS_KEY = 18;
+const CREATE_TOPICS_KEY = 19;
+const DESCRIBE_CONFIGS_KEY = 32;
 export const SASL_AUTHENTICATE_KEY = 36;
 const SHARE_FETCH_KEY = 78;
 
@@ -19,6 +21,9 @@ export const hasSmallResponse = (key: number): boolean => SMALL_RESPONSE_KEYS.ha
 
 /** Whether a request of this API with few entries is always handled quickly, so that it needs no time slice. */
 export const isQuick = (key: number): boolean => key === FETCH_KEY || key === SHARE_FETCH_KEY || hasSmallResponse(key);
+
+/** Each result of CreateTopics and DescribeConfigs lists dozens of settings, so their requests count for more memory. */
+export const weightOf = (key: number): number => (key === CREATE_TOPICS_KEY || key === DESCRIBE_CONFIGS_KEY ? 16 : 1);
 
 /** The response waits for a rebalance, which can take minutes. Meanwhile the request's contents are group state. */
 export const waitsForRebalance = (key: number): boolean => key === JOIN_GROUP_KEY || key === SYNC_GROUP_KEY;

@@ -23,7 +23,7 @@ import type { Replicas } from "../handlers/replicas.ts";
 import type { ShareStateStore } from "../shares/share-state-store.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { Deadlines } from "../replication/deadlines.ts";
-import type { ConnectionLimits } from "../server/connection.ts";
+import type { ConnectionLimits } from "../server/connection-shared.ts";
 import { AccessControl, type AuthorizationRules } from "../security/access-control.ts";
 import { Authentication, type ListenerLogins } from "../security/authentication.ts";
 import { KafkaServer } from "../server/kafka-server.ts";
@@ -120,6 +120,7 @@ export class TestBroker {
       config?: Record<string, string>;
       handlers?: readonly Handler[];
       limits?: Partial<ConnectionLimits>;
+      heapLimitBytes?: number;
       /** Whose rights count; left out: nobody's. */
       authorization?: AuthorizationRules;
       /** How clients of listener SASL log in. */
@@ -155,6 +156,7 @@ export class TestBroker {
       },
       ask: (broker, question) => this.ask(broker, question),
       keepsFirstUser: true,
+      heapLimitBytes: options.heapLimitBytes,
       ...(options.shareStore === undefined ? {} : { shareStore: options.shareStore }),
       config: new EffectiveConfig(1 as BrokerId, image, options.config ?? {}),
       access:

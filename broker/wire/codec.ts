@@ -296,6 +296,8 @@ function emitWriteArray(at: Emitter, field: AnyField, from: Source, out: string[
   const [count, index, element] = [at.fresh(), at.fresh(), at.fresh()];
   const length = `${from.value} === null ? -1 : ${from.value}.length`;
   out.push(`const ${count} = ${length};`, at.isFlexible ? `w.uvarint(${count} + 1);` : `w.int32(${count});`);
+  // At the top level an EncodedArray may stand for the array.
+  if (!from.path.includes("[]")) out.push(`if (${from.value}?.encoded) w.view(${from.value}.encoded); else`);
   out.push(`for (let ${index} = 0; ${index} < ${count}; ${index}++) {`, `const ${element} = ${from.value}[${index}];`);
   emitWrite(at, field.element!, { value: element, path: `${from.path}[]` }, out);
   out.push("}");

@@ -1,5 +1,6 @@
 import { promisify } from "node:util";
 import zlib from "node:zlib";
+import type { TimeSlices } from "#base/time-slices.ts";
 import { Turnstile } from "#base/turnstile.ts";
 import {
   asMalformed,
@@ -14,6 +15,7 @@ import {
 } from "./compression.ts";
 import { lz4FrameBytes } from "./lz4-size.ts";
 import { compressionCodecs } from "./record-batch.ts";
+import { lz4InSteps, snappyInSteps } from "./stepwise-decompression.ts";
 
 /*
  * Compression in the threads of libuv and of the native libraries. gzip takes some 30 ms for a megabyte: in the event
@@ -40,34 +42,45 @@ const ORDINARY_BYTES_MAX = 8 * 1024 * 1024;
 const ordinaryBatches = new Turnstile(2);
 const largeBatches = new Turnstile(1);
 
+const stepwise = new Map<number, typeof lz4InSteps>([
+  [compressionCodecs.lz4, lz4InSteps],
+  [compressionCodecs.snappy, snappyInSteps],
+]);
+
+interface Compressed {
+  readonly codec: number;
+  readonly body: Uint8Array;
+  readonly slices: Pick<TimeSlices, "run">;
+  /** More than 8 MiB. Default: 128 MiB. */
+  readonly maxBytes?: number;
+}
+
 /**
- * Decompresses `body` in a thread and lends the records to `use`, which must not keep a view on them. Only one batch
+ * Decompresses `body` without blocking and lends the records to `use`, which must not keep a view on them. Only one batch
  * above 8 MiB is in memory at a time, and smaller ones do not wait for it. Rejects with MalformedError.
  */
 export async function withDecompressed<Result>(
-  codec: number,
-  body: Uint8Array,
+  { codec, body, slices, maxBytes = MAX_OPENED_BYTES }: Compressed,
   use: (records: Uint8Array) => Result | Promise<Result>,
 ): Promise<Result> {
+  const isPlain = codec === compressionCodecs.none;
   try {
-    return await ordinaryBatches.pass(async () => use(await decompressInThread(codec, body, ORDINARY_BYTES_MAX)));
+    if (isPlain || body.length <= ORDINARY_BYTES_MAX) {
+      return await ordinaryBatches.pass(async () => use(await decompressInThread(codec, body, ORDINARY_BYTES_MAX)));
+    }
   } catch (error) {
     if (!isOverLimit(error)) throw error;
   }
   return largeBatches.pass(async () => {
-    const records = await decompressInThread(codec, body);
+    const inSteps = stepwise.get(codec)?.(body, maxBytes);
+    const records = await (inSteps === undefined ? decompressInThread(codec, body, maxBytes) : slices.run(inSteps));
     try {
       return await use(records);
     } finally {
-      free(records);
+      // The garbage collector would free it only after the next large batch has been decompressed beside it.
+      if (records.buffer.byteLength > ORDINARY_BYTES_MAX) (records.buffer as ArrayBuffer).transfer(0);
     }
   });
-}
-
-/** The garbage collector would free the memory only after the next large batch has been decompressed beside it. */
-function free({ buffer, byteLength }: Uint8Array): void {
-  // A small result may lie in a pool that other buffers share.
-  if (byteLength > ORDINARY_BYTES_MAX) (buffer as ArrayBuffer).transfer(0);
 }
 
 /** zlib joins its output chunks by a copy. With one chunk, only the pages that are written take memory. */

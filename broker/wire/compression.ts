@@ -144,7 +144,7 @@ export function xerialFrame(blocks: readonly Uint8Array[]): Uint8Array {
 }
 
 /** The size to which a snappy block decompresses. It stands at the block's start, as uvarint. */
-function snappyBlockBytes(block: Uint8Array): number {
+export function snappyBlockBytes(block: Uint8Array): number {
   let size = 0;
   for (let index = 0; index < 5; index++) {
     const byte = block[index] ?? 255;

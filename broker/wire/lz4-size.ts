@@ -13,27 +13,34 @@ const LEAST_MATCH_BYTES = 4;
  * @throws MalformedError when the bytes are no LZ4 frame.
  */
 export function lz4FrameBytes(frame: Uint8Array): number {
+  let opened = 0;
+  for (const { block, isCompressed } of lz4Blocks(frame)) opened += isCompressed ? blockBytes(block) : block.length;
+  return opened;
+}
+
+/** @throws MalformedError */
+export function* lz4Blocks(frame: Uint8Array): Generator<{ block: Uint8Array; isCompressed: boolean }> {
   const view = new DataView(frame.buffer, frame.byteOffset, frame.length);
   if (frame.length < 7 || view.getUint32(0, true) !== MAGIC) throw new MalformedError("no LZ4 frame");
   const flags = frame[4]!;
   const checksumBytes = (flags & FLAG_BLOCK_CHECKSUM) === 0 ? 0 : 4;
   let at = 7 + ((flags & FLAG_CONTENT_SIZE) === 0 ? 0 : 8) + ((flags & FLAG_DICTIONARY) === 0 ? 0 : 4);
-  let opened = 0;
   while (at + 4 <= frame.length) {
     const header = view.getUint32(at, true);
-    if (header === 0) return opened;
+    if (header === 0) return;
     const size = header % UNCOMPRESSED_BIT;
     const from = at + 4;
     if (size > frame.length - from) throw new MalformedError(`LZ4 block of ${size} bytes is cut off`);
-    opened += header >= UNCOMPRESSED_BIT ? size : blockBytes(frame, from, from + size);
+    yield { block: frame.subarray(from, from + size), isCompressed: header < UNCOMPRESSED_BIT };
     at = from + size + checksumBytes;
   }
   throw new MalformedError("LZ4 frame without an end");
 }
 
-/** The size to which the block `bytes[from, end)` decompresses: the lengths of all literals and matches. */
-function blockBytes(bytes: Uint8Array, from: number, end: number): number {
-  let at = from;
+/** The size to which a block decompresses: the lengths of all literals and matches. */
+function blockBytes(bytes: Uint8Array): number {
+  const end = bytes.length;
+  let at = 0;
   let opened = 0;
   while (at < end) {
     const token = bytes[at++]!;

@@ -8,6 +8,8 @@ const TWO_32 = 4_294_967_296;
 const MAX_STRING_BYTES = 32_767;
 /** Up to this length, decoding ASCII here is faster than a call into the runtime. */
 const SHORT_STRING_BYTES = 24;
+/** V8 hashes a longer string by its length alone, so a Map of such strings is quadratic. They count eightfold. */
+const HASHED_LENGTH_MAX = 16_383;
 /** A string that is built by concatenation takes ten times its size in the heap. That matters with many entries. */
 const CONCATENATED_ENTRIES_MAX = 1000;
 
@@ -266,6 +268,7 @@ export class Reader {
   private longText(at: number, length: number): string {
     const value = this.bytes.toString("utf8", at, at + length);
     if (value.includes("\ufffd")) this.textBytes += 2 * length;
+    if (length > HASHED_LENGTH_MAX) this.textBytes += 7 * length;
     if (this.textBytes > this.textBytesMax) {
       throw new MalformedError(`more than ${this.textBytesMax} bytes of strings in one message`);
     }

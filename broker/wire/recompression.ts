@@ -29,8 +29,9 @@ interface RecompressionTarget {
  */
 export async function recompress(batch: Uint8Array, target: RecompressionTarget): Promise<Recompressed> {
   const from = compressionOf(batch, 0);
+  const body = batch.subarray(BATCH_HEADER_BYTES);
   try {
-    return await withDecompressed(from, batch.subarray(BATCH_HEADER_BYTES), async (records) => {
+    return await withDecompressed({ codec: from, body, slices: target.slices }, async (records) => {
       const isChecked = from === compressionCodecs.none;
       const fault = isChecked ? undefined : await target.slices.run(validateOpened(batch, records, target.limits));
       return fault === undefined ? await compressed(batch, records, target) : { kind: "fault", fault };

@@ -13,12 +13,15 @@ import {
   sizeBytesOf,
 } from "./record-batch.ts";
 
+/** A header takes two bytes in a batch, and two hundred as objects. */
+const HEADERS_MAX = 50_000;
+
 export interface RecordHeader {
   readonly key: string;
   readonly value: Uint8Array | null;
 }
 
-/** One record. Produce and fetch never create such objects: they are for groups, the HTTP API and searches by time. */
+/** One record. Produce and fetch never create such objects: they are for coordinators and the HTTP API. */
 export interface OpenedRecord {
   readonly offset: Offset;
   readonly timestamp: TimestampMs;
@@ -35,6 +38,17 @@ export function* recordsOf(bytes: Uint8Array, at = 0, maxBytes?: number): Genera
   const end = at + sizeBytesOf(bytes, at);
   if (end > bytes.length) throw new MalformedError(`batch ends at byte ${end}, ${bytes.length} are there`);
   const body = decompress(compressionOf(bytes, at), bytes.subarray(at + BATCH_HEADER_BYTES, end), maxBytes);
+  yield* recordsIn(body, { bytes, at });
+}
+
+/**
+ * The records in `body`, which holds the decompressed records of the batch at `at` in `bytes`.
+ * @throws MalformedError
+ */
+export function* recordsIn(
+  body: Uint8Array,
+  { bytes, at }: { bytes: Uint8Array; at: number },
+): Generator<OpenedRecord> {
   const reader = new Reader(body);
   const count = recordsCountOf(bytes, at);
   for (let index = 0; index < count; index++) yield readRecord(reader, bytes, at);
@@ -60,7 +74,7 @@ function readRecord(reader: Reader, batch: Uint8Array, at: number): OpenedRecord
 
 function readHeaders(reader: Reader): readonly RecordHeader[] {
   const count = reader.varint();
-  if (count < 0 || count > reader.remaining) throw new MalformedError(`${count} record headers`);
+  if (count < 0 || count > Math.min(HEADERS_MAX, reader.remaining)) throw new MalformedError(`${count} record headers`);
   const headers: RecordHeader[] = [];
   for (let index = 0; index < count; index++) {
     const key = readBytes(reader);

@@ -159,9 +159,8 @@ export async function validateInThread(
   slices: TimeSlices,
 ): Promise<BatchFault | undefined> {
   try {
-    return await withDecompressed(compressionOf(bytes, 0), bytes.subarray(BATCH_HEADER_BYTES), (body) =>
-      slices.run(validateOpened(bytes, body, limits)),
-    );
+    const batch = { codec: compressionOf(bytes, 0), body: bytes.subarray(BATCH_HEADER_BYTES), slices };
+    return await withDecompressed(batch, (body) => slices.run(validateOpened(bytes, body, limits)));
   } catch (error) {
     if (isMalformed(error)) return UNREADABLE;
     throw error;

@@ -41,7 +41,7 @@ export async function findByTimestamp(
   const body = batch.subarray(BATCH_HEADER_BYTES);
   const inline = codec === compressionCodecs.none ? body : decompressInline(codec, body);
   const search = (records: Uint8Array) => slices.run(searchInSteps(batch, records, wanted));
-  return inline === null ? await withDecompressed(codec, body, search) : await search(inline);
+  return inline === null ? await withDecompressed({ codec, body, slices }, search) : await search(inline);
 }
 
 /** Reads only the start of each record: its key, value and headers may be millions of fields. */

@@ -6,7 +6,24 @@ import type { Reader } from "./reader.ts";
  * in as many topics has 200,000. Broker ids in replica lists are not entries: no response has one result for each.
  */
 export const REQUEST_ENTRIES_MAX = 250_000;
-/** All strings of one request. */
+/** These APIs handle their partitions in one step: a commit or a heartbeat is atomic. */
+const ATOMIC_ENTRIES_MAX = 125_000;
+/** These name no partitions, and are handled in one step, too. */
+const SMALL_ENTRIES_MAX = 32_000;
+const lowerLimits: ReadonlyMap<string, number> = new Map([
+  ...[
+    ...["OffsetCommit", "TxnOffsetCommit", "AddPartitionsToTxn", "ConsumerGroupHeartbeat", "ShareGroupHeartbeat"],
+    ...["AlterShareGroupOffsets", "DescribeTopicPartitions"],
+  ].map((name) => [name, ATOMIC_ENTRIES_MAX] as const),
+  ...[
+    ...["JoinGroup", "SyncGroup", "ListGroups", "ListTransactions", "ListConfigResources", "DescribeClientQuotas"],
+    ...["AlterClientQuotas", "AlterUserScramCredentials", "CreateDelegationToken", "DescribeDelegationToken"],
+  ].map((name) => [name, SMALL_ENTRIES_MAX] as const),
+]);
+
+export const entriesMaxOf = (apiName: string): number => lowerLimits.get(apiName) ?? REQUEST_ENTRIES_MAX;
+
+/** All strings of one request. One of 16 KiB or more counts eightfold (reader.ts). */
 export const REQUEST_TEXT_BYTES_MAX = 16 * 1024 * 1024;
 /**
  * An entry's strings, counted once for each entry nested in it. Handlers and the controller repeat a topic's name for
@@ -17,8 +34,8 @@ export const REPEATED_TEXT_BYTES_MAX = 32 * 1024 * 1024;
 const ENTRY_HEAP_BYTES = 256;
 
 /** Makes `reader` throw MalformedError as soon as a request exceeds a limit, before memory is allocated for it. */
-export function limitRequest(reader: Reader): Reader {
-  reader.entriesMax = REQUEST_ENTRIES_MAX;
+export function limitRequest(reader: Reader, apiName: string): Reader {
+  reader.entriesMax = entriesMaxOf(apiName);
   reader.textBytesMax = REQUEST_TEXT_BYTES_MAX;
   return reader;
 }
@@ -27,8 +44,9 @@ export function limitRequest(reader: Reader): Reader {
  * Estimates the heap that the request which `reader` has decoded needs until it is answered.
  * @throws MalformedError when the request repeats more text than is allowed.
  */
-export function decodedBytesOf({ entries, textBytes, repeatedTextBytes }: Reader): number {
-  if (repeatedTextBytes > REPEATED_TEXT_BYTES_MAX) {
+export function decodedBytesOf({ entries, textBytes, repeatedTextBytes }: Reader, apiName: string): number {
+  // The handler of ListOffsets never repeats a name.
+  if (repeatedTextBytes > REPEATED_TEXT_BYTES_MAX && apiName !== "ListOffsets") {
     throw new MalformedError(`names of more than ${REPEATED_TEXT_BYTES_MAX} bytes, counted for each nested entry`);
   }
   return entries * ENTRY_HEAP_BYTES + 2 * textBytes;

@@ -215,7 +215,8 @@ export class Writer {
     this.putInt32(at, value);
   }
 
-  private view(value: BytesDraft): void {
+  /** Writes the bytes without a length. */
+  view(value: BytesDraft): void {
     if (!(value instanceof Uint8Array)) {
       for (const part of value) this.view(part);
       return;

@@ -101,6 +101,17 @@ const requests = [
     ],
   }),
   graph({
+    title: "Memory for requests in flight",
+    description: "Share of each pool in use. Requests wait while their pool is full.",
+    unit: "percentunit",
+    lines: [
+      {
+        query: `tidemark_request_memory_bytes${b} / tidemark_request_memory_limit_bytes${b}`,
+        legend: "{{pod}} {{pool}}",
+      },
+    ],
+  }),
+  graph({
     title: "Answers that hold a client back",
     description: "By quota.",
     unit: "cps",

@@ -19,6 +19,7 @@ import { addReplicaMetrics, type MeasuredReplica } from "../../broker/http/repli
 import { addStandstillMetrics } from "../../broker/http/standstill-metrics.ts";
 import { DiskSpace } from "../../broker/quotas/disk-space.ts";
 import { ClientQuotas } from "../../broker/quotas/client-quotas.ts";
+import { DEFAULT_HEAP_BYTES, RequestMemory } from "../../broker/quotas/request-memory.ts";
 import { CleanerFigures } from "../../broker/replication/log-cleaner.ts";
 import { TopicTraffic } from "../../broker/replication/topic-traffic.ts";
 import { addOauthMetrics } from "../../broker/security/oauth/token-issuers.ts";
@@ -63,6 +64,7 @@ function brokerMetrics(): Metrics {
   const quotas = new ClientQuotas(nodeClock, () => NO_QUOTAS);
   quotas.note("producer_byte_rate", 1);
   quotas.addMetrics(metrics);
+  new RequestMemory(DEFAULT_HEAP_BYTES).addMetrics(metrics);
   const nobody = async (): Promise<null> => null;
   const ofDisk = {
     me: 0 as BrokerId,

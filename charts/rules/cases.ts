@@ -124,6 +124,14 @@ export const cases: readonly Case[] = [
     labels: { ...cluster, pod: "log-broker-0" },
   },
   {
+    alert: "TidemarkRequestMemoryExhausted",
+    series: { [`tidemark_request_memory_exhausted_total{${broker},pool="responses"}`]: "0+60x20 1200x20" },
+    waitsAtMinute: 8,
+    firesAtMinute: 15,
+    clearAtMinute: 35,
+    labels: { ...cluster, pod: "log-broker-0", pool: "responses" },
+  },
+  {
     alert: "TidemarkMemoryNearLimit",
     series: {
       'process_heap_bytes{namespace="ops",pod="a"}': "90x15 50x20",

@@ -22,12 +22,13 @@ export class TimeSlices {
     return this.#spentMs >= SLICE_MS;
   }
 
-  /** Records a step of long work that started at `startMs` of the monotonic clock and ends now. */
-  spendSince(startMs: number): void {
+  /** Records a step of long work that started at `startMs` of the monotonic clock and ends now. Returns its time. */
+  spendSince(startMs: number): number {
     const ms = this.#clock.monotonic() - startMs;
-    if (ms <= 0) return;
+    if (ms <= 0) return 0;
     this.#spentMs += ms;
     this.#renew();
+    return ms;
   }
 
   /** Resolves in a later slice, after the event loop has polled its sockets. First come, first served. */
@@ -38,15 +39,16 @@ export class TimeSlices {
 
   /**
    * Runs `steps` to its end, and waits for the next slice at a `yield` whenever the current slice is used up. Returns
-   * a promise only if it had to wait, so that short work stays synchronous.
+   * a promise only if it had to wait, so that short work stays synchronous. `onSpent` gets the time of each step.
    */
-  run<Result>(steps: Iterator<unknown, Result>): Result | Promise<Result> {
+  run<Result>(steps: Iterator<unknown, Result>, onSpent?: (ms: number) => void): Result | Promise<Result> {
     for (;;) {
       const startMs = this.#clock.monotonic();
       const step = steps.next();
-      this.spendSince(startMs);
+      const ms = this.spendSince(startMs);
+      onSpent?.(ms);
       if (step.done === true) return step.value;
-      if (this.isUsedUp) return this.wait().then(() => this.run(steps));
+      if (this.isUsedUp) return this.wait().then(() => this.run(steps, onSpent));
     }
   }
 

@@ -121,6 +121,13 @@ describe("rules", () => {
     expect([machine.rules, machine.commits]).toEqual([["a", "b"], 1]);
   });
 
+  test("are not listed without end for filters that overlap", () => {
+    const machine = new Machine();
+    machine.create(...Array.from({ length: 100 }, (_, index) => rule(`r${index}`)));
+    expect(machine.remove(...new Array<object>(1000).fill({})).flat()).toHaveLength(10_100);
+    expect(machine.rules).toEqual([]);
+  });
+
   test("go by filters, each of which tells what it meant; the others stay", () => {
     const machine = new Machine();
     machine.create(rule("a"), rule("a", { operation: "WRITE" }), rule("b"), rule("c", { principal: "User:bob" }));

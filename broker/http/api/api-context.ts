@@ -3,7 +3,7 @@ import type { Random } from "#base/random.ts";
 import type { BrokerContext } from "../../handlers/context.ts";
 import type { Peers } from "../../peers/peers.ts";
 import type { ApiMetrics } from "./api-metrics.ts";
-import type { ByteBudget } from "./produce/byte-budget.ts";
+import type { HttpMemory } from "./http-memory.ts";
 import type { Producer } from "./produce/producer.ts";
 import type { Readers } from "./read/readers.ts";
 
@@ -16,6 +16,6 @@ export interface ApiContext {
   readonly logger: Logger;
   readonly producer: Producer;
   readonly readers: Readers;
-  readonly budget: ByteBudget;
+  readonly memory: HttpMemory;
   readonly metrics: ApiMetrics;
 }

@@ -12,7 +12,7 @@ import { type ApiCall, sendRefusal } from "./api-call.ts";
 import type { ApiContext } from "./api-context.ts";
 import { ApiMetrics } from "./api-metrics.ts";
 import { answerType } from "./media-types.ts";
-import { ByteBudget } from "./produce/byte-budget.ts";
+import { HttpMemory, OVER_BUDGET } from "./http-memory.ts";
 import { Producer } from "./produce/producer.ts";
 import { namesProblem } from "./query.ts";
 import { Readers } from "./read/readers.ts";
@@ -20,8 +20,8 @@ import { isRefusal, methodNotAllowed, noSuchPage, overQuota, Refusal, tryAgain }
 import { type Matched, match, type Route } from "./routes.ts";
 import { ANYBODY, type VisitorRules, Visitors } from "./visitors.ts";
 
-/** Memory for the bodies of all produce requests under way. */
-const BUDGET_BYTES = 32 * 1024 * 1024;
+/** The kernel takes a smaller response at once, so it holds no memory here. */
+const COUNTED_RESPONSE_BYTES = 16 * 1024;
 /** The `route` label of requests that match no route. */
 const NO_ROUTE = "none";
 
@@ -55,9 +55,9 @@ export class HttpApi {
     const readers: Readers = new Readers({ broker, peers, metrics: () => metrics });
     const metrics: ApiMetrics = new ApiMetrics(parts.metrics, { readers: () => readers.count });
     const producer = new Producer({ broker, peers });
-    const budget = new ByteBudget(BUDGET_BYTES);
+    const memory = new HttpMemory(broker.memory.http, parts.clock);
     this.#logger = new LimitedLogger(parts);
-    this.#api = { broker, peers, random, logger: this.#logger, producer, readers, budget, metrics };
+    this.#api = { broker, peers, random, logger: this.#logger, producer, readers, memory, metrics };
   }
 
   /** To be called when there is a controller: takes what later requests need from it. */
@@ -108,11 +108,27 @@ export class HttpApi {
     const waitMs = route.isForAll === true ? 0 : meter.tellWait("request_percentage");
     if (waitMs > 0) return sendRefusal(response, overQuota(waitMs));
     const call: ApiCall = { params, query, request, response, visitor, meter };
-    const reply = await route.page(this.#api, call);
+    const { slices } = this.#parts.broker;
+    if (slices.isUsedUp) await slices.wait();
+    if (route.isStream !== true && !this.#api.memory.hasRoom) return sendRefusal(response, tryAgain(OVER_BUDGET));
+    const startMs = this.#parts.clock.monotonic();
+    const running = route.page(this.#api, call);
+    slices.spendSince(startMs);
+    // Without an `await`, a response is counted before the next pipelined request is admitted.
+    const reply = running !== null && "then" in running ? await running : running;
     if (reply === null || response.destroyed) return;
     if (isRefusal(reply)) return sendRefusal(response, reply);
-    response.writeHead(reply.status, { "content-type": type, "content-length": Buffer.byteLength(reply.json) });
+    const sizeBytes = Buffer.byteLength(reply.json);
+    if (sizeBytes > COUNTED_RESPONSE_BYTES) this.#countUntilSent(call, sizeBytes);
+    response.writeHead(reply.status, { "content-type": type, "content-length": sizeBytes });
     response.end(reply.json);
+  }
+
+  #countUntilSent({ request: { socket }, response }: ApiCall, sizeBytes: number): void {
+    const holding = this.#api.memory.hold(() => socket.destroy());
+    holding.charge(sizeBytes);
+    holding.beginTransfer();
+    response.once("close", () => holding.release());
   }
 
   async #refuseVisitor(

@@ -21,6 +21,8 @@ export const listBrokers = ({ broker }: ApiContext): Reply =>
 export async function showTopic({ broker, peers }: ApiContext, call: ApiCall): Promise<Reply> {
   const topic = topicNamed(broker, call);
   if (isRefusal(topic)) return topic;
+  // Before the first `await`, so that its time counts for the time slice.
+  const partitions = broker.image.partitions(topic.topicId).map(partitionOf);
   const asked = await peers.ask(broker.brokerId, {
     api: describeConfigs,
     version: 4,
@@ -34,7 +36,6 @@ export async function showTopic({ broker, peers }: ApiContext, call: ApiCall): P
   const isShown = call.visitor.sees("DESCRIBE_CONFIGS", "TOPIC", topic.name);
   const described = asked.kind === "answered" && isShown ? (asked.body.results[0]?.configs ?? []) : [];
   const configs = Object.fromEntries(described.map(({ name, value }) => [name, value]));
-  const partitions = broker.image.partitions(topic.topicId).map(partitionOf);
   return ok({ name: topic.name, configs, partitions });
 }
 

@@ -108,6 +108,16 @@ groups:
           summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $labels.pod }} answers late'
           description: 'One in a hundred looks found its event loop busy for a quarter of a second: it has too little processor, or too much to do.'
           runbook_url: RUNBOOKS/tidemark-event-loop-blocked.md
+      - alert: TidemarkRequestMemoryExhausted
+        expr: |-
+          sum by (namespace, tidemark_cluster, pod, pool) (rate(tidemark_request_memory_exhausted_total[5m])) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: requests at {{ $labels.pod }} wait for memory'
+          description: 'The pool {{ $labels.pool }} of the memory budget for requests in flight keeps filling up.'
+          runbook_url: RUNBOOKS/tidemark-request-memory-exhausted.md
       - alert: TidemarkMemoryNearLimit
         expr: |-
           max by (namespace, pod) (min_over_time(process_heap_bytes[10m]) / process_heap_limit_bytes) > 0.8

@@ -4,17 +4,27 @@ import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import type { State } from "../state.ts";
 
+/** Overlapping filters list an ACL again and again. A response lists this many more ACLs than exist, at most. */
+const REPEATS_MAX = 10_000;
+const TOO_MANY = {
+  errorCode: kafkaErrors.POLICY_VIOLATION,
+  errorMessage: "The filters of this request match the same ACLs too often; send fewer filters.",
+  deleted: [],
+};
+
 /** Rules go by what they say. Each filter is told all that it means, also what another one means too. */
 export function decideAclsDeleteRequested(
   { security }: State,
   { request }: Extract<Event, { kind: "aclsDeleteRequested" }>,
 ): Decision {
   const all = [...security.acls.values()];
-  const filters = request.filters.map((filter) => ({
-    errorCode: kafkaErrors.NONE,
-    errorMessage: null,
-    deleted: all.filter((row) => filterMatches(filter, row)),
-  }));
+  let repeatsLeft = all.length + REPEATS_MAX;
+  const filters = request.filters.map((filter) => {
+    if (repeatsLeft < 0) return TOO_MANY;
+    const deleted = all.filter((row) => filterMatches(filter, row));
+    repeatsLeft -= deleted.length;
+    return repeatsLeft < 0 ? TOO_MANY : { errorCode: kafkaErrors.NONE, errorMessage: null, deleted };
+  });
   const removedAcls = [...new Set(filters.flatMap(({ deleted }) => deleted))];
   const answer = { kind: "admin", response: { kind: "deleteAcls", filters } } as const;
   if (removedAcls.length === 0) return decided([], answer);

@@ -14,7 +14,14 @@ const DELICATE = /\d{16}|\d[.eE]|-0/;
  */
 export function parseExact(text: string): unknown {
   if (!DELICATE.test(text)) return JSON.parse(text);
-  return exact.parse(text, (_, value, { source }) =>
-    typeof value === "number" && source !== undefined && String(value) !== source ? exact.rawJSON(source) : value,
-  );
+  try {
+    return exact.parse(text, (_, value, { source }) =>
+      typeof value === "number" && source !== undefined && String(value) !== source ? exact.rawJSON(source) : value,
+    );
+  } catch (cause) {
+    // With a reviver the parser is recursive.
+    if (Error.isError(cause) && cause.name === "RangeError")
+      throw new SyntaxError("values are nested too deeply", { cause });
+    throw cause;
+  }
 }

@@ -1,3 +1,4 @@
+import { SerializedJson, stringify } from "../large-json.ts";
 import type { WrittenRecord } from "../../../wire/record-batch-writer.ts";
 import type { Format } from "../media-types.ts";
 
@@ -23,10 +24,13 @@ export const isFault = (value: unknown): value is RecordFault => value instanceo
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 const PARTITION_MAX = 0x7fff_ffff;
 
-/** The bytes of a key or value that is given in the embedded format. Null when it is null or left out. */
+/**
+ * The bytes of a key or value that is given in the embedded format. Null when it is null or left out.
+ * @throws SyntaxError for JSON that is nested too deeply.
+ */
 export function bytesIn(format: Format, field: "key" | "value", given: unknown): Buffer | null | RecordFault {
   if (given === undefined || given === null) return null;
-  if (format === "json") return Buffer.from(JSON.stringify(given), "utf8");
+  if (format === "json") return Buffer.from(given instanceof SerializedJson ? given.text : stringify(given), "utf8");
   if (typeof given !== "string") return new RecordFault(`${field} must be a string or null in format ${format}`);
   return format === "text" ? Buffer.from(given, "utf8") : fromBase64(field, given);
 }

@@ -1,42 +1,50 @@
 import { isObject } from "#base/shape.ts";
 import type { Format } from "../media-types.ts";
 import { badRequest, Refusal, unprocessable } from "../refusal.ts";
-import { parseExact } from "./exact-json.ts";
+import { isSyntaxError, LargeJson } from "../large-json.ts";
 import { bytesIn, type IncomingRecord, isFault, partitionIn } from "./incoming-record.ts";
 
 /** The answer says for each record where it is, in a text much longer than the shortest record. */
 export const RECORDS_MAX = 50_000;
 
 const SCHEMA_FIELDS = ["key_schema", "key_schema_id", "value_schema", "value_schema_id"];
+const NO_RECORDS = "records may not be empty";
 const NO_HEADERS: IncomingRecord["headers"] = [];
 
 /**
  * Reads the body of a produce request of REST Proxy v2: `{"records": [{"key": …, "value": …, "partition": …}]}`. Calls
- * `take` for each record. Null when all were taken; otherwise the refusal of the whole request.
+ * `take` for each record. Null when all were taken; otherwise the refusal of the whole request. Steps for
+ * `TimeSlices.run`.
  */
-export function readJsonRecords(
+export function* readJsonRecords(
   text: string,
   { format, mayNamePartition }: { format: Format; mayNamePartition: boolean },
   take: (record: IncomingRecord) => Refusal | null,
-): Refusal | null {
-  const records = recordsIn(text);
-  if (records instanceof Refusal) return records;
+): Generator<void, Refusal | null> {
   const fields = mayNamePartition ? ["key", "value", "partition"] : ["key", "value"];
-  for (let index = 0; index < records.length; index++) {
-    const record = recordOf(records[index], { format, fields, path: `records[${index}]` });
-    const refused = record instanceof Refusal ? record : take(record);
-    if (refused !== null) return refused;
+  let count = 0;
+  try {
+    const body = LargeJson.parse(text);
+    const records = recordsIn(body instanceof LargeJson ? yield* body.fields("records") : body);
+    if (records instanceof Refusal) return records;
+    for (const some of records) {
+      for (const given of some) {
+        if (count === RECORDS_MAX) return unprocessable(`records may be at most ${RECORDS_MAX}`);
+        const record = recordOf(given, { format, fields, path: `records[${count++}]` });
+        const refused = record instanceof Refusal ? record : take(record);
+        if (refused !== null) return refused;
+      }
+      yield;
+    }
+  } catch (error) {
+    if (!isSyntaxError(error)) throw error;
+    return badRequest(`the body is no JSON: ${error.message}`);
   }
-  return null;
+  return count === 0 ? unprocessable(NO_RECORDS) : null;
 }
 
-function recordsIn(text: string): readonly unknown[] | Refusal {
-  let body: unknown;
-  try {
-    body = parseExact(text);
-  } catch (error) {
-    return badRequest(`the body is no JSON: ${Error.isError(error) ? error.message : "unreadable"}`);
-  }
+/** The records of a body, some at a time. */
+function recordsIn(body: unknown): Iterable<readonly unknown[]> | Refusal {
   if (!isObject(body)) return unprocessable("the body must be an object with records");
   for (const [name, value] of Object.entries(body)) {
     if (name === "records") continue;
@@ -44,9 +52,8 @@ function recordsIn(text: string): readonly unknown[] | Refusal {
     if (value !== null) return unprocessable(`${name} must be null: this format has no schemas`);
   }
   const { records } = body as { records?: unknown };
-  if (!Array.isArray(records) || records.length === 0) return unprocessable("records may not be empty");
-  if (records.length > RECORDS_MAX) return unprocessable(`records may be at most ${RECORDS_MAX}`);
-  return records as unknown[];
+  if (records instanceof LargeJson) return records.elements();
+  return Array.isArray(records) ? [records as unknown[]] : unprocessable(NO_RECORDS);
 }
 
 function recordOf(

@@ -18,10 +18,10 @@ import {
 } from "../refusal.ts";
 import { topicToWrite } from "../topics.ts";
 import type { Visitor } from "../visitors.ts";
-import { isFault } from "./incoming-record.ts";
+import { type IncomingRecord, isFault, type RecordFault } from "./incoming-record.ts";
 import { recordOfLine } from "./record-line.ts";
 import { RecordRouter } from "./record-router.ts";
-import { OVER_BUDGET } from "./request-body.ts";
+import { type Holding, OVER_BUDGET } from "../http-memory.ts";
 
 export const LINE_BYTES_MAX = 2 * 1024 * 1024;
 /** So many records, or bytes of them, are sent to the leaders at once. */
@@ -29,6 +29,7 @@ const GATHERED_RECORDS_MAX = 1000;
 const GATHERED_BYTES_MAX = 512 * 1024;
 /** Quotas may change, and clients go, while a client has to wait. */
 const REST_MS = 1000;
+const STEP_LINES = 64;
 
 /**
  * Appends lines of JSON for as long as the client sends them. The broker reads no further before it has appended what
@@ -61,12 +62,11 @@ class LineIntake {
   /** Gathers records until they are sent; null while there are none. */
   #router: RecordRouter | null = null;
   #lineNumber = 0;
-  /** Bytes taken from the budget of all requests. */
-  #heldBytes = 0;
+  readonly #holding: Holding;
 
   constructor(
     api: ApiContext,
-    { response, visitor, meter }: ApiCall,
+    { request, response, visitor, meter }: ApiCall,
     { topic, format }: { topic: TopicRow; format: Format },
   ) {
     this.#api = api;
@@ -75,14 +75,14 @@ class LineIntake {
     this.#meter = meter;
     this.#topic = topic;
     this.#format = format;
+    this.#holding = api.memory.hold(() => request.socket.destroy());
   }
 
   /** Null when everything was appended and answered, or when the client has gone. */
   async run(request: ApiCall["request"]): Promise<Refusal | null> {
     try {
       for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-        if (!this.#api.budget.take(chunk.length)) return tryAgain(OVER_BUDGET);
-        this.#heldBytes += chunk.length;
+        if (!this.#holding.take(chunk.length)) return tryAgain(OVER_BUDGET);
         this.#api.metrics.bytesIn.add(chunk.length);
         const refused = await this.#take(this.#cutter.push(chunk));
         if (refused !== null) return refused;
@@ -94,7 +94,7 @@ class LineIntake {
       if (request.destroyed && !request.complete) return null;
       throw error;
     } finally {
-      this.#api.budget.giveBack(this.#heldBytes);
+      this.#holding.release();
     }
     if (!this.#response.headersSent) this.#begin();
     this.#response.end();
@@ -118,26 +118,39 @@ class LineIntake {
     }
   }
 
-  async #take(lines: Generator<Buffer>): Promise<Refusal | null> {
-    for (const line of lines) {
-      this.#lineNumber++;
-      const refused = this.#put(line);
-      const isFull = this.#router !== null && isLarge(this.#router);
+  async #take(lines: Iterator<Buffer>): Promise<Refusal | null> {
+    const { slices } = this.#api.broker;
+    for (;;) {
+      if (slices.isUsedUp) await slices.wait();
+      const outcome = await slices.run(this.#gather(lines));
+      if (outcome === "end") break;
       // The lines before one at fault are good: they are appended and answered first.
-      const stopped = refused !== null || isFull ? await this.#flush() : null;
-      if (refused !== null || stopped !== null) return stopped ?? refused;
+      const stopped = await this.#flush();
+      if (stopped !== null || outcome !== "full") return stopped ?? (outcome as Refusal);
     }
-    if (this.#cutter.restBytes > LINE_BYTES_MAX) return this.#tooLong();
+    const { restBytes } = this.#cutter;
+    if (restBytes > LINE_BYTES_MAX) return this.#tooLong();
     const stopped = await this.#flush();
-    this.#api.budget.giveBack(this.#heldBytes - this.#cutter.restBytes);
-    this.#heldBytes = this.#cutter.restBytes;
+    this.#holding.keep(restBytes);
+    // An unfinished line holds memory for as long as the client takes to finish it.
+    if (restBytes > 0) this.#holding.beginTransfer();
     return stopped;
   }
 
-  #put(line: Buffer): Refusal | null {
-    if (isBlank(line)) return null;
-    if (line.length > LINE_BYTES_MAX) return this.#tooLong();
-    const record = recordOfLine(line, this.#format);
+  /** Reads lines until they end, a line is at fault, or the gathered records are to be sent. */
+  *#gather(lines: Iterator<Buffer>): Generator<void, Refusal | "full" | "end"> {
+    for (let line = lines.next(); line.done !== true; line = lines.next()) {
+      if (++this.#lineNumber % STEP_LINES === 0) yield;
+      if (isBlank(line.value)) continue;
+      if (line.value.length > LINE_BYTES_MAX) return this.#tooLong();
+      const refused = this.#put(yield* recordOfLine(line.value, this.#format));
+      if (refused !== null) return refused;
+      if (this.#router !== null && isLarge(this.#router)) return "full";
+    }
+    return "end";
+  }
+
+  #put(record: IncomingRecord | RecordFault): Refusal | null {
     if (isFault(record)) return unprocessable(`line ${this.#lineNumber}: ${record.says}`);
     this.#router ??= new RecordRouter(this.#api, this.#topic);
     const refused = this.#router.put(record);
@@ -152,6 +165,7 @@ class LineIntake {
   /** Sends the gathered records and answers them. A refusal when any of them failed: no line after them is taken. */
   async #flush(): Promise<Refusal | null> {
     if (this.#router === null) return null;
+    this.#holding.endTransfer();
     const { name } = this.#topic;
     // A client may send lines for days, and lose its right meanwhile.
     if (!this.#visitor.sees("WRITE", "TOPIC", name)) return forbidden("WRITE", `topic ${name}`);
@@ -184,6 +198,7 @@ class LineIntake {
     const response = this.#response;
     if (!response.headersSent) this.#begin();
     if (response.write(text) || response.destroyed) return;
+    this.#holding.beginTransfer();
     await new Promise<void>((resolve) => {
       const done = (): void => {
         response.off("drain", done);
@@ -193,6 +208,7 @@ class LineIntake {
       response.on("drain", done);
       response.on("close", done);
     });
+    this.#holding.endTransfer();
   }
 
   #begin(): void {

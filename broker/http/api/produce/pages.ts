@@ -1,3 +1,4 @@
+import { mapInSteps } from "#base/time-slices.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { Meter } from "../../../quotas/meter.ts";
 import type { ApiCall, Reply } from "../api-call.ts";
@@ -16,7 +17,7 @@ export const produceToPartition = (api: ApiContext, call: ApiCall): Promise<Repl
   produceTo(api, call, call.params["partition"]!);
 
 async function produceTo(api: ApiContext, call: ApiCall, named?: string): Promise<Reply> {
-  const { broker, budget } = api;
+  const { broker, memory } = api;
   const { request, meter } = call;
   const format = formatOf({
     contentType: request.headers["content-type"],
@@ -25,7 +26,7 @@ async function produceTo(api: ApiContext, call: ApiCall, named?: string): Promis
   if (isRefusal(format)) return format;
   const waitMs = meter.tellWait("producer_byte_rate");
   if (waitMs > 0) return overQuota(waitMs);
-  const body = await readBody(request, { budget, broker });
+  const body = await readBody(request, { memory, broker });
   if (body === null || isRefusal(body)) return body;
   api.metrics.bytesIn.add(body.sizeBytes);
   meter.add("producer_byte_rate", body.sizeBytes);
@@ -47,20 +48,21 @@ async function produceBody(
   { topic, partition, format, meter }: { topic: TopicRow; partition: number | null; format: Format; meter: Meter },
 ): Promise<Reply> {
   const { broker, metrics, producer } = api;
-  const beganMs = broker.clock.monotonic();
+  if (broker.slices.isUsedUp) await broker.slices.wait();
   const router = new RecordRouter(api, topic, partition);
-  const refused = readJsonRecords(text, { format, mayNamePartition: partition === null }, (one) => router.put(one));
-  meter.add("request_percentage", broker.clock.monotonic() - beganMs);
+  const steps = readJsonRecords(text, { format, mayNamePartition: partition === null }, (one) => router.put(one));
+  const refused = await broker.slices.run(steps, (ms) => meter.add("request_percentage", ms));
   if (refused !== null) return refused;
   const startedMs = broker.clock.monotonic();
   const outcomes = await producer.send(topic, router.records);
   metrics.produceSeconds.observe((broker.clock.monotonic() - startedMs) / 1000);
-  const offsets: string[] = [];
-  for (const place of router.records.places()) {
-    const outcome = outcomes.get(place.batch)!;
-    if (outcome.kind === "appended") metrics.recordsIn.add(1);
-    offsets.push(outcome.kind === "appended" ? offsetLine(place, outcome) : errorLine(outcome));
-  }
+  const offsets = await broker.slices.run(
+    mapInSteps(router.records.places(), (place) => {
+      const outcome = outcomes.get(place.batch)!;
+      if (outcome.kind === "appended") metrics.recordsIn.add(1);
+      return outcome.kind === "appended" ? offsetLine(place, outcome) : errorLine(outcome);
+    }),
+  );
   const json = `{"offsets":[${offsets.join(",")}],"key_schema_id":null,"value_schema_id":null}`;
   return { status: 200, json };
 }

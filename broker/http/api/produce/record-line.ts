@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { isObject } from "#base/shape.ts";
 import type { Format } from "../media-types.ts";
-import { parseExact } from "./exact-json.ts";
+import { isSyntaxError, LargeJson } from "../large-json.ts";
 import { bytesIn, fromBase64, type IncomingRecord, isFault, partitionIn, RecordFault } from "./incoming-record.ts";
 
 /** The last millisecond of the year 9999. */
@@ -20,15 +20,35 @@ const FIELDS: readonly string[] = [
   "offset",
 ];
 
-/** Reads a record from one line of JSON, in the form in which readers get records. Only the value is required. */
-export function recordOfLine(line: Buffer, format: Format): IncomingRecord | RecordFault {
+/**
+ * Reads a record from one line of JSON, in the form in which readers get records. Only the value is required. Steps
+ * for `TimeSlices.run`.
+ */
+export function* recordOfLine(line: Buffer, format: Format): Generator<void, IncomingRecord | RecordFault> {
   if (!isUtf8(line)) return new RecordFault("is not UTF-8");
-  let given: unknown;
   try {
-    given = parseExact(line.toString("utf8"));
-  } catch {
+    const parsed = LargeJson.parse(line.toString("utf8"));
+    if (!(parsed instanceof LargeJson)) return recordOf(parsed, format);
+    const given = yield* parsed.fields("headers");
+    const { headers: list } = given as Given;
+    if (!(list instanceof LargeJson)) return recordOf(given, format);
+    const record = recordOf({ ...given, headers: null }, format);
+    if (isFault(record)) return record;
+    const headers: IncomingRecord["headers"][number][] = [];
+    for (const some of list.elements()) {
+      const read = headersIn(some);
+      if (isFault(read)) return read;
+      headers.push(...read);
+      yield;
+    }
+    return { ...record, headers };
+  } catch (error) {
+    if (!isSyntaxError(error)) throw error;
     return new RecordFault("is no JSON");
   }
+}
+
+function recordOf(given: unknown, format: Format): IncomingRecord | RecordFault {
   if (!isObject(given)) return new RecordFault("must be an object");
   for (const name in given) if (!FIELDS.includes(name)) return new RecordFault(`Unrecognized field: ${name}`);
   const key = bytesOf(given, "key", format);

@@ -3,6 +3,7 @@ import { Compile } from "typebox/compile";
 import { acceptedOf, answerType, type Format, formatOf, ndjsonProblem } from "../media-types.ts";
 import { openApi } from "../openapi.ts";
 import { isRefusal } from "../refusal.ts";
+import { runAtOnce } from "#base/time-slices.ts";
 import { parseExact } from "./exact-json.ts";
 import { type IncomingRecord, isFault } from "./incoming-record.ts";
 import { readJsonRecords } from "./json-records.ts";
@@ -92,7 +93,7 @@ describe.each(["json", "binary", "text"] as const)("the body of a produce reques
   const schema = Compile(schemas[componentsOf(format)]!);
 
   test.each(bodies)("%s is judged as the published schema judges it", (body, takenIn) => {
-    const refused = readJsonRecords(body, { format, mayNamePartition: true }, () => null);
+    const refused = runAtOnce(readJsonRecords(body, { format, mayNamePartition: true }, () => null));
     const isTaken = takenIn.includes(format);
     expect(refused?.status ?? 200).toBe(isTaken ? 200 : 422);
     expect(schema.Check(JSON.parse(body))).toBe(isTaken);
@@ -102,7 +103,9 @@ describe.each(["json", "binary", "text"] as const)("the body of a produce reques
 describe("a produce request", () => {
   const taken = (body: string, format: Format, mayNamePartition = true): unknown => {
     const records: IncomingRecord[] = [];
-    const refused = readJsonRecords(body, { format, mayNamePartition }, (record) => (records.push(record), null));
+    const refused = runAtOnce(
+      readJsonRecords(body, { format, mayNamePartition }, (record) => (records.push(record), null)),
+    );
     if (refused !== null) return told(refused);
     const text = (bytes: Uint8Array | null): string | null => (bytes === null ? null : Buffer.from(bytes).toString());
     return records.map(({ key, value, partition }) => [text(key), text(value), partition]);
@@ -129,7 +132,7 @@ describe("a produce request", () => {
 
 describe("a line", () => {
   const line = (text: string | Buffer, format: Format = "json"): unknown => {
-    const record = recordOfLine(Buffer.from(text), format);
+    const record = runAtOnce(recordOfLine(Buffer.from(text), format));
     return isFault(record) ? record.says : record;
   };
 

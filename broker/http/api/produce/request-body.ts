@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { GatheredBytes } from "#base/gathered-bytes.ts";
 import type { BrokerContext } from "../../../handlers/context.ts";
 import { badRequest, bodyTooLarge, type Refusal, tryAgain } from "../refusal.ts";
-import type { ByteBudget } from "./byte-budget.ts";
+import { type HttpMemory, OVER_BUDGET } from "../http-memory.ts";
 
 /** Clients with more records send them as newline-delimited JSON (lines.ts), which is read piece by piece. */
 export const BODY_BYTES_MAX = 4 * 1024 * 1024;
@@ -16,25 +16,25 @@ export interface Body {
   release(): void;
 }
 
-export const OVER_BUDGET = "this broker has too many requests in hand; try again";
-
 /** Reads a whole body as UTF-8. Null when the client has gone before its end, or was slower than a minute. */
 export async function readBody(
   request: IncomingMessage,
-  { budget, broker }: { budget: ByteBudget; broker: BrokerContext },
+  { memory, broker }: { memory: HttpMemory; broker: BrokerContext },
 ): Promise<Body | Refusal | null> {
   if (Number(request.headers["content-length"] ?? 0) > BODY_BYTES_MAX) return bodyTooLarge(BODY_BYTES_MAX);
   const deadline = broker.deadlines.after(BODY_MS_MAX, () => request.destroy());
   const gathered = new GatheredBytes();
+  const holding = memory.hold(() => request.socket.destroy());
+  holding.beginTransfer();
   let sizeBytes = 0;
   const refuse = (refusal: Refusal | null): Refusal | null => {
-    budget.giveBack(sizeBytes);
+    holding.release();
     return refusal;
   };
   try {
     // By default, leaving this loop would close the connection before the client is told why.
     for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-      if (!budget.take(chunk.length)) return refuse(tryAgain(OVER_BUDGET));
+      if (!holding.take(chunk.length)) return refuse(tryAgain(OVER_BUDGET));
       sizeBytes += chunk.length;
       if (sizeBytes > BODY_BYTES_MAX) return refuse(bodyTooLarge(BODY_BYTES_MAX));
       gathered.add(chunk);
@@ -43,8 +43,9 @@ export async function readBody(
     return refuse(null);
   } finally {
     deadline.cancel();
+    holding.endTransfer();
   }
   const bytes = gathered.take();
   if (!isUtf8(bytes)) return refuse(badRequest("the body is not UTF-8"));
-  return { text: bytes.toString("utf8"), sizeBytes, release: () => budget.giveBack(sizeBytes) };
+  return { text: bytes.toString("utf8"), sizeBytes, release: () => holding.release() };
 }

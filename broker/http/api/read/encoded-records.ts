@@ -1,13 +1,27 @@
-import { batchPositions, lastOffsetOf } from "../../../wire/record-batch.ts";
-import { recordsOf } from "../../../wire/record-batch-records.ts";
+import type { TimeSlices } from "#base/time-slices.ts";
+import { decompressInline } from "../../../wire/compression.ts";
+import { withDecompressed } from "../../../wire/compression-in-threads.ts";
+import { MalformedError } from "../../../wire/malformed.ts";
+import {
+  BATCH_HEADER_BYTES,
+  batchPositions,
+  compressionCodecs,
+  compressionOf,
+  lastOffsetOf,
+  sizeBytesOf,
+} from "../../../wire/record-batch.ts";
+import { type OpenedRecord, recordsIn } from "../../../wire/record-batch-records.ts";
 import type { Format } from "../media-types.ts";
 import { type AbortedTransaction, ReadableBatches } from "../../../wire/readable-batches.ts";
-import { lineOf } from "./record-line.ts";
+import { PIECE_LENGTH } from "../large-json.ts";
+import { largeLineOf, lineOf } from "./record-line.ts";
 
-/** Readers get an error for a batch that decompresses to more: opening it would block the event loop for too long. */
+/** Readers get an error for a batch that decompresses to more, or a larger record: its text would fill the heap. */
 const OPENED_BYTES_MAX = 16 * 1024 * 1024;
 /** No further record is encoded after so many bytes of text: a small batch may decompress to a large one. */
 const TEXT_BYTES_MAX = 256 * 1024;
+/** Records and headers that are decoded in one step. */
+const STEP_ITEMS = 512;
 
 /** Records of one partition from an offset on, encoded once for all readers there: one line of JSON each. */
 export class EncodedRecords {
@@ -86,33 +100,103 @@ export class EncodedRecords {
 
 const NEWLINE = 0x0a;
 
+interface Wanted {
+  readonly partition: number;
+  readonly from: number;
+  readonly format: Format;
+  readonly aborted: readonly AbortedTransaction[];
+}
+
 /**
  * Encodes the records of whole batches, from the offset `from` on. Those of `aborted` transactions are left out.
- * @throws MalformedError when a batch cannot be opened.
+ * Rejects with MalformedError when a batch cannot be decoded.
  */
-export function encodeRecords(
-  bytes: Uint8Array,
-  of: { partition: number; from: number; format: Format; aborted: readonly AbortedTransaction[] },
-): EncodedRecords {
-  const { partition, from, format } = of;
-  const readable = new ReadableBatches(of.aborted);
-  const ends: number[] = [];
-  const nexts: number[] = [];
-  let text = "";
-  let end = 0;
-  let next = from;
-  for (const at of batchPositions(bytes)) {
-    for (const record of readable.has(bytes, at) ? recordsOf(bytes, at, OPENED_BYTES_MAX) : []) {
-      if (record.offset < from) continue;
-      if (end >= TEXT_BYTES_MAX) return new EncodedRecords({ partition, from, next }, { text, ends, nexts });
-      const line = `${lineOf(record, partition, format)}\n`;
-      text += line;
-      end += Buffer.byteLength(line);
-      next = record.offset + 1;
-      ends.push(end);
-      nexts.push(next);
-    }
-    next = Math.max(next, lastOffsetOf(bytes, at) + 1);
+export async function encodeRecords(bytes: Uint8Array, wanted: Wanted, slices: TimeSlices): Promise<EncodedRecords> {
+  const encoder = new Encoder(bytes, wanted);
+  if (slices.isUsedUp) await slices.wait();
+  const largeAt = await slices.run(encoder.addBatches());
+  if (largeAt !== null) {
+    const batch = { codec: compressionOf(bytes, largeAt), body: bodyOf(bytes, largeAt), maxBytes: OPENED_BYTES_MAX };
+    await withDecompressed({ ...batch, slices }, (body) => slices.run(encoder.addBatch(largeAt, body)));
   }
-  return new EncodedRecords({ partition, from, next }, { text, ends, nexts });
+  return encoder.result();
+}
+
+const bodyOf = (bytes: Uint8Array, at: number): Uint8Array =>
+  bytes.subarray(at + BATCH_HEADER_BYTES, at + sizeBytesOf(bytes, at));
+
+class Encoder {
+  readonly #bytes: Uint8Array;
+  readonly #wanted: Wanted;
+  readonly #ends: number[] = [];
+  readonly #nexts: number[] = [];
+  #text = "";
+  #textBytes = 0;
+  #next: number;
+  /** Work since the last `yield`. */
+  #items = 0;
+
+  constructor(bytes: Uint8Array, wanted: Wanted) {
+    this.#bytes = bytes;
+    this.#wanted = wanted;
+    this.#next = wanted.from;
+  }
+
+  /** Adds batches until there is enough text. Returns the position of a batch that a thread must decompress first. */
+  *addBatches(): Generator<void, number | null> {
+    const bytes = this.#bytes;
+    const readable = new ReadableBatches(this.#wanted.aborted);
+    for (const at of batchPositions(bytes)) {
+      if (!readable.has(bytes, at)) {
+        this.#next = Math.max(this.#next, lastOffsetOf(bytes, at) + 1);
+        continue;
+      }
+      const codec = compressionOf(bytes, at);
+      const body = codec === compressionCodecs.none ? bodyOf(bytes, at) : decompressInline(codec, bodyOf(bytes, at));
+      if (body === null) return this.#textBytes === 0 ? at : null;
+      if (!(yield* this.addBatch(at, body))) break;
+    }
+    return null;
+  }
+
+  /** False when there was enough text before the batch's end. */
+  *addBatch(at: number, body: Uint8Array): Generator<void, boolean> {
+    const { partition, from, format } = this.#wanted;
+    for (const record of recordsIn(body, { bytes: this.#bytes, at })) {
+      this.#items += 1 + record.headers.length;
+      if (this.#items >= STEP_ITEMS) {
+        this.#items = 0;
+        yield;
+      }
+      if (record.offset < from) continue;
+      if (this.#textBytes >= TEXT_BYTES_MAX) return false;
+      const sizeBytes = recordBytesOf(record);
+      if (sizeBytes > OPENED_BYTES_MAX) throw new MalformedError(`record of more than ${OPENED_BYTES_MAX} bytes`);
+      const shown =
+        sizeBytes > PIECE_LENGTH ? yield* largeLineOf(record, partition, format) : lineOf(record, partition, format);
+      const line = `${shown}\n`;
+      this.#text += line;
+      this.#textBytes += Buffer.byteLength(line);
+      this.#next = record.offset + 1;
+      this.#ends.push(this.#textBytes);
+      this.#nexts.push(this.#next);
+    }
+    this.#next = Math.max(this.#next, lastOffsetOf(this.#bytes, at) + 1);
+    return true;
+  }
+
+  result(): EncodedRecords {
+    const { partition, from } = this.#wanted;
+    return new EncodedRecords(
+      { partition, from, next: this.#next },
+      { text: this.#text, ends: this.#ends, nexts: this.#nexts },
+    );
+  }
+}
+
+function recordBytesOf({ key, value, headers }: OpenedRecord): number {
+  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
+  // A header's key has no base64 form, and each of its characters may take six as an escape.
+  for (const header of headers) bytes += 6 * header.key.length + (header.value?.length ?? 0);
+  return bytes;
 }

@@ -68,14 +68,14 @@ export class PartitionFeed {
     for (;;) {
       const fetched = await this.#fetches.fetch(topic, partition, offset);
       if (this.#waits.get(offset)?.size === 0) return void this.#waits.delete(offset);
-      const told = this.#toldOf(fetched, offset);
+      const told = await this.#toldOf(fetched, offset);
       if (told !== null) return this.#tell(offset, told);
       if (fetched.kind === "again") await sleep(this.#broker.clock, PAUSE_MS);
     }
   }
 
   /** Null when there is nothing to tell yet. */
-  #toldOf(fetched: Fetched, offset: number): Told | null {
+  #toldOf(fetched: Fetched, offset: number): Told | null | Promise<Told | null> {
     switch (fetched.kind) {
       case "again":
         return null;
@@ -88,10 +88,10 @@ export class PartitionFeed {
     }
   }
 
-  #encode({ chunks, aborted }: Extract<Fetched, { kind: "records" }>, from: number): Told | null {
+  async #encode({ chunks, aborted }: Extract<Fetched, { kind: "records" }>, from: number): Promise<Told | null> {
     const { partition, format } = this.#of;
     try {
-      const records = encodeRecords(joined(chunks), { partition, from, format, aborted });
+      const records = await encodeRecords(joined(chunks), { partition, from, format, aborted }, this.#broker.slices);
       if (records.next === from) return null;
       this.#keep(records);
       return { kind: "records", records };

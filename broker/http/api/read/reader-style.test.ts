@@ -1,4 +1,6 @@
-import { describe, expect, test } from "@jest/globals";
+import { beforeAll, describe, expect, test } from "@jest/globals";
+import { FakeClock } from "#base/testing/fake-clock.ts";
+import { TimeSlices } from "#base/time-slices.ts";
 import { stampPosition } from "../../../wire/record-batch.ts";
 import { buildBatch } from "../../../wire/record-batch-builder.ts";
 import { type EncodedRecords, encodeRecords } from "./encoded-records.ts";
@@ -13,8 +15,12 @@ function batchAt(baseOffset: number, values: readonly string[], options = {}): B
   return batch;
 }
 
-const encoded = (...batches: Buffer[]): EncodedRecords =>
-  encodeRecords(Buffer.concat(batches), { partition: 2, from: 10, format: "json", aborted: [] });
+const encoded = (...batches: Buffer[]): Promise<EncodedRecords> =>
+  encodeRecords(
+    Buffer.concat(batches),
+    { partition: 2, from: 10, format: "json", aborted: [] },
+    new TimeSlices(new FakeClock()),
+  );
 
 const placeOf = (isWhole: boolean): ReaderPlace => ({
   isWhole,
@@ -23,8 +29,8 @@ const placeOf = (isWhole: boolean): ReaderPlace => ({
 });
 
 describe("encoded records", () => {
-  test("begin at the record that is asked for, though its batch begins before", () => {
-    const made = encoded(batchAt(8, ["1", "2", "3"]), batchAt(11, ["4"], { compression: "gzip" }));
+  test("begin at the record that is asked for, though its batch begins before", async () => {
+    const made = await encoded(batchAt(8, ["1", "2", "3"]), batchAt(11, ["4"], { compression: "gzip" }));
     expect(made.lines.toString()).toBe(
       '{"partition":2,"offset":10,"timestamp":7,"key":null,"value":3}\n' +
         '{"partition":2,"offset":11,"timestamp":7,"key":null,"value":4}\n',
@@ -32,13 +38,13 @@ describe("encoded records", () => {
     expect([made.count, made.next, made.countBefore(11), made.countBefore(12)]).toEqual([2, 12, 1, 2]);
   });
 
-  test("pass over what is not for readers", () => {
-    const made = encoded(batchAt(10, ["1"], { isControl: true }));
+  test("pass over what is not for readers", async () => {
+    const made = await encoded(batchAt(10, ["1"], { isControl: true }));
     expect([made.count, made.next]).toEqual([0, 11]);
   });
 
-  test("end early where their text grows beyond bounds, and go on from there", () => {
-    const made = encoded(
+  test("end early where their text grows beyond bounds, and go on from there", async () => {
+    const made = await encoded(
       batchAt(
         10,
         Array.from({ length: 5 }, () => JSON.stringify("x".repeat(100_000))),
@@ -47,13 +53,28 @@ describe("encoded records", () => {
     expect([made.count, made.next]).toEqual([3, 13]);
   });
 
-  test("have blanks instead of line ends within JSON", () => {
-    expect(encoded(batchAt(10, ['{"a":\r\n1,\n"b":"c"}'])).lines.toString()).toContain('"value":{"a": 1, "b":"c"}}\n');
+  test("have blanks instead of line ends within JSON", async () => {
+    const made = await encoded(batchAt(10, ['{"a":\r\n1,\n"b":"c"}']));
+    expect(made.lines.toString()).toContain('"value":{"a": 1, "b":"c"}}\n');
+  });
+
+  test("come from a batch that is too large to decompress in the event loop", async () => {
+    const made = await encoded(batchAt(9, ["0", `[${"{},".repeat(1_000_000)}1]`, "2"], { compression: "zstd" }));
+    expect([made.count, made.next]).toEqual([1, 11]);
+    expect(made.lines.toString()).toMatch(/^\{"partition":2,"offset":10,"timestamp":7,"key":null,"value":\[\{\},/);
+  });
+
+  test("show a large value with control characters as base64, not as escapes of six times its size", async () => {
+    const made = await encoded(batchAt(10, ["\0".repeat(2_000_000)]));
+    expect(made.lines.subarray(0, 100).toString()).toContain('"value_base64":"AAAA');
   });
 });
 
 describe("events", () => {
-  const made = encoded(batchAt(10, ["1", "2"]));
+  let made: EncodedRecords;
+  beforeAll(async () => {
+    made = await encoded(batchAt(10, ["1", "2"]));
+  });
 
   test("of one partition name it and the place behind them", () => {
     const place = placeOf(false);
@@ -83,9 +104,9 @@ describe("events", () => {
   });
 });
 
-test("lines stop within encoded records where the reader stops", () => {
+test("lines stop within encoded records where the reader stops", async () => {
   const place = placeOf(false);
-  const lines = lineStyle.records(encoded(batchAt(10, ["1", "2"])), 1, { place, index: 0 });
+  const lines = lineStyle.records(await encoded(batchAt(10, ["1", "2"])), 1, { place, index: 0 });
   expect(lines.toString()).toMatch(/^\{.*"offset":10,.*\}\n$/);
   expect(place.positions).toEqual([11]);
 });

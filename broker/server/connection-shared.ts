@@ -1,0 +1,36 @@
+import type { Clock } from "#base/clock.ts";
+import type { Logger } from "#base/logging.ts";
+import type { BrokerContext } from "../handlers/context.ts";
+import type { Handler } from "../handlers/handler.ts";
+import type { AccountShared } from "./memory-account.ts";
+import type { ServerMetrics } from "./server-metrics.ts";
+
+/** What one connection may keep in memory. While it has more, the broker does not read from the client. */
+export interface ConnectionLimits {
+  /** `socket.request.max.bytes`. A client that announces a larger request loses its connection. */
+  readonly requestBytesMax: number;
+  /** Requests begun and not answered. */
+  readonly inFlightMax: number;
+  /** Bytes of those requests; one is always allowed. */
+  readonly inFlightBytesMax: number;
+  /** Bytes of answers that the client has not taken. */
+  readonly outputBytesMax: number;
+}
+
+/** What all connections of a broker share. */
+export interface ConnectionShared<Connection> extends AccountShared {
+  readonly broker: BrokerContext;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly limits: ConnectionLimits;
+  readonly metrics: ServerMetrics;
+  /** What clients have sent that have not logged in yet. */
+  readonly strangers: { bytes: number };
+  /** By API key. */
+  readonly handlers: ReadonlyMap<number, Handler>;
+  /** The answer, in version 0, to an ApiVersions request of a version that is not served. */
+  readonly apiVersionsRefusal: unknown;
+  onClosed(connection: Connection): void;
+  /** A handler threw, and its connection is closed. The process decides whether it goes on. */
+  onBug(error: unknown): void;
+}
