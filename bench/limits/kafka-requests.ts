@@ -36,6 +36,9 @@ interface Plan {
 const STRING_BYTES_MAX = 32_767;
 /** Leaves room for the single elements of the other arrays. */
 const SPARE_ENTRIES = 100;
+/** These store each distinct entry for good and cannot only validate. The cost of stored state is not measured here. */
+const STORING: ReadonlySet<string> = new Set(["CreateAcls", "AlterUserScramCredentials"]);
+const STORED_MAX = 1000;
 
 /** Values with which a field is valid and makes the most work. Other numbers are 0, other booleans true. */
 const valid: readonly (readonly [RegExp, unknown])[] = [
@@ -157,13 +160,11 @@ function variantsOf(handler: Handler, { path, field, version }: ArrayAt & { vers
   // Each element brings one element of each array within it.
   const entries = entriesMaxOf(handler.api.name) - SPARE_ENTRIES;
   const most = Math.floor(entries / (1 + inner(version)));
+  const distinct = STORING.has(handler.api.name) ? STORED_MAX : entries;
   const variants: Variant[] = [
     { kind: "repeated", version, lengths: new Map([[at, most]]), isDistinct: false },
-    { kind: "distinct", version, lengths: new Map([[at, most]]), isDistinct: true },
+    { kind: "distinct", version, lengths: new Map([[at, distinct]]), isDistinct: true, isBare: true },
   ];
-  if (most < entries) {
-    variants.push({ kind: "bare", version, lengths: new Map([[at, entries]]), isDistinct: true, isBare: true });
-  }
   const strings = Object.values(field.element?.shape ?? {}).filter(({ kind }) => kind === "string").length;
   // The longest strings count eightfold.
   const longCount = Math.floor(REQUEST_TEXT_BYTES_MAX / STRING_BYTES_MAX / 8 / Math.max(1, strings)) - 1;
@@ -197,6 +198,8 @@ function requestsOf(handler: Handler, topicId: string): Generated[] {
     port: "kafka",
     bytes() {
       const body = new Builder({ ...plan, topicId }).struct(api.request, "", null);
+      // A second member would wait for the first one to rejoin.
+      if (api.name === "JoinGroup") body["groupId"] = `${name} ${plan.version}`;
       return encodeRequest(api, { version: plan.version, correlationId: 1, clientId: "limits" }, body as never);
     },
   });

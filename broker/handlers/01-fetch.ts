@@ -51,6 +51,8 @@ import type { HostedReplica } from "./replicas.ts";
 const DISK_BYTES_MAX = 1024 * 1024;
 /** When a partition has moved and there is still too little to answer, the request looks again after this pause. */
 const WAKE_PAUSE_MS = 5;
+/** A request for more partitions looks at them in steps. */
+const STEP_PARTITIONS = 1000;
 const SESSIONS_SINCE = 7;
 /** First version whose clients can read zstd. */
 const ZSTD_SINCE = 10;
@@ -111,7 +113,8 @@ class Fetching implements PartitionOwner, SessionUser {
     this.#broker = broker;
     this.#session = session;
     const quotaBytes = call.toll?.bytesToFetch() ?? Number.POSITIVE_INFINITY;
-    this.#bytesMax = Math.max(0, Math.min(request.maxBytes, broker.config().fetchMaxBytes, quotaBytes));
+    const ownMax = Math.min(broker.config().fetchMaxBytes, broker.memory.fetchBytesMax);
+    this.#bytesMax = Math.max(0, Math.min(request.maxBytes, ownMax, quotaBytes));
     this.#bytesMin = Math.min(request.minBytes, Math.max(1, this.#bytesMax));
     this.#readRole = readRoleFor(broker, request.rackId);
     this.#readsCommitted = request.isolationLevel === READ_COMMITTED;
@@ -159,7 +162,9 @@ class Fetching implements PartitionOwner, SessionUser {
 
   /** Looks at the partitions from `at` on, and waits for each that is read from disk. */
   #lookFrom(at: number): void {
+    const startMs = this.#wanted.length > STEP_PARTITIONS ? this.#broker.clock.monotonic() : null;
     for (let next = at; next < this.#wanted.length; next++) {
+      if (startMs !== null && next - at === STEP_PARTITIONS) return this.#continueAt(next, startMs);
       if (this.#isFull && this.#session !== null) {
         // The others stay in the session's queue, for one of the next requests.
         this.#answers.length = next;
@@ -177,6 +182,18 @@ class Fetching implements PartitionOwner, SessionUser {
       return;
     }
     this.#decide();
+    if (startMs !== null) this.#broker.slices.spendSince(startMs);
+  }
+
+  /** Ends a step of a long look. The next step runs at once, or in the next time slice. */
+  #continueAt(next: number, startMs: number): void {
+    const { slices } = this.#broker;
+    slices.spendSince(startMs);
+    if (!slices.isUsedUp) return this.#lookFrom(next);
+    slices
+      .wait()
+      .then(() => this.#phase === "over" || this.#lookFrom(next))
+      .catch((error: unknown) => this.#fail(error));
   }
 
   /** The answer takes no more records. */

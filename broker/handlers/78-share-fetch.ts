@@ -78,7 +78,8 @@ class ShareFetching implements ShareSessionUser {
     this.#answer = on.answer;
     this.#onDone = onDone;
     const quotaBytes = on.call.toll?.bytesToFetch() ?? Number.POSITIVE_INFINITY;
-    this.#bytesMax = Math.max(0, Math.min(request.maxBytes, on.broker.config().fetchMaxBytes, quotaBytes));
+    const ownMax = Math.min(on.broker.config().fetchMaxBytes, on.broker.memory.fetchBytesMax);
+    this.#bytesMax = Math.max(0, Math.min(request.maxBytes, ownMax, quotaBytes));
   }
 
   start(): void {

@@ -103,11 +103,17 @@ export class RequestMemory {
   readonly responses: BytePool;
   /** Bodies of HTTP produce requests. */
   readonly http: BytePool;
+  /** The most records in a fetch response, apart from its first batch: a slow consumer must not fill the pool. */
+  readonly fetchBytesMax: number;
+  /** The most that one connection's responses count for, so that one client alone never makes others wait. */
+  readonly countedResponseBytesMax: number;
   readonly #largeBytes: number;
 
   constructor(heapLimitBytes: number) {
     const poolBytes = Math.min(POOL_BYTES_MAX, Math.floor(heapLimitBytes / 8));
     this.#largeBytes = poolBytes * LARGE_SHARE;
+    this.fetchBytesMax = Math.floor(poolBytes / 4);
+    this.countedResponseBytesMax = Math.floor(poolBytes / 2);
     this.requests = new BytePool("requests", poolBytes);
     this.largeRequests = new BytePool("large_requests", poolBytes);
     this.decoded = new BytePool("decoded", poolBytes);

@@ -111,21 +111,25 @@ test("a long poll that holds memory for many entries is answered early when anot
   expect([counts, usedBytes()]).toEqual([[6000, 6000], 0]);
 });
 
-test("unread responses make fetches wait, but not producers, until their client is disconnected", async () => {
+test("unread responses make fetches wait, but not producers, until their clients are disconnected", async () => {
   const { broker, replica, usedBytes } = setUp();
   await send(broker.connect(), 3 * MEBIBYTE);
   replica.commit();
-  const [deaf, reading] = [broker.connect(), broker.connect()];
-  deaf.stream.pause();
-  void fetchFrom(deaf);
-  await settle();
+  const [deaf, second, reading] = [broker.connect(), broker.connect(), broker.connect()];
+  for (const client of [deaf, second]) {
+    client.stream.pause();
+    void fetchFrom(client);
+    await settle();
+  }
+  // One client alone does not fill the pool.
+  expect(broker.context.memory.responses.waiterCount).toBe(0);
   const fetched = fetchFrom(reading);
   expect(await send(broker.connect(), 100)).toBe(0);
   expect((await broker.connect().request(apiVersions, 3, VERSIONS)).errorCode).toBe(0);
   expect(reading.openCount).toBe(1);
   await broker.clock.advance(2 * STALL_MS);
   expect((await fetched).responses[0]?.partitions[0]?.records?.length).toBeGreaterThan(3 * MEBIBYTE);
-  expect([deaf.isClosed, usedBytes()]).toEqual([true, 0]);
+  expect([deaf.isClosed, second.isClosed, usedBytes()]).toEqual([true, true, 0]);
 });
 
 describe("limits of one request", () => {

@@ -47,7 +47,7 @@ export class MemoryAccount {
   #stepBytes = 0;
   #stepDueMs = Number.POSITIVE_INFINITY;
   #outputBytes = 0;
-  #outputSinceMs = 0;
+  #outputDueMs = 0;
 
   constructor(shared: AccountShared, owner: { onMemoryGranted(): void }) {
     this.#shared = shared;
@@ -105,7 +105,8 @@ export class MemoryAccount {
   }
 
   /** Counts a response that is being read from disk. */
-  expectResponse(charge: RequestCharge | null, bytes: number): RequestCharge {
+  expectResponse(charge: RequestCharge | null, expectedBytes: number): RequestCharge {
+    const bytes = Math.min(expectedBytes, this.#shared.memory.countedResponseBytesMax);
     const grown = charge ?? { frameBytes: 0, decodedBytes: 0, responseBytes: 0 };
     if (bytes <= grown.responseBytes) return grown;
     this.#shared.memory.responses.charge(bytes - grown.responseBytes);
@@ -132,14 +133,15 @@ export class MemoryAccount {
 
   /** `bytes`: of all responses that are encoded and not yet sent. */
   setOutput(bytes: number): void {
-    const counted = bytes > UNCOUNTED_OUTPUT_BYTES ? bytes : 0;
-    const before = this.#outputBytes;
-    if (counted === before) return;
+    const [now, before] = [bytes > UNCOUNTED_OUTPUT_BYTES ? bytes : 0, this.#outputBytes];
+    if (now === before) return;
     const { memory, clock } = this.#shared;
-    this.#outputBytes = counted;
-    if (before === 0 || counted < before) this.#outputSinceMs = clock.monotonic();
-    if (counted > before) memory.responses.charge(counted - before);
-    else memory.responses.release(before - counted);
+    this.#outputBytes = now;
+    if (before === 0 || now < before) this.#outputDueMs = clock.monotonic() + STALL_MS + now / RESPONSE_BYTES_PER_MS;
+    else this.#outputDueMs += (now - before) / RESPONSE_BYTES_PER_MS;
+    const growth = Math.min(now, memory.countedResponseBytesMax) - Math.min(before, memory.countedResponseBytesMax);
+    if (growth > 0) memory.responses.charge(growth);
+    else memory.responses.release(-growth);
   }
 
   /** Which transfer holds memory that other connections wait for, and makes too little progress. */
@@ -147,8 +149,7 @@ export class MemoryAccount {
     const { memory, clock } = this.#shared;
     const nowMs = clock.monotonic();
     if (nowMs >= this.#stepDueMs && memory.poolForFrame(this.#frameBytes).waiterCount > 0) return "request";
-    const outputDueMs = this.#outputSinceMs + STALL_MS + this.#outputBytes / RESPONSE_BYTES_PER_MS;
-    return this.#outputBytes > 0 && nowMs >= outputDueMs && memory.responses.waiterCount > 0 ? "response" : null;
+    return this.#outputBytes > 0 && nowMs >= this.#outputDueMs && memory.responses.waiterCount > 0 ? "response" : null;
   }
 
   /** The connection starts no more requests. */

@@ -11,7 +11,7 @@ import { MalformedError } from "./malformed.ts";
 
 const STEP_BYTES = 256 * 1024;
 /** Up to this length a loop is faster than a call into the runtime. */
-const SHORT_BYTES = 32;
+const SHORT_BYTES = 64;
 
 class Output {
   /** Only the pages that are written take memory. */
@@ -119,7 +119,8 @@ export function* snappyInSteps(body: Uint8Array, maxBytes: number): Generator<vo
 /** Decodes the literal or copy at `at`, and returns where the next one starts. */
 function snappyElement(block: Uint8Array, at: number, output: Output): number {
   const tag = block[at]!;
-  const [kind, high] = [tag & 3, tag >> 2];
+  const kind = tag & 3;
+  const high = tag >> 2;
   if (kind === 0) {
     const lengthBytes = Math.max(0, high - 59);
     const length = (lengthBytes === 0 ? high : numberAt(block, at + 1, lengthBytes)) + 1;
