@@ -1,6 +1,7 @@
 import { certificateFacts } from "#adapters/tls/credentials.ts";
 import { authoritiesIn, filesOf, renewedAuthorities, renewedCertificate, textOf } from "#adapters/tls/renewal.ts";
 import type { CertificateFiles, CertificateIssuer } from "../ports/certificate-issuer.ts";
+import { chainRejection } from "./chain-verification.ts";
 
 const isSame = (a: CertificateFiles, b: CertificateFiles): boolean =>
   a.chain === b.chain && a.key === b.key && a.authorities === b.authorities;
@@ -19,6 +20,8 @@ export const certificateIssuer: CertificateIssuer = {
     const files = filesOf(renewedCertificate(before, { authorities, ...of }), authorities);
     return held !== null && isSame(held, files) ? held : files;
   },
+
+  rejection: chainRejection,
 
   inspect(files, nowMs) {
     try {

@@ -33,4 +33,9 @@ export interface CertificateIssuer {
   ): CertificateFiles;
   /** @returns in a few words why servers cannot use the files, if they cannot. */
   inspect(files: CertificateFiles, nowMs: number): UsableCertificate | string;
+  /**
+   * Why a client rejects this chain of a server, whatever its names; null if it does not.
+   * @param of.trusted  the client's CAs as PEM; "" if they are unknown.
+   */
+  rejection(of: { readonly chain: string; readonly trusted: string }): string | null;
 }

@@ -25,6 +25,9 @@ const shown = (world: World, file: string): string | null =>
 const settings = (world: World): string =>
   JSON.stringify(world.kubernetes.see("StatefulSet", "shop-broker")?.["spec"] ?? "");
 
+const BROKERS = [0, 1, 2].map((broker) => `shop-broker-${broker}.shop-brokers.apps.svc`).join();
+const NAMES = `${BROKERS},shop-bootstrap.apps.svc`;
+
 const restarts = (world: World): string[] => world.kubernetes.writes.filter((write) => write.startsWith("delete Pod"));
 
 test("a listener with tls has a certificate for all names of its brokers, and clients find its authority", async () => {
@@ -98,10 +101,29 @@ test("a person's certificate is taken over without a restart, and a bad one is n
       "The earlier certificate stays in use until 1970-04-01.",
   });
   expect(world.condition("Stalled")?.status).toBe("True");
-  world.kubernetes.put(given("corp", { "tls.crt": "next", "tls.key": "key", "ca.crt": "" }));
+  world.kubernetes.put(given("corp", { "tls.crt": NAMES, "tls.key": "key", "ca.crt": "" }));
   await world.pass(20_000);
-  expect(shown(world, "internal.tls.crt")).toBe("next");
+  expect(shown(world, "internal.tls.crt")).toBe(NAMES);
   expect(restarts(world)).toEqual([]);
+});
+
+test.each([
+  ["other names", "other.example.org", "is not valid for shop-broker-0.shop-brokers.apps.svc"],
+  ["no bootstrap name", BROKERS, "is not valid for shop-bootstrap.apps.svc"],
+  ["a CA that is not in ca.crt", `${NAMES},signed by stranger`, "is not signed by a CA in ca.crt"],
+])("a certificate with %s does not replace a working one", async (_, chain, says) => {
+  const world = new World();
+  const working = `${NAMES},signed by corp`;
+  world.kubernetes.put(given("corp", { "tls.crt": working, "tls.key": "key", "ca.crt": "corp" }));
+  await world.start(listeners({ secretName: "corp" }));
+  world.kubernetes.put(given("corp", { "tls.crt": chain, "tls.key": "key", "ca.crt": "corp" }));
+  await world.pass(20_000);
+  expect(shown(world, "internal.tls.crt")).toBe(working);
+  expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "CertificateUnusable" });
+  expect(world.condition("Stalled")?.message).toContain(`Secret corp: the certificate ${says}`);
+  world.kubernetes.remove({ kind: "Secret", namespace: "apps", name: "shop-listener-tls" });
+  await world.pass();
+  expect(shown(world, "internal.tls.crt")).toBe(chain);
 });
 
 test("a listener of a living cluster changes once its certificate is there", async () => {

@@ -14,8 +14,9 @@ import { namesOf } from "../../specs/naming.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { momentOf, timestamp } from "../timestamp.ts";
+import { regressionOf } from "./certificate-regression.ts";
 import { type CertificateProblem, CertificateSources, type Sourced } from "./certificate-sources.ts";
-import { certifiedHosts, type Surroundings, toldHosts } from "./listener-hosts.ts";
+import { certifiedHosts, type Surroundings, toldHosts, verifiedHosts } from "./listener-hosts.ts";
 import type { SecretWriter } from "./secret-writer.ts";
 
 /** A certificate that brokers use, or would. */
@@ -111,9 +112,18 @@ export class ListenerCertificates {
     { held, at }: { held: ReadonlyMap<string, KeptCertificate>; at: Surroundings },
   ): Promise<Sourced> {
     const given = givenSecretOf(endpoint.tls);
-    if (given !== null) return this.#sources.given(cluster, given);
+    const checked = (found: Sourced, source: string): Sourced => {
+      const before = held.get(endpoint.name);
+      if (before === undefined || found === null || !("files" in found)) return found;
+      const replacement = { before, after: found.files, hosts: verifiedHosts(cluster, endpoint, at) };
+      const regression = regressionOf(this.#ports.issuer, { ...replacement, nowMs: this.#ports.clock.now() });
+      return regression === null ? found : { reason: "CertificateUnusable", says: `${source}: ${regression}` };
+    };
+    if (given !== null) return checked(await this.#sources.given(cluster, given), `Secret ${given}`);
     const hosts = certifiedHosts(cluster, endpoint, at);
-    if (endpoint.tls.issuerRef !== undefined) return this.#sources.issued(cluster, endpoint, hosts);
+    if (endpoint.tls.issuerRef !== undefined) {
+      return checked(await this.#sources.issued(cluster, endpoint, hosts), "the Secret from cert-manager");
+    }
     const { namespace, name } = objectNameOf(cluster);
     const secretOfAuthority = namesOf(name).listenerAuthority;
     const subject = `Tidemark ${namespace}/${name} listeners`;

@@ -68,6 +68,19 @@ function filled(template: string, parts: AddressParts): string | null {
   return isKnown ? host : null;
 }
 
+/** Host names that clients are known to verify: those of the brokers, the bootstrap address, and `tls.hosts`. */
+export function verifiedHosts(cluster: ClusterResource, { listener, tls }: Endpoint, at: Surroundings): string[] {
+  const names = namesOf(cluster.metadata.name);
+  const inside = (service: string): string => `${service}.${namespaceOf(cluster)}.svc`;
+  const named = (tls.hosts ?? []).filter((host) => !host.startsWith("*."));
+  if (listener === null) return [inside(names.http), ...named];
+  const brokers = toldHosts(cluster, listener, at);
+  if (listener.advertisedHost !== undefined) return [...brokers, ...named];
+  const balancer = balancerHost(at.services.find(({ metadata }) => metadata.name === names.listener(listener.name)));
+  const bootstrap = isExternal(listener) ? balancer : inside(names.bootstrap);
+  return [...brokers, ...(bootstrap === null ? [] : [bootstrap]), ...named];
+}
+
 /** Everything that a certificate must be valid for, so that clients accept it wherever they come from. */
 export function certifiedHosts(cluster: ClusterResource, { listener, tls }: Endpoint, at: Surroundings): string[] {
   const names = namesOf(cluster.metadata.name);

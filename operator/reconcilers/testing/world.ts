@@ -98,6 +98,10 @@ export class World {
       renewAuthorities: (held, { name }) => held ?? `authority of ${name}`,
       renewCertificate: (held, { authorities, hosts }) =>
         held?.chain === hosts.join() ? held : { chain: hosts.join(), key: "key", authorities },
+      rejection: ({ chain, trusted }) => {
+        const signer = /signed by (\w+)/.exec(chain)?.[1] ?? "";
+        return trusted === "" || trusted.includes(signer) ? null : "the certificate is not signed by a CA in ca.crt";
+      },
       inspect: ({ chain, key }) => {
         const covers = (host: string): boolean => chain.split(",").includes(host);
         if (key !== "key") return "the private key is not that of the certificate";
