@@ -90,6 +90,7 @@ spec:
                     string(self.config.default__dot__replication__dot__factor).matches('^[+]?[0-9]{1,18}$') ?
                     int(string(self.config.default__dot__replication__dot__factor)) : 0) <= self.replicas"
                   message: must have at least as many replicas as config default.replication.factor; lower that or raise replicas
+              x-kubernetes-preserve-unknown-fields: true
               properties:
                 replicas:
                   type: integer
@@ -114,6 +115,7 @@ spec:
                       message: "must not have both ephemeral: true and a storageClass: ephemeral data is on no volume; remove one"
                     - rule: (has(self.ephemeral) && self.ephemeral) == (has(oldSelf.ephemeral) && oldSelf.ephemeral)
                       message: "must keep ephemeral as it was: data does not move; make a new Cluster and copy the topics"
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     size:
                       description: "Room for the data of one broker: the size of its volume. May grow; may shrink only without a volume. On
@@ -183,6 +185,7 @@ spec:
                     type: object
                     required:
                       - port
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       name:
                         type: string
@@ -215,6 +218,7 @@ spec:
                         type: object
                         description: "Clients connect by TLS. {}: the certificate is of the Cluster's own authority, which clients find in the
                           ConfigMap NAME-ca. Left out: plaintext."
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           secretName:
                             type: string
@@ -231,6 +235,7 @@ spec:
                             description: cert-manager's issuer that signs the certificate. The operator makes the Certificate.
                             required:
                               - name
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               name:
                                 type: string
@@ -277,6 +282,7 @@ spec:
                           - rule: "!has(self.mechanisms) || !self.mechanisms.exists(one, one == 'OAUTHBEARER') || has(self.oauth) ||
                               has(self.serviceAccounts)"
                             message: "must have oauth or serviceAccounts where mechanisms has OAUTHBEARER: they say whose tokens are accepted"
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           mechanisms:
                             type: array
@@ -307,6 +313,7 @@ spec:
                                   ?/)'))"
                                 message: "must have a jwksUrl that begins with https://; a file, or http on the broker's own machine, takes localUrl:
                                   true"
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               issuer:
                                 type: string
@@ -418,6 +425,7 @@ spec:
                             type: object
                             description: Clients show certificates, which name them where mechanisms, oauth and serviceAccounts are left out. Where
                               they log in as well, the login names them. Needs tls.
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               mode:
                                 type: string
@@ -454,6 +462,7 @@ spec:
                             type: object
                             description: "{}: pods log in (OAUTHBEARER) with a token of their service account that is made for the audience
                               NAME.NAMESPACE.tidemark.internal, and are User:system:serviceaccount:NAMESPACE:NAME."
+                            x-kubernetes-preserve-unknown-fields: true
                             properties: {}
                       security:
                         type: string
@@ -515,6 +524,7 @@ spec:
                   type: object
                   description: "HTTP API for applications (docs/http.md). Open to everybody, unless it is Secure or all listeners have
                     authentication. Left out: it is not served."
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     port:
                       type: integer
@@ -529,6 +539,7 @@ spec:
                     tls:
                       type: object
                       description: "The API is served by HTTPS. {}: with the authority of listeners with tls: {}. Left out: plaintext."
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         secretName:
                           type: string
@@ -545,6 +556,7 @@ spec:
                           description: cert-manager's issuer that signs the certificate. The operator makes the Certificate.
                           required:
                             - name
+                          x-kubernetes-preserve-unknown-fields: true
                           properties:
                             name:
                               type: string
@@ -594,6 +606,7 @@ spec:
                 authorization:
                   type: object
                   description: "Users may do what ACLs allow them. Left out: whoever is let in may do everything."
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     mode:
                       type: string
@@ -1102,6 +1115,7 @@ spec:
                     label of their node."
                   required:
                     - topologyKey
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     topologyKey:
                       type: string
@@ -1137,6 +1151,7 @@ spec:
                     type: object
                     required:
                       - name
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       name:
                         type: string
@@ -1169,10 +1184,12 @@ spec:
                     - rule: "!(has(self.limits) && has(self.limits.memory) && isQuantity(string(self.limits.memory))) ||
                         quantity(string(self.limits.memory)).compareTo(quantity('64Mi')) >= 0"
                       message: must have limits.memory of at least 64Mi, such as 512Mi; was a unit forgotten?
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     requests:
                       type: object
                       description: What a broker is guaranteed.
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         cpu:
                           description: CPUs.
@@ -1204,6 +1221,7 @@ spec:
                     limits:
                       type: object
                       description: What a broker may use; half of the memory is for its heap.
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         cpu:
                           description: CPUs.
@@ -1235,14 +1253,17 @@ spec:
                 affinity:
                   type: object
                   description: Where broker pods may run, as in a pod.
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     nodeAffinity:
                       type: object
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
                           type: object
                           required:
                             - nodeSelectorTerms
+                          x-kubernetes-preserve-unknown-fields: true
                           properties:
                             nodeSelectorTerms:
                               type: array
@@ -1250,6 +1271,7 @@ spec:
                               maxItems: 16
                               items:
                                 type: object
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchExpressions:
                                     type: array
@@ -1260,6 +1282,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1291,6 +1314,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1321,6 +1345,7 @@ spec:
                             required:
                               - weight
                               - preference
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               weight:
                                 type: integer
@@ -1329,6 +1354,7 @@ spec:
                                 maximum: 100
                               preference:
                                 type: object
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchExpressions:
                                     type: array
@@ -1339,6 +1365,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1370,6 +1397,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1394,6 +1422,7 @@ spec:
                                             maxLength: 253
                     podAffinity:
                       type: object
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
                           type: array
@@ -1402,6 +1431,7 @@ spec:
                             type: object
                             required:
                               - topologyKey
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               topologyKey:
                                 type: string
@@ -1412,6 +1442,7 @@ spec:
                               labelSelector:
                                 type: object
                                 description: Pods that are looked for.
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchLabels:
                                     type: object
@@ -1428,6 +1459,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1459,6 +1491,7 @@ spec:
                               namespaceSelector:
                                 type: object
                                 description: Namespaces of those pods.
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchLabels:
                                     type: object
@@ -1475,6 +1508,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1526,6 +1560,7 @@ spec:
                             required:
                               - weight
                               - podAffinityTerm
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               weight:
                                 type: integer
@@ -1536,6 +1571,7 @@ spec:
                                 type: object
                                 required:
                                   - topologyKey
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   topologyKey:
                                     type: string
@@ -1546,6 +1582,7 @@ spec:
                                   labelSelector:
                                     type: object
                                     description: Pods that are looked for.
+                                    x-kubernetes-preserve-unknown-fields: true
                                     properties:
                                       matchLabels:
                                         type: object
@@ -1562,6 +1599,7 @@ spec:
                                           required:
                                             - key
                                             - operator
+                                          x-kubernetes-preserve-unknown-fields: true
                                           properties:
                                             key:
                                               type: string
@@ -1593,6 +1631,7 @@ spec:
                                   namespaceSelector:
                                     type: object
                                     description: Namespaces of those pods.
+                                    x-kubernetes-preserve-unknown-fields: true
                                     properties:
                                       matchLabels:
                                         type: object
@@ -1609,6 +1648,7 @@ spec:
                                           required:
                                             - key
                                             - operator
+                                          x-kubernetes-preserve-unknown-fields: true
                                           properties:
                                             key:
                                               type: string
@@ -1654,6 +1694,7 @@ spec:
                                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                     podAntiAffinity:
                       type: object
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
                           type: array
@@ -1662,6 +1703,7 @@ spec:
                             type: object
                             required:
                               - topologyKey
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               topologyKey:
                                 type: string
@@ -1672,6 +1714,7 @@ spec:
                               labelSelector:
                                 type: object
                                 description: Pods that are looked for.
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchLabels:
                                     type: object
@@ -1688,6 +1731,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1719,6 +1763,7 @@ spec:
                               namespaceSelector:
                                 type: object
                                 description: Namespaces of those pods.
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchLabels:
                                     type: object
@@ -1735,6 +1780,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1786,6 +1832,7 @@ spec:
                             required:
                               - weight
                               - podAffinityTerm
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               weight:
                                 type: integer
@@ -1796,6 +1843,7 @@ spec:
                                 type: object
                                 required:
                                   - topologyKey
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   topologyKey:
                                     type: string
@@ -1806,6 +1854,7 @@ spec:
                                   labelSelector:
                                     type: object
                                     description: Pods that are looked for.
+                                    x-kubernetes-preserve-unknown-fields: true
                                     properties:
                                       matchLabels:
                                         type: object
@@ -1822,6 +1871,7 @@ spec:
                                           required:
                                             - key
                                             - operator
+                                          x-kubernetes-preserve-unknown-fields: true
                                           properties:
                                             key:
                                               type: string
@@ -1853,6 +1903,7 @@ spec:
                                   namespaceSelector:
                                     type: object
                                     description: Namespaces of those pods.
+                                    x-kubernetes-preserve-unknown-fields: true
                                     properties:
                                       matchLabels:
                                         type: object
@@ -1869,6 +1920,7 @@ spec:
                                           required:
                                             - key
                                             - operator
+                                          x-kubernetes-preserve-unknown-fields: true
                                           properties:
                                             key:
                                               type: string
@@ -1918,6 +1970,7 @@ spec:
                   maxItems: 32
                   items:
                     type: object
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       key:
                         type: string
@@ -1955,6 +2008,7 @@ spec:
                       - maxSkew
                       - topologyKey
                       - whenUnsatisfiable
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       maxSkew:
                         type: integer
@@ -1975,6 +2029,7 @@ spec:
                       labelSelector:
                         type: object
                         description: Pods that are counted; the Cluster's brokers when left out.
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           matchLabels:
                             type: object
@@ -1991,6 +2046,7 @@ spec:
                               required:
                                 - key
                                 - operator
+                              x-kubernetes-preserve-unknown-fields: true
                               properties:
                                 key:
                                   type: string
@@ -2050,6 +2106,7 @@ spec:
                   type: object
                   description: "User and groups of the broker pods. Left out: as the chart says, by default 65532. {}: the platform
                     chooses, as on OpenShift."
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     runAsUser:
                       type: integer
@@ -2108,6 +2165,7 @@ spec:
                   description: "PodDisruptionBudget of the brokers: one node at a time."
                   default:
                     enabled: true
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     enabled:
                       type: boolean
@@ -2118,6 +2176,7 @@ spec:
                   description: "NetworkPolicy: Kafka and HTTP API open to all, port 8081 to brokers, operator and Prometheus."
                   default:
                     enabled: true
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     enabled:
                       type: boolean
@@ -2126,10 +2185,12 @@ spec:
                 monitoring:
                   type: object
                   description: Monitoring of the brokers.
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     podMonitor:
                       type: object
                       description: PodMonitor of the brokers; needs the Prometheus operator.
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         enabled:
                           type: boolean
@@ -2172,6 +2233,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: (has(self.from) && self.from == 'Names') == (has(self.names) && size(self.names) > 0)
                       message: "must have names if, and only if, it says from: Names; add names, or remove them"
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     from:
                       type: string
@@ -2205,6 +2267,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: (has(self.topics) || has(self.groups) || has(self.transactionalIds))
                             message: must name topics, groups or transactionalIds
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           namespaces:
                             type: array
@@ -2281,6 +2344,7 @@ spec:
                         required:
                           - namespaces
                           - topics
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           namespaces:
                             type: array
@@ -2318,6 +2382,7 @@ spec:
                       items:
                         type: object
                         description: Limits that apply to each of these namespaces separately.
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           namespaces:
                             type: array
@@ -2356,6 +2421,7 @@ spec:
                           maxQuotas:
                             type: object
                             description: The highest quotas of each User. A User that sets none gets these.
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               producerByteRate:
                                 type: integer

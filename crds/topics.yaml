@@ -54,6 +54,7 @@ spec:
                   message: must not have config min.insync.replicas above replicationFactor; lower it or raise replicationFactor
                 - rule: "!has(self.partitions) || !has(oldSelf.partitions) || self.partitions >= oldSelf.partitions"
                   message: "must not have fewer partitions than before: records would be lost; set the old number or make a new topic"
+              x-kubernetes-preserve-unknown-fields: true
               properties:
                 clusterRef:
                   type: object
@@ -64,6 +65,7 @@ spec:
                     - rule: self.name == oldSelf.name && has(self.__namespace__) == has(oldSelf.__namespace__) && (!has(self.__namespace__) ||
                         self.__namespace__ == oldSelf.__namespace__)
                       message: "must stay as it was: a topic cannot move to another Cluster; make a new Topic there"
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     name:
                       type: string

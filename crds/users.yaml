@@ -52,6 +52,7 @@ spec:
                   message: must have passwordSecretRef, passwordOverlapSeconds only where authentication.type is Password; remove them
                 - rule: self.authentication.type != 'None' || !(has(self.secretName) || has(self.secretMetadata) || has(self.listener))
                   message: "must not have secretName, secretMetadata, listener where authentication.type is None: there is no Secret"
+              x-kubernetes-preserve-unknown-fields: true
               properties:
                 clusterRef:
                   type: object
@@ -62,6 +63,7 @@ spec:
                     - rule: self.name == oldSelf.name && has(self.__namespace__) == has(oldSelf.__namespace__) && (!has(self.__namespace__) ||
                         self.__namespace__ == oldSelf.__namespace__)
                       message: "must stay as it was: a user cannot move to another Cluster; make a new User there"
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     name:
                       type: string
@@ -96,6 +98,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: "must stay as it was: make a new User for another way to log in"
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     type:
                       type: string
@@ -124,6 +127,7 @@ spec:
                       - rule: "!has(self.transactionalIds) || (has(self.roles) && 'Producer' in self.roles) || (has(self.allow) &&
                           self.allow.exists(one, one in ['All', 'Write', 'Describe']))"
                         message: must give transactionalIds the role Producer, or allow one of All, Write, Describe
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       topics:
                         type: array
@@ -199,6 +203,7 @@ spec:
                     required:
                       - resource
                       - operations
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       type:
                         type: string
@@ -214,6 +219,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: has(self.name) == (self.type != 'Cluster')
                             message: must have a name, unless its type is Cluster
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           type:
                             type: string
@@ -265,6 +271,7 @@ spec:
                 quotas:
                   type: object
                   description: "How much the user's clients may do (docs/quotas.md). Left out: tools set it."
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     producerByteRate:
                       type: integer
@@ -301,6 +308,7 @@ spec:
                 secretMetadata:
                   type: object
                   description: Further labels and annotations of the Secret.
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     labels:
                       type: object
@@ -336,6 +344,7 @@ spec:
                   description: "Where the password stands. Left out: a random one is made."
                   required:
                     - name
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     name:
                       type: string

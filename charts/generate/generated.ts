@@ -19,10 +19,11 @@ export function generatedFiles(root: string): Generated[] {
   const read = (name: string): string => readFileSync(path.join(root, name), "utf8");
   const crdFolder = path.join(root, "crds");
   const names = existsSync(crdFolder) ? readdirSync(crdFolder).filter((name) => name.endsWith(".yaml")) : [];
-  const crds = names.sort().map((name) => ({
-    path: `charts/tidemark/files/crds/${name}`,
-    text: chartCrd(read(`crds/${name}`), `crds/${name}`),
-  }));
+  const crds = names.sort().map((name) => {
+    const text = read(`crds/${name}`);
+    if (name.endsWith("-policy.yaml")) return { path: `charts/tidemark/files/${name}`, text };
+    return { path: `charts/tidemark/files/crds/${name}`, text: chartCrd(text, `crds/${name}`) };
+  });
   const readme = chartReadme(read("charts/generate/README.template.md"), read("charts/tidemark/values.yaml"));
   const header = "<!-- Written by `make chart` from the metrics that broker and operator make. -->\n";
   const metrics = read("charts/generate/metrics.template.md").replace("<!-- metrics -->\n", () =>

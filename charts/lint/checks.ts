@@ -375,7 +375,10 @@ const releaseChecks: readonly Check[] = [
     values: everything,
     breaks: ({ objects }) =>
       objects
-        .filter((one) => !/^(?:ClusterRole|ClusterRoleBinding|CustomResourceDefinition)$/.test(one.kind))
+        .filter(
+          (one) =>
+            !/^(?:ClusterRole|ClusterRoleBinding|CustomResourceDefinition|ValidatingAdmission\w+)$/.test(one.kind),
+        )
         .filter((one) => one.metadata.namespace === undefined)
         .map((one) => `${one.kind} ${one.metadata.name}`),
   },

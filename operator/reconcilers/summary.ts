@@ -43,6 +43,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "TokensNotTaken",
   "TooFewBrokers",
   "TooManyRights",
+  "UnknownField",
 ]);
 
 export const isStuck = ({ reason }: Pick<Finding, "reason">): boolean => STUCK.has(reason);

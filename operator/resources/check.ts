@@ -107,7 +107,7 @@ function mapBreaches(schema: Schema, value: Record<string, unknown>, path: strin
   return found;
 }
 
-function unknownField(path: string, key: string, names: readonly string[]): Breach {
+export function unknownField(path: string, key: string, names: readonly string[]): Breach {
   const meant = nearest(key, names);
   const hint = meant === null ? `known fields: ${names.join(", ")}` : `did you mean ${meant}?`;
   return { path, says: `is an unknown field; ${hint}` };

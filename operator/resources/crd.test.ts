@@ -50,10 +50,15 @@ describe("the definitions", () => {
     expect(pathsOf(maps.filter(({ node }) => node["maxProperties"] === undefined))).toEqual([]);
   });
 
-  test("have nothing nullable, nothing but configuration that keeps unknown fields, and no words of ours", () => {
-    const strict = parts.filter(({ path }) => !path.endsWith(".spec.config") && !isOfConfig(path));
-    const words = new Set(strict.flatMap(({ node }) => Object.keys(node)));
-    expect([...words].filter((word) => /nullable|preserve|tidemark|additionalItems|\$/.test(word))).toEqual([]);
+  test("preserve unknown fields at every level of the specs that users write, and nowhere else", () => {
+    const objects = parts.filter(({ node }) => node["properties"] !== undefined);
+    const preserving = objects.filter(({ node }) => node["x-kubernetes-preserve-unknown-fields"] === true);
+    expect(pathsOf(preserving)).toEqual(pathsOf(objects).filter((path) => /^(Cluster|Topic|User)\.spec/.test(path)));
+  });
+
+  test("have nothing nullable, and no words of ours", () => {
+    const words = new Set(parts.flatMap(({ node }) => Object.keys(node)));
+    expect([...words].filter((word) => /nullable|tidemark|additionalItems|\$/.test(word))).toEqual([]);
     expect(parts.some(({ node }) => node["additionalProperties"] === false)).toBe(false);
   });
 

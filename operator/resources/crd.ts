@@ -11,6 +11,7 @@ import {
 import type { Schema, Structural } from "./schema.ts";
 import { structural } from "./structural.ts";
 import { topicSchema } from "./topic.ts";
+import { SPEC_SCHEMAS } from "./unknown-fields.ts";
 import { userSchema } from "./user.ts";
 
 interface Definition {
@@ -103,7 +104,7 @@ function definitionOf(of: Definition): Structural {
           name: API_VERSION_NAME,
           served: true,
           storage: true,
-          schema: { openAPIV3Schema: rootOf(of.schema as Schema) },
+          schema: { openAPIV3Schema: rootOf(kind, of.schema as Schema) },
           ...(Object.keys(of.subresources).length === 0 ? {} : { subresources: of.subresources }),
           additionalPrinterColumns: of.columns,
         },
@@ -113,7 +114,7 @@ function definitionOf(of: Definition): Structural {
 }
 
 /** The API server itself looks after apiVersion, kind and metadata. */
-function rootOf(schema: Schema): Structural {
+function rootOf(kind: string, schema: Schema): Structural {
   const { spec, status } = schema.properties ?? {};
   return {
     ...structural({ ...schema, properties: {}, required: ["spec"] }),
@@ -121,7 +122,7 @@ function rootOf(schema: Schema): Structural {
       apiVersion: { type: "string" },
       kind: { type: "string" },
       metadata: { type: "object" },
-      ...(spec === undefined ? {} : { spec: structural(spec) }),
+      ...(spec === undefined ? {} : { spec: structural(spec, { preservesUnknown: SPEC_SCHEMAS.has(kind) }) }),
       ...(status === undefined ? {} : { status: structural(status) }),
     },
   };

@@ -22,8 +22,12 @@ const KEPT = [
   "x-kubernetes-list-map-keys",
 ] as const;
 
-/** The structural schema of one of ours: no unions, only words that Kubernetes knows. What is unknown is pruned. */
-export function structural(schema: Schema): Structural {
+/**
+ * The structural schema of one of ours: no unions, only words that Kubernetes knows.
+ * @param preservesUnknown  the API server stores unknown fields at every level instead of pruning them.
+ */
+export function structural(schema: Schema, { preservesUnknown = false } = {}): Structural {
+  const nested = (part: Schema): Structural => structural(part, { preservesUnknown });
   const isIntOrString = schema["x-kubernetes-int-or-string"] === true;
   const kept = KEPT.filter((word) => schema[word] !== undefined).map((word) => [word, schema[word]] as const);
   const own = rulesOf(schema);
@@ -35,10 +39,11 @@ export function structural(schema: Schema): Structural {
     ...Object.fromEntries(kept),
     ...patternOf(schema),
     ...(own.length === 0 ? {} : { "x-kubernetes-validations": own }),
-    ...(items === undefined ? {} : { items: structural(items) }),
+    ...(items === undefined ? {} : { items: nested(items) }),
     ...(configKeys === undefined ? {} : configFields(configKeys)),
-    ...(values === undefined || configKeys !== undefined ? {} : { additionalProperties: structural(values) }),
-    ...(properties === undefined ? {} : { properties: mapValues(properties, structural) }),
+    ...(values === undefined || configKeys !== undefined ? {} : { additionalProperties: nested(values) }),
+    ...(properties !== undefined && preservesUnknown ? { "x-kubernetes-preserve-unknown-fields": true } : {}),
+    ...(properties === undefined ? {} : { properties: mapValues(properties, nested) }),
   };
 }
 

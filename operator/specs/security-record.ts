@@ -1,5 +1,6 @@
 import { isObject } from "#base/shape.ts";
 import type { KubernetesObject } from "../ports/kubernetes.ts";
+import type { TenantLimits } from "../resources/tenants.ts";
 import { listenersOf } from "./broker-json.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { HTTP_ENDPOINT } from "./listener-endpoints.ts";
@@ -10,6 +11,8 @@ import { securedCluster } from "./secured-cluster.ts";
 /** What the operator last required of a Cluster's clients. It is stored outside the Cluster (ADR 36). */
 export interface SecurityRecord {
   readonly protection: Protection;
+  /** `spec.allowedNamespaces.limits`, if it had entries. */
+  readonly limits?: readonly TenantLimits[];
 }
 
 /** @param tokenSecret  the Secret with the internal token. @returns null if there is no valid record. */
@@ -45,3 +48,7 @@ export function removedProtections(
   };
   return lostProtections({ before, after: protectionOf(secured) }).filter((lost) => !isExplicit(lost));
 }
+
+/** The recorded tenant limits if the spec has lost the field; `limits: []` removes them on purpose. */
+export const removedLimits = (record: SecurityRecord | null, { spec }: ClusterResource): readonly TenantLimits[] =>
+  spec.allowedNamespaces?.limits === undefined && Array.isArray(record?.limits) ? record.limits : [];

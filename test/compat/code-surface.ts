@@ -65,7 +65,7 @@ interface Definition {
 
 /** Custom resources as Kubernetes is told of them. */
 function resourceSurface(): Surface {
-  const files = readdirSync(path.join(root, "crds")).filter((file) => file.endsWith(".yaml"));
+  const files = readdirSync(path.join(root, "crds")).filter((file) => /(?<!-policy)\.yaml$/.test(file));
   return merged(
     files.flatMap((file) => {
       const { names, scope, versions } = (parse(read(`crds/${file}`)) as Definition).spec;

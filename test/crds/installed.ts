@@ -1,7 +1,8 @@
-import { parse } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
+import { API_VERSION } from "../../operator/resources/fields.ts";
 import type { Answer, ApiServer } from "./api-server.ts";
-import { type Kind, PLURALS } from "./case.ts";
-import { crdFiles } from "./files.ts";
+import { type Kind, PLURALS, topic } from "./case.ts";
+import { crdFiles, policyFile } from "./files.ts";
 
 const DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const LIMIT_MS = 30_000;
@@ -33,6 +34,20 @@ export async function installDefinitions(server: ApiServer): Promise<void> {
     const isServed = async () => (await server.call({ method: "GET", path: pathOf(kind) })).status === 200;
     await until(`${kind} is served`, isServed);
   }
+}
+
+/** Applies the admission policy of `crds/`; resolves once it rejects a typo. */
+export async function installPolicy(server: ApiServer): Promise<void> {
+  const plurals = ["validatingadmissionpolicies", "validatingadmissionpolicybindings"];
+  for (const [index, document] of parseAllDocuments(policyFile().text).entries()) {
+    const path = `/apis/admissionregistration.k8s.io/v1/${plurals[index]}`;
+    const answer = await server.call({ method: "POST", path, body: document.toJS() as unknown });
+    if (answer.status !== 201) throw new Error(`the admission policy is rejected: ${messageOf(answer)}`);
+  }
+  const body = { apiVersion: API_VERSION, kind: "Topic", metadata: { name: "a" }, spec: topic({ typo: 1 }) };
+  const isEnforced = async (): Promise<boolean> =>
+    (await server.call({ method: "POST", path: `${pathOf("Topic")}?dryRun=All`, body })).status === 422;
+  await until("the admission policy is enforced", isEnforced);
 }
 
 interface Definition {

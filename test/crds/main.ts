@@ -5,10 +5,11 @@ import { behaviours } from "./cases/behaviour.ts";
 import { clusterCases } from "./cases/cluster.ts";
 import { limitCases, statusCases } from "./cases/limits.ts";
 import { ratcheting } from "./cases/ratcheting.ts";
+import { rollback } from "./cases/rollback.ts";
 import { topicCases } from "./cases/topic.ts";
 import { updateCases } from "./cases/updates.ts";
 import { userCases, userUpdates } from "./cases/user.ts";
-import { installDefinitions } from "./installed.ts";
+import { installDefinitions, installPolicy } from "./installed.ts";
 import { judgeCreate, judgeStatus, judgeUpdate, stored } from "./judge.ts";
 import { type Notice, ruleRemovals } from "./rules-needed.ts";
 
@@ -47,6 +48,7 @@ async function suites(server: ApiServer): Promise<Record<string, readonly Judged
     "operator's adapters": adapters.map((one) => ({ says: one.says, judge: () => one.judge(server) })),
     // These put other schemas in place, and so come last.
     ratcheting: ratcheting.map((one) => ({ says: one.says, judge: () => one.judge(server) })),
+    rollback: [{ says: rollback.says, judge: () => rollback.judge(server) }],
     "rules taken away": (["Cluster", "Topic", "User"] as const).flatMap((kind) => ruleRemovals(server, kind, notices)),
   };
 }
@@ -76,6 +78,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => 
 const server = await ApiServer.start(say);
 try {
   await installDefinitions(server);
+  await installPolicy(server);
   const { passed, failed } = await judgeAll(server);
   say(`${passed} passed, ${failed} failed`);
   process.exitCode = failed === 0 && passed > 0 ? 0 : 1;

@@ -13,6 +13,10 @@ const INTRODUCTION = [
     "The definitions need Kubernetes 1.30 or newer; they were tested on 1.34. " +
     "`make crds` writes this page and `crds/` from `operator/resources/`.",
   "",
+  "An unknown field in a `spec` is rejected by the ValidatingAdmissionPolicy that comes with the CRDs. One that is " +
+    "already stored, for example after a [rollback](upgrading.md#back-to-the-version-before), is kept, and the " +
+    "operator reports `UnknownField`.",
+  "",
   "`tidemark up` reads the same files on one machine. Fields marked ☸ have an effect on Kubernetes only.",
   "",
 ].join("\n");

@@ -75,18 +75,17 @@ export const ruleRemovals = (server: ApiServer, kind: Kind, notices: readonly No
 
 /** Whether a schema with this field is in force: a new one counts a little after it is written. */
 async function knows(server: ApiServer, kind: Kind, mark: string): Promise<boolean> {
-  const spec = { ...(kind === "Cluster" ? cluster() : topic()), [mark]: true };
+  const spec = kind === "Cluster" ? cluster() : topic();
   const target = `${pathOf(kind)}?dryRun=All&fieldValidation=Strict`;
-  const { status } = await server.call({ method: "POST", path: target, body: objectOf(kind, "a", spec) });
+  const { status } = await server.call({
+    method: "POST",
+    path: target,
+    body: { ...objectOf(kind, "a", spec), [mark]: true },
+  });
   return status === 201;
 }
 
 /** A field of its own tells when a schema has come into force. */
 function marked(schema: Node, mark: string): Node {
-  const properties = schema["properties"] as Record<string, Value>;
-  const spec = properties["spec"] as { properties: Value };
-  return {
-    ...schema,
-    properties: { ...properties, spec: { ...spec, properties: { ...spec.properties, [mark]: { type: "boolean" } } } },
-  };
+  return { ...schema, properties: { ...(schema["properties"] as Value), [mark]: { type: "boolean" } } };
 }

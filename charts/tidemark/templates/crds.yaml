@@ -3,4 +3,6 @@
 ---
 {{ $.Files.Get $path }}
 {{- end }}
+---
+{{ .Files.Get "files/unknown-fields-policy.yaml" }}
 {{- end }}

@@ -110,3 +110,13 @@ test("a User's Secret keeps TLS while the Cluster's spec has lost it", async () 
   expect(data()).toEqual(before);
   expect(world.condition("Ready", "User", "billing")).toMatchObject(HELD);
 });
+
+test("a Cluster with a field that this operator does not know is not applied", async () => {
+  const world = await started({});
+  const listeners = [{ ...internal, tsl: {} }];
+  world.edit({ listeners, podLabels: { a: "b" } });
+  await world.pass();
+  expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "UnknownField" });
+  expect(world.condition("Reconciled")?.message).toContain("spec.listeners[0].tsl is an unknown field");
+  expect(restarts(world)).toBe(0);
+});

@@ -1,4 +1,5 @@
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
+import { unknownFieldIn } from "../../resources/unknown-fields.ts";
 import type { SpecContext } from "../../specs/context.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { canonical } from "../../specs/hash.ts";
@@ -11,7 +12,12 @@ import {
   protectionAt,
   protectionOf,
 } from "../../specs/protection.ts";
-import { removedProtections, type SecurityRecord, securityRecordIn } from "../../specs/security-record.ts";
+import {
+  removedLimits,
+  removedProtections,
+  type SecurityRecord,
+  securityRecordIn,
+} from "../../specs/security-record.ts";
 import { type Finding, found } from "../conditions.ts";
 import { type Action, apply, identityOf } from "./actions.ts";
 import type { ClusterObserved } from "./cluster-observed.ts";
@@ -54,14 +60,16 @@ export function planHold(input: HoldInput): HoldPlan {
   const isApplied =
     running.template !== null && lostProtections({ before: desired, after: running.template }).length === 0;
   const current = isApplied ? desired : (stored?.protection ?? running.template ?? NO_PROTECTION);
-  const record = { protection: violated?.protection ?? current };
-  const finding = violated === undefined ? null : securityRemoved(violated.removed);
+  const lostLimits = removedLimits(stored, applied);
+  const limits = applied.spec.allowedNamespaces?.limits ?? lostLimits;
+  const record = { protection: violated?.protection ?? current, ...(limits.length === 0 ? {} : { limits }) };
+  const finding = securityRemoved(violated?.removed ?? [], lostLimits.length > 0) ?? unknownFieldOf(applied);
   const isDue = stored === null ? requiresAnything(record) : canonical(stored) !== canonical(record);
   return { finding, record, running, recordActions: isDue && tokenSecret ? [write(record, tokenSecret)] : [] };
 }
 
-const requiresAnything = ({ protection: { ports, authorization } }: SecurityRecord): boolean =>
-  authorization !== "None" || ports.some(({ tls, authentication }) => tls || authentication);
+const requiresAnything = ({ protection: { ports, authorization }, limits }: SecurityRecord): boolean =>
+  limits !== undefined || authorization !== "None" || ports.some(({ tls, authentication }) => tls || authentication);
 
 const write = (record: SecurityRecord, tokenSecret: KubernetesObject): Action => ({
   kind: "patch",
@@ -72,15 +80,27 @@ const write = (record: SecurityRecord, tokenSecret: KubernetesObject): Action =>
 
 const KEPT = "The operator keeps the running configuration and restarts no broker.";
 
-function securityRemoved(removed: readonly LostProtection[]): Finding {
+function securityRemoved(removed: readonly LostProtection[], hasLostLimits: boolean): Finding | null {
   const parts = [...Map.groupBy(removed, ({ name }) => name)].map(([name, lost]) => {
     const ports = lost.flatMap(({ port }) => (port === null ? [] : portText(port)));
     return `${name === "tls" ? "TLS" : name}${ports.length === 0 ? "" : ` on ${ports.join(" and ")}`}`;
   });
+  const instructions = parts.length === 0 ? [] : ["security: Open in spec, on the listener or in spec.http"];
+  if (hasLostLimits) {
+    parts.push("tenant limits");
+    instructions.push("allowedNamespaces.limits: []");
+  }
+  if (parts.length === 0) return null;
   const next =
-    "Apply the Cluster's complete manifest again: a rollback of the chart can prune fields. To remove the " +
-    "protection on purpose, set security: Open in spec, on the listener or in spec.http.";
+    "Apply the Cluster's complete manifest again: a rollback of the chart can prune fields. " +
+    `If the change is intended, set ${instructions.join(", and ")}.`;
   return found("False", "SecurityRemoved", `The spec no longer requires ${parts.join(", ")}. ${KEPT} ${next}`);
+}
+
+/** The field may be a misspelled protection, or one that a newer operator applied. */
+function unknownFieldOf(cluster: ClusterResource): Finding | null {
+  const unknown = unknownFieldIn(cluster);
+  return unknown === null ? null : found("False", "UnknownField", `${unknown} ${KEPT}`);
 }
 
 /** What is left of a plan during a hold: disruption budgets still follow the ISRs. */

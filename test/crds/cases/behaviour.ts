@@ -216,12 +216,11 @@ export const behaviours: readonly Behaviour[] = [
     },
   },
   {
-    says: "an unknown field is refused strictly and pruned otherwise",
+    says: "an unknown field is rejected without strict field validation too",
     async judge(server) {
       const body = objectOf("Cluster", "a", cluster({ raack: {} }));
       const answer = await server.call({ method: "POST", path: `${pathOf("Cluster")}?dryRun=All`, body });
-      if (answer.status !== 201) return messageOf(answer);
-      return "raack" in (answer.body["spec"] as object) ? "it was kept" : null;
+      return messageOf(answer).includes('unknown field "spec.raack"') ? null : messageOf(answer);
     },
   },
   {

@@ -92,6 +92,7 @@ spec:
                     string(self.config.default__dot__replication__dot__factor).matches('^[+]?[0-9]{1,18}$') ?
                     int(string(self.config.default__dot__replication__dot__factor)) : 0) <= self.replicas"
                   message: must have at least as many replicas as config default.replication.factor; lower that or raise replicas
+              x-kubernetes-preserve-unknown-fields: true
               properties:
                 replicas:
                   type: integer
@@ -116,6 +117,7 @@ spec:
                       message: "must not have both ephemeral: true and a storageClass: ephemeral data is on no volume; remove one"
                     - rule: (has(self.ephemeral) && self.ephemeral) == (has(oldSelf.ephemeral) && oldSelf.ephemeral)
                       message: "must keep ephemeral as it was: data does not move; make a new Cluster and copy the topics"
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     size:
                       description: "Room for the data of one broker: the size of its volume. May grow; may shrink only without a volume. On
@@ -185,6 +187,7 @@ spec:
                     type: object
                     required:
                       - port
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       name:
                         type: string
@@ -217,6 +220,7 @@ spec:
                         type: object
                         description: "Clients connect by TLS. {}: the certificate is of the Cluster's own authority, which clients find in the
                           ConfigMap NAME-ca. Left out: plaintext."
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           secretName:
                             type: string
@@ -233,6 +237,7 @@ spec:
                             description: cert-manager's issuer that signs the certificate. The operator makes the Certificate.
                             required:
                               - name
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               name:
                                 type: string
@@ -279,6 +284,7 @@ spec:
                           - rule: "!has(self.mechanisms) || !self.mechanisms.exists(one, one == 'OAUTHBEARER') || has(self.oauth) ||
                               has(self.serviceAccounts)"
                             message: "must have oauth or serviceAccounts where mechanisms has OAUTHBEARER: they say whose tokens are accepted"
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           mechanisms:
                             type: array
@@ -309,6 +315,7 @@ spec:
                                   ?/)'))"
                                 message: "must have a jwksUrl that begins with https://; a file, or http on the broker's own machine, takes localUrl:
                                   true"
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               issuer:
                                 type: string
@@ -420,6 +427,7 @@ spec:
                             type: object
                             description: Clients show certificates, which name them where mechanisms, oauth and serviceAccounts are left out. Where
                               they log in as well, the login names them. Needs tls.
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               mode:
                                 type: string
@@ -456,6 +464,7 @@ spec:
                             type: object
                             description: "{}: pods log in (OAUTHBEARER) with a token of their service account that is made for the audience
                               NAME.NAMESPACE.tidemark.internal, and are User:system:serviceaccount:NAMESPACE:NAME."
+                            x-kubernetes-preserve-unknown-fields: true
                             properties: {}
                       security:
                         type: string
@@ -517,6 +526,7 @@ spec:
                   type: object
                   description: "HTTP API for applications (docs/http.md). Open to everybody, unless it is Secure or all listeners have
                     authentication. Left out: it is not served."
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     port:
                       type: integer
@@ -531,6 +541,7 @@ spec:
                     tls:
                       type: object
                       description: "The API is served by HTTPS. {}: with the authority of listeners with tls: {}. Left out: plaintext."
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         secretName:
                           type: string
@@ -547,6 +558,7 @@ spec:
                           description: cert-manager's issuer that signs the certificate. The operator makes the Certificate.
                           required:
                             - name
+                          x-kubernetes-preserve-unknown-fields: true
                           properties:
                             name:
                               type: string
@@ -596,6 +608,7 @@ spec:
                 authorization:
                   type: object
                   description: "Users may do what ACLs allow them. Left out: whoever is let in may do everything."
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     mode:
                       type: string
@@ -1104,6 +1117,7 @@ spec:
                     label of their node."
                   required:
                     - topologyKey
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     topologyKey:
                       type: string
@@ -1139,6 +1153,7 @@ spec:
                     type: object
                     required:
                       - name
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       name:
                         type: string
@@ -1171,10 +1186,12 @@ spec:
                     - rule: "!(has(self.limits) && has(self.limits.memory) && isQuantity(string(self.limits.memory))) ||
                         quantity(string(self.limits.memory)).compareTo(quantity('64Mi')) >= 0"
                       message: must have limits.memory of at least 64Mi, such as 512Mi; was a unit forgotten?
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     requests:
                       type: object
                       description: What a broker is guaranteed.
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         cpu:
                           description: CPUs.
@@ -1206,6 +1223,7 @@ spec:
                     limits:
                       type: object
                       description: What a broker may use; half of the memory is for its heap.
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         cpu:
                           description: CPUs.
@@ -1237,14 +1255,17 @@ spec:
                 affinity:
                   type: object
                   description: Where broker pods may run, as in a pod.
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     nodeAffinity:
                       type: object
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
                           type: object
                           required:
                             - nodeSelectorTerms
+                          x-kubernetes-preserve-unknown-fields: true
                           properties:
                             nodeSelectorTerms:
                               type: array
@@ -1252,6 +1273,7 @@ spec:
                               maxItems: 16
                               items:
                                 type: object
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchExpressions:
                                     type: array
@@ -1262,6 +1284,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1293,6 +1316,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1323,6 +1347,7 @@ spec:
                             required:
                               - weight
                               - preference
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               weight:
                                 type: integer
@@ -1331,6 +1356,7 @@ spec:
                                 maximum: 100
                               preference:
                                 type: object
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchExpressions:
                                     type: array
@@ -1341,6 +1367,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1372,6 +1399,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1396,6 +1424,7 @@ spec:
                                             maxLength: 253
                     podAffinity:
                       type: object
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
                           type: array
@@ -1404,6 +1433,7 @@ spec:
                             type: object
                             required:
                               - topologyKey
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               topologyKey:
                                 type: string
@@ -1414,6 +1444,7 @@ spec:
                               labelSelector:
                                 type: object
                                 description: Pods that are looked for.
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchLabels:
                                     type: object
@@ -1430,6 +1461,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1461,6 +1493,7 @@ spec:
                               namespaceSelector:
                                 type: object
                                 description: Namespaces of those pods.
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchLabels:
                                     type: object
@@ -1477,6 +1510,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1528,6 +1562,7 @@ spec:
                             required:
                               - weight
                               - podAffinityTerm
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               weight:
                                 type: integer
@@ -1538,6 +1573,7 @@ spec:
                                 type: object
                                 required:
                                   - topologyKey
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   topologyKey:
                                     type: string
@@ -1548,6 +1584,7 @@ spec:
                                   labelSelector:
                                     type: object
                                     description: Pods that are looked for.
+                                    x-kubernetes-preserve-unknown-fields: true
                                     properties:
                                       matchLabels:
                                         type: object
@@ -1564,6 +1601,7 @@ spec:
                                           required:
                                             - key
                                             - operator
+                                          x-kubernetes-preserve-unknown-fields: true
                                           properties:
                                             key:
                                               type: string
@@ -1595,6 +1633,7 @@ spec:
                                   namespaceSelector:
                                     type: object
                                     description: Namespaces of those pods.
+                                    x-kubernetes-preserve-unknown-fields: true
                                     properties:
                                       matchLabels:
                                         type: object
@@ -1611,6 +1650,7 @@ spec:
                                           required:
                                             - key
                                             - operator
+                                          x-kubernetes-preserve-unknown-fields: true
                                           properties:
                                             key:
                                               type: string
@@ -1656,6 +1696,7 @@ spec:
                                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                     podAntiAffinity:
                       type: object
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
                           type: array
@@ -1664,6 +1705,7 @@ spec:
                             type: object
                             required:
                               - topologyKey
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               topologyKey:
                                 type: string
@@ -1674,6 +1716,7 @@ spec:
                               labelSelector:
                                 type: object
                                 description: Pods that are looked for.
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchLabels:
                                     type: object
@@ -1690,6 +1733,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1721,6 +1765,7 @@ spec:
                               namespaceSelector:
                                 type: object
                                 description: Namespaces of those pods.
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   matchLabels:
                                     type: object
@@ -1737,6 +1782,7 @@ spec:
                                       required:
                                         - key
                                         - operator
+                                      x-kubernetes-preserve-unknown-fields: true
                                       properties:
                                         key:
                                           type: string
@@ -1788,6 +1834,7 @@ spec:
                             required:
                               - weight
                               - podAffinityTerm
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               weight:
                                 type: integer
@@ -1798,6 +1845,7 @@ spec:
                                 type: object
                                 required:
                                   - topologyKey
+                                x-kubernetes-preserve-unknown-fields: true
                                 properties:
                                   topologyKey:
                                     type: string
@@ -1808,6 +1856,7 @@ spec:
                                   labelSelector:
                                     type: object
                                     description: Pods that are looked for.
+                                    x-kubernetes-preserve-unknown-fields: true
                                     properties:
                                       matchLabels:
                                         type: object
@@ -1824,6 +1873,7 @@ spec:
                                           required:
                                             - key
                                             - operator
+                                          x-kubernetes-preserve-unknown-fields: true
                                           properties:
                                             key:
                                               type: string
@@ -1855,6 +1905,7 @@ spec:
                                   namespaceSelector:
                                     type: object
                                     description: Namespaces of those pods.
+                                    x-kubernetes-preserve-unknown-fields: true
                                     properties:
                                       matchLabels:
                                         type: object
@@ -1871,6 +1922,7 @@ spec:
                                           required:
                                             - key
                                             - operator
+                                          x-kubernetes-preserve-unknown-fields: true
                                           properties:
                                             key:
                                               type: string
@@ -1920,6 +1972,7 @@ spec:
                   maxItems: 32
                   items:
                     type: object
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       key:
                         type: string
@@ -1957,6 +2010,7 @@ spec:
                       - maxSkew
                       - topologyKey
                       - whenUnsatisfiable
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       maxSkew:
                         type: integer
@@ -1977,6 +2031,7 @@ spec:
                       labelSelector:
                         type: object
                         description: Pods that are counted; the Cluster's brokers when left out.
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           matchLabels:
                             type: object
@@ -1993,6 +2048,7 @@ spec:
                               required:
                                 - key
                                 - operator
+                              x-kubernetes-preserve-unknown-fields: true
                               properties:
                                 key:
                                   type: string
@@ -2052,6 +2108,7 @@ spec:
                   type: object
                   description: "User and groups of the broker pods. Left out: as the chart says, by default 65532. {}: the platform
                     chooses, as on OpenShift."
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     runAsUser:
                       type: integer
@@ -2110,6 +2167,7 @@ spec:
                   description: "PodDisruptionBudget of the brokers: one node at a time."
                   default:
                     enabled: true
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     enabled:
                       type: boolean
@@ -2120,6 +2178,7 @@ spec:
                   description: "NetworkPolicy: Kafka and HTTP API open to all, port 8081 to brokers, operator and Prometheus."
                   default:
                     enabled: true
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     enabled:
                       type: boolean
@@ -2128,10 +2187,12 @@ spec:
                 monitoring:
                   type: object
                   description: Monitoring of the brokers.
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     podMonitor:
                       type: object
                       description: PodMonitor of the brokers; needs the Prometheus operator.
+                      x-kubernetes-preserve-unknown-fields: true
                       properties:
                         enabled:
                           type: boolean
@@ -2174,6 +2235,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: (has(self.from) && self.from == 'Names') == (has(self.names) && size(self.names) > 0)
                       message: "must have names if, and only if, it says from: Names; add names, or remove them"
+                  x-kubernetes-preserve-unknown-fields: true
                   properties:
                     from:
                       type: string
@@ -2207,6 +2269,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: (has(self.topics) || has(self.groups) || has(self.transactionalIds))
                             message: must name topics, groups or transactionalIds
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           namespaces:
                             type: array
@@ -2283,6 +2346,7 @@ spec:
                         required:
                           - namespaces
                           - topics
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           namespaces:
                             type: array
@@ -2320,6 +2384,7 @@ spec:
                       items:
                         type: object
                         description: Limits that apply to each of these namespaces separately.
+                        x-kubernetes-preserve-unknown-fields: true
                         properties:
                           namespaces:
                             type: array
@@ -2358,6 +2423,7 @@ spec:
                           maxQuotas:
                             type: object
                             description: The highest quotas of each User. A User that sets none gets these.
+                            x-kubernetes-preserve-unknown-fields: true
                             properties:
                               producerByteRate:
                                 type: integer
