@@ -4,6 +4,7 @@ import { afterAll, expect, test } from "@jest/globals";
 import { processMetrics } from "#adapters/process-metrics.ts";
 import { OperatorMetrics } from "../operator/metrics.ts";
 import { OperatorPages } from "../operator/pages.ts";
+import { protectionStates } from "../operator/reconcilers/cluster/protection-states.ts";
 import { CONTROLLERS } from "../operator/reconcilers/start.ts";
 import { topicObject, World } from "../operator/reconcilers/testing/world.ts";
 import { dashboards, queriesOf } from "./dashboards/all.ts";
@@ -23,6 +24,7 @@ const metrics = new OperatorMetrics(
       },
     ],
     resources: (kind) => world.caches.resources(kind),
+    protections: () => protectionStates(world.caches),
     memoryShare: () => 0.5,
     watchStalenessMs: () => world.caches.stalenessMs(),
     queueDepths: () => world.reconcilers.queueDepths(),

@@ -7,6 +7,7 @@ const STANDBY: MeasuredOperator = {
   isLeader: () => false,
   clusters: async () => [],
   resources: () => [],
+  protections: () => [],
   memoryShare: () => 0,
   watchStalenessMs: () => [],
   queueDepths: () => [],
@@ -61,6 +62,7 @@ test("the holder shows queues, watches and its clusters, which a scrape looks at
   const metrics = new OperatorMetrics(
     {
       resources: () => [],
+      protections: () => [],
       isLeader: () => true,
       memoryShare: () => 0.25,
       clusters: async () => {

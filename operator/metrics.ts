@@ -2,8 +2,10 @@ import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { Metrics } from "#base/metrics.ts";
 import { prometheusPieces } from "#base/prometheus-text.ts";
 import { addControllerMetrics, type MeasuredCluster } from "./cluster-metrics.ts";
+import type { ProtectionState } from "./reconcilers/cluster/protection-states.ts";
 import type { ReconcileMeter } from "./reconcilers/ports.ts";
 import { addResourceMetrics, type CachedResources } from "./resource-metrics.ts";
+import { addSecurityMetrics } from "./security-metrics.ts";
 
 export const LEASE_NAME = "tidemark-operator";
 const TIME_BOUNDS_SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
@@ -17,6 +19,7 @@ export interface MeasuredOperator {
   isLeader(): boolean;
   clusters(): Promise<readonly MeasuredCluster[]>;
   readonly resources: CachedResources;
+  protections(): Iterable<ProtectionState>;
   /** See `MemoryWatch.share`. */
   memoryShare(): number;
   /** Per kind that is watched: how long ago the API server last said anything of it. */
@@ -52,6 +55,7 @@ export class OperatorMetrics implements ReconcileMeter {
     this.#operator = operator;
     addControllerMetrics(this.#ofClusters, () => this.#clusters);
     addResourceMetrics(this.#ofClusters, operator.resources);
+    addSecurityMetrics(this.#ofClusters, () => operator.protections());
     const registers = [registry];
     this.#reconciles = new Counter({
       name: "controller_runtime_reconcile_total",

@@ -28,6 +28,7 @@ import { addControllerMetrics, type MeasuredCluster } from "../../operator/clust
 import { blankOverview } from "../../operator/inspection/inspector.ts";
 import { OperatorMetrics } from "../../operator/metrics.ts";
 import { addResourceMetrics } from "../../operator/resource-metrics.ts";
+import { addSecurityMetrics } from "../../operator/security-metrics.ts";
 
 /** One family of metrics as a process of ours shows it. */
 export interface Known {
@@ -91,6 +92,7 @@ function clusterMetrics(): Metrics {
     restarts: { outOfMemory: 0, standstill: 0, bug: 0, requested: 0 },
   };
   addControllerMetrics(metrics, () => [cluster]);
+  addSecurityMetrics(metrics, () => [{ cluster: cluster.cluster, protection: "tls", isEnforced: true, isLost: false }]);
   const status = { conditions: [{ type: "Stalled", status: "True", reason: "RollFailed" }] };
   addResourceMetrics(metrics, (kind) => [{ apiVersion: "", kind, metadata: cluster.cluster, status }]);
   return metrics;
@@ -103,6 +105,7 @@ function operatorRegistry(): Registry {
     isLeader: () => true,
     clusters: async () => [],
     resources: () => [],
+    protections: () => [],
     memoryShare: () => 0,
     watchStalenessMs: () => [],
     queueDepths: () => [],

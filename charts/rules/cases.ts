@@ -191,6 +191,27 @@ export const cases: readonly Case[] = [
     labels: managed,
   },
   {
+    alert: "TidemarkClusterOpened",
+    series: {
+      // Another operator pod reports the change; a protection that was never enforced raises nothing.
+      [`tidemark_cluster_protection_enforced{${controller},pod="a",protection="tls"}`]: "1x2 stale",
+      [`tidemark_cluster_protection_enforced{${controller},pod="b",protection="tls"}`]: "_x3 0x4 1x10",
+      [`tidemark_cluster_protection_enforced{${controller},pod="b",protection="authorization"}`]: "0x20",
+    },
+    waitsAtMinute: 3,
+    firesAtMinute: 5,
+    clearAtMinute: 10,
+    labels: { ...managed, protection: "tls" },
+  },
+  {
+    alert: "TidemarkClusterOpened",
+    series: { [`tidemark_cluster_protection_lost{${controller},protection="tls"}`]: "1x4 0x10" },
+    waitsAtMinute: 0,
+    firesAtMinute: 2,
+    clearAtMinute: 8,
+    labels: { ...managed, protection: "tls" },
+  },
+  {
     alert: "TidemarkStoreUnreachable",
     series: { [`tidemark_controller_condition{${controller},condition="storeUnreachable"}`]: "1x5 0x10" },
     waitsAtMinute: 1,

@@ -1,4 +1,5 @@
 import type { KubernetesObject, ObjectName } from "../ports/kubernetes.ts";
+import { unknownFieldIn } from "../resources/unknown-fields.ts";
 import type { ClusterResource } from "../specs/custom-resources.ts";
 
 /** A resource that names its Cluster: a Topic or a User. */
@@ -34,7 +35,7 @@ interface Claimed {
 
 /** Why a resource gets nothing of its Cluster, whatever it asks for. */
 export interface ReferenceBar {
-  readonly reason: "ClusterNotFound" | "NamespaceNotAllowed" | "ResourceConflict";
+  readonly reason: "ClusterNotFound" | "NamespaceNotAllowed" | "UnknownField" | "ResourceConflict";
   readonly message: string;
 }
 
@@ -52,6 +53,9 @@ export function referenceBar(resource: Referring, { rivals, name, cluster, holde
     const message = `${named} takes no ${kind}s of namespace ${namespace}; see its spec.allowedNamespaces.`;
     return { reason: "NamespaceNotAllowed", message };
   }
+  // The field may be a restriction that a newer operator applied.
+  const unknown = unknownFieldIn(resource);
+  if (unknown !== null) return { reason: "UnknownField", message: unknown };
   const allowed = admitted(rivals, cluster);
   const first = allowed.find((one) => one === holder) ?? allowed.find((one) => isOlder(one, resource));
   if (first === undefined || first.metadata.uid === metadata.uid) return null;

@@ -6,7 +6,7 @@ import type { Caches } from "./caches.ts";
 
 /* What the reconcilers of Topics and Users need of a Cluster's security record. */
 
-function recordOf(caches: Caches, cluster: ClusterResource): SecurityRecord | null {
+export function recordOf(caches: Caches, cluster: ClusterResource): SecurityRecord | null {
   const { namespace, name } = objectNameOf(cluster);
   return securityRecordIn(caches.get("Secret", { namespace, name: namesOf(name).secret }));
 }

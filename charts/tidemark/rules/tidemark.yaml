@@ -182,6 +182,20 @@ groups:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: the metadata is missing or older than what brokers know'
           description: 'The controller decides nothing until a person says how to go on.'
           runbook_url: RUNBOOKS/tidemark-metadata-blocked.md
+      - alert: TidemarkClusterOpened
+        expr: |-
+          (
+            min by (tidemark_namespace, tidemark_cluster, protection) (tidemark_cluster_protection_enforced) == 0
+            and max by (tidemark_namespace, tidemark_cluster, protection) (max_over_time(tidemark_cluster_protection_enforced[1d])) == 1
+          )
+          or max by (tidemark_namespace, tidemark_cluster, protection) (tidemark_cluster_protection_lost) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: brokers no longer require {{ $labels.protection }}'
+          description: 'Clients may reach data that was protected. The condition Secured names the listeners.'
+          runbook_url: RUNBOOKS/tidemark-cluster-opened.md
       - alert: TidemarkStoreUnreachable
         expr: |-
           max by (tidemark_namespace, tidemark_cluster) (tidemark_controller_condition{condition="storeUnreachable"}) == 1

@@ -2,7 +2,8 @@ import { expect, jest, test } from "@jest/globals";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import { PREVIOUS_TEMPLATE_ANNOTATION, SECURITY_RECORD_ANNOTATION } from "../../specs/naming.ts";
-import { clusterObject, userObject, World } from "../testing/world.ts";
+import { clusterObject, topicObject, userObject, World } from "../testing/world.ts";
+import { protectionStates } from "./protection-states.ts";
 
 jest.setTimeout(30_000);
 
@@ -119,4 +120,31 @@ test("a Cluster with a field that this operator does not know is not applied", a
   expect(world.condition("Stalled")).toMatchObject({ status: "True", reason: "UnknownField" });
   expect(world.condition("Reconciled")?.message).toContain("spec.listeners[0].tsl is an unknown field");
   expect(restarts(world)).toBe(0);
+});
+
+test("a Topic or User with a field that this operator does not know is not applied", async () => {
+  const world = await started({ security: "Secure" });
+  world.kubernetes.put(topicObject({ later: true } as object));
+  world.kubernetes.put(userObject({ access: [{ topics: ["a"], roles: ["Consumer"], later: true }] } as object));
+  await world.pass();
+  expect(world.condition("Stalled", "Topic", "orders")).toMatchObject({ status: "True", reason: "UnknownField" });
+  expect(world.condition("Stalled", "User", "billing")).toMatchObject({ status: "True", reason: "UnknownField" });
+  expect(world.kubernetes.see("Secret", "billing-kafka")).toBeNull();
+});
+
+test("the metrics tell a held Cluster from one that an older operator has opened", async () => {
+  const world = await started({ listeners: [{ ...internal, tls: {} }] });
+  const tls = () => [...protectionStates(world.caches)].find(({ protection }) => protection === "tls");
+  world.replaceSpec(BARE);
+  await world.pass();
+  expect(tls()).toMatchObject({ isEnforced: true, isLost: false });
+  const record = world.kubernetes.see("Secret", "shop-internal-token")!;
+  world.edit({ security: "Open" });
+  await world.pass(15_000);
+  expect(tls()).toMatchObject({ isEnforced: false, isLost: false });
+  world.replaceSpec(BARE);
+  world.kubernetes.put(record);
+  await world.pass();
+  expect(tls()).toMatchObject({ isEnforced: false, isLost: true });
+  expect([world.condition("Reconciled")?.reason, world.condition("Secured")?.reason]).toEqual([HELD.reason, "Open"]);
 });

@@ -84,6 +84,8 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "hundred-brokers",
     "hundred-clusters",
     "large-nodes",
+    "rolled-back",
+    "secured-live",
     "shop",
     "shop-billing",
   ];
