@@ -1,8 +1,9 @@
-import { objectNameOf } from "../ports/kubernetes.ts";
-import type { ClusterResource } from "../specs/custom-resources.ts";
+import { type ObjectName, objectNameOf } from "../ports/kubernetes.ts";
+import { type ClusterResource, clusterIn } from "../specs/custom-resources.ts";
 import { namesOf } from "../specs/naming.ts";
-import { removedProtections, type SecurityRecord, securityRecordIn } from "../specs/security-record.ts";
+import { removedLimits, removedProtections, type SecurityRecord, securityRecordIn } from "../specs/security-record.ts";
 import type { Caches } from "./caches.ts";
+import { clusterNameOf, type Referring } from "./cluster-reference.ts";
 
 /* What the reconcilers of Topics and Users need of a Cluster's security record. */
 
@@ -15,4 +16,20 @@ export function recordOf(caches: Caches, cluster: ClusterResource): SecurityReco
 export function isSecurityRemoved(caches: Caches, cluster: ClusterResource): boolean {
   const record = recordOf(caches, cluster);
   return record !== null && removedProtections(record.protection, cluster).length > 0;
+}
+
+/** The cached Cluster, with the recorded tenant limits if its spec has lost them. */
+export function clusterWithLimits(caches: Caches, name: ObjectName): ClusterResource | null {
+  const cluster = clusterIn(caches.clusters.get(name));
+  const limits = cluster === null ? [] : removedLimits(recordOf(caches, cluster), cluster);
+  if (cluster === null || limits.length === 0) return cluster;
+  const allowedNamespaces = { ...cluster.spec.allowedNamespaces, limits: [...limits] };
+  return { ...cluster, spec: { ...cluster.spec, allowedNamespaces } };
+}
+
+/** The resource is a tenant's, and the record that may limit it has not been read yet. */
+export function awaitsRecord(caches: Caches, resource: Referring): boolean {
+  const name = clusterNameOf(resource);
+  if (name.namespace === resource.metadata.namespace || caches.clusters.get(name) === null) return false;
+  return caches.unsyncedIn(name.namespace).includes("Secret");
 }

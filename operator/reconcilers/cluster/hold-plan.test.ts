@@ -1,7 +1,9 @@
 import { expect, jest, test } from "@jest/globals";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
+import type { TopicResource } from "../../specs/custom-resources.ts";
 import { PREVIOUS_TEMPLATE_ANNOTATION, SECURITY_RECORD_ANNOTATION } from "../../specs/naming.ts";
+import { conditionOf } from "../conditions.ts";
 import { clusterObject, topicObject, userObject, World } from "../testing/world.ts";
 import { protectionStates } from "./protection-states.ts";
 
@@ -147,4 +149,22 @@ test("the metrics tell a held Cluster from one that an older operator has opened
   await world.pass();
   expect(tls()).toMatchObject({ isEnforced: false, isLost: true });
   expect([world.condition("Reconciled")?.reason, world.condition("Secured")?.reason]).toEqual([HELD.reason, "Open"]);
+});
+
+test("tenant limits that vanish from the spec apply until it says limits: []", async () => {
+  const world = await started({ allowedNamespaces: { from: "All", limits: [{ topicPrefixes: ["{namespace}."] }] } });
+  const reason = (): string | undefined =>
+    conditionOf(world.kubernetes.see("Topic", "orders", "team") as TopicResource, "Ready")?.reason;
+  world.edit({ allowedNamespaces: { from: "All" } });
+  world.kubernetes.failures.set("list Secret", { kind: "refused", status: 403, message: "forbidden" });
+  world.kubernetes.put(topicObject({ clusterRef: { name: "shop", namespace: "apps" } }, { namespace: "team" }));
+  await world.pass();
+  expect(reason()).toBeUndefined();
+  world.kubernetes.failures.clear();
+  await world.pass(5000);
+  expect(world.condition("Reconciled")).toMatchObject({ ...HELD, message: expect.stringContaining("tenant limits") });
+  expect(reason()).toBe("NameNotAllowed");
+  world.edit({ allowedNamespaces: { from: "All", limits: [] } });
+  await world.pass();
+  expect([world.condition("Reconciled")?.status, reason()]).toEqual(["True", "Serving"]);
 });

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { type ObjectName, objectKey } from "../../ports/kubernetes.ts";
-import { type ClusterResource, clusterIn, isPaused, type TopicResource } from "../../specs/custom-resources.ts";
+import { type ClusterResource, isPaused, type TopicResource } from "../../specs/custom-resources.ts";
 import { problemOf } from "../admin-outcome.ts";
 import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
@@ -9,6 +9,7 @@ import type { KeyedMutex } from "../keyed-mutex.ts";
 import { isLive, lineageOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { askToMove } from "../reassignment-requests.ts";
+import { awaitsRecord, clusterWithLimits } from "../recorded-security.ts";
 import { isNews, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
 import { limitsOf } from "../tenant-limits.ts";
@@ -55,7 +56,8 @@ export class ReconciledTopic {
     const topic = this.#status.latest(read);
     const { caches, limitChecks } = this.#links;
     const key = objectKey(clusterNameOf(topic));
-    const cluster = clusterIn(caches.clusters.get(clusterNameOf(topic)));
+    if (awaitsRecord(caches, topic)) return { requeueAfterMs: WAITING_MS, hasFailed: false };
+    const cluster = clusterWithLimits(caches, clusterNameOf(topic));
     const { namespace = "" } = topic.metadata;
     const isLimited = cluster !== null && limitsOf(cluster, namespace).maxPartitions !== undefined;
     const change = (): Promise<TopicObserved | null> => this.#change(topic, cluster);

@@ -7,7 +7,7 @@ import { objectKey } from "../../ports/kubernetes.ts";
 import { aclsOf } from "../../resources/user-acls.ts";
 import { hasCertificate, hasPassword, hasSecret, OVERLAP_SECONDS, quotasIn } from "../../resources/user.ts";
 import { textIn } from "../../specs/user-secret.ts";
-import { clusterIn, isPaused, type UserResource } from "../../specs/custom-resources.ts";
+import { isPaused, type UserResource } from "../../specs/custom-resources.ts";
 import { type ListenerAccess, listenerAccessOf } from "../../specs/listener-access.ts";
 import { namesOf } from "../../specs/naming.ts";
 import { problemOf } from "../admin-outcome.ts";
@@ -17,7 +17,7 @@ import { clusterNameOf } from "../cluster-reference.ts";
 import { found } from "../conditions.ts";
 import { holderOf, isLive, lineageOf, ownerOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
-import { isSecurityRemoved } from "../recorded-security.ts";
+import { awaitsRecord, clusterWithLimits, isSecurityRemoved } from "../recorded-security.ts";
 import { isNews, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
 import { hasAllowedPrefix, limitsOf } from "../tenant-limits.ts";
@@ -90,6 +90,7 @@ export class ReconciledUser {
   }
 
   async reconcile(read: UserResource): Promise<Reconciled> {
+    if (awaitsRecord(this.#links.caches, read)) return { requeueAfterMs: WAITING_MS, hasFailed: false };
     const observed = await this.#observe(this.#status.latest(read));
     const plan = planUser(observed);
     const outcome =
@@ -111,7 +112,7 @@ export class ReconciledUser {
       control?.read("topicRows", [...new Set(named)]),
     ]);
     const topics = new Map(rows?.map((row) => [row.name, row]));
-    const cluster = clusterIn(caches.clusters.get(name));
+    const cluster = clusterWithLimits(caches, name);
     const lineage = cluster === null || control === null ? null : await lineageOf(cluster, control);
     const { listener } = user.spec;
     const trust = caches.get("ConfigMap", { namespace: name.namespace, name: namesOf(name.name).trust });
