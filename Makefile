@@ -63,6 +63,10 @@ e2e-kubernetes: setup ## On a real Kubernetes of three nodes: install, kill, los
 scale: setup ## The operator and a real API server with 100 played brokers and 100,000 partitions (ARGS=--help)
 	@$(NODE) test/scale/main.ts $(ARGS)
 
+.PHONY: client-state
+client-state: setup ## Compare the broker's estimates of the memory of groups, ids and producers with its heap
+	@$(NODE) --expose-gc test/scale/client-state.ts
+
 .PHONY: kube-up
 kube-up: setup ## A real Kubernetes of three nodes on this machine (root, Debian): eval "$$(make -s kube-up)"
 	@$(NODE) test/e2e/kubernetes/cluster/main.ts up

@@ -7,6 +7,7 @@ import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import { replaceFile, undisturbed } from "#ports/disk.ts";
 import type { BrokerPorts, BrokerSetup } from "./broker-setup.ts";
+import { StateMemory } from "./client-state/state-memory.ts";
 import type { ControlSession } from "./control/control-session.ts";
 import type { MetadataFile } from "./control/metadata-file.ts";
 import type { MetadataImage } from "./control/metadata-image.ts";
@@ -69,6 +70,7 @@ export class RunningBroker {
   damaged: readonly PartitionName[] = [];
   readonly #base: BrokerBase;
   readonly #config: EffectiveConfig;
+  readonly #memory: StateMemory;
   readonly #cleaner: LogCleaner;
   #expiry: Timer | null = null;
 
@@ -97,6 +99,8 @@ export class RunningBroker {
     this.folder = folder;
     this.earlierRows = earlierRows;
     this.#config = new EffectiveConfig(setup.brokerId, image, setup.config);
+    this.#memory = new StateMemory(ports, setup.heapLimitBytes ?? Number.POSITIVE_INFINITY);
+    this.#memory.addMetrics(metrics);
     const replicas = this.#replicaManager();
     this.replicas = replicas;
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
@@ -111,6 +115,7 @@ export class RunningBroker {
       replicas,
       controller: session,
       config: this.#config,
+      stateMemory: this.#memory,
       ask: (broker, question) => this.peers.ask(broker, question),
       access: this.#accessControl(),
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
@@ -234,6 +239,7 @@ export class RunningBroker {
         followersServeReads: () => config.ofBroker().replicaSelector === "rackAware",
         retentionCheckMs: logRetentionCheckIntervalMs,
         producerIdExpirationMs,
+        producerMemory: this.#memory.pools.producers,
         onStorageFailure,
       },
     );

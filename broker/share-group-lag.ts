@@ -29,8 +29,22 @@ export function* sharedPartitions({ groups, image }: BrokerContext): Generator<S
   }
 }
 
+/** Each group is a request of its own: thousands at once would take more memory than the groups do. */
+const PARTITIONS_AT_ONCE = 500;
+
 /** Asks the share coordinators. What they do not tell is left out. */
 export async function shareProgress(
+  broker: BrokerContext,
+  shared: readonly SharedPartition[],
+): Promise<readonly ShareProgress[]> {
+  const progress: ShareProgress[] = [];
+  for (let at = 0; at < shared.length; at += PARTITIONS_AT_ONCE) {
+    progress.push(...(await progressOf(broker, shared.slice(at, at + PARTITIONS_AT_ONCE))));
+  }
+  return progress;
+}
+
+async function progressOf(
   { shareStore }: BrokerContext,
   shared: readonly SharedPartition[],
 ): Promise<readonly ShareProgress[]> {

@@ -57,13 +57,19 @@ export function whenNotReplaced(
 /**
  * Hands everything that is committed in a coordinator's partition to `take`, which returns the offset behind the last
  * batch that it was given, or null. Between two reads the broker serves other clients. False when `isWanted` has become
- * false meanwhile.
+ * false meanwhile. After each read `onProgress` gets the part of the log that was read, above 0 and up to 1.
  */
 export async function readCommitted(
   replica: CoordinatorReplica,
-  to: { clock: Clock; isWanted: () => boolean; take: (chunks: readonly Uint8Array[]) => Offset | null },
+  to: {
+    clock: Clock;
+    isWanted: () => boolean;
+    take: (chunks: readonly Uint8Array[]) => Offset | null;
+    onProgress: (part: number) => void;
+  },
 ): Promise<boolean> {
-  let at: Offset = replica.log.logStart;
+  const { logStart } = replica.log;
+  let at: Offset = logStart;
   while (at < replica.highWatermark) {
     const result = await replica.read(at, { maxBytes: READ_BYTES, upTo: "highWatermark" });
     if (!to.isWanted()) return false;
@@ -71,6 +77,7 @@ export async function readCommitted(
     const next = to.take(result.chunks);
     if (next === null || next <= at) throw new Error(`nothing can be read at ${at}`);
     at = next;
+    to.onProgress(Math.min(1, (at - logStart) / (replica.highWatermark - logStart)));
     await new Promise<void>((resolve) => to.clock.soon(resolve));
   }
   return to.isWanted();

@@ -1,32 +1,105 @@
 import type { LeaderEpoch } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { STATE_HEAP_SHARE } from "../client-state/state-kinds.ts";
+import type { StatePool } from "../client-state/state-pool.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
 import { type CoordinatorReplica, isReadyToRead } from "./coordinator-replica.ts";
 
 const READY_LOOK_MS = 10;
 const READ_AGAIN_MS = 1000;
+/** How often a partition that did not fit checks whether memory has become free. */
+const ROOM_LOOK_MS = 1000;
+/** It is read again when this many times as much memory is free as it had at its last attempt. */
+const ROOM_FACTOR = 1.25;
+const MEBIBYTE = 1024 * 1024;
+
+interface LoadingPorts {
+  readonly deadlines: Deadlines;
+  readonly logger: Logger;
+  readonly memory: StatePool;
+}
 
 /** A partition that a coordinator begins with. */
 interface Loading {
   /** For people: "groups". */
   readonly what: string;
+  readonly index: number;
   readonly epoch: LeaderEpoch;
   /** False once another broker leads the partition. */
   isWanted(): boolean;
   replica(): CoordinatorReplica | undefined;
-  read(replica: CoordinatorReplica): Promise<void>;
+  /** Must leave no state behind when `meter` throws. */
+  read(replica: CoordinatorReplica, meter: LoadMeter): Promise<void>;
+}
+
+/** Counts the memory of a partition while it is loaded. */
+export class LoadMeter {
+  memoryBytes = 0;
+  /** Set when the partition does not fit: an estimate of the memory that all of it needs. */
+  neededBytes: number | null = null;
+  readonly #pool: StatePool;
+
+  constructor(pool: StatePool) {
+    this.#pool = pool;
+  }
+
+  /**
+   * No limit of a kind applies here: loading may take all memory that other client state does not use.
+   * @param expectedBytes  the memory of the whole partition, extrapolated from what was read.
+   * @throws Error when there is no such memory left.
+   */
+  hold(bytes: number, expectedBytes: number): void {
+    this.memoryBytes = bytes;
+    if (bytes === 0 || this.#pool.brokerFreeBytes >= 0) return;
+    this.neededBytes = Math.max(bytes, expectedBytes);
+    throw new Error("the state does not fit in memory");
+  }
 }
 
 /** Has a partition read as soon as its replica is ready for it, and again when that failed. */
-export function loadWhenReady(ports: { readonly deadlines: Deadlines; readonly logger: Logger }, of: Loading): void {
-  if (!of.isWanted()) return;
+export function loadWhenReady(ports: LoadingPorts, of: Loading): void {
+  const { memory, deadlines } = ports;
+  if (!of.isWanted()) return void memory.unloaded.delete(of);
   const replica = of.replica();
   if (replica === undefined || !isReadyToRead(replica, of.epoch)) {
-    ports.deadlines.after(READY_LOOK_MS, () => loadWhenReady(ports, of));
+    deadlines.after(READY_LOOK_MS, () => loadWhenReady(ports, of));
     return;
   }
-  of.read(replica).catch((error: unknown) => {
-    ports.logger.error(`${of.what} cannot be read; trying again`, { error: String(error) });
-    ports.deadlines.after(READ_AGAIN_MS, () => loadWhenReady(ports, of));
+  const meter = new LoadMeter(memory);
+  memory.add(meter);
+  of.read(replica, meter).then(
+    () => {
+      memory.remove(meter);
+      memory.unloaded.delete(of);
+      memory.onLoaded();
+    },
+    (error: unknown) => {
+      memory.remove(meter);
+      if (meter.neededBytes !== null) return leaveUnloaded(ports, of, meter);
+      ports.logger.error(`${of.what} cannot be read; trying again`, { error: String(error) });
+      deadlines.after(READ_AGAIN_MS, () => loadWhenReady(ports, of));
+    },
+  );
+}
+
+/** The partition's records stay as they are, and its clients get COORDINATOR_LOAD_IN_PROGRESS. */
+function leaveUnloaded(ports: LoadingPorts, of: Loading, { memoryBytes, neededBytes }: LoadMeter): void {
+  const { memory, deadlines, logger } = ports;
+  memory.unloaded.set(of, neededBytes!);
+  let missingBytes = -memory.brokerFreeBytes;
+  for (const bytes of memory.unloaded.values()) missingBytes += bytes;
+  const heapMebibytes = Math.max(1, Math.ceil(missingBytes / STATE_HEAP_SHARE / MEBIBYTE));
+  const advice = `raise the broker's heap by ${heapMebibytes} MiB (a pod's memory limit by ${2 * heapMebibytes} MiB)`;
+  logger.error("a coordinator partition is not loaded, because its state does not fit in memory", {
+    kind: memory.kind,
+    partition: of.index,
+    neededBytes: Math.ceil(neededBytes!),
+    advice,
   });
+  const wantedBytes = Math.min(neededBytes!, memoryBytes * ROOM_FACTOR);
+  const look = (): void => {
+    if (!of.isWanted() || memory.brokerFreeBytes >= wantedBytes) loadWhenReady(ports, of);
+    else deadlines.after(ROOM_LOOK_MS, look);
+  };
+  deadlines.after(ROOM_LOOK_MS, look);
 }

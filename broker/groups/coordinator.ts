@@ -3,6 +3,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
+import type { StatePool } from "../client-state/state-pool.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
 import type { CoordinatorReplica } from "../coordination/coordinator-replica.ts";
 import { hashOf } from "../coordination/key-hash.ts";
@@ -17,6 +18,7 @@ export interface CoordinatorParts {
   readonly logger: Logger;
   readonly random: Random;
   readonly deadlines: Deadlines;
+  readonly memory: StatePool;
   /** The partitions of `__consumer_offsets` in order. Empty while the topic does not exist. */
   rows(): readonly CoordinatedRow[];
   replica(partition: number): CoordinatorReplica | undefined;
@@ -86,6 +88,7 @@ export class GroupCoordinator {
           clock: this.#parts.clock,
           logger: this.#parts.logger,
           deadlines: this.#parts.deadlines,
+          memory: this.#parts.memory,
           newId: () => uuidFrom(this.#parts.random.id()),
           rewriteBytesMin: this.#parts.rewriteBytesMin,
           limits: this.#parts.limits,

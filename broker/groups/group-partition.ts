@@ -1,45 +1,38 @@
-import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import type { StatePool } from "../client-state/state-pool.ts";
 import { type CoordinatorReplica, whenNotReplaced } from "../coordination/coordinator-replica.ts";
-import type { StoredRecord } from "../coordination/coordinator-log.ts";
-import { loadWhenReady } from "../coordination/loading.ts";
+import { type LoadMeter, loadWhenReady } from "../coordination/loading.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
 import type { VerificationGuard } from "../replication/replica-answers.ts";
 import type { TransactionEnd } from "../wire/end-marker.ts";
-import { Group, type GroupLimits, type Identity, type JoinRequest, type SyncRequest } from "./classic/group-state.ts";
+import type { GroupMetadata } from "./classic/group-metadata.ts";
+import type { Group, Identity, JoinRequest, SyncRequest } from "./classic/group-state.ts";
 import { HostedClassicGroup } from "./classic/hosted-classic-group.ts";
 import { type JoinAnswer, joinRefusal, memberIdFor, type SyncAnswer, syncRefusal } from "./classic/member.ts";
 import { takeOver } from "./conversion.ts";
-import { readConsumerGroupRecord } from "./consumer/consumer-group-records.ts";
 import type { ConsumerGroup } from "./consumer/consumer-group-state.ts";
 import { type ConsumerHeartbeat, type HeartbeatAnswer, refusal } from "./consumer/heartbeat.ts";
-import { type ClusterOfGroup, HostedConsumerGroup } from "./consumer/hosted-consumer-group.ts";
-import { type GroupKind, groupKindOf, groupRecord, readClassicGroup } from "./group-records.ts";
+import { HostedConsumerGroup } from "./consumer/hosted-consumer-group.ts";
+import { type GroupHostPorts, GroupHosts } from "./group-hosts.ts";
+import { groupBytes, stagedCommitsBytes } from "./group-memory.ts";
+import type { GroupKind } from "./group-records.ts";
 import { type Change, GroupStore } from "./group-store.ts";
 import type { Commits, Committer, HostedGroup } from "./hosted-group.ts";
 import type { CommittedOffsets, TopicPartition } from "./offsets/committed-offsets.ts";
-import { HostedShareGroup, type ShareStates } from "./share/hosted-share-group.ts";
-import { readShareGroupRecord } from "./share/share-group-records.ts";
-import type { ShareGroupPorts } from "./share/share-group-state.ts";
+import { HostedShareGroup } from "./share/hosted-share-group.ts";
 import { ShareGroups } from "./share/share-groups.ts";
 import { readStoredGroups, type StoredGroups } from "./stored-groups.ts";
 
-export interface GroupPartitionPorts {
+export interface GroupPartitionPorts extends GroupHostPorts {
   /** Called when the groups were read. */
   onLoaded(): void;
-  readonly clock: Clock;
   readonly logger: Logger;
   readonly deadlines: Deadlines;
-  newId(): string;
+  readonly memory: StatePool;
   /** A partition smaller than this is never rewritten. */
   rewriteBytesMin(): number;
-  readonly limits: () => GroupLimits;
-  /** What a group of KIP-848 needs. */
-  clusterOf(id: string): ClusterOfGroup;
-  /** What a share group needs. */
-  shareGroup(id: string): { readonly group: ShareGroupPorts; readonly states: ShareStates };
 }
 
 /** Offsets that a producer commits in its open transaction. */
@@ -57,6 +50,8 @@ interface Entry {
   /** Wakes the group at `dueMs`. */
   deadline: Deadline | null;
   dueMs: number;
+  /** What is counted for it in `#entryBytes`. */
+  memoryBytes: number;
 }
 
 /**
@@ -72,6 +67,9 @@ export class GroupPartition {
   readonly #ports: GroupPartitionPorts;
   readonly #replica: () => CoordinatorReplica | undefined;
   readonly #entries = new Map<string, Entry>();
+  readonly #hosts: GroupHosts;
+  /** The memory of all groups, besides their offsets. */
+  #entryBytes = 0;
   #store: GroupStore | null = null;
   /** No other broker was the coordinator before this moment, in monotonic milliseconds. */
   #newestAtMs = Number.NEGATIVE_INFINITY;
@@ -85,14 +83,18 @@ export class GroupPartition {
     this.index = of.index;
     this.epoch = of.epoch;
     this.#replica = of.replica;
+    this.#hosts = new GroupHosts(ports, {
+      store: () => this.#store!,
+      write: (id, record, done) => this.#write(id, { records: [record] }, done),
+      settle: (id) => this.#settle(id),
+      admits: (id, bytes) => this.#admits(id, bytes, "temporary"),
+      whenNewestFor: (ageMs, done) => this.#whenNewestFor(ageMs, done),
+      turnIntoClassic: (id, classic) => this.#turnIntoClassic(id, classic),
+    });
     this.shares = new ShareGroups({
       inTurn: (act) => this.#inTurn(act),
       find: (id) => this.#entries.get(id)?.host,
-      add: (id) => {
-        const host = this.#newShareGroup(id);
-        this.#put(id, host);
-        return host;
-      },
+      add: (id) => this.#put(id, this.#hosts.share(id)).host as HostedShareGroup,
       settle: (id) => this.#settle(id),
       drop: (id, done) => this.#drop(id, this.#entries.get(id)!, done),
     });
@@ -100,6 +102,10 @@ export class GroupPartition {
 
   get isLoaded(): boolean {
     return this.#store !== null && !this.#hasEnded;
+  }
+
+  get memoryBytes(): number {
+    return this.#entryBytes + (this.#store?.offsetBytes ?? 0);
   }
 
   /** Ids of all groups, whatever their kind. */
@@ -154,22 +160,29 @@ export class GroupPartition {
   /** Another broker leads the partition, or this one stops. Waiting members get NOT_COORDINATOR. */
   end(): void {
     this.#hasEnded = true;
+    this.#ports.memory.remove(this);
+    this.#unload();
+  }
+
+  #unload(): void {
     this.#store?.end();
     for (const { host, deadline } of this.#entries.values()) {
       deadline?.cancel();
       host.end(kafkaErrors.NOT_COORDINATOR);
     }
     this.#entries.clear();
+    this.#entryBytes = 0;
   }
 
   /** Reads the groups, as soon as the replica is ready for it. */
   load(): void {
     loadWhenReady(this.#ports, {
       what: "groups",
+      index: this.index,
       epoch: this.epoch,
       isWanted: () => !this.#hasEnded,
       replica: this.#replica,
-      read: (replica) => this.#read(replica),
+      read: (replica, meter) => this.#read(replica, meter),
     });
   }
 
@@ -193,7 +206,7 @@ export class GroupPartition {
           if (problem !== 0) return reply(joinRefusal(problem, request.memberId));
           if (this.#entries.get(id)?.host === host && host.isEmpty) {
             host.end();
-            this.#put(id, this.#newClassicGroup(id));
+            this.#put(id, this.#hosts.classic(id));
           }
           this.join(id, request, reply);
         });
@@ -254,7 +267,7 @@ export class GroupPartition {
       const why = former === undefined ? `there is no group ${id}` : `group ${id} is not of the consumer protocol`;
       return reply(refusal(kafkaErrors.GROUP_ID_NOT_FOUND, why));
     }
-    const host = this.#newConsumerGroup(id);
+    const host = this.#hosts.consumer(id);
     const topicOf = this.#ports.clusterOf(id).topic;
     const problem = takeOver(host.group, { id, former, topicOf, nowMs: this.#nowMs() });
     const answer = problem ?? host.group.heartbeat(request, this.#nowMs());
@@ -291,9 +304,12 @@ export class GroupPartition {
     if (known === undefined && who.generationId >= 0) return done(kafkaErrors.ILLEGAL_GENERATION);
     const { host } = known ?? this.#add(id);
     const problem = host.commitProblem(who, commits, this.#nowMs());
-    if (problem === 0 && commits.length > 0) return this.#write(id, { offsets: commits }, done);
+    const growthBytes = problem === 0 && commits.length > 0 ? this.#store!.offsets.growthOf(id, commits) : null;
+    if (growthBytes !== null && this.#admits(id, growthBytes, "stored")) {
+      return this.#write(id, { offsets: commits, growthBytes }, done);
+    }
     this.#settle(id);
-    done(problem);
+    done(growthBytes === null ? problem : kafkaErrors.INVALID_COMMIT_OFFSET_SIZE);
   }
 
   /** As `commit`, but the offsets count once the producer's transaction is committed. */
@@ -313,6 +329,10 @@ export class GroupPartition {
     const { host } = this.#entries.get(id) ?? this.#add(id);
     const problem = host.transactionalCommitProblem(who, commits);
     if (problem !== 0 || commits.length === 0) return done(problem);
+    const isAdmitted =
+      this.#admits(id, this.#store.offsets.growthOf(id, commits), "stored") &&
+      this.#admits(id, stagedCommitsBytes(id, commits), "temporary");
+    if (!isAdmitted) return done(kafkaErrors.INVALID_COMMIT_OFFSET_SIZE);
     this.#store.stage(id, {
       producer: { ...producer, guard },
       commits,
@@ -451,63 +471,54 @@ export class GroupPartition {
   }
 
   #add(id: string): Entry {
-    return this.#put(id, this.#newClassicGroup(id));
+    return this.#put(id, this.#hosts.classic(id));
   }
 
   /** Puts a group in the place of the one that had the id. */
   #put(id: string, host: HostedGroup): Entry {
     const former = this.#entries.get(id);
     former?.deadline?.cancel();
-    const entry: Entry = { host, deadline: null, dueMs: Number.POSITIVE_INFINITY };
+    const entry: Entry = {
+      host,
+      deadline: null,
+      dueMs: Number.POSITIVE_INFINITY,
+      memoryBytes: former?.memoryBytes ?? 0,
+    };
     this.#entries.set(id, entry);
+    this.#measure(id, entry);
     return entry;
   }
 
-  #newClassicGroup(id: string): HostedClassicGroup {
-    const { clock, limits } = this.#ports;
-    const ports = {
-      newId: () => this.#ports.newId(),
-      now: () => clock.now(),
-      persist: (metadata: Parameters<typeof groupRecord>[1], done: (errorCode: number, nowMs: number) => void) =>
-        this.#write(id, { records: [groupRecord(id, metadata)] }, (errorCode) => done(errorCode, this.#nowMs())),
-    };
-    return new HostedClassicGroup(new Group(id, ports, limits));
+  #turnIntoClassic(id: string, classic: GroupMetadata): void {
+    this.#entries.get(id)?.host.end(kafkaErrors.UNKNOWN_MEMBER_ID);
+    const host = this.#hosts.classic(id);
+    host.group.restore(classic, this.#nowMs());
+    this.#put(id, host);
+    host.group.rebalance(this.#nowMs());
+    this.#settle(id);
   }
 
-  #newConsumerGroup(id: string): HostedConsumerGroup {
-    return new HostedConsumerGroup(id, {
-      clock: this.#ports.clock,
-      store: this.#store!,
-      cluster: this.#ports.clusterOf(id),
-      settle: () => this.#settle(id),
-      whenNewestFor: (ageMs, done) => this.#whenNewestFor(ageMs, done),
-      classicMembersMax: () => this.#ports.limits().membersMax,
-      turnInto: (classic) => {
-        this.#entries.get(id)?.host.end(kafkaErrors.UNKNOWN_MEMBER_ID);
-        const host = this.#newClassicGroup(id);
-        host.group.restore(classic, this.#nowMs());
-        this.#put(id, host);
-        host.group.rebalance(this.#nowMs());
-        this.#settle(id);
-      },
-    });
+  /** Whether a group may grow by `bytes`. A group that has stored nothing and has no member yet is a new one. */
+  #admits(id: string, bytes: number, lifetime: "stored" | "temporary"): boolean {
+    if (bytes <= 0) return true;
+    const isNew = this.#store!.isUnknown(id) && this.#entries.get(id)?.host.isEmpty !== false;
+    const { memory } = this.#ports;
+    if (isNew) return memory.admitsNew(bytes);
+    return lifetime === "stored" ? memory.admitsGrowth(bytes) : memory.admitsTemporary(bytes);
   }
 
-  #newShareGroup(id: string): HostedShareGroup {
-    return new HostedShareGroup(id, {
-      ...this.#ports.shareGroup(id),
-      clock: this.#ports.clock,
-      store: this.#store!,
-      settle: () => this.#settle(id),
-      whenNewestFor: (ageMs, done) => this.#whenNewestFor(ageMs, done),
-    });
+  /** Updates the estimate of a group's memory. */
+  #measure(id: string, entry: Entry): void {
+    const bytes = groupBytes(id, entry.host, this.#store!.records(id).memoryBytes);
+    this.#entryBytes += bytes - entry.memoryBytes;
+    entry.memoryBytes = bytes;
   }
 
   #remove(id: string, entry: Entry): void {
     entry.deadline?.cancel();
     entry.host.end(kafkaErrors.UNKNOWN_MEMBER_ID);
     this.#entries.delete(id);
-    this.#store!.forget(id);
+    this.#entryBytes -= entry.memoryBytes;
   }
 
   /** Sets the group's next deadline. Removes a group of which nothing is known any more. */
@@ -515,6 +526,7 @@ export class GroupPartition {
     const entry = this.#entries.get(id);
     if (entry === undefined || this.#hasEnded) return;
     if (entry.host.isUnused && this.#store!.isUnknown(id)) return this.#remove(id, entry);
+    this.#measure(id, entry);
     const dueMs = entry.host.nextDeadlineMs;
     if (dueMs >= entry.dueMs) return;
     entry.deadline?.cancel();
@@ -535,53 +547,34 @@ export class GroupPartition {
     this.#settle(id);
   }
 
-  async #read(replica: CoordinatorReplica): Promise<void> {
+  async #read(replica: CoordinatorReplica, meter: LoadMeter): Promise<void> {
     const { clock, logger, rewriteBytesMin: bytesMin } = this.#ports;
-    const stored = await readStoredGroups(replica, { clock, logger, isWanted: () => !this.#hasEnded });
+    const stored = await readStoredGroups(replica, { clock, logger, meter, isWanted: () => !this.#hasEnded });
     if (stored === null) return;
     this.#store = new GroupStore({ clock, logger, bytesMin }, { replica, epoch: this.epoch, stored });
-    for (const id of stored.offsets.groups()) this.#add(id);
-    for (const id of stored.groups.keys()) this.#restore(id, stored);
+    try {
+      this.#restore(stored, meter);
+    } catch (error) {
+      this.#unload();
+      this.#store = null;
+      throw error;
+    }
     // The store has them. Here they would stay when their groups are gone.
     stored.groups.clear();
+    meter.hold(0, 0);
+    this.#ports.memory.add(this);
     this.#ports.onLoaded();
   }
 
-  /** Goes on with what an earlier coordinator has written of a group's members. */
-  #restore(id: string, stored: StoredGroups): void {
-    const records = stored.groups.get(id)!;
-    const kind = records.lastKey === null ? null : groupKindOf(records.lastKey);
-    // A broker of a release without this protocol had the group, and its members speak another one.
-    records.disregard((key) => groupKindOf(key) !== kind);
-    const { all } = records;
-    if (all.length === 0) return;
-    if (kind === "classic") {
-      const host = this.#newClassicGroup(id);
-      for (const { value } of all) stored.tolerate(() => host.group.restore(readClassicGroup(value!), this.#nowMs()));
-      this.#put(id, host);
-    } else if (kind === "share") {
-      const host = this.#newShareGroup(id);
-      host.restore(changesIn(all, stored, readShareGroupRecord));
-      this.#put(id, host);
-    } else {
-      const host = this.#newConsumerGroup(id);
-      host.restore(changesIn(all, stored, readConsumerGroupRecord));
-      this.#put(id, host);
+  /** Goes on with what an earlier coordinator has written. */
+  #restore(stored: StoredGroups, meter: LoadMeter): void {
+    const ids = new Set([...stored.offsets.groups(), ...stored.groups.keys()]);
+    let count = 0;
+    for (const id of ids) {
+      const host = stored.groups.has(id) ? this.#hosts.restored(id, stored) : null;
+      this.#put(id, host ?? this.#hosts.classic(id));
+      this.#settle(id);
+      meter.hold(this.memoryBytes, this.#store!.offsetBytes + (this.#entryBytes * ids.size) / ++count);
     }
-    this.#settle(id);
   }
 }
-
-/** What records say, without those that cannot be read. */
-const changesIn = <Change>(
-  records: readonly StoredRecord[],
-  stored: StoredGroups,
-  read: (key: Uint8Array, value: Uint8Array) => Change | null,
-): readonly Change[] =>
-  records.flatMap(({ key, value }) => {
-    let change: Change | null = null;
-    stored.tolerate(() => {
-      change = read(key, value!);
-    });
-    return change ?? [];
-  });

@@ -20,6 +20,8 @@ import type { StoredGroups } from "./stored-groups.ts";
 export interface Change {
   readonly offsets?: readonly (TopicPartition & { readonly value: CommittedOffset | null })[];
   readonly records?: readonly StoredRecord[];
+  /** The memory that the offsets will add. It is reserved while they are written. */
+  readonly growthBytes?: number;
 }
 
 /** What becomes of a change. */
@@ -57,6 +59,8 @@ export class GroupStore {
   readonly #log: CoordinatorLog;
   readonly #rewrite: LogRewrite;
   readonly #stored: StoredGroups;
+  /** Memory that is reserved for offsets which are being written. */
+  #reservedBytes = 0;
   #hasEnded = false;
 
   constructor(
@@ -80,8 +84,14 @@ export class GroupStore {
     this.#rewrite.stop();
   }
 
+  /** Of the offsets of all groups. */
+  get offsetBytes(): number {
+    return this.offsets.memoryBytes + this.#reservedBytes;
+  }
+
+  /** To be read only. */
   records(id: string): StandingRecords {
-    return this.#of(id).records;
+    return this.#groups.get(id)?.records ?? NO_RECORDS;
   }
 
   isPending(id: string, at: TopicPartition): boolean {
@@ -107,9 +117,10 @@ export class GroupStore {
     return [...committed.matching(() => true), ...staged];
   }
 
-  /** Nothing is known of the group any more, but for what a new one of this name has to delete. */
-  forget(id: string): void {
-    if (this.#groups.get(id)?.records.hasOutdated !== true) this.#groups.delete(id);
+  /** A write is over. Most groups have offsets only, and need no `LoggedGroup` until their next commit. */
+  #onWritten(id: string, group: LoggedGroup): void {
+    group.writes -= 1;
+    if (group.writes === 0 && group.records.isEmpty && !group.records.hasOutdated) this.#groups.delete(id);
   }
 
   /** Calls `act` with 0 when everything that was written before is in the log: what `act` writes comes next. */
@@ -129,7 +140,7 @@ export class GroupStore {
   }
 
   /** Writes records of a group. */
-  write(id: string, { offsets = [], records = [] }: Change, outcome: ChangeOutcome): void {
+  write(id: string, { offsets = [], records = [], growthBytes = 0 }: Change, outcome: ChangeOutcome): void {
     if (this.#hasEnded) return outcome.done(kafkaErrors.NOT_COORDINATOR);
     // What is to be deleted may have gone with an earlier deletion, of whose end the client has not heard.
     if (offsets.length === 0 && records.length === 0) return outcome.done(0);
@@ -139,8 +150,14 @@ export class GroupStore {
     );
     let place: Offset | null = null;
     group.writes += 1;
+    const reservedBytes = Math.max(0, growthBytes);
+    this.#reservedBytes += reservedBytes;
+    const onWritten = (): void => {
+      this.#reservedBytes -= reservedBytes;
+      this.#onWritten(id, group);
+    };
     const done = (errorCode: number): void => {
-      if (place === null) group.writes -= 1;
+      if (place === null) onWritten();
       outcome.done(this.#hasEnded ? kafkaErrors.NOT_COORDINATOR : errorCode);
     };
     this.#log.append([...ofOffsets, ...records], done, {
@@ -151,13 +168,13 @@ export class GroupStore {
         outcome.onAppended?.();
       },
       onCommitted: () => {
-        group.writes -= 1;
         if (this.#hasEnded) return;
         offsets.forEach(({ topic, partition, value }, at) => {
           group.pending.remove({ topic, partition });
           this.offsets.put({ group: id, topic, partition }, value, plusRecords(place!, at));
         });
         group.records.committed(records, plusRecords(place!, offsets.length));
+        onWritten();
       },
     });
     this.#lookAtSize();
@@ -177,12 +194,12 @@ export class GroupStore {
           this.offsets.staged.add(producer.id, keys[at]!, { ...value, place: plusRecords(first, at) });
         }),
       onUnverified: (guard) => {
-        group.writes -= 1;
+        this.#onWritten(id, group);
         onUnverified(guard);
       },
       onCommitted: () => {},
       done: (errorCode) => {
-        group.writes -= 1;
+        this.#onWritten(id, group);
         done(this.#hasEnded ? kafkaErrors.NOT_COORDINATOR : errorCode);
       },
     });
@@ -242,5 +259,8 @@ export class GroupStore {
     return first;
   }
 }
+
+/** Nothing is ever added to it. */
+const NO_RECORDS = new StandingRecords();
 
 const newGroup = (records: StandingRecords): LoggedGroup => ({ records, pending: new PendingOffsets(), writes: 0 });

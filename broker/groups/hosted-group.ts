@@ -15,6 +15,8 @@ export interface Committer {
 /** A group at its coordinator. Each kind has its members; offsets and records are kept alike for all. */
 export interface HostedGroup {
   readonly kind: GroupKind;
+  /** An estimate of its memory, besides its offsets and records. */
+  readonly memoryBytes: number;
   /** Nobody is in the group, or about to join. */
   readonly isEmpty: boolean;
   /** It never had members: without offsets nothing is known of it. */

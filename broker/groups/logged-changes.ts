@@ -85,8 +85,8 @@ export class LoggedChanges<Change> {
             this.#group.undo();
             this.retryAtMs = clock.monotonic() + RETRY_MS;
             before.onRefused();
-            settle();
           }
+          settle();
           done(errorCode, result);
         },
       },

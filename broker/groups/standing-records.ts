@@ -1,9 +1,12 @@
+import { CompactMap } from "#base/compact-map.ts";
 import { type Offset, plusRecords } from "#base/ids.ts";
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
 import type { StandingRecord } from "../coordination/log-rewrite.ts";
+import { RECORD_BYTES } from "./group-memory.ts";
 
+/** Bytes are kept as Latin-1 strings: a typed array takes 200 bytes more, and keeps alive the buffer that it views. */
 interface Placed {
-  readonly record: StoredRecord;
+  readonly value: string;
   readonly place: Offset;
 }
 
@@ -13,13 +16,19 @@ interface Placed {
  */
 export class StandingRecords {
   /** Committed, without those that delete. By the key's bytes. */
-  readonly #records = new Map<string, Placed>();
+  readonly #records = new CompactMap<string, Placed>();
   /** Records that are in the log and not committed: how many there are of a key. */
-  readonly #pending = new Map<string, { readonly key: Uint8Array; count: number }>();
+  readonly #pending = new CompactMap<string, number>();
   /** Keys of records that stand in the log and do not count. By their bytes. */
-  readonly #outdated = new Map<string, Uint8Array>();
+  readonly #outdated = new CompactMap<string, true>();
+  #lastKey: string | null = null;
+  /** Of the committed records. */
+  memoryBytes = 0;
+
   /** Key of the last committed record, also of one that deletes. */
-  lastKey: Uint8Array | null = null;
+  get lastKey(): Uint8Array | null {
+    return this.#lastKey === null ? null : bytesOf(this.#lastKey);
+  }
 
   /** Nothing is committed, or on its way. */
   get isEmpty(): boolean {
@@ -37,7 +46,7 @@ export class StandingRecords {
 
   /** The committed records. */
   get all(): readonly StoredRecord[] {
-    return [...this.#records.values()].map(({ record }) => record);
+    return Array.from(this.#records, ([name, { value }]) => ({ key: bytesOf(name), value: bytesOf(value) }));
   }
 
   /** Place of the first one; infinity without any. */
@@ -50,9 +59,7 @@ export class StandingRecords {
   appended(records: readonly StoredRecord[]): void {
     for (const { key } of records) {
       const name = nameOf(key);
-      const pending = this.#pending.get(name);
-      if (pending === undefined) this.#pending.set(name, { key, count: 1 });
-      else pending.count += 1;
+      this.#pending.set(name, (this.#pending.get(name) ?? 0) + 1);
     }
   }
 
@@ -60,44 +67,60 @@ export class StandingRecords {
   committed(records: readonly StoredRecord[], place: Offset): void {
     records.forEach((record, at) => {
       const name = nameOf(record.key);
-      const pending = this.#pending.get(name);
-      if (pending !== undefined && --pending.count === 0) this.#pending.delete(name);
+      const count = this.#pending.get(name) ?? 0;
+      if (count > 1) this.#pending.set(name, count - 1);
+      else this.#pending.delete(name);
       this.put(record, plusRecords(place, at));
     });
   }
 
   /** A committed record was read. */
   put(record: StoredRecord, place: Offset): void {
-    this.lastKey = record.key;
-    this.#outdated.delete(nameOf(record.key));
-    if (record.value === null) this.#records.delete(nameOf(record.key));
-    else this.#records.set(nameOf(record.key), { record, place });
+    const name = nameOf(record.key);
+    this.#lastKey = name;
+    this.#outdated.delete(name);
+    this.#set(name, record.value === null ? null : { value: nameOf(record.value), place });
+  }
+
+  #set(name: string, placed: Placed | null): void {
+    this.memoryBytes += memoryOf(name, placed) - memoryOf(name, this.#records.get(name) ?? null);
+    if (placed === null) this.#records.delete(name);
+    else this.#records.set(name, placed);
   }
 
   /** Matching records do not count. They are not written again, and `deletions` names them. */
   disregard(matches: (key: Uint8Array) => boolean): void {
-    for (const [name, { record }] of this.#records) {
-      if (!matches(record.key)) continue;
-      this.#records.delete(name);
-      this.#outdated.set(name, record.key);
+    for (const name of this.#records.keys()) {
+      if (!matches(bytesOf(name))) continue;
+      this.#set(name, null);
+      this.#outdated.set(name, true);
     }
   }
 
   /** The records that can be written again. One behind which a newer one stands is left out: its copy would win. */
   *movable(): Generator<StandingRecord> {
-    for (const [name, { record }] of this.#records) {
+    for (const [name, { value }] of this.#records) {
       if (this.#pending.has(name)) continue;
-      yield { ...record, onMoved: (place) => this.#records.set(name, { record, place }) };
+      yield { key: bytesOf(name), value: bytesOf(value), onMoved: (place) => this.#set(name, { value, place }) };
     }
   }
 
   /** Records that delete everything that stands, or will stand. */
   deletions(): StoredRecord[] {
-    const keys = new Map(this.#outdated);
-    for (const [name, { record }] of this.#records) keys.set(name, record.key);
-    for (const [name, { key }] of this.#pending) keys.set(name, key);
-    return [...keys.values()].map((key) => ({ key, value: null }));
+    const names = new Set([...this.#outdated.keys(), ...this.#records.keys(), ...this.#pending.keys()]);
+    return Array.from(names, (name) => ({ key: bytesOf(name), value: null }));
   }
 }
 
-const nameOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
+const nameOf = ({ buffer, byteOffset, length }: Uint8Array): string =>
+  Buffer.from(buffer, byteOffset, length).toString("latin1");
+
+/** In a buffer of its own: what is read from it may keep views on it. */
+function bytesOf(text: string): Uint8Array {
+  const bytes = Buffer.allocUnsafeSlow(text.length);
+  bytes.write(text, "latin1");
+  return bytes;
+}
+
+const memoryOf = (name: string, placed: Placed | null): number =>
+  placed === null ? 0 : RECORD_BYTES + name.length + placed.value.length;

@@ -3,13 +3,18 @@ import { type Offset, plusRecords } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
 import { type CoordinatorReplica, readCommitted } from "../coordination/coordinator-replica.ts";
+import type { LoadMeter } from "../coordination/loading.ts";
 import { readEndMarker } from "../wire/end-marker.ts";
 import { isMalformed } from "../wire/malformed.ts";
 import { batchPositions, isControl, isTransactional, lastOffsetOf, producerIdOf } from "../wire/record-batch.ts";
 import { recordsOf } from "../wire/record-batch-records.ts";
+import { GROUP_BYTES } from "./group-memory.ts";
 import { readOffset, subjectOf } from "./group-records.ts";
 import { OffsetsState } from "./offsets/offsets-state.ts";
 import { StandingRecords } from "./standing-records.ts";
+
+const TABLE_BYTES = 500;
+const RESTORED_PER_RECORD_BYTE = 4;
 
 /** What one partition of `__consumer_offsets` says, after all its records. */
 export class StoredGroups {
@@ -20,10 +25,22 @@ export class StoredGroups {
   sizeBytes = 0;
   /** A record could not be read. It may be of a later version, so it must not be deleted. */
   hasUnread = false;
+  /** Memory of the records in `groups`. */
+  recordBytes = 0;
   readonly #logger: Logger;
 
   constructor(logger: Logger) {
     this.#logger = logger;
+  }
+
+  get memoryBytes(): number {
+    return this.offsets.memoryBytes + this.recordBytes + this.groups.size * TABLE_BYTES;
+  }
+
+  /** A generous guess at the memory once the groups are restored from these records. */
+  get restoredBytes(): number {
+    const groupBytes = this.offsets.groupCount * GROUP_BYTES.classic + this.groups.size * GROUP_BYTES.consumer;
+    return this.memoryBytes + groupBytes + this.recordBytes * RESTORED_PER_RECORD_BYTE;
   }
 
   /** Applies the records of whole batches. Returns the offset behind the last batch; null when there was none. */
@@ -63,9 +80,7 @@ export class StoredGroups {
   ): void {
     const { key, value, offset: place } = opened;
     if (key === null) return;
-    // The bytes lie in the log's memory, which is used again.
-    const record = { key: new Uint8Array(key), value: value === null ? null : new Uint8Array(value) };
-    this.tolerate(() => this.#put(record, place, stager));
+    this.tolerate(() => this.#put({ key, value }, place, stager));
   }
 
   #put(record: StoredRecord, place: Offset, stager: number | null): void {
@@ -73,7 +88,9 @@ export class StoredGroups {
     if (subject.kind === "unknown") this.hasUnread = true;
     else if (subject.kind === "group") {
       const standing = this.groups.get(subject.group) ?? new StandingRecords();
+      this.recordBytes -= standing.memoryBytes;
       standing.put(record, place);
+      this.recordBytes += standing.memoryBytes;
       // Many groups live for a moment only, and their deletions stand in the log for long.
       if (standing.isEmpty) this.groups.delete(subject.group);
       else this.groups.set(subject.group, standing);
@@ -93,9 +110,14 @@ const stagerOf = (chunk: Uint8Array, at: number): number | null =>
 /** Reads everything that is committed in a partition of groups. Null when `isWanted` has become false meanwhile. */
 export async function readStoredGroups(
   replica: CoordinatorReplica,
-  { clock, logger, isWanted }: { clock: Clock; logger: Logger; isWanted: () => boolean },
+  { clock, logger, isWanted, meter }: { clock: Clock; logger: Logger; isWanted: () => boolean; meter: LoadMeter },
 ): Promise<StoredGroups | null> {
   const stored = new StoredGroups(logger);
-  const isRead = await readCommitted(replica, { clock, isWanted, take: (chunks) => stored.apply(chunks) });
+  const isRead = await readCommitted(replica, {
+    clock,
+    isWanted,
+    take: (chunks) => stored.apply(chunks),
+    onProgress: (part) => meter.hold(stored.memoryBytes, stored.restoredBytes / part),
+  });
   return isRead ? stored : null;
 }

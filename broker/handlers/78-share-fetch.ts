@@ -42,6 +42,7 @@ const LOCK_PART = 0.25;
 const UNKNOWN_PARTITIONS_MAX = 1000;
 /** `shareAcquireMode`: not one record more than `maxRecords`. */
 const RECORD_LIMIT = 1;
+const NO_MEMORY = refusal(kafkaErrors.SHARE_SESSION_LIMIT_REACHED, "the broker has no memory for more share sessions");
 const ANY_EPOCH = -1 as LeaderEpoch;
 
 /** A request that looks for records in the partitions of its session. */
@@ -176,11 +177,11 @@ class ShareFetching implements ShareSessionUser {
     }
     partition.toldError = 0;
     if (partition.share === null || partition.share.isOver) {
-      const { group } = this.#session.member;
-      this.#session.join(
-        partition,
-        this.#broker.shareSessions.table.join({ group, topicId, partition: index }, found.replica),
-      );
+      const { table } = this.#broker.shareSessions;
+      const key = { group: this.#session.member.group, topicId, partition: index };
+      // The partition stays due, so the next request tries again. Clients know no retriable error for this.
+      if (!table.admits(key)) return null;
+      this.#session.join(partition, table.join(key, found.replica));
     }
     return partition.share;
   }
@@ -261,12 +262,11 @@ function sessionFor(
     if (saysAny) return refusal(kafkaErrors.INVALID_REQUEST);
     const session = broker.shareSessions.open(member, call.atDisconnect);
     if (session === null) return refusal(kafkaErrors.SHARE_SESSION_LIMIT_REACHED);
-    session.add(named);
-    return bounded(session, broker);
+    return broker.shareSessions.extend(session, named) ? bounded(session, broker) : NO_MEMORY;
   }
   const session = continuedSession(broker, member, epoch);
   if (isRefusal(session) || epoch === CLOSING_EPOCH) return session;
-  session.add(named);
+  if (!broker.shareSessions.extend(session, named)) return NO_MEMORY;
   session.forget(forgottenTopicsData);
   return named.length === 0 ? session : bounded(session, broker);
 }

@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
+import type { StateMemory } from "../client-state/state-memory.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
 import type { Space } from "../quotas/disk-space.ts";
 import type { AccessControl } from "../security/access-control.ts";
@@ -23,6 +24,7 @@ export interface BrokerParts {
   readonly replicas: Replicas;
   readonly controller: ControllerCalls;
   readonly config: EffectiveConfig;
+  readonly stateMemory: StateMemory;
   /** Other brokers, and this one, as a client of theirs. */
   readonly ask: AskBroker;
   /** What clients may do; null or left out: everything. */

@@ -8,7 +8,7 @@ import type { EffectiveConfig } from "./effective-config.ts";
 
 /** The coordinator of this broker's groups, over the partitions of `__consumer_offsets` that the metadata shows. */
 export function composeCoordinator(
-  { clock, logger, random, image, replicas, brokerId }: BrokerParts,
+  { clock, logger, random, image, replicas, brokerId, stateMemory }: BrokerParts,
   { deadlines, config, shareStore }: { deadlines: Deadlines; config: EffectiveConfig; shareStore: RemoteStateStore },
 ): GroupCoordinator {
   return new GroupCoordinator({
@@ -16,6 +16,7 @@ export function composeCoordinator(
     logger,
     random,
     deadlines,
+    memory: stateMemory.pools.groups,
     rows: () => {
       const topic = image.topicByName(OFFSETS_TOPIC);
       const rows = topic === undefined ? [] : image.partitions(topic.topicId);

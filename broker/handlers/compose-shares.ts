@@ -23,6 +23,7 @@ export function composeShareStates(parts: BrokerParts, { deadlines }: { deadline
     clock,
     logger,
     deadlines,
+    memory: parts.stateMemory.pools.share_state,
     rows: () => shareStateRows(parts),
     replica: (partition) => replicas.getByName(SHARES_TOPIC, partition),
     hasPartition: (topicId, partition) => image.partitions(topicId)[partition] !== undefined,
@@ -54,10 +55,10 @@ export function composeShareStore(
 
 /** The members of share groups that read from this broker, and the partitions that they read. */
 export function composeShareSessions(
-  { clock, logger, config }: BrokerParts,
+  { clock, logger, config, stateMemory }: BrokerParts,
   { deadlines, store }: { deadlines: Deadlines; store: ShareStateStore },
 ): ShareSessions {
   const settings = (group: string) => config.ofGroup(group);
-  const partitions = new SharePartitions({ clock, logger, deadlines, store, settings });
+  const partitions = new SharePartitions({ clock, logger, deadlines, store, settings }, stateMemory.pools.share_sessions);
   return new ShareSessions(partitions, () => config.ofBroker().groupShareMaxShareSessions);
 }

@@ -7,7 +7,7 @@ import type { ProducerIds } from "./producer-ids.ts";
 
 /** The coordinator of this broker's transactions, over the partitions of `__transaction_state` in the metadata. */
 export function composeTransactions(
-  { clock, logger, ask, image, replicas, brokerId, config }: BrokerParts,
+  { clock, logger, ask, image, replicas, brokerId, config, stateMemory }: BrokerParts,
   { deadlines, producerIds }: { deadlines: Deadlines; producerIds: ProducerIds },
 ): TransactionCoordinator {
   return new TransactionCoordinator({
@@ -15,6 +15,7 @@ export function composeTransactions(
     logger,
     deadlines,
     ask,
+    memory: stateMemory.pools.transactions,
     rows: () => {
       const topic = image.topicByName(TRANSACTIONS_TOPIC);
       const rows = topic === undefined ? [] : image.partitions(topic.topicId);

@@ -75,7 +75,7 @@ export class BrokerContext {
     this.ask = parts.ask;
     this.access = parts.access ?? null;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
-    this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas);
+    this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas, parts.stateMemory.pools.quota_usage);
     this.memory = new RequestMemory(parts.heapLimitBytes ?? DEFAULT_HEAP_BYTES);
     this.slices = new TimeSlices(parts.clock);
     this.audit = new AuditLog(parts.logger, () => this.config().auditLogEnable);
@@ -105,6 +105,7 @@ export class BrokerContext {
     this.fetchSessions = new FetchSessions({
       clock: parts.clock,
       random: parts.random,
+      memory: parts.stateMemory.pools.fetch_sessions,
       slots: () => this.config().fetchSessionSlots,
     });
   }

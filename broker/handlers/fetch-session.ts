@@ -16,6 +16,23 @@ export type SessionChange = Pick<FetchRequest, "topics" | "forgottenTopicsData">
 const FIRST_EPOCH = 1;
 const EPOCH_MAX = 0x7fff_ffff;
 
+/** Estimates of memory. */
+const SESSION_BYTES = 600;
+const TOPIC_BYTES = 250;
+/** Each partition may have its own copy of the topic's name, which need not be that of any topic. */
+const partitionBytes = ({ topic }: FetchedPartition): number => 200 + 2 * topic.length;
+
+/** The memory of a session with these partitions, which stand topic by topic. */
+export function sessionBytes(partitions: readonly FetchedPartition[]): number {
+  let bytes = SESSION_BYTES;
+  partitions.forEach((partition, at) => {
+    const isSameTopic =
+      partitions[at - 1]?.topic === partition.topic && partitions[at - 1]?.topicId === partition.topicId;
+    bytes += partitionBytes(partition) + (isSameTopic ? 0 : TOPIC_BYTES);
+  });
+  return bytes;
+}
+
 /**
  * The partitions that one client fetches from this broker, remembered between its requests (KIP-227). A request names
  * only what has changed.
@@ -35,6 +52,7 @@ export class FetchSession implements PartitionOwner {
   epoch = FIRST_EPOCH;
   lastUsedAtMs: number;
   isClosed = false;
+  memoryBytes = SESSION_BYTES;
   /** By topic and partition. The client names topics either by id or by name. */
   readonly #partitions = new Map<string, Map<number, FetchedPartition>>();
   #size = 0;
@@ -171,12 +189,14 @@ export class FetchSession implements PartitionOwner {
     let partitions = this.#partitions.get(key);
     if (partitions === undefined) {
       partitions = new Map();
+      this.memoryBytes += TOPIC_BYTES;
       this.#partitions.set(key, partitions);
     }
     partitions.set(partition.index, partition);
     partition.owner = this;
     partition.isQueued = true;
     this.#size++;
+    this.memoryBytes += partitionBytes(partition);
     this.#queue.push(partition);
   }
 
@@ -187,7 +207,8 @@ export class FetchSession implements PartitionOwner {
     if (partitions === undefined || partition === undefined) return false;
     partition.unwatch();
     partitions.delete(index);
-    if (partitions.size === 0) this.#partitions.delete(key);
+    if (partitions.size === 0 && this.#partitions.delete(key)) this.memoryBytes -= TOPIC_BYTES;
+    this.memoryBytes -= partitionBytes(partition);
     this.#size--;
     const wasQueued = partition.isQueued;
     partition.isQueued = false;

@@ -2,6 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { type LeaderEpoch, NO_TOPIC_ID, type Offset, type PartitionIndex } from "#base/ids.ts";
 import { Metrics } from "#base/metrics.ts";
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
+import { StatePool } from "../client-state/state-pool.ts";
 import type { FakeReplica } from "../testing/fake-replica.ts";
 import { idOf, TestBroker } from "../testing/test-broker.ts";
 import type { TestClient } from "../testing/test-client.ts";
@@ -319,13 +320,13 @@ const wishOf = (partition: number) => ({
 });
 
 describe("room for sessions", () => {
-  const newSessions = ({ slots, partitionsMax = 100 }: { slots: number; partitionsMax?: number }) => {
+  const newSessions = ({ slots, limitBytes = 100_000 }: { slots: number; limitBytes?: number }) => {
     const clock = new FakeClock();
     const sessions = new FetchSessions({
       clock,
       random: { next: () => 0.5, id: () => "" },
       slots: () => slots,
-      partitionsMax,
+      memory: new StatePool("fetch_sessions", limitBytes, { freeBytes: () => limitBytes, onRejected: () => {} }),
     });
     const open = (size: number) => {
       const owner = { onPartitionChange: () => {} };
@@ -372,12 +373,15 @@ describe("room for sessions", () => {
     expect(sessions.evictions).toBe(1);
   });
 
-  test("is bounded by partitions, too", async () => {
-    const { clock, sessions, open } = newSessions({ slots: 10, partitionsMax: 10 });
+  test("is bounded by memory, too", async () => {
+    const { clock, sessions, open } = newSessions({ slots: 10, limitBytes: 3500 });
     expect(open(11)).toBeNull();
     const session = open(8)!;
     expect(open(3)).toBeNull();
-    const more = { topics: [{ ...TOPIC, partitions: [8, 9, 10].map(wishOf) }], forgottenTopicsData: [] };
+    const more = {
+      topics: [{ ...TOPIC, partitions: [8, 9, 10, 11, 12, 13, 14].map(wishOf) }],
+      forgottenTopicsData: [],
+    };
     expect(sessions.update(session, more)).toBe("full");
     expect([session.isClosed, sessions.size, sessions.partitionCount]).toEqual([true, 0, 0]);
     open(8);

@@ -1,15 +1,14 @@
 import type { Clock } from "#base/clock.ts";
 import type { Metrics } from "#base/metrics.ts";
 import { below, type Random } from "#base/random.ts";
-import { FetchSession, type SessionChange, type SessionUser } from "./fetch-session.ts";
+import type { StatePool } from "../client-state/state-pool.ts";
+import { FetchSession, type SessionChange, type SessionUser, sessionBytes } from "./fetch-session.ts";
 import type { FetchedPartition } from "./fetched-partition.ts";
 
 /**
  * Any new session may evict one that was unused for so long. A larger one may evict one that has existed for so long.
  */
 const PROTECTED_MS = 120_000;
-/** All sessions together have at most so many partitions, which take some 25 MB. */
-const PARTITIONS_MAX = 100_000;
 const IDS = 0x7fff_ffff;
 
 export interface FetchSessionsOptions {
@@ -17,13 +16,13 @@ export interface FetchSessionsOptions {
   readonly random: Random;
   /** `max.incremental.fetch.session.cache.slots`. */
   readonly slots: () => number;
-  readonly partitionsMax?: number;
+  readonly memory: StatePool;
 }
 
 /**
  * The fetch sessions of one broker. A client may use its session on any connection.
  *
- * When all slots are taken, a new session evicts one that was unused for two minutes. Without such a one, it evicts the
+ * When all slots or all memory are taken, a new session evicts one that was unused for two minutes. Without such a one, it evicts the
  * smallest session that is older than two minutes and smaller than the new one. Otherwise no session is opened, and the
  * client goes on naming every partition. Source: KIP-227. Kafka's rules about followers are left out: here followers do
  * not fetch.
@@ -33,14 +32,16 @@ export class FetchSessions {
   evictions = 0;
   /** Partitions in all sessions. */
   partitionCount = 0;
+  memoryBytes = 0;
+  readonly #pool: StatePool;
   readonly #options: FetchSessionsOptions;
-  readonly #partitionsMax: number;
   /** Sessions by id. The one that was unused for the longest time stands first. */
   readonly #sessions = new Map<number, FetchSession>();
 
   constructor(options: FetchSessionsOptions) {
     this.#options = options;
-    this.#partitionsMax = options.partitionsMax ?? PARTITIONS_MAX;
+    this.#pool = options.memory;
+    this.#pool.add(this);
   }
 
   get size(): number {
@@ -54,10 +55,10 @@ export class FetchSessions {
   /** Opens a session with the partitions of a request that named them all. Null when there is no room for it. */
   open(partitions: readonly FetchedPartition[], { hasTopicIds }: { hasTopicIds: boolean }): FetchSession | null {
     const nowMs = this.#options.clock.monotonic();
-    if (!this.#makeRoom(partitions.length, nowMs)) return null;
+    if (!this.#makeRoom({ size: partitions.length, bytes: sessionBytes(partitions) }, nowMs)) return null;
     const session = new FetchSession({ id: this.#freeId(), hasTopicIds, nowMs }, partitions);
     this.#sessions.set(session.id, session);
-    this.partitionCount += session.size;
+    this.#count(session, 1);
     return session;
   }
 
@@ -70,26 +71,35 @@ export class FetchSessions {
 
   /** Changes a session's partitions. Closes it when it has none left ("empty"), or when there is no room ("full"). */
   update(session: FetchSession, request: SessionChange): "kept" | "empty" | "full" {
-    this.partitionCount -= session.size;
+    const { memoryBytes: bytesBefore } = session;
+    this.#count(session, -1);
     session.update(request);
-    this.partitionCount += session.size;
-    const outcome = session.size === 0 ? "empty" : this.partitionCount > this.#partitionsMax ? "full" : "kept";
+    const hasMemory = session.memoryBytes <= bytesBefore || this.#pool.admitsTemporary(session.memoryBytes);
+    this.#count(session, 1);
+    const outcome = session.size === 0 ? "empty" : hasMemory ? "kept" : "full";
     if (outcome !== "kept") this.close(session);
     return outcome;
   }
 
   close(session: FetchSession): void {
     if (!this.#sessions.delete(session.id)) return;
-    this.partitionCount -= session.size;
+    this.#count(session, -1);
     session.close();
   }
 
-  #makeRoom(size: number, nowMs: number): boolean {
+  #count(session: FetchSession, sign: 1 | -1): void {
+    this.partitionCount += sign * session.size;
+    this.memoryBytes += sign * session.memoryBytes;
+  }
+
+  #makeRoom({ size, bytes }: { size: number; bytes: number }, nowMs: number): boolean {
     const slots = this.#options.slots();
-    if (slots === 0 || size > this.#partitionsMax) return false;
-    while (this.#sessions.size >= slots || this.partitionCount + size > this.#partitionsMax) {
+    if (slots === 0) return false;
+    if (bytes > this.#pool.newLimitBytes) return this.#pool.reject();
+    const lacksMemory = (): boolean => this.memoryBytes + bytes > this.#pool.newLimitBytes;
+    while (this.#sessions.size >= slots || lacksMemory()) {
       const evicted = this.#stalest(nowMs) ?? this.#smallest(size, nowMs);
-      if (evicted === undefined) return false;
+      if (evicted === undefined) return lacksMemory() && this.#pool.reject();
       this.evictions++;
       this.close(evicted);
     }

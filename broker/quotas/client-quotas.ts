@@ -1,6 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import type { Metrics } from "#base/metrics.ts";
 import { type QuotaEntity, type QuotaKey, quotaEntityKey, type Quotas } from "#contract/quotas.ts";
+import type { StatePool } from "../client-state/state-pool.ts";
 import { type Rate, Usages } from "./usages.ts";
 
 /** Quotas of users and client ids. */
@@ -47,8 +48,8 @@ export class ClientQuotas {
   readonly #throttled = new Map<ThrottleReason, Throttled>();
 
   /** @param quotas  as the controller has told them last. */
-  constructor(clock: Clock, quotas: () => Quotas) {
-    this.usages = new Usages(clock);
+  constructor(clock: Clock, quotas: () => Quotas, memory?: StatePool) {
+    this.usages = new Usages(clock, memory);
     this.#quotas = quotas;
   }
 

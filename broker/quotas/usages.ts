@@ -1,4 +1,6 @@
 import type { Clock } from "#base/clock.ts";
+import { stringBytes } from "../client-state/state-kinds.ts";
+import { type StatePool, unlimitedPool } from "../client-state/state-pool.ts";
 
 /** A limit on what is used in a second, and on how much may be used at once after a pause, in seconds' worth. */
 export interface Rate {
@@ -15,18 +17,30 @@ interface Usage {
 
 /** So many are kept before those that have nothing left to give back are looked for. */
 const KEPT_MIN = 1000;
+/** At the memory limit they are looked for this often. */
+const PRUNE_MS = 1000;
+
+const usageBytes = (name: string): number => 160 + stringBytes(name);
 
 /**
  * What clients have used, by a name for each that has a limit of its own. Who has used nothing for a while is
- * forgotten, and counts the same when it comes back: clients can make names up.
+ * forgotten, and counts the same when it comes back: clients can make names up. While there is no memory for
+ * another name, all new names with the same rate share one usage, so that no client escapes its quota.
  */
 export class Usages {
   readonly #clock: Clock;
   readonly #usages = new Map<string, Usage>();
   #pruneAt = KEPT_MIN;
+  #prunedAtMs = Number.NEGATIVE_INFINITY;
+  memoryBytes = 0;
+  readonly #pool: StatePool;
+  /** By rate. Quotas are set by administrators, so there are few. */
+  readonly #shared = new Map<number, Usage>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, pool: StatePool = unlimitedPool("quota_usage")) {
     this.#clock = clock;
+    this.#pool = pool;
+    pool.add(this);
   }
 
   get size(): number {
@@ -35,7 +49,7 @@ export class Usages {
 
   /** What may be used at once, without a wait. Below 0 after too much was used. */
   left(name: string, rate: Rate): number {
-    const usage = this.#usages.get(name);
+    const usage = this.#usages.get(name) ?? this.#shared.get(rate.perSecond);
     const used = usage === undefined ? 0 : this.#settled(usage, rate).used;
     return rate.perSecond * rate.burstSeconds - used;
   }
@@ -52,9 +66,16 @@ export class Usages {
   }
 
   #new(name: string, { perSecond }: Rate): Usage {
-    if (this.#usages.size >= this.#pruneAt) this.#prune();
-    const usage = { used: 0, atMs: this.#clock.monotonic(), perSecond };
+    const nowMs = this.#clock.monotonic();
+    const isDue = this.#pool.isCrowded && nowMs - this.#prunedAtMs >= PRUNE_MS;
+    if (isDue || this.#usages.size >= this.#pruneAt) this.#prune();
+    const usage = { used: 0, atMs: nowMs, perSecond };
+    if (!this.#pool.admitsNew(usageBytes(name))) {
+      if (!this.#shared.has(perSecond)) this.#shared.set(perSecond, usage);
+      return this.#shared.get(perSecond)!;
+    }
     this.#usages.set(name, usage);
+    this.memoryBytes += usageBytes(name);
     return usage;
   }
 
@@ -67,7 +88,13 @@ export class Usages {
   }
 
   #prune(): void {
-    for (const [name, usage] of this.#usages) if (this.#settled(usage, usage).used === 0) this.#usages.delete(name);
+    for (const [name, usage] of this.#usages) {
+      if (this.#settled(usage, usage).used > 0) continue;
+      this.#usages.delete(name);
+      this.memoryBytes -= usageBytes(name);
+    }
+    for (const [rate, usage] of this.#shared) if (this.#settled(usage, usage).used === 0) this.#shared.delete(rate);
+    this.#prunedAtMs = this.#clock.monotonic();
     this.#pruneAt = Math.max(KEPT_MIN, 2 * this.#usages.size);
   }
 }

@@ -12,6 +12,7 @@ import { type LogConfig, mustSync } from "../storage/log-config.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { batchPositions, isPlaceholder } from "../wire/record-batch.ts";
 import { epochBefore } from "./leader-epochs.ts";
+import type { ProducerGate } from "./producer-limit.ts";
 import { truncationPoint } from "./truncation.ts";
 
 /** The partition that is followed, as its following sees and changes it. */
@@ -21,6 +22,7 @@ export interface FollowedPartition {
   readonly partition: PartitionIndex;
   readonly log: PartitionLog;
   readonly config: LogConfig;
+  readonly producerLimit: ProducerGate;
   readonly highWatermark: Offset;
   /** The leader says what is committed, and where its log begins. */
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void;
@@ -110,7 +112,9 @@ export class Following {
 
   #append(batches: Uint8Array): "appended" | "corrupt" | "gap" {
     const { log, topic, partition } = this.partition;
+    const producers = log.producers.size;
     const result = log.appendAsFollower(batches);
+    this.partition.producerLimit.count(log.producers.size - producers);
     if (result.kind === "corrupt") {
       this.#logger.warn("a leader sent records that fail their checks", { topic, partition, why: result.reason });
     }

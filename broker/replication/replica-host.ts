@@ -1,9 +1,12 @@
 import type { Following } from "./following.ts";
 import type { LeaderPorts } from "./leadership.ts";
 import type { CheckpointSource } from "./log-store.ts";
+import type { ProducerGate } from "./producer-limit.ts";
 
 /** What a replica needs of its broker. */
 export interface ReplicaHost<Replica> extends LeaderPorts {
+  /** The limit on the producer ids of all partitions. */
+  readonly producerLimit: ProducerGate;
   /** Copies from the leader from now on, until `unfollow`. */
   follow(following: Following): void;
   unfollow(following: Following): void;

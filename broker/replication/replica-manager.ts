@@ -93,6 +93,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   /** The replicas that time may change. All others cost nothing while nobody uses them. */
   readonly #restless = new Set<Replica>();
   readonly #upkeep: Upkeep;
+  readonly producerLimit: Upkeep["producerLimit"];
   #attempts = 0;
   #hasFailed = false;
   #isStopped = false;
@@ -109,6 +110,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.controller = options.controller;
     this.#options = options;
     this.#upkeep = new Upkeep(this, options);
+    this.producerLimit = this.#upkeep.producerLimit;
   }
 
   /** Opens and recovers what is on disk; to be awaited before registration, which names the damaged partitions. */

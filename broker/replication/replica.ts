@@ -17,11 +17,13 @@ import { type LogConfig, mustSync } from "../storage/log-config.ts";
 import type { LogListener } from "../storage/log-core.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { AppendHold } from "./append-hold.ts";
+import { checkProducer } from "./batch-admission.ts";
 import { CommitWaiters } from "./commit-waiters.ts";
 import { type FollowedPartition, Following } from "./following.ts";
 import { HandOverWatch } from "./hand-over.ts";
 import { epochBefore, leaderEpochStanding } from "./leader-epochs.ts";
 import { type FollowerEnd, Leadership, type LedPartition } from "./leadership.ts";
+import type { ProducerGate } from "./producer-limit.ts";
 import type { DeletionDone } from "./record-deletion.ts";
 import type { AppendOptions, AppendResult, ReadOptions, ReadResult } from "./replica-answers.ts";
 import type { ReplicaHost } from "./replica-host.ts";
@@ -147,6 +149,10 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     return this.#role.kind === "leader";
   }
 
+  get producerLimit(): ProducerGate {
+    return this.#host.producerLimit;
+  }
+
   get config(): LogConfig {
     return this.#config;
   }
@@ -172,22 +178,11 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
    * With acks=all the batch is refused with NOT_ENOUGH_REPLICAS while the ISR is below minIsr.
    */
   append(batch: Uint8Array, options: AppendOptions): AppendResult {
-    const { leadership, log } = this;
+    const { leadership } = this;
     if (leadership === null) return NOT_LEADER;
     const obstacle = this.#obstacle(options.acks);
     if (obstacle !== null) return obstacle;
-    const check = log.producers.check(batch, 0, options.transactionVersion);
-    if (check.kind === "refused") return check;
-    if (check.kind === "duplicate") {
-      const { kind, baseOffset, lastOffset, timestampMs } = check;
-      const logAppendTimeMs = this.#config.timestampType === "LogAppendTime" ? timestampMs : -1;
-      return { kind, baseOffset, lastOffset, logAppendTimeMs, logStart: log.logStart };
-    }
-    if (check.kind === "begins") {
-      const unverified = leadership.verification.begin(batch, options);
-      if (unverified !== null) return unverified;
-    }
-    return this.#append(leadership, batch, options.nowMs);
+    return checkProducer(this, batch, options) ?? this.#append(leadership, batch, options.nowMs);
   }
 
   /**
@@ -216,7 +211,9 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
   #append(leadership: Leadership, batch: Uint8Array, nowMs: number): AppendResult {
     const { log } = this;
     this.stir();
+    const producers = log.producers.size;
     const appended = log.appendAsLeader(batch, { leaderEpoch: leadership.epoch, nowMs });
+    this.producerLimit.count(log.producers.size - producers);
     leadership.pushRecords();
     if (log.unwrittenBytes > UNWRITTEN_BYTES_MAX) this.#hold.close("unwritten");
     const { baseOffset, lastOffset, logAppendTimeMs } = appended;

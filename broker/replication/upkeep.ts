@@ -1,5 +1,8 @@
 import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
+import type { Logger } from "#base/logging.ts";
+import { type StatePool, unlimitedPool } from "../client-state/state-pool.ts";
 import type { LogStore } from "./log-store.ts";
+import { ProducerLimit } from "./producer-limit.ts";
 import type { Replica } from "./replica.ts";
 
 const CHECKPOINT_MS = 5000;
@@ -18,10 +21,13 @@ export interface UpkeepOptions {
   readonly retentionCheckMs: number;
   /** `producer.id.expiration.ms`. */
   readonly producerIdExpirationMs: number;
+  /** The memory for producer state. Omitted: it has no limit. */
+  readonly producerMemory?: StatePool;
 }
 
 interface KeptBroker {
   readonly clock: Clock;
+  readonly logger: Logger;
   replicas(): Iterable<Replica>;
   onStorageFailure(error: unknown): void;
 }
@@ -30,6 +36,7 @@ interface KeptBroker {
  * What a broker does to all its logs from time to time. It takes one log after the other, so that clients come first.
  */
 export class Upkeep {
+  readonly producerLimit: ProducerLimit<Replica>;
   readonly #broker: KeptBroker;
   readonly #options: UpkeepOptions;
   readonly #timers: Timer[] = [];
@@ -40,10 +47,20 @@ export class Upkeep {
   constructor(broker: KeptBroker, options: UpkeepOptions) {
     this.#broker = broker;
     this.#options = options;
+    this.producerLimit = new ProducerLimit({
+      clock: broker.clock,
+      logger: broker.logger,
+      pool: options.producerMemory ?? unlimitedPool("producers"),
+      expirationMs: options.producerIdExpirationMs,
+      replicas: () => broker.replicas(),
+      onExpired: (replica) => this.#quiet.add(replica),
+    });
   }
 
   start(): void {
     const { logs, retentionCheckMs } = this.#options;
+    this.producerLimit.review();
+    this.#repeat(REST_MS, async () => this.producerLimit.review());
     this.#repeat(CHECKPOINT_MS, () => logs.checkpoint([...this.#broker.replicas()]));
     this.#repeat(retentionCheckMs, () => this.#applyRetention());
     this.#repeat(REST_MS, async () => this.#rest());
@@ -75,7 +92,9 @@ export class Upkeep {
     let count = 0;
     for (const replica of [...this.#broker.replicas()]) {
       if (this.#isStopped) return;
+      const producers = replica.log.producers.size;
       await replica.applyRetention({ nowMs: clock.now(), producerIdExpirationMs });
+      this.producerLimit.noteExpired(replica, producers - replica.log.producers.size);
       if (++count % LOGS_IN_ONE_TURN === 0) await sleep(clock, 0);
     }
   }

@@ -14,6 +14,8 @@ interface Guard extends VerificationGuard {
 const EPOCH_PER_TRANSACTION = 2;
 /** A guard stays when the coordinator refuses. Past this number the oldest go, and their batches are not appended. */
 export const GUARDS_MAX = 10_000;
+/** One for each epoch that a producer names. Only its newest epoch can begin a transaction. */
+const GUARDS_OF_PRODUCER_MAX = 4;
 
 /**
  * The transactions that are about to begin in one partition. A batch that comes late must not open one of which no
@@ -23,6 +25,11 @@ export const GUARDS_MAX = 10_000;
 export class Verification {
   readonly #guards = new Map<number, Guard[]>();
   #count = 0;
+
+  /** The number of guards. */
+  get size(): number {
+    return this.#count;
+  }
 
   /** For a batch that would open a transaction: null when it may do so now, and is appended. */
   begin(batch: Uint8Array, options: Pick<AppendOptions, "guard" | "nowMs">): AppendResult | null {
@@ -46,6 +53,8 @@ export class Verification {
     const [producerId, producerEpoch] = [producerIdOf(batch, 0), producerEpochOf(batch, 0)];
     const guard: Guard = { issuer: this, producerId, producerEpoch, lowestSequence: sequence, askedAtMs: nowMs };
     if (this.#count >= GUARDS_MAX) this.#keep(this.#guards.keys().next().value!, () => false);
+    const others = this.#guards.get(producerId) ?? [];
+    if (others.length >= GUARDS_OF_PRODUCER_MAX) this.#keep(producerId, (one) => one !== others[0]);
     this.#guards.set(producerId, [...(this.#guards.get(producerId) ?? []), guard]);
     this.#count++;
     return guard;

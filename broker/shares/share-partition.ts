@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { stringBytes } from "../client-state/state-kinds.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
 import type { Replica, ReplicaListener } from "../replication/replica.ts";
 import type { ReadResult } from "../replication/replica-answers.ts";
@@ -30,6 +31,8 @@ export interface SharePorts {
   readonly logger: Logger;
   readonly store: ShareStateStore;
   readonly counts: ShareCounts;
+  /** Where the memory of share partitions is counted. */
+  readonly memory: { count(bytes: number): void; admitsRuns(): boolean };
   /** As they are now. */
   settings(group: string): ShareSettings;
 }
@@ -71,6 +74,13 @@ const START_MS = 1000;
 const DISK_BYTES_MAX = 1024 * 1024;
 /** The window may be so many times as long as there may be locks: one slow member does not stop the others. */
 const WINDOW_PER_LOCK = 8;
+/** At the memory limit, a partition with more runs than this delivers no new records until some have merged. */
+const RUNS_ALWAYS_ADMITTED = 16;
+const RUN_BYTES = 120;
+
+/** An estimate of the memory of a share partition, besides its runs of records. */
+export const sharePartitionBytes = (group: string): number => 1500 + stringBytes(group);
+
 const NOTHING: ShareDelivery = { errorCode: 0, records: [], acquired: [] };
 
 /**
@@ -90,6 +100,8 @@ export class SharePartition implements ReplicaListener {
   #writer: StateWriter | null = null;
   /** Of the group's state, when it was read. */
   #stateEpoch = 0;
+  /** What is counted for it. */
+  #memoryBytes = 0;
   #isLoading = false;
   #isChecking = false;
   #isOver = false;
@@ -108,6 +120,7 @@ export class SharePartition implements ReplicaListener {
     this.#replica = of.replica;
     this.leaderEpoch = of.replica.leaderEpoch;
     this.#onOver = of.onOver;
+    this.#measure();
     of.replica.listen(this);
     this.#load();
   }
@@ -173,6 +186,7 @@ export class SharePartition implements ReplicaListener {
       if (errorCode !== 0 || this.#isOver) return errorCode;
     }
     this.#state = state;
+    this.#measure();
     this.#stateEpoch = stateEpoch;
     this.#writer = new StateWriter(this.#ports, {
       key,
@@ -235,7 +249,16 @@ export class SharePartition implements ReplicaListener {
     const { highWatermark, lastStableOffset } = this.#replica;
     if (state.acquiredCount >= locksMax || next >= highWatermark) return null;
     if (this.#readsCommitted && next >= lastStableOffset) return null;
-    return next === state.end && next - state.start >= locksMax * WINDOW_PER_LOCK ? null : next;
+    if (next !== state.end) return next;
+    if (next - state.start >= locksMax * WINDOW_PER_LOCK) return null;
+    return state.runs.length <= RUNS_ALWAYS_ADMITTED || this.#ports.memory.admitsRuns() ? next : null;
+  }
+
+  #measure(): void {
+    const runs = this.#state?.runs.length ?? 0;
+    const bytes = this.#isOver ? 0 : sharePartitionBytes(this.key.group) + runs * RUN_BYTES;
+    this.#ports.memory.count(bytes - this.#memoryBytes);
+    this.#memoryBytes = bytes;
   }
 
   /**
@@ -274,6 +297,7 @@ export class SharePartition implements ReplicaListener {
       deliveriesMax: this.#settings.shareDeliveryCountLimit,
       windowMax: locksMax * WINDOW_PER_LOCK,
     });
+    this.#measure();
     this.#offer();
     this.#storeStartLater();
     if (acquired.length === 0) return NOTHING;
@@ -313,6 +337,7 @@ export class SharePartition implements ReplicaListener {
   }
 
   #settled(): void {
+    this.#measure();
     // A lock stands again whose acknowledgement could not be stored.
     if (this.#lockDeadline === null && this.lockCount > 0) this.#watchNextLock();
     this.#storeStartLater();
@@ -375,6 +400,7 @@ export class SharePartition implements ReplicaListener {
   end(): void {
     if (this.#isOver) return;
     this.#isOver = true;
+    this.#measure();
     this.#replica.unlisten(this);
     this.#lockDeadline?.cancel();
     this.#startDeadline?.cancel();

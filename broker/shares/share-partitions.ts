@@ -1,6 +1,7 @@
 import { partitionKey, type PartitionIndex } from "#base/ids.ts";
+import { type StatePool, unlimitedPool } from "../client-state/state-pool.ts";
 import { ShareCounts } from "./share-counts.ts";
-import { SharePartition, type SharedReplica, type SharePorts } from "./share-partition.ts";
+import { SharePartition, type SharedReplica, type SharePorts, sharePartitionBytes } from "./share-partition.ts";
 import type { ShareKey } from "./share-state-store.ts";
 
 const nameOf = ({ group, topicId, partition }: ShareKey): string =>
@@ -9,11 +10,27 @@ const nameOf = ({ group, topicId, partition }: ShareKey): string =>
 /** The partitions that this broker leads, as share groups read them. */
 export class SharePartitions {
   readonly counts = new ShareCounts();
+  /** For share partitions and share sessions. */
+  readonly pool: StatePool;
+  memoryBytes = 0;
   readonly #ports: SharePorts;
   readonly #all = new Map<string, SharePartition>();
 
-  constructor(ports: Omit<SharePorts, "counts">) {
-    this.#ports = { ...ports, counts: this.counts };
+  constructor(ports: Omit<SharePorts, "counts" | "memory">, pool: StatePool = unlimitedPool("share_sessions")) {
+    this.pool = pool;
+    pool.add(this);
+    const memory = {
+      count: (bytes: number): void => {
+        this.memoryBytes += bytes;
+      },
+      admitsRuns: () => pool.admitsTemporary(1),
+    };
+    this.#ports = { ...ports, counts: this.counts, memory };
+  }
+
+  /** Whether `join` may be called: the partition is open already, or there is memory for it. */
+  admits(key: ShareKey): boolean {
+    return this.#all.has(nameOf(key)) || this.pool.admitsGrowth(sharePartitionBytes(key.group));
   }
 
   /** Number of records that members have. */

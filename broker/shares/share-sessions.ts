@@ -1,4 +1,5 @@
 import type { PartitionIndex, TopicId } from "#base/ids.ts";
+import { stringBytes } from "../client-state/state-kinds.ts";
 import type { SharePartition, ShareWaiter } from "./share-partition.ts";
 import type { SharePartitions } from "./share-partitions.ts";
 
@@ -31,6 +32,10 @@ interface Named {
   readonly partitions: readonly PartitionIndex[];
 }
 
+/** Estimates of memory. */
+const SESSION_BYTES = 1400;
+const PARTITION_BYTES = 400;
+
 const FIRST_EPOCH = 1;
 const EPOCH_MAX = 0x7fff_ffff;
 
@@ -52,8 +57,22 @@ export class ShareSession implements ShareWaiter {
   /** Those that the member may have records of, also when it reads them no more. */
   readonly #joined = new Set<SharePartition>();
 
-  constructor(member: ShareMember) {
+  readonly #count: (bytes: number) => void;
+
+  /** @param count  is called with every change of the session's memory. */
+  constructor(member: ShareMember, count: (bytes: number) => void) {
     this.member = member;
+    this.#count = count;
+    count(sessionBytes(member));
+  }
+
+  /** By how many bytes `add` would grow the session. */
+  growthOf(named: readonly Named[]): number {
+    let bytes = 0;
+    for (const { topicId, partitions } of named) {
+      for (const index of partitions) if (!this.#partitions.has(`${topicId} ${index}`)) bytes += PARTITION_BYTES;
+    }
+    return bytes;
   }
 
   /** The partitions that may have records, or cannot be read. The one that has waited longest comes first. */
@@ -87,6 +106,7 @@ export class ShareSession implements ShareWaiter {
         if (this.#partitions.has(name)) continue;
         const partition = { topicId, index, share: null, toldError: 0 };
         this.#partitions.set(name, partition);
+        this.#count(PARTITION_BYTES);
         this.#due.add(partition);
       }
     }
@@ -102,6 +122,7 @@ export class ShareSession implements ShareWaiter {
     const partition = this.#partitions.get(name);
     if (partition === undefined) return;
     this.#partitions.delete(name);
+    this.#count(-PARTITION_BYTES);
     this.#due.delete(partition);
     const { share } = partition;
     if (share !== null && this.#resting.delete(share)) share.stopWaiting(this);
@@ -124,6 +145,7 @@ export class ShareSession implements ShareWaiter {
   close(options: { readonly release: boolean }, done: () => void): void {
     if (this.isClosed) return done();
     this.isClosed = true;
+    this.#count(-sessionBytes(this.member) - this.#partitions.size * PARTITION_BYTES);
     this.onClosed();
     this.user?.hurry();
     for (const share of this.#resting.keys()) share.stopWaiting(this);
@@ -146,6 +168,8 @@ export class ShareSession implements ShareWaiter {
   }
 }
 
+const sessionBytes = ({ group }: ShareMember): number => SESSION_BYTES + 2 * stringBytes(group);
+
 const keyOf = ({ group, memberId }: ShareMember): string => `${memberId} ${group}`;
 
 /**
@@ -154,12 +178,15 @@ const keyOf = ({ group, memberId }: ShareMember): string => `${memberId} ${group
  */
 export class ShareSessions {
   readonly table: SharePartitions;
+  /** Of the sessions. The table counts the share partitions. */
+  memoryBytes = 0;
   readonly #sizeMax: () => number;
   readonly #sessions = new Map<string, ShareSession>();
 
   constructor(table: SharePartitions, sizeMax: () => number) {
     this.table = table;
     this.#sizeMax = sizeMax;
+    table.pool.add(this);
   }
 
   get size(): number {
@@ -175,13 +202,23 @@ export class ShareSessions {
     const key = keyOf(member);
     this.#sessions.get(key)?.close({ release: false }, () => {});
     this.#sessions.delete(key);
-    if (this.#sessions.size >= this.#sizeMax()) return null;
-    const session = new ShareSession(member);
+    if (this.#sessions.size >= this.#sizeMax() || !this.table.pool.admitsNew(sessionBytes(member))) return null;
+    const session = new ShareSession(member, (bytes) => {
+      this.memoryBytes += bytes;
+    });
     this.#sessions.set(key, session);
     const end = (): void => this.close(session, () => {});
     atDisconnect.add(end);
     session.onClosed = (): void => void atDisconnect.delete(end);
     return session;
+  }
+
+  /** Adds partitions to a session. False when there is no memory for them: then the session is closed. */
+  extend(session: ShareSession, named: readonly Named[]): boolean {
+    const isAdmitted = this.table.pool.admitsGrowth(session.growthOf(named));
+    if (isAdmitted) session.add(named);
+    else this.close(session, () => {});
+    return isAdmitted;
   }
 
   /** Calls `done` once others may have the member's records. */

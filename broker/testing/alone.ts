@@ -30,6 +30,7 @@ const NOWHERE: Network = {
 
 interface AloneOptions {
   readonly partitions?: number;
+  readonly heapBytes?: number;
   readonly servesTransactions?: boolean;
   readonly servesConsumerGroups?: boolean;
   readonly servesShareGroups?: boolean;
@@ -76,6 +77,7 @@ export class Alone {
         followersServeReads: () => true,
         retentionCheckMs: 300_000,
         producerIdExpirationMs: 86_400_000,
+        producerMemory: this.broker.memory.pools.producers,
         onStorageFailure: (error) => {
           throw error;
         },

@@ -15,6 +15,7 @@ import type { Random } from "#base/random.ts";
 import { type Able, CONSUMER_GROUPS, SHARE_GROUPS, TRANSACTIONS } from "#contract/abilities.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { BrokerRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
+import { StateMemory } from "../client-state/state-memory.ts";
 import { MetadataImage } from "../control/metadata-image.ts";
 import { BrokerContext } from "../handlers/context.ts";
 import { EffectiveConfig } from "../handlers/effective-config.ts";
@@ -98,6 +99,7 @@ export class TestBroker {
   readonly lines: Line[] = [];
   readonly asked: AdminRequest[] = [];
   readonly bugs: unknown[] = [];
+  readonly memory: StateMemory;
   readonly context: BrokerContext;
   readonly server: KafkaServer;
   admin: (request: AdminRequest) => Promise<AdminResponse> = async () => ({
@@ -118,6 +120,8 @@ export class TestBroker {
   constructor(
     options: {
       config?: Record<string, string>;
+      /** The heap from which the limits of client state follow. Omitted: there are no limits. */
+      heapBytes?: number;
       handlers?: readonly Handler[];
       limits?: Partial<ConnectionLimits>;
       heapLimitBytes?: number;
@@ -134,7 +138,9 @@ export class TestBroker {
     const { clock, image } = this;
     this.#able = able(options);
     const logger = this.#logger();
+    this.memory = new StateMemory({ clock, logger }, options.heapBytes ?? Number.POSITIVE_INFINITY);
     this.context = new BrokerContext({
+      stateMemory: this.memory,
       brokerId: 1 as BrokerId,
       clusterId: () => CLUSTER,
       clock,

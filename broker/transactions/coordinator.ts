@@ -2,6 +2,7 @@ import { type Clock, every, type Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import type { StatePool } from "../client-state/state-pool.ts";
 import type { CoordinatorReplica } from "../coordination/coordinator-replica.ts";
 import { partitionOfKey } from "../coordination/key-hash.ts";
 import { type CoordinatedRow, LedPartitions } from "../coordination/led-partitions.ts";
@@ -37,6 +38,7 @@ export interface TransactionParts {
   readonly logger: Logger;
   readonly deadlines: Deadlines;
   readonly ask: AskBroker;
+  readonly memory: StatePool;
   /** The partitions of `__transaction_state` in order. Empty while the topic does not exist. */
   rows(): readonly TransactionsRow[];
   replica(partition: number): CoordinatorReplica | undefined;
@@ -116,17 +118,18 @@ export class TransactionCoordinator {
   refresh(): void {
     this.#led.refresh(this.#parts.rows(), (index, epoch) => {
       const ports = { ...this.#ports(), markers: this.#markers };
-      return new TransactionPartition(ports, epoch, () => this.#parts.replica(index));
+      return new TransactionPartition(ports, { index, epoch, replica: () => this.#parts.replica(index) });
     });
     this.#markers.refresh();
   }
 
   #ports() {
-    const { clock, logger, deadlines } = this.#parts;
+    const { clock, logger, deadlines, memory } = this.#parts;
     return {
       clock,
       logger,
       deadlines,
+      memory,
       takeProducerId: () => this.#parts.takeProducerId(),
       rewriteBytesMin: () => this.#parts.rewriteBytesMin(),
       idsMax: () => this.#parts.limits().idsMax / this.partitions.length,

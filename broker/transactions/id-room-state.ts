@@ -26,12 +26,16 @@ export class IdRoom {
     this.#slots -= slotsOf(transactionalId);
   }
 
-  /** The ids to forget for lack of room: of those that have rested for `restMs`, the ones that have rested longest. */
+  /**
+   * The ids to forget for lack of room: of those that have rested for `restMs`, the ones that have rested longest.
+   * @param isMemoryShort  the broker's memory for transactions is nearly used up, however many slots are free.
+   */
   surplus(
     ids: Iterable<{ readonly transactionalId: string; readonly transaction: Transaction }>,
-    { nowMs, restMs }: { nowMs: number; restMs: number },
+    { nowMs, restMs, isMemoryShort }: { nowMs: number; restMs: number; isMemoryShort: boolean },
   ): string[] {
-    let excess = this.#slots - CROWDED * this.#slotsMax();
+    let excess =
+      this.#slots - CROWDED * Math.min(this.#slotsMax(), isMemoryShort ? this.#slots : Number.POSITIVE_INFINITY);
     if (excess <= 0) return [];
     const rested = [...ids].filter(({ transaction }) => isExpired(transaction, { nowMs, expirationMs: restMs }));
     rested.sort((one, other) => one.transaction.updateMs - other.transaction.updateMs);

@@ -2,6 +2,8 @@ import { type Offset, plusRecords } from "#base/ids.ts";
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
 import { batchPositions, isControl, lastOffsetOf } from "../wire/record-batch.ts";
 import { recordsOf } from "../wire/record-batch-records.ts";
+import { NO_PARTITIONS } from "./partition-set.ts";
+import { idBytes, partitionsBytes } from "./transaction-memory.ts";
 import { readTransactionRecord } from "./transaction-records.ts";
 import type { Transaction } from "./transaction-state.ts";
 
@@ -14,6 +16,8 @@ export class StoredTransactions {
   readonly unread = new Map<string, StoredRecord>();
   /** Bytes of all batches. */
   sizeBytes = 0;
+  /** Of `transactions`. */
+  memoryBytes = 0;
 
   /** Applies the records of whole batches. Returns the offset behind the last batch; null when there was none. */
   apply(chunks: readonly Uint8Array[]): Offset | null {
@@ -29,17 +33,24 @@ export class StoredTransactions {
     return next;
   }
 
+  #set(transactionalId: string, transaction: Transaction | null): void {
+    const bytesOf = (one: Transaction | null): number =>
+      one === null ? 0 : idBytes(transactionalId) + partitionsBytes(one);
+    this.memoryBytes += bytesOf(transaction) - bytesOf(this.transactions.get(transactionalId) ?? null);
+    if (transaction === null) this.transactions.delete(transactionalId);
+    else if (transaction.partitions.size > 0) this.transactions.set(transactionalId, transaction);
+    else this.transactions.set(transactionalId, { ...transaction, partitions: NO_PARTITIONS });
+  }
+
   #applyRecord(key: Uint8Array, value: Uint8Array | null): void {
     const record = readTransactionRecord(key, value);
     if (record.kind === "transaction") {
       if (this.unread.size > 0) this.unread.delete(nameOf(key));
       this.unreadable.delete(record.transactionalId);
-      if (record.transaction === null) this.transactions.delete(record.transactionalId);
-      else this.transactions.set(record.transactionalId, record.transaction);
-      return;
+      return this.#set(record.transactionalId, record.transaction);
     }
     if (record.kind === "unreadable") {
-      this.transactions.delete(record.transactionalId);
+      this.#set(record.transactionalId, null);
       this.unreadable.add(record.transactionalId);
     }
     // The bytes lie in the log's memory, which is used again.

@@ -2,9 +2,10 @@ import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import type { StatePool } from "../client-state/state-pool.ts";
 import { CoordinatorLog, type StoredRecord } from "../coordination/coordinator-log.ts";
 import { type CoordinatorReplica, readCommitted, whenNotReplaced } from "../coordination/coordinator-replica.ts";
-import { loadWhenReady } from "../coordination/loading.ts";
+import { type LoadMeter, loadWhenReady } from "../coordination/loading.ts";
 import { LogRewrite } from "../coordination/log-rewrite.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
 import { IdRoom } from "./id-room-state.ts";
@@ -12,6 +13,7 @@ import type { MarkerSender } from "./marker-sender.ts";
 import type { Ending } from "./marker-state.ts";
 import { partitionsIn, type TopicPartition } from "./partition-set.ts";
 import { StoredTransactions } from "./stored-transactions.ts";
+import { idBytes, partitionsBytes } from "./transaction-memory.ts";
 import { transactionRecord } from "./transaction-records.ts";
 import {
   decide,
@@ -29,6 +31,7 @@ export interface TransactionPartitionPorts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly deadlines: Deadlines;
+  readonly memory: StatePool;
   readonly markers: Pick<MarkerSender, "send" | "drop" | "partitionsOf">;
   /** A producer id that was never used; null when there is none at the moment. Never rejects. */
   takeProducerId(): Promise<number | null>;
@@ -67,7 +70,10 @@ interface Entry {
   isInDoubt: boolean;
   /** The end of a transaction that partitions, or the log, have yet to take. */
   ending: Ending | null;
-  readonly waiting: Set<WaitingRequest>;
+  /** Null while no request waits. */
+  waiting: Set<WaitingRequest> | null;
+  /** What is counted for the partitions of its transaction. */
+  partitionsBytes: number;
 }
 
 /** A transactional id and its state, for whoever looks at them. */
@@ -92,6 +98,8 @@ const FENCED_MS = 30_000;
  */
 export class TransactionPartition {
   readonly epoch: LeaderEpoch;
+  memoryBytes = 0;
+  readonly #index: number;
   readonly #ports: TransactionPartitionPorts;
   readonly #replica: () => CoordinatorReplica | undefined;
   readonly #entries = new Map<string, Entry>();
@@ -104,10 +112,14 @@ export class TransactionPartition {
   #rewrite: LogRewrite | null = null;
   #hasEnded = false;
 
-  constructor(ports: TransactionPartitionPorts, epoch: LeaderEpoch, replica: () => CoordinatorReplica | undefined) {
+  constructor(
+    ports: TransactionPartitionPorts,
+    of: { index: number; epoch: LeaderEpoch; replica: () => CoordinatorReplica | undefined },
+  ) {
     this.#ports = ports;
-    this.epoch = epoch;
-    this.#replica = replica;
+    this.#index = of.index;
+    this.epoch = of.epoch;
+    this.#replica = of.replica;
   }
 
   get isLoaded(): boolean {
@@ -118,21 +130,23 @@ export class TransactionPartition {
   load(): void {
     loadWhenReady(this.#ports, {
       what: "transactions",
+      index: this.#index,
       epoch: this.epoch,
       isWanted: () => !this.#hasEnded,
       replica: this.#replica,
-      read: (replica) => this.#read(replica),
+      read: (replica, meter) => this.#read(replica, meter),
     });
   }
 
   /** Another broker leads the partition, or this one stops. Requests that wait get NOT_COORDINATOR. */
   end(): void {
     this.#hasEnded = true;
+    this.#ports.memory.remove(this);
     this.#rewrite?.stop();
     const entries = [...this.#entries.values()];
     this.#entries.clear();
     for (const { ending } of entries) if (ending !== null) this.#ports.markers.drop(ending);
-    for (const { request, deadline } of [...this.#early, ...entries.flatMap(({ waiting }) => [...waiting])]) {
+    for (const { request, deadline } of [...this.#early, ...entries.flatMap(({ waiting }) => [...(waiting ?? [])])]) {
       deadline.cancel();
       request.reply(refusal(kafkaErrors.NOT_COORDINATOR));
     }
@@ -221,10 +235,10 @@ export class TransactionPartition {
 
   /** Forgets ids that have rested for `restMs`, if new ones need their room. */
   makeRoom(restMs: number): void {
-    const { clock, logger } = this.#ports;
-    const surplus = this.#room.surplus(this.list(), { nowMs: clock.now(), restMs });
+    const { clock, logger, memory } = this.#ports;
+    const surplus = this.#room.surplus(this.list(), { nowMs: clock.now(), restMs, isMemoryShort: memory.isCrowded });
     if (surplus.length === 0 && !this.#room.isFull) return;
-    logger.warn("too many transactional ids: use fewer, or raise transactional.id.slots", {
+    logger.warn("too many transactional ids: use fewer, or raise transactional.id.slots and the broker's memory", {
       forgotten: surplus.length,
       refusesNew: this.#room.isFull,
     });
@@ -251,7 +265,7 @@ export class TransactionPartition {
     if (!this.isLoaded) return this.#holdEarly(request);
     if (this.#unreadable.has(transactionalId)) return reply(refusal(kafkaErrors.COORDINATOR_NOT_AVAILABLE));
     const entry = this.#entries.get(transactionalId);
-    if (entry === undefined && event.kind === "init" && this.#room.isFull) {
+    if (entry === undefined && event.kind === "init" && !this.#admitsId(transactionalId)) {
       return reply(refusal(kafkaErrors.THROTTLING_QUOTA_EXCEEDED));
     }
     const state = { transaction: entry?.transaction ?? null, isChanging: entry !== undefined && isBusy(entry) };
@@ -260,6 +274,9 @@ export class TransactionPartition {
     const { answer } = decision;
     if (decision.kind === "change") {
       const { next } = decision;
+      const growth = partitionsBytes(next) - (entry?.partitionsBytes ?? 0);
+      // Producers retry after this error, and other transactions end meanwhile.
+      if (!this.#ports.memory.admitsTemporary(growth)) return reply(refusal(kafkaErrors.COORDINATOR_NOT_AVAILABLE));
       return this.#write(transactionalId, entry ?? this.#add(transactionalId, null), {
         next,
         done: (errorCode) => this.#answer(request, errorCode === 0 ? answer : refusal(errorCode)),
@@ -275,6 +292,11 @@ export class TransactionPartition {
       next: entry.transaction,
       done: (errorCode) => this.#answer(request, errorCode === 0 ? answer : refusal(errorCode)),
     });
+  }
+
+  #admitsId(transactionalId: string): boolean {
+    const { memory } = this.#ports;
+    return this.#room.isFull ? memory.reject() : memory.admitsNew(idBytes(transactionalId));
   }
 
   #holdEarly(request: Request): void {
@@ -305,18 +327,33 @@ export class TransactionPartition {
     const waiting: WaitingRequest = {
       request: { ...request, newProducerId: null },
       deadline: this.#ports.deadlines.after(leftMs, () => {
-        entry.waiting.delete(waiting);
+        entry.waiting?.delete(waiting);
         request.reply(answer);
       }),
     };
-    entry.waiting.add(waiting);
+    entry.waiting = (entry.waiting ?? new Set()).add(waiting);
   }
 
   #add(transactionalId: string, transaction: Transaction | null): Entry {
-    const entry: Entry = { transaction, write: null, isInDoubt: false, ending: null, waiting: new Set() };
+    const entry: Entry = {
+      transaction,
+      write: null,
+      isInDoubt: false,
+      ending: null,
+      waiting: null,
+      partitionsBytes: 0,
+    };
     this.#entries.set(transactionalId, entry);
     this.#room.add(transactionalId);
+    this.memoryBytes += idBytes(transactionalId);
+    this.#countPartitions(entry, transaction);
     return entry;
+  }
+
+  #countPartitions(entry: Entry, transaction: Transaction | null): void {
+    const bytes = partitionsBytes(transaction);
+    this.memoryBytes += bytes - entry.partitionsBytes;
+    entry.partitionsBytes = bytes;
   }
 
   /** Calls `done` with 0 once `next` is committed and holds, otherwise with the error code for a client. */
@@ -327,11 +364,13 @@ export class TransactionPartition {
   ): void {
     if (this.#log === null || this.#hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
     entry.write = { next };
+    this.#countPartitions(entry, next);
     this.#log.append([transactionRecord(transactionalId, next)], (errorCode) => {
       if (this.#hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
       entry.write = null;
       entry.isInDoubt = errorCode !== 0;
       if (errorCode === 0) entry.transaction = next;
+      else this.#countPartitions(entry, entry.transaction);
       if (errorCode === 0 && next !== null && isPrepared(next)) this.#sendMarkers(transactionalId, entry, next);
       done(errorCode);
       this.#settle(transactionalId, entry);
@@ -342,13 +381,17 @@ export class TransactionPartition {
   /** Goes on with the requests that waited for what is over now. */
   #settle(transactionalId: string, entry: Entry): void {
     if (this.#hasEnded) return;
-    const over = [...entry.waiting].filter(({ request }) => !isWorthWaiting(entry, request));
+    const over = [...(entry.waiting ?? [])].filter(({ request }) => !isWorthWaiting(entry, request));
     for (const one of over) {
       one.deadline.cancel();
-      entry.waiting.delete(one);
+      entry.waiting?.delete(one);
     }
+    if (entry.waiting?.size === 0) entry.waiting = null;
     const isGone = entry.transaction === null && !isBusy(entry);
-    if (isGone && this.#entries.delete(transactionalId)) this.#room.remove(transactionalId);
+    if (isGone && this.#entries.delete(transactionalId)) {
+      this.#room.remove(transactionalId);
+      this.memoryBytes -= idBytes(transactionalId);
+    }
     for (const request of joined(over.map((one) => one.request))) this.#handle(request);
   }
 
@@ -392,11 +435,15 @@ export class TransactionPartition {
     yield* this.#unread;
   }
 
-  async #read(replica: CoordinatorReplica): Promise<void> {
+  async #read(replica: CoordinatorReplica, meter: LoadMeter): Promise<void> {
     const { clock, logger, rewriteBytesMin: bytesMin } = this.#ports;
     const stored = new StoredTransactions();
     const isWanted = (): boolean => !this.#hasEnded;
-    if (!(await readCommitted(replica, { clock, isWanted, take: (chunks) => stored.apply(chunks) }))) return;
+    const onProgress = (part: number): void => meter.hold(stored.memoryBytes, stored.memoryBytes / part);
+    if (!(await readCommitted(replica, { clock, isWanted, onProgress, take: (chunks) => stored.apply(chunks) })))
+      return;
+    meter.hold(0, 0);
+    this.#ports.memory.add(this);
     this.#unreadable = stored.unreadable;
     this.#unread = [...stored.unread.values()];
     if (this.#unread.length > 0) {
@@ -406,6 +453,7 @@ export class TransactionPartition {
     const ports = { clock, logger, bytesMin, standing: () => this.#standing() };
     this.#rewrite = new LogRewrite(ports, this.#log, { replica, loadedBytes: stored.sizeBytes });
     for (const [transactionalId, transaction] of stored.transactions) this.#add(transactionalId, transaction);
+    stored.transactions.clear();
     // The coordinator before may have died between the end of a transaction and its last marker.
     for (const [transactionalId, entry] of [...this.#entries]) {
       const { transaction } = entry;

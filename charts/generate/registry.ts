@@ -7,6 +7,7 @@ import type { BrokerId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import { NO_QUOTAS } from "#contract/quotas.ts";
+import { StateMemory } from "../../broker/client-state/state-memory.ts";
 import { addFetchSessionMetrics } from "../../broker/handlers/fetch-sessions.ts";
 import { addShareMetrics, ShareCounts } from "../../broker/shares/share-counts.ts";
 import { handlers } from "../../broker/handlers/table.ts";
@@ -59,6 +60,7 @@ function brokerMetrics(): Metrics {
   addReplicaMetrics(metrics, { replicas: () => [replica], traffics: () => [["orders", new TopicTraffic()]] });
   addStandstillMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
   new ApiMetrics(metrics, { readers: () => 1 }).answered("GET", "/topics", 200);
+  new StateMemory({ clock: nodeClock, logger: silent }, 1).addMetrics(metrics);
   addCleanerMetrics(metrics, new CleanerFigures());
   addGroupMetrics(metrics, () => [{ group: "shop", topic: "orders", records: 1 }]);
   addTransactionMetrics(metrics, { partitions: [], timedOutCount: 0, nowMs: () => 0 });

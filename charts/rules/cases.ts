@@ -143,6 +143,22 @@ export const cases: readonly Case[] = [
     labels: { namespace: "ops", pod: "a" },
   },
   {
+    alert: "TidemarkClientStateRejected",
+    series: { [`tidemark_client_state_rejections_total{${broker},kind="groups"}`]: "0x4 5x30" },
+    waitsAtMinute: 5,
+    firesAtMinute: 7,
+    clearAtMinute: 17,
+    labels: { ...cluster, pod: "log-broker-0", kind: "groups" },
+  },
+  {
+    alert: "TidemarkCoordinatorNotLoaded",
+    series: { [`tidemark_client_state_unloaded_partitions{${broker},kind="groups"}`]: "0x4 2x5 0x10" },
+    waitsAtMinute: 5,
+    firesAtMinute: 7,
+    clearAtMinute: 13,
+    labels: { ...cluster, pod: "log-broker-0", kind: "groups" },
+  },
+  {
     alert: "TidemarkRequestsFail",
     series: {
       [`tidemark_kafka_request_errors_total{${broker},api="Produce",error="KAFKA_STORAGE_ERROR"}`]: "0+6x10 60x20",

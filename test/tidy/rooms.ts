@@ -27,8 +27,12 @@ const common: readonly Room[] = [
 /** What a room of the broker may know of handlers when it calls them all alike. */
 const anyHandler = ["broker/handlers/table", "broker/handlers/handler", "broker/handlers/context"];
 
+/** Every room that holds state of clients counts its memory there. */
+const clientState = "broker/client-state";
+
 const broker: readonly Room[] = [
   { path: "broker/wire", may: [base], door: "wire turns bytes into values and back: sockets are in broker/server" },
+  { path: clientState, may: [base], door: "client state is counted in bytes: the rooms that hold it know what it is" },
   {
     path: "broker/control",
     may: [base, ports, contract],
@@ -51,28 +55,28 @@ const broker: readonly Room[] = [
   {
     path: "broker/replication",
     // It writes the markers of transactions.
-    may: [base, ports, contract, "broker/storage", "broker/wire/record-batch", "broker/wire/end-marker"],
+    may: [base, ports, contract, clientState, "broker/storage", "broker/wire/record-batch", "broker/wire/end-marker"],
     door: "replication answers values; broker/handlers turns them into Kafka's responses; of wire only record batches",
   },
   {
     path: "broker/coordination",
-    may: [base, ports, "broker/wire", "broker/replication"],
+    may: [base, ports, clientState, "broker/wire", "broker/replication"],
     door: "what coordinators share knows neither groups nor transactions",
   },
   {
     path: "broker/transactions",
-    may: [base, ports, "broker/wire", "broker/replication", "broker/coordination"],
+    may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
     door: "a coordinator appends and reads through broker/replication, never through broker/storage",
   },
   {
     path: "broker/groups",
-    may: [base, ports, "broker/wire", "broker/replication", "broker/coordination"],
+    may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
     door: "a coordinator appends and reads through broker/replication, never through broker/storage",
   },
   {
     path: "broker/shares",
     // Aborted records are told apart by the headers of their batches.
-    may: [base, ports, "broker/wire", "broker/replication", "broker/coordination"],
+    may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
     door: "share partitions read through broker/replication, and keep their state through share-state-store.ts",
   },
   {
@@ -82,7 +86,7 @@ const broker: readonly Room[] = [
   },
   {
     path: "broker/quotas",
-    may: [base, contract],
+    may: [base, contract, clientState],
     door: "quotas count what they are told was used: who measures it is another room's matter",
   },
   {
@@ -92,6 +96,7 @@ const broker: readonly Room[] = [
       ports,
       contract,
       "broker/wire",
+      clientState,
       "broker/control",
       "broker/replication",
       "broker/coordination",

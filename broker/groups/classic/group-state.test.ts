@@ -25,7 +25,8 @@ class Scene {
       {
         newId: () => `id${++this.#ids}`,
         now: () => 1_000_000 + this.nowMs,
-        persist: (metadata, done) => {
+        admits: () => true,
+        persist: (_group, metadata, done) => {
           this.written.push(metadata);
           if (this.outcome !== null) done(this.outcome, this.nowMs);
           else this.endWrite = (errorCode) => done(errorCode, this.nowMs);

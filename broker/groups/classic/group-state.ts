@@ -1,6 +1,9 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import { stringBytes } from "../../client-state/state-kinds.ts";
+import { withRecords } from "../group-memory.ts";
 import type { GroupMetadata } from "./group-metadata.ts";
 import {
+  classicMemberBytes,
   type JoinAnswer,
   joinRefusal,
   Member,
@@ -40,14 +43,20 @@ export interface SyncRequest extends Identity {
   readonly assignments: readonly { readonly memberId: string; readonly assignment: Uint8Array }[];
 }
 
+/** One object serves all groups of a partition. */
 export interface GroupPorts {
   /** A unique id. */
   newId(): string;
   /** Wall clock, milliseconds. */
   now(): number;
   /** Writes the group to the coordinator's log. Calls `done` with 0 when that is committed, else with an error code. */
-  persist(metadata: GroupMetadata, done: (errorCode: number, nowMs: number) => void): void;
+  persist(group: string, metadata: GroupMetadata, done: (errorCode: number, nowMs: number) => void): void;
+  /** Whether the group may grow by so many bytes of memory. */
+  admits(group: string, bytes: number): boolean;
 }
+
+/** Assignments up to this size are always accepted, so that a group can rebalance at the limit. */
+const SMALL_ASSIGNMENT_BYTES = 256;
 
 export interface GroupLimits {
   readonly membersMax: number;
@@ -117,6 +126,11 @@ export class Group {
     return this.#state === "Empty" && this.#roster.places === 0;
   }
 
+  /** Of its members, and of the names that they chose. */
+  get memoryBytes(): number {
+    return this.#roster.memoryBytes + stringBytes(this.#protocolType) + stringBytes(this.#protocol);
+  }
+
   /** Goes on with what an earlier coordinator has written. The sessions of all members begin anew. */
   restore(metadata: GroupMetadata, nowMs: number): void {
     this.#generation = metadata.generation;
@@ -132,7 +146,7 @@ export class Group {
         rebalanceTimeoutMs: kept.rebalanceTimeout,
         protocols: [{ name: metadata.protocol ?? "", metadata: kept.subscription }],
       });
-      member.assignment = kept.assignment;
+      member.assignment = new Uint8Array(kept.assignment);
       this.#roster.add(member);
       this.#keepAlive(member, nowMs);
     }
@@ -168,7 +182,7 @@ export class Group {
   }
 
   join(request: JoinRequest, nowMs: number, reply: (answer: JoinAnswer) => void): void {
-    const problem = this.#joinProblem(request);
+    const problem = this.#joinProblem(request) || this.#memoryProblem(request);
     if (problem !== 0) return reply(joinRefusal(problem, request.memberId));
     if (request.memberId !== "") return this.#joinAsKnown(request, nowMs, reply);
     const id = memberIdFor(request, this.#ports.newId());
@@ -190,7 +204,7 @@ export class Group {
     if (this.#state === "Stable") return reply(this.#assignmentOf(member));
     member.answerSync(syncRefusal(kafkaErrors.REBALANCE_IN_PROGRESS));
     member.onSynced = reply;
-    if (member.id === this.#roster.leader && !this.#isPersisting) this.#assign(request.assignments);
+    if (member.id === this.#roster.leader && !this.#isPersisting) this.#assign(request.assignments, nowMs);
   }
 
   /** Prolongs a member's session. Returns Kafka's error code. */
@@ -279,6 +293,18 @@ export class Group {
     return 0;
   }
 
+  /** A member that joins again with the same metadata does not grow the group, and is always admitted. */
+  #memoryProblem(request: JoinRequest): number {
+    const { memberId, instanceId, protocolType } = request;
+    const former =
+      this.#roster.get(memberId) ?? (instanceId === null ? undefined : this.#roster.ofInstance(instanceId));
+    if (former === undefined && memberId !== "" && !this.#roster.isPromised(memberId)) return 0;
+    const id = former?.id ?? memberIdFor(request, "");
+    const before = (former === undefined ? 0 : classicMemberBytes(id, former.parts)) + stringBytes(this.#protocolType);
+    const growth = classicMemberBytes(id, request) + stringBytes(protocolType) - before;
+    return this.#ports.admits(this.id, growth) ? 0 : kafkaErrors.GROUP_MAX_SIZE_REACHED;
+  }
+
   #joinAsKnown(request: JoinRequest, nowMs: number, reply: (answer: JoinAnswer) => void): void {
     const { memberId, instanceId } = request;
     if (instanceId === null && this.#roster.isPromised(memberId)) {
@@ -332,7 +358,7 @@ export class Group {
       else this.#prepare(nowMs);
       return;
     }
-    this.#ports.persist(this.metadata(), (errorCode) => {
+    this.#ports.persist(this.id, this.metadata(), (errorCode) => {
       if (errorCode !== 0) return reply(joinRefusal(errorCode, id));
       const welcome = this.#welcome(member);
       // An old client that leads would assign partitions anew, though no other member joins. It is told that the former
@@ -403,7 +429,7 @@ export class Group {
     this.#enter("Empty");
     this.#phaseEndsMs = Number.POSITIVE_INFINITY;
     // If this record is lost, the next coordinator reads members that are gone, and removes them after their session.
-    this.#ports.persist(this.metadata(), () => {});
+    this.#ports.persist(this.id, this.metadata(), () => {});
   }
 
   /** Removes the members that have not asked for their assignments in time, and begins another rebalance. */
@@ -416,24 +442,41 @@ export class Group {
     this.#prepare(nowMs);
   }
 
-  #assign(assignments: SyncRequest["assignments"]): void {
+  #assign(assignments: SyncRequest["assignments"], startMs: number): void {
     const generation = this.#generation;
     const byMember = new Map(assignments.map(({ memberId, assignment }) => [memberId, assignment]));
     const draft = this.metadata();
-    const members = draft.members.map((kept) => ({ ...kept, assignment: byMember.get(kept.memberId) ?? NOTHING }));
+    let growth = 0;
+    for (const { memberId, assignment } of draft.members)
+      growth += (byMember.get(memberId)?.length ?? 0) - assignment.length;
+    const isSmall = draft.members.every(
+      ({ memberId }) => (byMember.get(memberId)?.length ?? 0) <= SMALL_ASSIGNMENT_BYTES,
+    );
+    if (!isSmall && !this.#ports.admits(this.id, withRecords(growth))) {
+      return this.#failAssignment(kafkaErrors.GROUP_MAX_SIZE_REACHED, startMs);
+    }
+    // Copies: the assignments of a request are views, which would keep the whole receive buffer alive.
+    const members = draft.members.map((kept) => ({
+      ...kept,
+      assignment: new Uint8Array(byMember.get(kept.memberId) ?? NOTHING),
+    }));
     this.#isPersisting = true;
-    this.#ports.persist({ ...draft, members, currentStateTimestamp: this.#ports.now() }, (errorCode, nowMs) => {
-      this.#isPersisting = false;
-      if (this.#state !== "CompletingRebalance" || generation !== this.#generation) return;
-      if (errorCode !== 0) return this.#failAssignment(errorCode, nowMs);
-      for (const { memberId, assignment } of members) {
-        const member = this.#roster.get(memberId);
-        if (member !== undefined) member.assignment = assignment;
-      }
-      this.#enter("Stable");
-      this.#phaseEndsMs = Number.POSITIVE_INFINITY;
-      this.#answerSyncs(nowMs, (member) => this.#assignmentOf(member));
-    });
+    this.#ports.persist(
+      this.id,
+      { ...draft, members, currentStateTimestamp: this.#ports.now() },
+      (errorCode, nowMs) => {
+        this.#isPersisting = false;
+        if (this.#state !== "CompletingRebalance" || generation !== this.#generation) return;
+        if (errorCode !== 0) return this.#failAssignment(errorCode, nowMs);
+        for (const { memberId, assignment } of members) {
+          const member = this.#roster.get(memberId);
+          if (member !== undefined) member.assignment = assignment;
+        }
+        this.#enter("Stable");
+        this.#phaseEndsMs = Number.POSITIVE_INFINITY;
+        this.#answerSyncs(nowMs, (member) => this.#assignmentOf(member));
+      },
+    );
   }
 
   /** The assignments are not committed, so the next coordinator would not know them. No member gets its own. */

@@ -1,4 +1,5 @@
 import { subscribedTopics, CONSUMER } from "./subscription.ts";
+import { GROUP_BYTES } from "../group-memory.ts";
 import type { Commits, Committer, HostedGroup } from "../hosted-group.ts";
 import type { Group } from "./group-state.ts";
 
@@ -9,6 +10,10 @@ export class HostedClassicGroup implements HostedGroup {
 
   constructor(group: Group) {
     this.group = group;
+  }
+
+  get memoryBytes(): number {
+    return GROUP_BYTES.classic + this.group.memoryBytes;
   }
 
   get isEmpty(): boolean {

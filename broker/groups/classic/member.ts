@@ -1,3 +1,7 @@
+import { flatText } from "../../client-state/flat-text.ts";
+import { stringBytes } from "../../client-state/state-kinds.ts";
+import { protocolsBytes, withRecords } from "../group-memory.ts";
+
 /** A way to assign partitions that a member supports, with the member's metadata for the group's leader. */
 export interface Protocol {
   readonly name: string;
@@ -38,7 +42,8 @@ export interface MemberParts {
 /** One member of a group. */
 export class Member {
   readonly id: string;
-  parts: MemberParts;
+  #parts!: MemberParts;
+  #partsBytes = 0;
   assignment: Uint8Array = NOTHING;
   /** The end of its session, in monotonic milliseconds. */
   aliveUntilMs = 0;
@@ -50,6 +55,28 @@ export class Member {
   constructor(id: string, parts: MemberParts) {
     this.id = id;
     this.parts = parts;
+  }
+
+  get parts(): MemberParts {
+    return this.#parts;
+  }
+
+  set parts(parts: MemberParts) {
+    const { instanceId, clientId, clientHost, sessionTimeoutMs, rebalanceTimeoutMs } = parts;
+    const protocols = ownProtocols(parts.protocols);
+    this.#parts = {
+      instanceId,
+      clientId: flatText(clientId),
+      clientHost,
+      sessionTimeoutMs,
+      rebalanceTimeoutMs,
+      protocols,
+    };
+    this.#partsBytes = classicMemberBytes(this.id, parts);
+  }
+
+  get memoryBytes(): number {
+    return this.#partsBytes + withRecords(this.assignment.length);
   }
 
   get isJoining(): boolean {
@@ -89,6 +116,20 @@ export class Member {
   }
 }
 
+/** Copies: the metadata of a request is a view, which would keep the whole receive buffer alive. */
+export const ownProtocols = (protocols: readonly Protocol[]): Protocol[] =>
+  protocols.map(({ name, metadata }) => ({ name: flatText(name), metadata: new Uint8Array(metadata) }));
+
+/** An ordinary member is counted with this much, so that it can change its subscription even at the limit. */
+const MEMBER_BYTES_MIN = 2048;
+
+/** The memory of a member, besides the bytes of its assignment. */
+export const classicMemberBytes = (id: string, { instanceId, clientId, protocols }: MemberParts): number =>
+  Math.max(
+    MEMBER_BYTES_MIN,
+    700 + withRecords(stringBytes(id) + stringBytes(instanceId) + stringBytes(clientId)) + protocolsBytes(protocols),
+  );
+
 /**
  * A member's id begins with so much of the name that the client gives itself. With all of a very long one it would not
  * fit into a string of the protocol, which takes 32,767 bytes.
@@ -96,7 +137,7 @@ export class Member {
 const ID_NAME_CHARS = 10_000;
 
 export const memberIdFor = ({ instanceId, clientId }: MemberParts, uniqueId: string): string =>
-  `${(instanceId ?? clientId).slice(0, ID_NAME_CHARS).toWellFormed()}-${uniqueId}`;
+  flatText(`${(instanceId ?? clientId).slice(0, ID_NAME_CHARS).toWellFormed()}-${uniqueId}`);
 
 export const NOTHING = new Uint8Array(0);
 

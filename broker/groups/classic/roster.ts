@@ -1,11 +1,16 @@
+import { CompactMap } from "#base/compact-map.ts";
+import { stringBytes } from "../../client-state/state-kinds.ts";
 import type { Member } from "./member.ts";
+
+/** The memory of an id that was given out. */
+const promiseBytes = (id: string): number => 150 + stringBytes(id);
 
 /** The members of a group, and the ids that were given to clients which have not joined with them yet. */
 export class Roster {
-  readonly #members = new Map<string, Member>();
-  readonly #byInstance = new Map<string, Member>();
+  readonly #members = new CompactMap<string, Member>();
+  readonly #byInstance = new CompactMap<string, Member>();
   /** Ids that were given out, and until when they can be used, in monotonic milliseconds. */
-  readonly #pending = new Map<string, number>();
+  readonly #pending = new CompactMap<string, number>();
   leader: string | null = null;
 
   get size(): number {
@@ -19,6 +24,13 @@ export class Roster {
 
   get hasPending(): boolean {
     return this.#pending.size > 0;
+  }
+
+  get memoryBytes(): number {
+    let bytes = 0;
+    for (const member of this.#members.values()) bytes += member.memoryBytes;
+    for (const id of this.#pending.keys()) bytes += promiseBytes(id);
+    return bytes;
   }
 
   all(): Member[] {

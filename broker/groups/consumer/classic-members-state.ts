@@ -1,7 +1,14 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
 import type { Identity, JoinRequest, SyncRequest } from "../classic/group-state.ts";
-import { type JoinAnswer, joinRefusal, type Protocol, type SyncAnswer, syncRefusal } from "../classic/member.ts";
+import {
+  type JoinAnswer,
+  joinRefusal,
+  ownProtocols,
+  type Protocol,
+  type SyncAnswer,
+  syncRefusal,
+} from "../classic/member.ts";
 import { assignmentBytes, CONSUMER, readSubscription, type TopicPartitions } from "../classic/subscription.ts";
 import type { Partitions } from "./assignment.ts";
 import type { ConsumerGroup } from "./consumer-group-state.ts";
@@ -36,7 +43,6 @@ export class ClassicMembers {
     if (isNameless && instanceId === null && request.takesIdFirst) {
       return joinRefusal(kafkaErrors.MEMBER_ID_REQUIRED, memberId);
     }
-    if (holder !== undefined && holder !== memberId) this.#group.replace(holder, memberId);
     const said = readSubscription(protocols[0]!.metadata)!;
     const metadata: MemberMetadata = {
       instanceId,
@@ -47,8 +53,12 @@ export class ClassicMembers {
       topics: [...new Set(said.topics)].sort(),
       topicRegex: null,
       assignor: null,
-      classic: { sessionTimeoutMs: request.sessionTimeoutMs, protocols },
+      classic: { sessionTimeoutMs: request.sessionTimeoutMs, protocols: ownProtocols(protocols) },
     };
+    if (!this.#group.hasRoomFor(memberId, metadata, holder)) {
+      return joinRefusal(kafkaErrors.GROUP_MAX_SIZE_REACHED, request.memberId);
+    }
+    if (holder !== undefined && holder !== memberId) this.#group.replace(holder, memberId);
     const before = members.get(memberId);
     const isAsBefore = before !== undefined && isSame(before, metadata);
     const { epoch } = this.#group.step(memberId, {

@@ -1,10 +1,12 @@
+import { CompactMap } from "#base/compact-map.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
 import { LinearPattern } from "#base/linear-pattern.ts";
 import { murmur2 } from "#base/murmur2.ts";
+import { type AdmitsGrowth, memberBytes, NO_MEMORY, withRecords } from "../group-memory.ts";
 import type { Assignor, Partitions, Subscriber } from "./assignment.ts";
 import type { ConsumerGroupChange, MemberMetadata, ResolvedRegex } from "./group-changes.ts";
-import { GroupTables } from "./group-tables-state.ts";
+import { ASSIGNMENT_WEIGHTS, GroupTables, regexBytes } from "./group-tables-state.ts";
 import { answerOf, type ConsumerHeartbeat, type HeartbeatAnswer, isWhole, refusal } from "./heartbeat.ts";
 import {
   type CurrentAssignment,
@@ -50,6 +52,7 @@ const LEAVES = -1;
 const PAUSES = -2;
 /** A member that waits for partitions is asked for so many times as many heartbeats. */
 const HASTE = 10;
+const NO_MEMORY_RETRY_MS = 1000;
 const NEVER = Number.POSITIVE_INFINITY;
 const NEW_MEMBER: CurrentAssignment = {
   state: "Stable",
@@ -68,7 +71,8 @@ export class ConsumerGroup {
   /** To be read only. */
   readonly tables = new GroupTables();
   readonly #ports: ConsumerGroupPorts;
-  readonly #waits = new Map<string, Waits>();
+  readonly #admits: AdmitsGrowth;
+  readonly #waits = new CompactMap<string, Waits>();
   /** Waits that may have changed since `#firstEndMs` was found. */
   readonly #changedWaits = new Set<Waits>();
   /** No other wait ends before. */
@@ -78,8 +82,9 @@ export class ConsumerGroup {
   #inverses: ConsumerGroupChange[] = [];
   #sharedOutAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(ports: ConsumerGroupPorts) {
+  constructor(ports: ConsumerGroupPorts, admits: AdmitsGrowth = () => true) {
     this.#ports = ports;
+    this.#admits = admits;
   }
 
   get changes(): readonly ConsumerGroupChange[] {
@@ -88,6 +93,9 @@ export class ConsumerGroup {
 
   /** The changes are in the log. */
   keep(): void {
+    for (const change of this.#changes) {
+      if (change.kind === "member" && !this.members.has(change.member)) this.#waits.delete(change.member);
+    }
     [this.#changes, this.#inverses] = [[], []];
   }
 
@@ -149,9 +157,11 @@ export class ConsumerGroup {
     if (problem !== null) return problem;
     if (memberEpoch < JOINS) return this.#leave(request);
     const former = memberEpoch === JOINS && instanceId !== null ? this.tables.instances.get(instanceId) : undefined;
+    const metadata = this.#described(request, this.members.get(former ?? memberId));
+    if (!this.hasRoomFor(memberId, metadata, former)) return refusal(kafkaErrors.GROUP_MAX_SIZE_REACHED, NO_MEMORY);
     if (former !== undefined && former !== memberId) this.replace(former, memberId);
     const before = this.tables.currents.get(memberId);
-    const after = this.step(memberId, { metadata: this.#described(request), owned, nowMs });
+    const after = this.step(memberId, { metadata, owned, nowMs });
     // Nobody reads a partition from when one member gives it up until the next one's heartbeat.
     const isWaiting = after.state === "UnreleasedPartitions" || !this.tables.targets.has(memberId);
     const heartbeatIntervalMs = Math.ceil(this.limits.heartbeatIntervalMs / (isWaiting ? HASTE : 1));
@@ -197,6 +207,15 @@ export class ConsumerGroup {
     const { membersMax } = this.limits;
     if (this.tables.members.size < membersMax) return null;
     return refusal(kafkaErrors.GROUP_MAX_SIZE_REACHED, `the group has ${membersMax} members and takes no more`);
+  }
+
+  /** Whether there is memory for a member that joins or changes. `former`: the static member that it replaces. */
+  hasRoomFor(id: string, metadata: MemberMetadata, former = id): boolean {
+    const before = this.members.get(former);
+    if (before === metadata) return true;
+    return this.#admits(
+      withRecords(memberBytes(id, metadata) - (before === undefined ? 0 : memberBytes(former, before))),
+    );
   }
 
   #regexProblem({ memberId, topicRegex }: ConsumerHeartbeat): HeartbeatAnswer | null {
@@ -252,9 +271,8 @@ export class ConsumerGroup {
   }
 
   /** What a member says of itself, with what it said before. */
-  #described(request: ConsumerHeartbeat): MemberMetadata {
-    const { memberId, instanceId, clientId, clientHost, rebalanceTimeoutMs, topics, topicRegex } = request;
-    const before = this.tables.members.get(memberId);
+  #described(request: ConsumerHeartbeat, before: MemberMetadata | undefined): MemberMetadata {
+    const { instanceId, clientId, clientHost, rebalanceTimeoutMs, topics, topicRegex } = request;
     // A join is a full request: null means "none" there. A restarted static member may have another configuration.
     const isJoin = request.memberEpoch === JOINS;
     const inherited = isJoin ? undefined : before;
@@ -353,6 +371,7 @@ export class ConsumerGroup {
       const before = regexes.get(regex);
       const isOther = (before?.topics ?? []).join() !== value.topics.join();
       if (!regexReaders.has(regex) || (before !== undefined && !isOther)) continue;
+      if (!this.#admits(regexBytes(regex, value) - (before === undefined ? 0 : regexBytes(regex, before)))) continue;
       this.change({ kind: "regex", regex, value });
       hasOthers ||= isOther;
     }
@@ -380,6 +399,11 @@ export class ConsumerGroup {
       const topic = this.#ports.topic(name);
       if (topic !== undefined) partitionCounts.set(topic.topicId, topic.partitionCount);
     }
+    if (!this.#hasRoomToAssign(partitionCounts)) {
+      // Members keep their partitions, and the group stays in the state Assigning.
+      this.#sharedOutAtMs = nowMs + NO_MEMORY_RETRY_MS;
+      return;
+    }
     // In most groups all members read the same topics. Then they share one set.
     const subscriptions = new Map<string, ReadonlySet<TopicId>>();
     const subscribers: Subscriber[] = [...members].map(([id, metadata]) => {
@@ -394,6 +418,13 @@ export class ConsumerGroup {
     }
     this.change({ kind: "target", value: { epoch } });
     this.#sharedOutAtMs = nowMs;
+  }
+
+  #hasRoomToAssign(partitionCounts: ReadonlyMap<TopicId, number>): boolean {
+    const { topicBytes, partitionBytes } = ASSIGNMENT_WEIGHTS;
+    let bytes = 0;
+    for (const count of partitionCounts.values()) bytes += topicBytes + count * partitionBytes;
+    return this.#admits(bytes - this.tables.assignedBytes);
   }
 
   #reconcile(member: string, owned: Partitions | null, nowMs: number): CurrentAssignment {

@@ -1,7 +1,16 @@
+import { CompactMap } from "#base/compact-map.ts";
 import type { TopicId } from "#base/ids.ts";
+import { stringBytes } from "../../client-state/state-kinds.ts";
+import { assignmentBytes, memberBytes, topicNamesBytes } from "../group-memory.ts";
 import type { Partitions } from "./assignment.ts";
 import type { ConsumerGroupChange, MemberMetadata, ResolvedRegex } from "./group-changes.ts";
 import type { CurrentAssignment, HeldPartitions } from "./reconciliation-state.ts";
+
+/** An assignment is kept as a target, as what its member holds, in the index of holders, and in two records. */
+export const ASSIGNMENT_WEIGHTS = { topicBytes: 1000, partitionBytes: 140 };
+
+export const regexBytes = (regex: string, { topics }: ResolvedRegex): number =>
+  200 + stringBytes(regex) + topicNamesBytes(topics);
 
 /**
  * Everything that the records of a group of KIP-848 say, with what has to be found quickly in a large group: who holds
@@ -12,24 +21,57 @@ export class GroupTables {
   /** Of the topics that the members read, as they were at `epoch`. */
   topicsHash = 0;
   targetEpoch = 0;
-  readonly members = new Map<string, MemberMetadata>();
-  readonly currents = new Map<string, CurrentAssignment>();
-  readonly targets = new Map<string, Partitions>();
-  readonly regexes = new Map<string, ResolvedRegex>();
+  readonly members = new CompactMap<string, MemberMetadata>();
+  readonly currents = new CompactMap<string, CurrentAssignment>();
+  readonly targets = new CompactMap<string, Partitions>();
+  readonly regexes = new CompactMap<string, ResolvedRegex>();
   /** Members by the ids of static instances. */
-  readonly instances = new Map<string, string>();
+  readonly instances = new CompactMap<string, string>();
   /** How many members read a topic by its name. */
-  readonly topicReaders = new Map<string, number>();
+  readonly topicReaders = new CompactMap<string, number>();
   /** How many members have a regular expression. */
-  readonly regexReaders = new Map<string, number>();
+  readonly regexReaders = new CompactMap<string, number>();
   /** How many members speak the classic protocol. */
   classicCount = 0;
-  readonly #holders = new Map<TopicId, Map<number, string>>();
+  readonly #holders = new CompactMap<TopicId, Map<number, string>>();
   /** Members that do not have yet what is meant for them. */
-  readonly #underWay = new Set<string>();
+  readonly #underWay = new CompactMap<string, true>();
+
+  #memberBytes = 0;
+  #targetBytes = 0;
+  #heldBytes = 0;
+
+  get memoryBytes(): number {
+    return this.#memberBytes + this.assignedBytes;
+  }
+
+  /** Partitions count from when they are in a target until their member has revoked them. */
+  get assignedBytes(): number {
+    return Math.max(this.#targetBytes, this.#heldBytes);
+  }
 
   /** Applies a change. Returns the one that takes it back. */
   apply(change: ConsumerGroupChange): ConsumerGroupChange {
+    const inverse = this.#apply(change);
+    this.#count(change, 1);
+    this.#count(inverse, -1);
+    return inverse;
+  }
+
+  #count(change: ConsumerGroupChange, sign: number): void {
+    if (change.value === null) return;
+    if (change.kind === "member") this.#memberBytes += sign * memberBytes(change.member, change.value);
+    else if (change.kind === "regex") this.#memberBytes += sign * regexBytes(change.regex, change.value);
+    else if (change.kind === "memberTarget")
+      this.#targetBytes += sign * assignmentBytes(change.value, ASSIGNMENT_WEIGHTS);
+    else if (change.kind === "current") {
+      const { assigned, pendingRevocation } = change.value;
+      for (const held of [assigned, pendingRevocation])
+        this.#heldBytes += sign * assignmentBytes(held, ASSIGNMENT_WEIGHTS);
+    }
+  }
+
+  #apply(change: ConsumerGroupChange): ConsumerGroupChange {
     switch (change.kind) {
       case "group": {
         const { epoch, topicsHash } = this;
@@ -117,7 +159,7 @@ export class GroupTables {
 
   #noteProgress(member: string, { state, epoch }: CurrentAssignment): void {
     if (state === "Stable" && epoch === this.targetEpoch) this.#underWay.delete(member);
-    else this.#underWay.add(member);
+    else this.#underWay.set(member, true);
   }
 
   #hold(member: string, parts: readonly HeldPartitions[]): void {
@@ -146,12 +188,12 @@ export class GroupTables {
 
 const isClassic = (member: MemberMetadata | null): boolean => member !== null && member.classic !== null;
 
-function put<T>(map: Map<string, T>, key: string, value: T | null): void {
+function put<T>(map: CompactMap<string, T>, key: string, value: T | null): void {
   if (value === null) map.delete(key);
   else map.set(key, value);
 }
 
-function count(counts: Map<string, number>, key: string, change: number): void {
+function count(counts: CompactMap<string, number>, key: string, change: number): void {
   const next = (counts.get(key) ?? 0) + change;
   if (next === 0) counts.delete(key);
   else counts.set(key, next);

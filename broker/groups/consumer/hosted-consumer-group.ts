@@ -4,6 +4,7 @@ import type { StoredRecord } from "../../coordination/coordinator-log.ts";
 import type { GroupMetadata } from "../classic/group-metadata.ts";
 import type { Identity, JoinRequest, SyncRequest } from "../classic/group-state.ts";
 import { type JoinAnswer, joinRefusal, type SyncAnswer, syncRefusal } from "../classic/member.ts";
+import { type AdmitsGrowth, GROUP_BYTES } from "../group-memory.ts";
 import { groupRecord } from "../group-records.ts";
 import type { GroupStore } from "../group-store.ts";
 import { LoggedChanges, type WrittenBefore } from "../logged-changes.ts";
@@ -26,6 +27,7 @@ export interface HostedConsumerPorts {
   readonly clock: Clock;
   readonly store: GroupStore;
   readonly cluster: ClusterOfGroup;
+  readonly admits: AdmitsGrowth;
   /** The group has changed, or could not: its deadline may be another one. */
   settle(): void;
   /** Calls `done` with 0 if no other broker was the coordinator `ageMs` ago, else with an error code for the client. */
@@ -55,7 +57,7 @@ export class HostedConsumerGroup implements HostedGroup {
   constructor(id: string, ports: HostedConsumerPorts) {
     this.id = id;
     this.#ports = ports;
-    this.group = new ConsumerGroup(ports.cluster);
+    this.group = new ConsumerGroup(ports.cluster, ports.admits);
     this.#classic = new ClassicMembers(this.group, (name) => ports.cluster.topic(name));
     this.#emptySinceMs = ports.clock.now();
     this.#changes = new LoggedChanges(id, this.group, {
@@ -80,6 +82,10 @@ export class HostedConsumerGroup implements HostedGroup {
     if (!this.isEmpty) this.#emptySinceMs = null;
     this.group.restart(this.#nowMs());
     this.#ports.clock.soon(() => this.#refresh());
+  }
+
+  get memoryBytes(): number {
+    return GROUP_BYTES.consumer + this.group.tables.memoryBytes;
   }
 
   get isEmpty(): boolean {

@@ -1,3 +1,4 @@
+import { CompactMap } from "#base/compact-map.ts";
 import type { Clock } from "#base/clock.ts";
 import { LinearPattern } from "#base/linear-pattern.ts";
 import type { ResolvedRegex } from "./group-changes.ts";
@@ -20,7 +21,7 @@ const FRESH_MS = 600_000;
 export class RegexResolution {
   readonly #ports: ResolutionPorts;
   /** For each expression, which topics the last client that named it may see. */
-  readonly #sees = new Map<string, (topic: string) => boolean>();
+  readonly #sees = new CompactMap<string, (topic: string) => boolean>();
   #isRunning = false;
   #lastAtMs = Number.NEGATIVE_INFINITY;
   #haveTopicsChanged = false;
@@ -38,14 +39,19 @@ export class RegexResolution {
     // An earlier coordinator may have looked for its topics last, before others appeared.
     if (!this.#sees.has(regex)) this.#haveTopicsChanged = true;
     this.#sees.set(regex, sees);
+    if (this.#sees.size > regexReaders.size) this.#forgetUnread(regexReaders);
     const sinceMs = this.#ports.clock.monotonic() - this.#lastAtMs;
     const isDue = this.#haveTopicsChanged || regexes.size < regexReaders.size || sinceMs >= FRESH_MS;
     if (!isDue || this.#isRunning || sinceMs < PAUSE_MS) return;
-    for (const known of this.#sees.keys()) if (!regexReaders.has(known)) this.#sees.delete(known);
+    this.#forgetUnread(regexReaders);
     this.#isRunning = true;
     this.#haveTopicsChanged = false;
     this.#lastAtMs = this.#ports.clock.monotonic();
     void this.#resolve();
+  }
+
+  #forgetUnread(readers: ReadonlyMap<string, number>): void {
+    for (const known of this.#sees.keys()) if (!readers.has(known)) this.#sees.delete(known);
   }
 
   async #resolve(): Promise<void> {

@@ -1,3 +1,4 @@
+import { CompactMap } from "#base/compact-map.ts";
 import type { Offset } from "#base/ids.ts";
 import type { CommittedOffset } from "../group-records.ts";
 
@@ -16,7 +17,7 @@ export interface PlacedOffset extends CommittedOffset {
 
 /** The committed offsets of one group. */
 export class CommittedOffsets {
-  readonly #topics = new Map<string, Map<number, PlacedOffset>>();
+  readonly #topics = new CompactMap<string, CompactMap<number, PlacedOffset>>();
 
   get isEmpty(): boolean {
     return this.#topics.size === 0;
@@ -24,6 +25,10 @@ export class CommittedOffsets {
 
   get({ topic, partition }: TopicPartition): PlacedOffset | undefined {
     return this.#topics.get(topic)?.get(partition);
+  }
+
+  hasTopic(topic: string): boolean {
+    return this.#topics.has(topic);
   }
 
   topics(): string[] {
@@ -37,7 +42,7 @@ export class CommittedOffsets {
   set({ topic, partition }: TopicPartition, value: PlacedOffset): void {
     let partitions = this.#topics.get(topic);
     if (partitions === undefined) {
-      partitions = new Map();
+      partitions = new CompactMap();
       this.#topics.set(topic, partitions);
     }
     partitions.set(partition, value);

@@ -1,4 +1,8 @@
-import type { Offset } from "#base/ids.ts";
+import type { Offset, TopicId } from "#base/ids.ts";
+import { flatText } from "../../client-state/flat-text.ts";
+import { stringBytes } from "../../client-state/state-kinds.ts";
+import { OFFSET_TABLE_BYTES, offsetBytes, offsetTopicBytes } from "../group-memory.ts";
+import type { Commits } from "../hosted-group.ts";
 import { CommittedOffsets, type TopicPartition } from "./committed-offsets.ts";
 import type { CommittedOffset, OffsetKey } from "../group-records.ts";
 import { StagedOffsets, type StagedTransaction } from "./staged-offsets-state.ts";
@@ -11,6 +15,33 @@ import { StagedOffsets, type StagedTransaction } from "./staged-offsets-state.ts
 export class OffsetsState {
   readonly #committed = new Map<string, CommittedOffsets>();
   readonly staged = new StagedOffsets();
+  #committedBytes = 0;
+  /** The id of the last offset's topic. Offsets that are read from the log share it, instead of each having a copy. */
+  #topicId = "" as TopicId;
+
+  get memoryBytes(): number {
+    return this.#committedBytes + this.staged.memoryBytes;
+  }
+
+  /** The number of groups with committed offsets. */
+  get groupCount(): number {
+    return this.#committed.size;
+  }
+
+  /** By how many bytes these commits would grow the state. 0 or less when they only replace offsets. */
+  growthOf(group: string, commits: Commits): number {
+    const offsets = this.of(group);
+    let bytes = offsets.isEmpty ? tableBytes(group) : 0;
+    let newTopic: string | null = null;
+    for (const commit of commits) {
+      const before = offsets.get(commit);
+      bytes += offsetBytes(commit.value) - (before === undefined ? 0 : offsetBytes(before));
+      if (before !== undefined || commit.topic === newTopic || offsets.hasTopic(commit.topic)) continue;
+      newTopic = commit.topic;
+      bytes += offsetTopicBytes(newTopic);
+    }
+    return bytes;
+  }
 
   /** The groups that have offsets, or may come to have some. */
   groups(): Set<string> {
@@ -27,8 +58,13 @@ export class OffsetsState {
     if (value !== null) return this.#set(key, value, place);
     this.staged.deleteBefore(key, place);
     const offsets = this.#committed.get(key.group);
-    offsets?.delete(key);
-    if (offsets?.isEmpty === true) this.#committed.delete(key.group);
+    const before = offsets?.get(key);
+    if (offsets === undefined || before === undefined) return;
+    offsets.delete(key);
+    this.#committedBytes -= offsetBytes(before) + (offsets.hasTopic(key.topic) ? 0 : offsetTopicBytes(key.topic));
+    if (!offsets.isEmpty) return;
+    this.#committed.delete(key.group);
+    this.#committedBytes -= tableBytes(key.group);
   }
 
   /** The end of a transaction is committed. Returns the groups for which it had staged offsets. */
@@ -66,10 +102,25 @@ export class OffsetsState {
 
   #set(key: OffsetKey, value: CommittedOffset, place: Offset): void {
     const offsets = this.#committed.get(key.group) ?? new CommittedOffsets();
-    this.#committed.set(key.group, offsets);
-    offsets.set(key, { ...value, place });
+    const before = offsets.get(key);
+    if (offsets.isEmpty) {
+      this.#committed.set(key.group, offsets);
+      this.#committedBytes += tableBytes(key.group);
+    }
+    if (before === undefined && !offsets.hasTopic(key.topic)) this.#committedBytes += offsetTopicBytes(key.topic);
+    this.#committedBytes += offsetBytes(value) - (before === undefined ? 0 : offsetBytes(before));
+    const { offset, leaderEpoch, commitTimestamp } = value;
+    const topicId = value.topicId === before?.topicId ? before.topicId : this.#shared(value.topicId);
+    offsets.set(key, { offset, leaderEpoch, metadata: flatText(value.metadata), commitTimestamp, topicId, place });
+  }
+
+  #shared(topicId: TopicId): TopicId {
+    if (topicId !== this.#topicId) this.#topicId = flatText(topicId);
+    return this.#topicId;
   }
 }
+
+const tableBytes = (group: string): number => OFFSET_TABLE_BYTES + stringBytes(group);
 
 /** Nothing is ever added to it. */
 const NONE = new CommittedOffsets();

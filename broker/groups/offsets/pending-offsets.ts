@@ -1,9 +1,10 @@
+import { CompactMap } from "#base/compact-map.ts";
 import type { TopicPartition } from "./committed-offsets.ts";
 
 /** The partitions for which one group has records in the log that are not committed yet. */
 export class PendingOffsets {
   /** Number of such records, by partition. */
-  readonly #counts = new Map<string, number>();
+  readonly #counts = new CompactMap<string, number>();
 
   add(at: TopicPartition): void {
     const key = keyOf(at);

@@ -1,5 +1,6 @@
 import type { Offset } from "#base/ids.ts";
 import type { PlacedOffset, TopicPartition } from "./committed-offsets.ts";
+import { stagedOffsetBytes } from "../group-memory.ts";
 import type { OffsetKey } from "../group-records.ts";
 
 /** An offset that a transaction has written. It counts once the transaction is committed. */
@@ -24,6 +25,7 @@ export class StagedOffsets {
   readonly #undecided = new Set<StagedTransaction>();
   /** The staged offsets of each partition, by group. Several transactions may have one for the same partition. */
   readonly #groups = new Map<string, Map<string, StagedOffset[]>>();
+  memoryBytes = 0;
 
   /** Place of the first record of the oldest transaction; infinity without transactions. */
   get firstPlace(): number {
@@ -58,6 +60,7 @@ export class StagedOffsets {
     if (before !== undefined) this.#remove(before);
     const staged = { ...key, value, transaction };
     transaction.offsets.add(staged);
+    this.memoryBytes += stagedOffsetBytes(key, value);
     const partitions = this.#groups.get(key.group) ?? new Map<string, StagedOffset[]>();
     this.#groups.set(key.group, partitions);
     partitions.set(nameOf(key), [...this.at(key.group, key), staged]);
@@ -95,6 +98,7 @@ export class StagedOffsets {
 
   #remove(staged: StagedOffset): void {
     staged.transaction.offsets.delete(staged);
+    this.memoryBytes -= stagedOffsetBytes(staged, staged.value);
     const partitions = this.#groups.get(staged.group)!;
     const others = this.at(staged.group, staged).filter((one) => one !== staged);
     if (others.length > 0) partitions.set(nameOf(staged), others);

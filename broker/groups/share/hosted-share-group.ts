@@ -1,6 +1,8 @@
+import { CompactMap } from "#base/compact-map.ts";
 import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, NO_OFFSET, type Offset, type TopicId } from "#base/ids.ts";
+import { type AdmitsGrowth, GROUP_BYTES } from "../group-memory.ts";
 import type { GroupStore } from "../group-store.ts";
 import type { HostedGroup } from "../hosted-group.ts";
 import { LoggedChanges } from "../logged-changes.ts";
@@ -32,6 +34,7 @@ export interface HostedSharePorts {
   readonly store: GroupStore;
   readonly group: ShareGroupPorts;
   readonly states: ShareStates;
+  readonly admits: AdmitsGrowth;
   /** Calls `done` with 0 if no other broker was the coordinator `ageMs` ago, else with an error code for the client. */
   whenNewestFor(ageMs: number, done: (errorCode: number) => void): void;
   /** The group has changed, or could not: its deadline may be another one. */
@@ -47,6 +50,8 @@ export interface ShareStart {
 }
 
 const RETRY_MS = 1000;
+/** The share coordinator is at its memory limit. */
+const NO_MEMORY_RETRY_MS = 30_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
@@ -61,16 +66,16 @@ export class HostedShareGroup implements HostedGroup {
   readonly #ports: HostedSharePorts;
   readonly #changes: LoggedChanges<ShareGroupChange>;
   /** Topics about which share coordinators are being asked. */
-  readonly #asked = new Set<TopicId>();
+  readonly #asked = new CompactMap<TopicId, true>();
   /** Who wants to know when the states of a topic are deleted. */
-  readonly #deletions = new Map<TopicId, ((errorCode: number) => void)[]>();
+  readonly #deletions = new CompactMap<TopicId, ((errorCode: number) => void)[]>();
   #asksAgainAtMs = NEVER;
   #hasEnded = false;
 
   constructor(id: string, ports: HostedSharePorts) {
     this.id = id;
     this.#ports = ports;
-    this.group = new ShareGroup(ports.group);
+    this.group = new ShareGroup(ports.group, ports.admits);
     const { clock, store } = ports;
     this.#changes = new LoggedChanges<ShareGroupChange>(id, this.group, {
       clock,
@@ -86,6 +91,10 @@ export class HostedShareGroup implements HostedGroup {
     for (const change of changes) this.group.apply(change);
     this.group.restart(this.#nowMs());
     this.#ports.clock.soon(() => this.refresh());
+  }
+
+  get memoryBytes(): number {
+    return GROUP_BYTES.share + this.group.memoryBytes;
   }
 
   get isEmpty(): boolean {
@@ -161,6 +170,12 @@ export class HostedShareGroup implements HostedGroup {
     // A deletion that has failed is tried again, and would wipe these offsets.
     const { deleting } = this.group.kept;
     if (starts.some(({ topicId }) => deleting.has(topicId))) return done(kafkaErrors.COORDINATOR_NOT_AVAILABLE);
+    const { initialized } = this.group.kept;
+    const added = byTopic(
+      starts.filter(({ topicId, partition }) => !initialized.get(topicId)?.partitions.has(partition)),
+    );
+    const isAdmitted = this.group.hasRoomFor(added) && (!this.isUnused || this.#ports.admits(1));
+    if (!isAdmitted) return done(kafkaErrors.GROUP_MAX_SIZE_REACHED);
     this.#beginAbove(0, starts, (errors) => {
       if (typeof errors === "number" || !errors.includes(kafkaErrors.FENCED_STATE_EPOCH)) return done(errors);
       // The group has begun anew itself since the states were made: it goes on above their epochs.
@@ -200,12 +215,7 @@ export class HostedShareGroup implements HostedGroup {
     errors: readonly number[],
     done: (errors: number | readonly number[]) => void,
   ): void {
-    const begun = new Map<TopicId, NamedPartitions>();
-    for (const [at, { topicId, name, partition }] of starts.entries()) {
-      if (errors[at] !== 0) continue;
-      const partitions = new Set([...(begun.get(topicId)?.partitions ?? []), partition]);
-      begun.set(topicId, { name, partitions });
-    }
+    const begun = byTopic(starts.filter((_, at) => errors[at] === 0));
     if (begun.size === 0) return done(errors);
     this.#ports.store.inTurn((errorCode) => {
       if (errorCode !== 0) return done(errorCode);
@@ -272,7 +282,8 @@ export class HostedShareGroup implements HostedGroup {
     const isGone = errorCode === kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION && !this.#isTopic(named.name, topicId);
     // It was deleted while the group had no coordinator.
     if (isGone) return this.#inTurn(() => this.group.changeKept(without(this.group.kept, new Set([topicId]))));
-    if (!isThere) return this.#askLater();
+    if (!isThere)
+      return this.#askLater(errorCode === kafkaErrors.GROUP_MAX_SIZE_REACHED ? NO_MEMORY_RETRY_MS : RETRY_MS);
     this.#inTurn(() => {
       const isWanted = this.group.kept.initializing.has(topicId);
       if (isWanted) this.group.noteInitialized(new Map([[topicId, named]]), this.#nowMs());
@@ -308,15 +319,15 @@ export class HostedShareGroup implements HostedGroup {
 
   /** Asks for each partition. The first error, or 0. */
   async #ask(topicId: TopicId, partitions: Iterable<number>, ask: (key: ShareKey) => Promise<number>): Promise<number> {
-    this.#asked.add(topicId);
+    this.#asked.set(topicId, true);
     const errors = await Promise.all(Array.from(partitions, (partition) => ask(this.#key(topicId, partition))));
     this.#asked.delete(topicId);
     return errors.find((errorCode) => errorCode !== 0) ?? 0;
   }
 
-  #askLater(): void {
+  #askLater(delayMs = RETRY_MS): void {
     if (this.#hasEnded) return;
-    this.#asksAgainAtMs = this.#nowMs() + RETRY_MS;
+    this.#asksAgainAtMs = this.#nowMs() + delayMs;
     this.#ports.settle();
   }
 
@@ -341,6 +352,16 @@ export class HostedShareGroup implements HostedGroup {
   #nowMs(): number {
     return this.#ports.clock.monotonic();
   }
+}
+
+function byTopic(starts: readonly ShareStart[]): ReadonlyMap<TopicId, NamedPartitions> {
+  const topics = new Map<TopicId, { name: string; partitions: Set<number> }>();
+  for (const { topicId, name, partition } of starts) {
+    const topic = topics.get(topicId) ?? { name, partitions: new Set() };
+    topics.set(topicId, topic);
+    topic.partitions.add(partition);
+  }
+  return topics;
 }
 
 const LOST = kafkaErrors.NOT_COORDINATOR;

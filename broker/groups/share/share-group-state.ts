@@ -1,7 +1,9 @@
+import { CompactMap } from "#base/compact-map.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
 import { murmur2 } from "#base/murmur2.ts";
 import type { Partitions, Subscriber } from "../consumer/assignment.ts";
+import { type AdmitsGrowth, assignmentBytes, memberBytes, NO_MEMORY, withRecords } from "../group-memory.ts";
 import { isKept, NOTHING_KEPT, withInitialized, withInitializing } from "./kept-partitions.ts";
 import type {
   KeptPartitions,
@@ -38,20 +40,23 @@ export class ShareGroup {
   epoch = 0;
   targetEpoch = 0;
   kept: KeptPartitions = NOTHING_KEPT;
-  readonly members = new Map<string, ShareMember>();
-  readonly currents = new Map<string, ShareCurrent>();
-  readonly #targets = new Map<string, Partitions>();
+  memoryBytes = 0;
+  readonly members = new CompactMap<string, ShareMember>();
+  readonly currents = new CompactMap<string, ShareCurrent>();
+  readonly #targets = new CompactMap<string, Partitions>();
   #topicsHash = 0;
   readonly #ports: ShareGroupPorts;
+  readonly #admits: AdmitsGrowth;
   /** When each member's session ends, in monotonic milliseconds. */
-  readonly #sessions = new Map<string, number>();
+  readonly #sessions = new CompactMap<string, number>();
   #changes: ShareGroupChange[] = [];
   /** What takes each of `#changes` back. */
   #inverses: ShareGroupChange[] = [];
   #sharedOutAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(ports: ShareGroupPorts) {
+  constructor(ports: ShareGroupPorts, admits: AdmitsGrowth = () => true) {
     this.#ports = ports;
+    this.#admits = admits;
   }
 
   get changes(): readonly ShareGroupChange[] {
@@ -60,6 +65,9 @@ export class ShareGroup {
 
   /** The changes are in the log. */
   keep(): void {
+    for (const change of this.#changes) {
+      if (change.kind === "member" && !this.members.has(change.member)) this.#sessions.delete(change.member);
+    }
     [this.#changes, this.#inverses] = [[], []];
   }
 
@@ -77,6 +85,12 @@ export class ShareGroup {
 
   /** Applies what a record says. Returns the change that takes it back. */
   apply(change: ShareGroupChange): ShareGroupChange {
+    const inverse = this.#apply(change);
+    this.memoryBytes += changeBytes(change) - changeBytes(inverse);
+    return inverse;
+  }
+
+  #apply(change: ShareGroupChange): ShareGroupChange {
     switch (change.kind) {
       case "group": {
         const value = { epoch: this.epoch, topicsHash: this.#topicsHash };
@@ -123,6 +137,9 @@ export class ShareGroup {
     }
     const before = this.members.get(memberId);
     const after = described(request, before);
+    const growth =
+      after === before ? 0 : memberBytes(memberId, after) - (before === undefined ? 0 : memberBytes(memberId, before));
+    if (!this.#admits(withRecords(growth))) return shareRefusal(kafkaErrors.GROUP_MAX_SIZE_REACHED, NO_MEMORY);
     if (after !== before) this.#change({ kind: "member", member: memberId, value: after });
     const { sessionTimeoutMs, heartbeatIntervalMs } = this.#ports.limits();
     this.#sessions.set(memberId, nowMs + sessionTimeoutMs);
@@ -231,7 +248,12 @@ export class ShareGroup {
       const partitions = numbersTo(topic.partitionCount).filter((at) => !known.some((one) => one?.partitions.has(at)));
       if (partitions.length > 0) missing.set(topic.topicId, { name, partitions: new Set(partitions) });
     }
-    if (missing.size > 0) this.changeKept(withInitializing(this.kept, missing));
+    if (missing.size > 0 && this.hasRoomFor(missing)) this.changeKept(withInitializing(this.kept, missing));
+  }
+
+  /** Whether there is memory to initialize more partitions. That is more than they take afterwards. */
+  hasRoomFor(partitions: ReadonlyMap<TopicId, NamedPartitions>): boolean {
+    return this.#admits(namedBytes(partitions, INITIALIZING_WEIGHTS));
   }
 
   /** Forgets topics that no longer exist. */
@@ -291,7 +313,40 @@ export class ShareGroup {
   }
 }
 
-function put<T>(map: Map<string, T>, key: string, value: T | null): T | null {
+const WEIGHTS = { topicBytes: 400, partitionBytes: 40 };
+/** With the request to the share coordinator that each partition waits for. */
+const INITIALIZING_WEIGHTS = { topicBytes: 1200, partitionBytes: 800 };
+
+function namedBytes(topics: ReadonlyMap<TopicId, NamedPartitions>, weights = WEIGHTS): number {
+  let bytes = 0;
+  for (const { name, partitions } of topics.values())
+    bytes += weights.topicBytes + name.length + partitions.size * weights.partitionBytes;
+  return bytes;
+}
+
+/** The memory of what a record says. */
+function changeBytes(change: ShareGroupChange): number {
+  if (change.value === null) return 0;
+  switch (change.kind) {
+    case "member":
+      return memberBytes(change.member, change.value);
+    case "memberTarget":
+      return assignmentBytes(change.value, WEIGHTS);
+    case "current":
+      return assignmentBytes(change.value.assigned, WEIGHTS);
+    case "kept":
+      return (
+        namedBytes(change.value.initializing, INITIALIZING_WEIGHTS) +
+        namedBytes(change.value.initialized) +
+        change.value.deleting.size * WEIGHTS.topicBytes
+      );
+    case "group":
+    case "target":
+      return 0;
+  }
+}
+
+function put<T>(map: CompactMap<string, T>, key: string, value: T | null): T | null {
   const before = map.get(key) ?? null;
   if (value === null) map.delete(key);
   else map.set(key, value);

@@ -47,8 +47,9 @@ export class ShareGroups {
     this.#groups.inTurn((errorCode) => {
       if (errorCode !== 0) return done(errorCode);
       const host = this.#host(id, true);
-      if (host === null) done(kafkaErrors.GROUP_ID_NOT_FOUND);
-      else host.begin(starts, done);
+      if (host === null) return done(kafkaErrors.GROUP_ID_NOT_FOUND);
+      host.begin(starts, done);
+      this.#groups.settle(id);
     });
   }
 

@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, TopicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
+import { unlimitedPool } from "../../client-state/state-pool.ts";
 import type { StoredRecord } from "../../coordination/coordinator-log.ts";
 import { Deadlines } from "../../replication/deadlines.ts";
 import { FakeReplica } from "../../testing/fake-replica.ts";
@@ -81,6 +82,7 @@ export class ConsumerLife {
         clock,
         logger: silent,
         deadlines: new Deadlines(clock),
+        memory: unlimitedPool("groups"),
         newId: () => `id${this.#ids++}`,
         rewriteBytesMin: () => this.rewriteBytesMin,
         limits: () => ({ membersMax: 10, initialDelayMs: 0 }),

@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { type LeaderEpoch, NO_TOPIC_ID, type Offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
+import { unlimitedPool } from "../../client-state/state-pool.ts";
 import { Deadlines } from "../../replication/deadlines.ts";
 import { FakeReplica } from "../../testing/fake-replica.ts";
 import { GroupPartition } from "../group-partition.ts";
@@ -59,6 +60,7 @@ export class OffsetsLife {
         clock,
         logger: silent,
         deadlines: new Deadlines(clock),
+        memory: unlimitedPool("groups"),
         newId: () => "id",
         rewriteBytesMin: () => this.rewriteBytesMin,
         limits: () => ({ membersMax: 10, initialDelayMs: 0 }),

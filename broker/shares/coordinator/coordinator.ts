@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import type { StatePool } from "../../client-state/state-pool.ts";
 import type { CoordinatorReplica } from "../../coordination/coordinator-replica.ts";
 import { partitionOfKey } from "../../coordination/key-hash.ts";
 import { type CoordinatedRow, LedPartitions } from "../../coordination/led-partitions.ts";
@@ -19,6 +20,7 @@ export interface ShareCoordinatorParts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly deadlines: Deadlines;
+  readonly memory: StatePool;
   /** The partitions of `__share_group_state` in order. Empty while the topic does not exist. */
   rows(): readonly ShareStateRow[];
   replica(partition: number): CoordinatorReplica | undefined;
@@ -58,16 +60,17 @@ export class ShareCoordinator {
   /** To be called when the metadata changes: begins with partitions that this broker leads, and ends the others. */
   refresh(): void {
     this.#led.refresh(this.#parts.rows(), (index, epoch) => {
-      const { clock, logger, deadlines } = this.#parts;
+      const { clock, logger, deadlines, memory } = this.#parts;
       const ports = {
         clock,
         logger,
         deadlines,
+        memory,
         rewriteBytesMin: () => this.#parts.rewriteBytesMin(),
         updatesMax: () => this.#parts.updatesMax(),
         isDeleted: (topicId: TopicId) => this.#parts.isDeleted(topicId),
       };
-      return new ShareStatePartition(ports, epoch, () => this.#parts.replica(index));
+      return new ShareStatePartition(ports, { index, epoch, replica: () => this.#parts.replica(index) });
     });
   }
 

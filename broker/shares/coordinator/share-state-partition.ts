@@ -2,20 +2,22 @@ import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import type { StatePool } from "../../client-state/state-pool.ts";
 import { CoordinatorLog, type StoredRecord } from "../../coordination/coordinator-log.ts";
 import { type CoordinatorReplica, readCommitted, whenNotReplaced } from "../../coordination/coordinator-replica.ts";
-import { loadWhenReady } from "../../coordination/loading.ts";
+import { type LoadMeter, loadWhenReady } from "../../coordination/loading.ts";
 import { LogRewrite } from "../../coordination/log-rewrite.ts";
 import type { Deadlines } from "../../replication/deadlines.ts";
 import type { ShareKey } from "../share-state-store.ts";
 import { snapshotRecord, updateRecord } from "./share-records.ts";
 import { decide, type ShareEvent, type ShareState } from "./share-state.ts";
-import { type KnownShare, nameOfShare, StoredShares } from "./stored-shares.ts";
+import { KnownShares, nameOfShare, shareBytes, StoredShares } from "./stored-shares.ts";
 
 export interface ShareStatePorts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly deadlines: Deadlines;
+  readonly memory: StatePool;
   /** A partition smaller than this is never rewritten. */
   rewriteBytesMin(): number;
   /** After so many updates of a state, all of it is written once more. */
@@ -31,6 +33,9 @@ export interface ShareAnswer {
   readonly state: ShareState | null;
 }
 
+/** Members can acknowledge records even at the limit, unless they leave more gaps than this. */
+const BATCHES_ALWAYS_ADMITTED = 4;
+
 interface Request {
   readonly key: ShareKey;
   readonly name: string;
@@ -45,9 +50,12 @@ interface Request {
  */
 export class ShareStatePartition {
   readonly epoch: LeaderEpoch;
+  readonly #index: number;
+  /** Memory that is reserved for changes which are not in the log yet. */
+  #reservedBytes = 0;
   readonly #ports: ShareStatePorts;
   readonly #replica: () => CoordinatorReplica | undefined;
-  #shares = new Map<string, KnownShare>();
+  #shares = new KnownShares();
   #unread: readonly StoredRecord[] = [];
   #waiting: Request[] = [];
   #isDue = false;
@@ -55,30 +63,40 @@ export class ShareStatePartition {
   #rewrite: LogRewrite | null = null;
   #hasEnded = false;
 
-  constructor(ports: ShareStatePorts, epoch: LeaderEpoch, replica: () => CoordinatorReplica | undefined) {
+  constructor(
+    ports: ShareStatePorts,
+    of: { index: number; epoch: LeaderEpoch; replica: () => CoordinatorReplica | undefined },
+  ) {
     this.#ports = ports;
-    this.epoch = epoch;
-    this.#replica = replica;
+    this.#index = of.index;
+    this.epoch = of.epoch;
+    this.#replica = of.replica;
   }
 
   get isLoaded(): boolean {
     return this.#log !== null && !this.#hasEnded;
   }
 
+  get memoryBytes(): number {
+    return this.#shares.memoryBytes + this.#reservedBytes;
+  }
+
   /** Reads the states, as soon as the replica is ready for it. */
   load(): void {
     loadWhenReady(this.#ports, {
       what: "states of share groups",
+      index: this.#index,
       epoch: this.epoch,
       isWanted: () => !this.#hasEnded,
       replica: this.#replica,
-      read: (replica) => this.#read(replica),
+      read: (replica, meter) => this.#read(replica, meter),
     });
   }
 
   /** Another broker leads the partition, or this one stops. */
   end(): void {
     this.#hasEnded = true;
+    this.#ports.memory.remove(this);
     this.#rewrite?.stop();
     for (const { reply } of this.#waiting.splice(0)) reply(refusal(kafkaErrors.NOT_COORDINATOR));
   }
@@ -122,7 +140,7 @@ export class ShareStatePartition {
   #decide({ key, name, event, reply }: Request): void {
     const log = this.#log;
     if (log === null || this.#hasEnded) return reply(refusal(kafkaErrors.NOT_COORDINATOR));
-    const state = this.#shares.get(name)?.state ?? null;
+    const state = this.#shares.get(name);
     const nowMs = this.#ports.clock.now();
     const decision = decide(state, event, { nowMs, updatesMax: this.#ports.updatesMax() });
     if (decision.kind === "refused") return this.#whenNewest(log, () => reply({ ...decision, state: null }), reply);
@@ -130,15 +148,37 @@ export class ShareStatePartition {
       reply(errorCode === 0 ? { errorCode, errorMessage: null, state: told } : refusal(errorCode));
     if (decision.kind === "asked") return this.#whenNewest(log, () => answer(state)(0), reply);
     const { next, update } = decision;
+    const growth = shareBytes(key, next) - shareBytes(key, state);
+    const problem = this.#memoryProblem({ state, next, growth });
+    if (problem !== 0) return reply(refusal(problem));
+    let reservedBytes = Math.max(0, growth);
+    this.#reservedBytes += reservedBytes;
+    const release = (): void => {
+      this.#reservedBytes -= reservedBytes;
+      reservedBytes = 0;
+    };
+    const done = (errorCode: number): void => {
+      release();
+      answer(next)(errorCode);
+    };
     const record =
       next === null || update === null ? snapshotRecord(key, next, nowMs) : updateRecord(key, update, next);
-    log.append([record], answer(next), {
+    log.append([record], done, {
       onAppended: () => {
-        if (next === null) this.#shares.delete(name);
-        else this.#shares.set(name, { key, state: next });
+        release();
+        this.#shares.set(name, key, next);
       },
       onCommitted: () => this.#rewrite?.look(),
     });
+  }
+
+  #memoryProblem(of: { state: ShareState | null; next: ShareState | null; growth: number }): number {
+    const { memory } = this.#ports;
+    if (of.next === null) return 0;
+    if (of.state === null) return memory.admitsNew(of.growth) ? 0 : kafkaErrors.GROUP_MAX_SIZE_REACHED;
+    const isAdmitted = of.next.batches.length <= BATCHES_ALWAYS_ADMITTED || memory.admitsTemporary(of.growth);
+    // The leader retries: batches merge when the records between them are acknowledged.
+    return isAdmitted ? 0 : kafkaErrors.COORDINATOR_NOT_AVAILABLE;
   }
 
   /** Answers from memory: everything that is known has to be committed, and nobody else may know more. */
@@ -156,11 +196,15 @@ export class ShareStatePartition {
     yield* this.#unread;
   }
 
-  async #read(replica: CoordinatorReplica): Promise<void> {
+  async #read(replica: CoordinatorReplica, meter: LoadMeter): Promise<void> {
     const { clock, logger, rewriteBytesMin: bytesMin } = this.#ports;
     const stored = new StoredShares();
     const isWanted = (): boolean => !this.#hasEnded;
-    if (!(await readCommitted(replica, { clock, isWanted, take: (chunks) => stored.apply(chunks) }))) return;
+    const onProgress = (part: number): void => meter.hold(stored.shares.memoryBytes, stored.shares.memoryBytes / part);
+    if (!(await readCommitted(replica, { clock, isWanted, onProgress, take: (chunks) => stored.apply(chunks) })))
+      return;
+    meter.hold(0, 0);
+    this.#ports.memory.add(this);
     this.#shares = stored.shares;
     this.#unread = [...stored.unread.values()];
     if (this.#unread.length > 0) {

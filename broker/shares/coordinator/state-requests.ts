@@ -43,6 +43,7 @@ interface Task<P, R> {
 
 /** Coordinators that move are found within a second or two. Clients of share groups wait for up to 30 seconds. */
 const TRY_MS_MAX = 10_000;
+const TROUBLED_MAX = 10_000;
 const REST_MS_MIN = 20;
 const REST_MS_MAX = 500;
 
@@ -142,6 +143,8 @@ export class StateRequests<P extends OfPartition, R extends Result> {
       const result = byName.get(name) ?? null;
       const errorCode = result?.errorCode ?? kafkaErrors.COORDINATOR_NOT_AVAILABLE;
       if (retriable.has(errorCode)) {
+        // The set only keeps slow partitions apart, and clients choose its keys.
+        if (this.#troubled.size >= TROUBLED_MAX) this.#troubled.clear();
         this.#troubled.add(keyNameOf(task.key));
         this.#tryLater(task, errorCode);
         continue;

@@ -16,14 +16,13 @@ const ENTRY_BYTES = 46;
  * arrives at Kafka's own content.
  */
 export function encodeSnapshot(states: ProducerStates): Uint8Array {
-  const producers = [...states.stored()];
-  const count = producers.reduce((sum, { batches }) => sum + batches.length, 0);
+  const count = states.storedCount;
   const bytes = new Uint8Array(HEADER_BYTES + count * ENTRY_BYTES);
   const view = new DataView(bytes.buffer);
   view.setInt16(0, VERSION);
   view.setInt32(ENTRIES_AT, count);
   let at = HEADER_BYTES;
-  for (const producer of producers) {
+  for (const producer of states.stored()) {
     for (const batch of producer.batches) {
       writeEntry(view, at, { batch, producer });
       at += ENTRY_BYTES;
@@ -40,9 +39,12 @@ export function decodeSnapshot(bytes: Uint8Array, nowMs: number): ProducerStates
   const count = view.getInt32(ENTRIES_AT);
   if (view.getInt16(0) !== VERSION || bytes.length !== HEADER_BYTES + count * ENTRY_BYTES) return null;
   if (view.getUint32(CRC_AT) !== crc32c(bytes.subarray(ENTRIES_AT))) return null;
-  const producers: StoredProducer[] = [];
-  for (let index = 0; index < count; index++) producers.push(readEntry(view, HEADER_BYTES + index * ENTRY_BYTES));
-  return ProducerStates.restored(producers, nowMs);
+  return ProducerStates.restored(entriesOf(view), nowMs);
+}
+
+/** One at a time: all entries together take several times the memory of the state that they describe. */
+function* entriesOf(view: DataView): Generator<StoredProducer> {
+  for (let at = HEADER_BYTES; at < view.byteLength; at += ENTRY_BYTES) yield readEntry(view, at);
 }
 
 function writeEntry(

@@ -68,10 +68,16 @@ export interface AbortedTransaction {
   readonly stableEnd: Offset;
 }
 
+const FIELDS = 4;
+const [LAST_SEQUENCE, LAST_OFFSET, OFFSET_DELTA, TIMESTAMP] = [0, 1, 2, 3];
+
 interface Producer {
   epoch: number;
-  /** Of `epoch` only, oldest first, at most {@link REMEMBERED_BATCHES}. */
-  batches: ProducerBatch[];
+  /**
+   * Of `epoch` only, oldest first, at most {@link REMEMBERED_BATCHES}, each as {@link FIELDS} numbers. Objects would
+   * take three times the memory.
+   */
+  batches: number[];
   lastSeenMs: number;
   /** Of the newest batch or marker: its last offset, −1 when not known, and its time. */
   lastOffset: Offset;
@@ -109,7 +115,7 @@ export class ProducerStates {
   #transactions: OpenTransactions | null = null;
 
   /** The state that `stored` was made of. A producer may come in several parts, its oldest batches first. */
-  static restored(stored: readonly StoredProducer[], nowMs: number): ProducerStates {
+  static restored(stored: Iterable<StoredProducer>, nowMs: number): ProducerStates {
     const states = new ProducerStates();
     const open: { producer: Producer; since: Offset }[] = [];
     for (const { batches, coordinatorEpoch, openSince } of stored) {
@@ -127,6 +133,17 @@ export class ProducerStates {
 
   get size(): number {
     return this.#producers.size;
+  }
+
+  has(producerId: number): boolean {
+    return this.#producers.has(producerId);
+  }
+
+  /** The number of entries in a snapshot. */
+  get storedCount(): number {
+    let count = 0;
+    for (const { batches } of this.#producers.values()) count += Math.max(1, batches.length / FIELDS);
+    return count;
   }
 
   get hasOpenTransaction(): boolean {
@@ -290,6 +307,15 @@ export class ProducerStates {
     return before - this.#producers.size;
   }
 
+  /** Forgets the half of the producers that wrote longest ago, unless a transaction of theirs is open. */
+  expireOlderHalf(): void {
+    const offsets = Float64Array.from(this.#producers.values(), ({ lastOffset }) => lastOffset).sort();
+    const median = offsets[offsets.length >> 1] ?? NO_OFFSET;
+    for (const [producerId, { transaction, lastOffset }] of this.#producers) {
+      if (transaction === null && lastOffset < median) this.#producers.delete(producerId);
+    }
+  }
+
   /**
    * Of each producer id, the last offset of the oldest batch that is remembered; without one, that of its last batch or
    * marker, or −1 where that is not known.
@@ -297,24 +323,24 @@ export class ProducerStates {
   oldestOffsets(): Map<number, Offset> {
     const oldest = new Map<number, Offset>();
     for (const [producerId, { batches, lastOffset }] of this.#producers) {
-      oldest.set(producerId, batches[0]?.lastOffset ?? lastOffset);
+      oldest.set(producerId, (batches[LAST_OFFSET] as Offset | undefined) ?? lastOffset);
     }
     return oldest;
   }
 
   /** All batches that are remembered, a producer's oldest first. */
   *batches(): Generator<ProducerBatch> {
-    for (const producer of this.#producers.values()) yield* producer.batches;
+    for (const [producerId, producer] of this.#producers) yield* batchesOf(producerId, producer);
   }
 
   /** All producers that are known. */
   *describe(): Generator<ProducerDescription> {
     for (const [producerId, producer] of this.#producers) {
-      const { epoch, batches, timestampMs, coordinatorEpoch, transaction } = producer;
+      const { epoch, timestampMs, coordinatorEpoch, transaction } = producer;
       yield {
         producerId,
         epoch,
-        lastSequence: batches.at(-1)?.lastSequence ?? NO_SEQUENCE,
+        lastSequence: lastSequenceIn(producer),
         lastTimestampMs: timestampMs,
         coordinatorEpoch,
         openSince: transaction?.firstOffset ?? NO_OFFSET,
@@ -324,7 +350,9 @@ export class ProducerStates {
 
   /** What {@link restored} takes. */
   *stored(): Generator<StoredProducer> {
-    for (const [producerId, { epoch, batches, timestampMs, coordinatorEpoch, transaction }] of this.#producers) {
+    for (const [producerId, producer] of this.#producers) {
+      const { epoch, timestampMs, coordinatorEpoch, transaction } = producer;
+      const batches = batchesOf(producerId, producer);
       const openSince = transaction?.firstOffset ?? NO_OFFSET;
       const none = { producerId, epoch, lastSequence: NO_SEQUENCE, lastOffset: NO_OFFSET, offsetDelta: 0, timestampMs };
       yield { batches: batches.length > 0 ? batches : [none], coordinatorEpoch, openSince };
@@ -333,34 +361,57 @@ export class ProducerStates {
 }
 
 /** Adds one batch of a producer's epoch, behind those before it in the log. */
-function remember(producer: Producer, batch: ProducerBatch): void {
+function remember(producer: Producer, { lastSequence, lastOffset, offsetDelta, timestampMs }: ProducerBatch): void {
   const { batches } = producer;
-  const last = batches.at(-1);
-  assert(last === undefined || last.lastOffset < batch.lastOffset, "a producer's batches are noted in log order");
-  if (batches.length < REMEMBERED_BATCHES) {
+  const { length } = batches;
+  assert(
+    length === 0 || batches[length - FIELDS + LAST_OFFSET]! < lastOffset,
+    "a producer's batches are noted in log order",
+  );
+  if (length < REMEMBERED_BATCHES * FIELDS) {
     // A push would make room for sixteen more, for each producer in each partition.
-    producer.batches = batches.toSpliced(batches.length, 0, batch);
+    producer.batches = batches.concat([lastSequence, lastOffset, offsetDelta, timestampMs]);
     return;
   }
-  for (let at = 1; at < REMEMBERED_BATCHES; at++) batches[at - 1] = batches[at]!;
-  batches[REMEMBERED_BATCHES - 1] = batch;
+  const last = length - FIELDS;
+  for (let at = 0; at < last; at++) batches[at] = batches[at + FIELDS]!;
+  batches[last + LAST_SEQUENCE] = lastSequence;
+  batches[last + LAST_OFFSET] = lastOffset;
+  batches[last + OFFSET_DELTA] = offsetDelta;
+  batches[last + TIMESTAMP] = timestampMs;
 }
 
+/** The remembered batch whose fields begin at `at`. */
+const batchAt = (producerId: number, { epoch, batches }: Producer, at: number): ProducerBatch => ({
+  producerId,
+  epoch,
+  lastSequence: batches[at + LAST_SEQUENCE]!,
+  lastOffset: batches[at + LAST_OFFSET] as Offset,
+  offsetDelta: batches[at + OFFSET_DELTA]!,
+  timestampMs: batches[at + TIMESTAMP] as TimestampMs,
+});
+
+const batchesOf = (producerId: number, producer: Producer): ProducerBatch[] =>
+  Array.from({ length: producer.batches.length / FIELDS }, (_, index) => batchAt(producerId, producer, index * FIELDS));
+
+const lastSequenceIn = ({ batches }: Producer): number =>
+  batches.length === 0 ? NO_SEQUENCE : batches[batches.length - FIELDS + LAST_SEQUENCE]!;
+
 /** The remembered batch that the one at `at` repeats. */
-function knownBatch({ batches }: Producer, bytes: Uint8Array, at: number): ProducerBatch | undefined {
+function knownBatch(producer: Producer, bytes: Uint8Array, at: number): ProducerBatch | undefined {
+  const { batches } = producer;
   const lastSequence = lastSequenceOf(bytes, at);
   const offsetDelta = lastOffsetDeltaOf(bytes, at);
-  for (const batch of batches) {
-    if (batch.lastSequence === lastSequence && batch.offsetDelta === offsetDelta) return batch;
+  for (let first = 0; first < batches.length; first += FIELDS) {
+    const isSame = batches[first + LAST_SEQUENCE] === lastSequence && batches[first + OFFSET_DELTA] === offsetDelta;
+    if (isSame) return batchAt(producerIdOf(bytes, at), producer, first);
   }
   return undefined;
 }
 
 /** What the next batch of `epoch` begins with. Each epoch begins at 0. */
-function expectedSequence(producer: Producer, epoch: number): number {
-  const last = epoch === producer.epoch ? producer.batches.at(-1) : undefined;
-  return last === undefined ? 0 : (last.lastSequence + 1) % SEQUENCES;
-}
+const expectedSequence = (producer: Producer, epoch: number): number =>
+  epoch === producer.epoch ? (lastSequenceIn(producer) + 1) % SEQUENCES : 0;
 
 const duplicateOf = (batch: ProducerBatch): ProducerCheck => ({
   kind: "duplicate",

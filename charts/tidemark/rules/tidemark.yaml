@@ -129,6 +129,26 @@ groups:
           summary: '{{ $labels.pod }} has {{ $value | humanizePercentage }} of its memory in use'
           description: 'At its limit the process ends. An operator ends the controller of its largest Cluster first.'
           runbook_url: RUNBOOKS/tidemark-memory-near-limit.md
+      - alert: TidemarkClientStateRejected
+        expr: |-
+          sum by (namespace, tidemark_cluster, pod, kind) (increase(tidemark_client_state_rejections_total[10m])) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $labels.pod }} has no memory for more {{ $labels.kind }}'
+          description: 'The broker rejects new client state of this kind. Existing state is still served.'
+          runbook_url: RUNBOOKS/tidemark-client-state-rejected.md
+      - alert: TidemarkCoordinatorNotLoaded
+        expr: |-
+          max by (namespace, tidemark_cluster, pod, kind) (tidemark_client_state_unloaded_partitions) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $labels.pod }} has no memory to load its {{ $labels.kind }}'
+          description: 'The groups or transactional ids of the unloaded partitions cannot be used until the broker has more memory.'
+          runbook_url: RUNBOOKS/tidemark-coordinator-not-loaded.md
       - alert: TidemarkRequestsFail
         expr: |-
           sum by (namespace, tidemark_cluster, api, error) (rate(tidemark_kafka_request_errors_total{error=~"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR|CORRUPT_MESSAGE"}[5m])) > 0

@@ -5,7 +5,7 @@ export * from "../../../broker/storage/producers/producer-state.ts";
 
 export class ProducerStates extends Original {
   static override restored(...[stored, nowMs]: Parameters<typeof Original.restored>) {
-    const closed = stored.map((producer) => ({ ...producer, openSince: NO_OFFSET }));
+    const closed = Array.from(stored, (producer) => ({ ...producer, openSince: NO_OFFSET }));
     return Original.restored(closed, nowMs);
   }
 }

@@ -225,6 +225,7 @@ const SESSION_ERRORS: ReadonlySet<number> = new Set([
 /** Retriable errors of a leader that has appended nothing. */
 const NOTHING_APPENDED: ReadonlySet<number> = new Set([
   kafkaErrors.NOT_ENOUGH_REPLICAS,
+  kafkaErrors.THROTTLING_QUOTA_EXCEEDED,
   kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION,
   kafkaErrors.LEADER_NOT_AVAILABLE,
   kafkaErrors.FENCED_LEADER_EPOCH,
