@@ -42,7 +42,10 @@ export interface BrokerSetup {
   readonly config: Readonly<Record<string, string>>;
   /** Who may use it, and what for. Left out: everybody may do everything. */
   readonly security?: ClientSecurity;
-  /** V8's heap limit, from which the memory budget follows. Default: that of a pod with the default resources. */
+  /**
+   * V8's heap limit, from which the memory budgets follow. If omitted, requests have the budget of a pod with the
+   * default resources, and client state has no limit.
+   */
   readonly heapLimitBytes?: number;
 }
 

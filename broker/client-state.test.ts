@@ -146,7 +146,7 @@ test("an unloaded partition is loaded once memory is free", async () => {
 });
 
 test("a leader rejects new producer ids at the limit, and serves known ones and producers without an id", async () => {
-  const alone = new Alone(new MemoryDisk(), { heapBytes: 10_000 });
+  const alone = new Alone(new MemoryDisk(), { heapBytes: 12_000 });
   await alone.start(1);
   const send = async (id: number, baseSequence = 0) =>
     (await alone.produce(["v"], { producer: { id, epoch: 0, baseSequence } }))[0];
@@ -156,7 +156,7 @@ test("a leader rejects new producer ids at the limit, and serves known ones and 
 });
 
 test("share sessions and their partitions are limited, and give their memory back", () => {
-  const { shareSessions } = new TestBroker({ heapBytes: HEAP / 4 }).context;
+  const { shareSessions } = new TestBroker({ heapBytes: 0.3 * HEAP }).context;
   const open = (memberId: string) => shareSessions.open({ group: "g", memberId }, new Set());
   const named = (length: number) => [
     { topicId: idOf(1), partitions: Array.from({ length }, (_, at) => at as PartitionIndex) },
@@ -174,4 +174,16 @@ test("client ids beyond the limit of quota usage share one quota", () => {
   for (let id = 0; id < 200; id++) usages.add(`client-${id}`, rate, 1);
   expect(usages.size).toBeLessThan(30);
   expect([usages.waitMs("client-0", rate), usages.waitMs("client-199", rate) > 0]).toEqual([0, true]);
+});
+
+test("new quota entities are rejected at the limit of metadata; existing ones can be changed", async () => {
+  const broker = new TestBroker({ heapBytes: HEAP });
+  broker.admin = async () => ({ kind: "alterQuotas", changes: [] });
+  const quotaOf = (id: number) => ({ entity: { "client-id": `client-${id}` }, values: { producer_byte_rate: 1 } });
+  const alter = (id: number) =>
+    broker.context.controller.admin({ kind: "alterQuotas", changes: [quotaOf(id)], validateOnly: false });
+  expect((await alter(100)).kind).toBe("alterQuotas");
+  broker.apply({ quotas: Array.from({ length: 100 }, (_, id) => quotaOf(id)) });
+  expect(await alter(100)).toMatchObject({ kind: "failed", errorCode: kafkaErrors.POLICY_VIOLATION });
+  expect((await alter(99)).kind).toBe("alterQuotas");
 });

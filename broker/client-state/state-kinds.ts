@@ -7,10 +7,11 @@ export const STATE_KINDS = {
   groups: { percent: 11, isCoordinated: true },
   transactions: { percent: 3, isCoordinated: true },
   share_state: { percent: 2, isCoordinated: true },
-  producers: { percent: 11.5, isCoordinated: false },
+  producers: { percent: 10, isCoordinated: false },
   fetch_sessions: { percent: 3, isCoordinated: false },
-  share_sessions: { percent: 3, isCoordinated: false },
+  share_sessions: { percent: 2.5, isCoordinated: false },
   quota_usage: { percent: 0.5, isCoordinated: false },
+  metadata: { percent: 2, isCoordinated: false },
 } as const;
 
 export type StateKind = keyof typeof STATE_KINDS;

@@ -95,14 +95,9 @@ export class StatePool {
     return bytes <= 0 || this.#fits(bytes, this.limitBytes * GROWTH_SHARE) || this.reject();
   }
 
-  /** As `admitsGrowth`, for state that running applications need and that expires: members, open transactions. */
-  admitsTemporary(bytes: number): boolean {
-    return this.hasRoomFor(bytes) || this.reject();
-  }
-
-  /** As `admitsTemporary`, but false is not counted. */
-  hasRoomFor(bytes: number): boolean {
-    return bytes <= 0 || this.#fits(bytes, this.#temporaryLimitBytes);
+  /** As `admitsGrowth`, but up to the whole limit. For what running applications need: members, open transactions. */
+  admitsToLimit(bytes: number): boolean {
+    return bytes <= 0 || this.#fits(bytes, this.#temporaryLimitBytes) || this.reject();
   }
 
   /** Counts and logs a rejection. */

@@ -504,7 +504,7 @@ export class GroupPartition {
     const isNew = this.#store!.isUnknown(id) && this.#entries.get(id)?.host.isEmpty !== false;
     const { memory } = this.#ports;
     if (isNew) return memory.admitsNew(bytes);
-    return lifetime === "stored" ? memory.admitsGrowth(bytes) : memory.admitsTemporary(bytes);
+    return lifetime === "stored" ? memory.admitsGrowth(bytes) : memory.admitsToLimit(bytes);
   }
 
   /** Updates the estimate of a group's memory. */

@@ -59,6 +59,9 @@ export function composeShareSessions(
   { deadlines, store }: { deadlines: Deadlines; store: ShareStateStore },
 ): ShareSessions {
   const settings = (group: string) => config.ofGroup(group);
-  const partitions = new SharePartitions({ clock, logger, deadlines, store, settings }, stateMemory.pools.share_sessions);
+  const partitions = new SharePartitions(
+    { clock, logger, deadlines, store, settings },
+    stateMemory.pools.share_sessions,
+  );
   return new ShareSessions(partitions, () => config.ofBroker().groupShareMaxShareSessions);
 }

@@ -27,6 +27,7 @@ import { composeTransactions } from "./compose-transactions.ts";
 import type { ControllerCalls } from "./controller-calls.ts";
 import type { EffectiveConfig } from "./effective-config.ts";
 import { FetchSessions } from "./fetch-sessions.ts";
+import { MetadataLimit } from "./metadata-limit.ts";
 import { ProducerIds } from "./producer-ids.ts";
 import type { Replicas } from "./replicas.ts";
 
@@ -71,7 +72,7 @@ export class BrokerContext {
     this.logger = parts.logger;
     this.image = parts.image;
     this.replicas = parts.replicas;
-    this.controller = parts.controller;
+    this.controller = new MetadataLimit(parts.controller, parts.image, parts.stateMemory.pools.metadata);
     this.ask = parts.ask;
     this.access = parts.access ?? null;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;

@@ -74,7 +74,7 @@ export class FetchSessions {
     const { memoryBytes: bytesBefore } = session;
     this.#count(session, -1);
     session.update(request);
-    const hasMemory = session.memoryBytes <= bytesBefore || this.#pool.admitsTemporary(session.memoryBytes);
+    const hasMemory = session.memoryBytes <= bytesBefore || this.#pool.admitsToLimit(session.memoryBytes);
     this.#count(session, 1);
     const outcome = session.size === 0 ? "empty" : hasMemory ? "kept" : "full";
     if (outcome !== "kept") this.close(session);

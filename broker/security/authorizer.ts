@@ -10,9 +10,8 @@ import {
   resourceTypes,
 } from "#contract/acls.ts";
 import { addressBytes, hostRange, isWithin } from "#contract/host-range.ts";
+import { VerdictBudget } from "./verdict-budget.ts";
 
-/** Verdicts kept for one principal, and principals kept: clients ask for names that they make up. */
-const VERDICTS_MAX = 10_000;
 const PRINCIPALS_MAX = 10_000;
 
 /** Rules for resources of one type, by how they name them. */
@@ -57,9 +56,10 @@ export class Rights {
   readonly #patterns = new Map<ResourceType, Patterns>();
   /** By operation and type, then by name. */
   readonly #verdicts = new Map<number, Map<string, boolean>>();
-  #verdictCount = 0;
+  readonly #budget: VerdictBudget;
 
-  constructor(rows: Iterable<AclRow>, options: { isSuperUser: boolean }) {
+  constructor(rows: Iterable<AclRow>, options: { isSuperUser: boolean; budget: VerdictBudget }) {
+    this.#budget = options.budget;
     this.#isSuperUser = options.isSuperUser;
     for (const row of rows) {
       const patterns = this.#patterns.get(row.resourceType) ?? new Patterns();
@@ -71,18 +71,13 @@ export class Rights {
   allows(operation: Operation, type: ResourceType, name: string): boolean {
     if (this.#isSuperUser) return true;
     const key = operations[operation] * 16 + resourceTypes[type];
-    let byName = this.#verdicts.get(key);
-    const known = byName?.get(name);
+    const known = this.#verdicts.get(key)?.get(name);
     if (known !== undefined) return known;
-    if (this.#verdictCount === VERDICTS_MAX) {
-      this.#verdicts.clear();
-      this.#verdictCount = 0;
-      byName = undefined;
-    }
+    this.#budget.charge(this.#verdicts, name);
+    let byName = this.#verdicts.get(key);
     if (byName === undefined) this.#verdicts.set(key, (byName = new Map()));
     const { isAllowed } = this.verdict(operation, type, name);
     byName.set(name, isAllowed);
-    this.#verdictCount++;
     return isAllowed;
   }
 
@@ -132,6 +127,7 @@ export class Authorizer {
   /** What concerns one principal, and whether some of it counts from certain hosts only. */
   readonly #own = new Map<string, { readonly rows: readonly AclRow[]; readonly isOfHost: boolean }>();
   #rights = new Map<string, Rights>();
+  readonly #budget = new VerdictBudget();
 
   /** @param superUsers principals, as "User:admin", that may do everything whatever is denied. */
   constructor(superUsers: Iterable<string>) {
@@ -155,7 +151,7 @@ export class Authorizer {
       // A link-local address also names the interface: fe80::1%eth0.
       const address = addressBytes(host.replace(/%.*$/, ""));
       const concerned = own.filter((row) => isFrom(row.host, host, address));
-      rights = new Rights(concerned, { isSuperUser: this.#superUsers.has(principal) });
+      rights = new Rights(concerned, { isSuperUser: this.#superUsers.has(principal), budget: this.#budget });
       if (this.#rights.size === PRINCIPALS_MAX) this.#rights.clear();
       this.#rights.set(key, rights);
     }

@@ -23,7 +23,7 @@ export class SharePartitions {
       count: (bytes: number): void => {
         this.memoryBytes += bytes;
       },
-      admitsRuns: () => pool.admitsTemporary(1),
+      admitsRuns: () => pool.admitsToLimit(1),
     };
     this.#ports = { ...ports, counts: this.counts, memory };
   }

@@ -276,7 +276,7 @@ export class TransactionPartition {
       const { next } = decision;
       const growth = partitionsBytes(next) - (entry?.partitionsBytes ?? 0);
       // Producers retry after this error, and other transactions end meanwhile.
-      if (!this.#ports.memory.admitsTemporary(growth)) return reply(refusal(kafkaErrors.COORDINATOR_NOT_AVAILABLE));
+      if (!this.#ports.memory.admitsToLimit(growth)) return reply(refusal(kafkaErrors.COORDINATOR_NOT_AVAILABLE));
       return this.#write(transactionalId, entry ?? this.#add(transactionalId, null), {
         next,
         done: (errorCode) => this.#answer(request, errorCode === 0 ? answer : refusal(errorCode)),

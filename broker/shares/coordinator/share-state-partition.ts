@@ -176,7 +176,7 @@ export class ShareStatePartition {
     const { memory } = this.#ports;
     if (of.next === null) return 0;
     if (of.state === null) return memory.admitsNew(of.growth) ? 0 : kafkaErrors.GROUP_MAX_SIZE_REACHED;
-    const isAdmitted = of.next.batches.length <= BATCHES_ALWAYS_ADMITTED || memory.admitsTemporary(of.growth);
+    const isAdmitted = of.next.batches.length <= BATCHES_ALWAYS_ADMITTED || memory.admitsToLimit(of.growth);
     // The leader retries: batches merge when the records between them are acknowledged.
     return isAdmitted ? 0 : kafkaErrors.COORDINATOR_NOT_AVAILABLE;
   }
