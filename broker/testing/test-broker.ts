@@ -81,6 +81,23 @@ function able({ servesTransactions, servesConsumerGroups, servesShareGroups }: A
   return abilities.length === 0 ? {} : { abilities };
 }
 
+interface TestBrokerOptions extends Abilities {
+  config?: Record<string, string>;
+  /** The heap from which the limits of client state follow. Omitted: there are no limits. */
+  heapBytes?: number;
+  handlers?: readonly Handler[];
+  limits?: Partial<ConnectionLimits>;
+  heapLimitBytes?: number;
+  /** Whose rights count; left out: nobody's. */
+  authorization?: AuthorizationRules;
+  /** How clients of listener SASL log in. */
+  logins?: Partial<ListenerLogins>;
+  /** Stand in for partitions that the test moves. */
+  replicas?: Replicas;
+  /** Where share groups keep their state; left out: at coordinators that the test plays. */
+  shareStore?: ShareStateStore;
+}
+
 interface Line {
   readonly level: string;
   readonly message: string;
@@ -117,24 +134,7 @@ export class TestBroker {
   #ids = 0;
   readonly #random: Random = { next: () => 0.5, id: () => (++this.#ids).toString(16).padStart(32, "0") };
 
-  constructor(
-    options: {
-      config?: Record<string, string>;
-      /** The heap from which the limits of client state follow. Omitted: there are no limits. */
-      heapBytes?: number;
-      handlers?: readonly Handler[];
-      limits?: Partial<ConnectionLimits>;
-      heapLimitBytes?: number;
-      /** Whose rights count; left out: nobody's. */
-      authorization?: AuthorizationRules;
-      /** How clients of listener SASL log in. */
-      logins?: Partial<ListenerLogins>;
-      /** Stand in for partitions that the test moves. */
-      replicas?: Replicas;
-      /** Where share groups keep their state; left out: at coordinators that the test plays. */
-      shareStore?: ShareStateStore;
-    } & Abilities = {},
-  ) {
+  constructor(options: TestBrokerOptions = {}) {
     const { clock, image } = this;
     this.#able = able(options);
     const logger = this.#logger();
