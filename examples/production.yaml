@@ -28,6 +28,19 @@ spec:
       memory: 2Gi
     limits:
       memory: 2Gi
+  # Namespace billing may create Topics and Users, within these limits: docs/tenants.md.
+  allowedNamespaces:
+    from: Names
+    names: [billing]
+    access:
+      - groups: ["{namespace}.*"]
+        transactionalIds: ["{namespace}.*"]
+    limits:
+      - topicPrefixes: ["{namespace}."]
+        maxPartitions: 500
+        maxQuotas:
+          producerByteRate: 20000000
+          consumerByteRate: 50000000
   config:
     auto.create.topics.enable: false
     # Consumers that set client.rack read from a replica in their zone.
