@@ -88,6 +88,10 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "secured-live",
     "shop",
     "shop-billing",
+    "restored",
+    "restored-team",
+    "shared",
+    "team",
   ];
   for (const name of names) {
     if ((await kube.namespace(name)) !== null) await kube.core.deleteNamespace({ name });

@@ -254,7 +254,6 @@ async function forAll<T>(act: (clusterName: string) => Promise<T>): Promise<Map<
 
 export async function run(context: Context): Promise<string> {
   const { kube } = context;
-  await deleteNamespaces(kube);
   try {
     for (const namespace of [NAMESPACE, TENANT]) await kube.makeNamespace(namespace);
     await kube.apply(...CLUSTERS.flatMap(resourcesOf));

@@ -135,8 +135,6 @@ async function raisesNoQuota(kube: Kube): Promise<void> {
 
 export async function run(context: Context): Promise<string> {
   const { kube } = context;
-  const remove = ["delete", "namespace", CLUSTER.namespace, TENANT, "--ignore-not-found"];
-  await kube.kubectl(remove);
   try {
     await start(kube);
     await takesNoTopic(kube);
@@ -144,6 +142,6 @@ export async function run(context: Context): Promise<string> {
     await raisesNoQuota(kube);
     return "no adoption without a grant; prefix, partition limit, quota ceiling and the administrator's quota hold";
   } finally {
-    await kube.kubectl([...remove, "--wait=false"]);
+    await kube.kubectl(["delete", "namespace", CLUSTER.namespace, TENANT, "--ignore-not-found", "--wait=false"]);
   }
 }
