@@ -4,6 +4,7 @@ import type { NamespaceGrant } from "../../resources/rights.ts";
 import { kafkaWord, patternOf } from "../../resources/user-acls.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { isAllowed } from "../cluster-reference.ts";
+import { limitsOf } from "../tenant-limits.ts";
 
 export interface AskedRights {
   readonly acls: readonly AclRow[];
@@ -35,10 +36,12 @@ export function grantedRights(asked: AskedRights): GrantedRights {
   const { acls, cluster, namespace, isOwnTopic } = asked;
   if (namespace === cluster.metadata.namespace) return { granted: acls, refused: [], excluded: [] };
   const grants = grantsOf(cluster, namespace);
+  const hasPartitionLimit = limitsOf(cluster, namespace).maxPartitions !== undefined;
   const ofOthers = namesOfLongerNamespaces(asked);
   const [granted, refused, excluded] = [[], [], new Map()] as [AclRow[], AclRow[], Map<string, AclRow>];
   for (const acl of acls) {
-    const isOwn = acl.resourceType === "TOPIC" && acl.patternType === "LITERAL" && isOwnTopic(acl.resourceName);
+    const isOfOwnTopic = acl.resourceType === "TOPIC" && acl.patternType === "LITERAL" && isOwnTopic(acl.resourceName);
+    const isOwn = isOfOwnTopic && !(hasPartitionLimit && allowsNewPartitions(acl));
     const covering = grants
       .filter((grant) => isOperationIn(grant, acl))
       .flatMap((grant) => namesOf(grant, acl.resourceType))
@@ -63,6 +66,10 @@ export function grantedRights(asked: AskedRights): GrantedRights {
   }
   return { granted, refused, excluded: [...excluded.values()] };
 }
+
+/** Through the Kafka API, where the operator cannot enforce a limit. */
+const allowsNewPartitions = ({ permission, operation }: AclRow): boolean =>
+  permission === "ALLOW" && (operation === "ALL" || operation === "ALTER" || operation === "CREATE");
 
 const grantsOf = (cluster: ClusterResource, namespace: string): NamespaceGrant[] =>
   (cluster.spec.allowedNamespaces?.access ?? []).filter(

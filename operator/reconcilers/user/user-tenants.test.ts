@@ -39,6 +39,14 @@ const toolAcl = (principal: string): AclRow => ({
   permission: "ALLOW",
 });
 
+test("under a partition limit a tenant's User cannot add partitions to its own topic", async () => {
+  const world = await withCluster({ limits: [{ maxPartitions: 5 }] });
+  world.kubernetes.put(topicObject({ clusterRef }, { namespace: "team" }));
+  await apply(world, "app", { access: [{ topics: ["orders"], allow: ["Read", "Alter", "Create", "All"] }] });
+  expect(aclsOf(world)).toEqual(["Allow READ on topic orders"]);
+  expect(conditionOf(world, "app")).toMatchObject({ reason: "AccessNotAllowed" });
+});
+
 test("a tenant's User gets at most the namespace's ceilings, also for quotas that it omits", async () => {
   const world = await withCluster({ limits: [{ maxQuotas: { producerByteRate: 100, consumerByteRate: 200 } }] });
   await apply(world, "app", { quotas: { producerByteRate: 999 } });
