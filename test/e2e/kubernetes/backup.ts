@@ -1,5 +1,5 @@
 import path from "node:path";
-import { run } from "./cluster/shell.ts";
+import { run, until } from "./cluster/shell.ts";
 import type { Kube } from "./kube.ts";
 
 /* Saves objects and volumes as docs/kubernetes.md describes, and as Velero does. */
@@ -50,7 +50,9 @@ export async function copyVolumes(kube: Kube, namespace: string): Promise<object
   for (const { metadata, spec } of volumes) {
     const source = spec?.local?.path ?? "";
     const copy = path.join(path.dirname(source), `copy-of-${path.basename(source)}`);
-    await run("cp", ["--archive", source, copy]);
+    // The broker may rename a temporary file while it is being copied.
+    const isCopied = async (): Promise<boolean> => (await run("cp", ["--archive", `${source}/.`, copy])) === "";
+    await until(`${source} is copied`, isCopied, { limitMs: 10_000 });
     copies.push({
       apiVersion: "v1",
       kind: "PersistentVolume",
