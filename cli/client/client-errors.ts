@@ -23,7 +23,7 @@ const errorsIn = (error: unknown): Error[] =>
 
 /** All that a client learns from a broker that rejects its certificate without a TLS alert. */
 const CLOSED = "Connection closed";
-const CLOSED_HINT = `${CLOSED} (brokers with TLS or logins need --command-config)`;
+const CLOSED_HINT = `${CLOSED} (the broker's log may say why)`;
 
 /** The reasons inside an error of the client library, innermost last. */
 export function reasons(error: unknown): string[] {

@@ -32,8 +32,10 @@ export const PLAIN: ClientSecurity = {};
 
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 /** Settings of brokers, of Kerberos and of token refresh: they do not change how a command connects. */
-const INERT =
-  /^(ssl\.(client\.auth|principal\.|allow\.)|sasl\.(kerberos\.|enabled\.|mechanism\.|server\.|oauthbearer\.|login\.(refresh|retry|connect|read)\.))/;
+const INERT = [
+  /^ssl\.(client\.auth|principal\.|allow\.)/,
+  /^sasl\.(kerberos|enabled|mechanism|server|oauthbearer|login\.(refresh|retry|connect|read))\./,
+];
 
 /**
  * Reads a file that Kafka's tools take with `--command-config`, once: it may be a pipe.
@@ -86,7 +88,7 @@ function configOf(file: string, text: string): ClientConfig {
   // A password that this kind of store does not need changes nothing either.
   const isSecurity = (key: string): boolean =>
     (key === "security.providers" || (hasTls && key.startsWith("ssl.")) || (hasSasl && key.startsWith("sasl."))) &&
-    !INERT.test(key) &&
+    !INERT.some((pattern) => pattern.test(key)) &&
     !/^ssl\.(key|keystore|truststore)\.password$/.test(key);
   const { unread } = settings;
   const unsupported = unread.find((key) => isSecurity(key) && settings.get(key) !== "");

@@ -89,7 +89,7 @@ class Printer {
     } catch (cause) {
       if (!Error.isError(cause) || !/string length|string longer/i.test(cause.message)) throw cause;
       const { topic, partition, offset } = record;
-      const says = `the record at offset ${offset} is too large for this format; write it to a file with --format value`;
+      const says = `the record at offset ${offset} is too large for this format; use --format value and a file`;
       throw new TidemarkError("REFUSED", `${topic}-${partition}: ${says}`, { cause });
     }
   }

@@ -2,7 +2,7 @@ import { type Broker, kGetApi, kGetConnection, Producer } from "@platformatic/ka
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { RecordBatchWriter } from "../../broker/wire/record-batch-writer.ts";
 import type { BrokerAccess } from "../client/access.ts";
-import { denialIn, reasons, refusalIn, throwIfPermanent } from "../client/client-errors.ts";
+import { denialIn, denialText, reasons, refusalIn, throwIfPermanent } from "../client/client-errors.ts";
 import { Patience } from "../client/patience.ts";
 import { reroute } from "../client/reroute.ts";
 import type { CodecName } from "../terminal/command-options.ts";
@@ -186,8 +186,10 @@ export class TopicProducer {
   #judge(error: unknown, isOver: boolean): void {
     if (isTidemarkError(error)) throw error;
     throwIfPermanent(error);
-    const denial = denialIn(error);
-    if (denial !== null) throw new TidemarkError("REFUSED", denial, { cause: error });
+    // Brokers deny a producer id as an operation on the cluster, but Write on any topic allows it.
+    if (denialIn(error) !== null) {
+      throw new TidemarkError("REFUSED", denialText("TOPIC_AUTHORIZATION_FAILED") ?? "", { cause: error });
+    }
     const refusal = refusalIn(error);
     if (isUnknownTopic(error)) {
       if (isOver) {

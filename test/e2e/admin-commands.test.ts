@@ -26,6 +26,9 @@ describe("the commands that administer", () => {
     const { partitions } = await json<{ partitions: { beginning: string; end: string }[] }>("topics", "show", "orders");
     expect(partitions.map(({ beginning }) => beginning)).toEqual(["0", "0"]);
     expect(partitions.reduce((sum, { end }) => sum + Number(end), 0)).toBe(10);
+    expect(await json("topics", "describe")).toEqual([{ topic: "orders", partitions }]);
+    expect(await json("topics", "create", "orders", "--if-not-exists")).toMatchObject({ partitions: 2 });
+    expect(await json("topics", "delete", "none", "--if-exists")).toEqual({ deleted: null });
     await json("topics", "grow", "orders", "--partitions", "3");
     expect(await json("topics", "list")).toMatchObject([{ name: "orders", partitions: 3 }]);
     expect((await run("topics", "delete", "orders")).out).toBe("topic orders is deleted\n");

@@ -61,7 +61,7 @@ test("a client is whom its token names, and commands take one from a file", asyn
   expect(seen.map(({ name }) => name)).toEqual(["orders"]);
   writeFileSync(token, tokenFor("admin"));
   const refused = await site.run(["topics", "list", "--data", site.folder, "--command-config", config]).told();
-  expect(refused.code).toBe(1);
+  expect(refused).toMatchObject({ code: 1, err: expect.stringContaining("the broker rejected the token") });
 });
 
 test("a client is whom its certificate names, and administrators come by one", async () => {
