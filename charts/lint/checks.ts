@@ -161,7 +161,7 @@ const rbacChecks: readonly Check[] = [
     values: [...namespaced, ...everything],
     breaks: ({ objects }) =>
       objects
-        .filter(({ kind }) => kind.endsWith("Binding"))
+        .filter(({ kind }) => kind.endsWith("RoleBinding"))
         .flatMap((binding) => {
           const { kind, name } = binding["roleRef"];
           const role = objects.find(

@@ -1,9 +1,10 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { Kafka, logLevel } from "kafkajs";
 import { until } from "../cluster/shell.ts";
 import type { Context } from "../context.ts";
 import { GROUP, VERSION } from "../kube.ts";
 import { OwnAuthority } from "../own-authority.ts";
-import { clientOf, type Settings, shownBy, writing } from "../secured-client.ts";
+import { clientOf, type Settings, shownBy } from "../secured-client.ts";
 
 export const name = "the documented steps secure a live cluster and replace its CAs without a client error";
 
@@ -13,6 +14,8 @@ const TOPIC = "orders";
 const DOMAIN = `${CLUSTER.name}-brokers.${namespace}.svc`;
 const HOSTS = [0, 1, 2].map((broker) => `${CLUSTER.name}-broker-${broker}.${DOMAIN}`);
 const PORTS = { old: 9092, secure: 9093, mutual: 9094 };
+/** Between two records or handshakes: it bounds the load. */
+const PACE_MS = 50;
 
 /** A key pair and its CA, as in a Secret. */
 interface Files {
@@ -55,8 +58,7 @@ async function serving({ port, settings }: Client, act: () => Promise<void>): Pr
       const value = `${port} ${Date.now()} ${sent++}`;
       unread.add(value);
       await producer.send({ topic: TOPIC, acks: -1, messages: [{ value }] });
-      // Paces the load.
-      await new Promise((resolve) => setTimeout(resolve, 50));
+      await sleep(PACE_MS);
     }
   };
   try {
@@ -133,11 +135,18 @@ async function createUsers({ kube }: Context): Promise<void> {
   for (const user of ["app", "mutual"]) await kube.condition("User", { namespace, name: user }, { type: "Ready" });
 }
 
-/** docs/tls.md, "Replacing your CA". No broker restarts, so these clients reconnect all the time and never retry. */
+/** docs/tls.md, "Replacing your CA". Retries would hide a failed handshake, so a second client never retries. */
 async function replaceServerAuthority(context: Context, { old, next }: { old: Files; next: Files }): Promise<number> {
   const during = async (act: () => Promise<void>): Promise<number> => {
-    const { port, settings } = await application(context);
-    return writing(clientOf(bootstrapAt(port), settings), TOPIC, act);
+    const client = await application(context);
+    let isOver = false;
+    const handshake = async (): Promise<void> => {
+      while (!isOver) {
+        await Promise.all(HOSTS.map((host) => shownBy({ host, port: client.port, ca: client.ca }, () => true)));
+        await sleep(PACE_MS);
+      }
+    };
+    return serving(client, async () => void (await Promise.all([handshake(), act().finally(() => (isOver = true))])));
   };
   const hasBoth = async (): Promise<boolean> => {
     const { ca } = await application(context);
