@@ -1,30 +1,32 @@
-import { mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
+import { OLDEST_RELEASE } from "../../compat/releases.ts";
 import { importEverywhere } from "./cluster/cluster.ts";
 import { cacheFolder } from "./cluster/settings.ts";
 import { run } from "./cluster/shell.ts";
 
 const root = path.join(import.meta.dirname, "../../..");
 
-/** The revision that counts as released, from which upgrades are shown. */
-export const EARLIER_REVISION = "14566eb";
+export const EARLIER_REVISION: string = OLDEST_RELEASE;
 
 export interface EarlierChart {
   readonly chart: string;
   readonly tag: string;
 }
 
-/** The chart and the image of that revision, made by its own build script; the image is then on every node. */
-export async function earlierChart(): Promise<EarlierChart> {
-  const folder = path.join(cacheFolder, "earlier", EARLIER_REVISION);
+/** The chart and the image of a release, made by its own build script; the image is then on every node. */
+export async function earlierChart(revision = EARLIER_REVISION): Promise<EarlierChart> {
+  const folder = path.join(cacheFolder, "earlier", revision);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   const archive = `${folder}.tar`;
-  await run("git", ["-C", root, "archive", `--output=${archive}`, EARLIER_REVISION]);
+  await run("git", ["-C", root, "archive", `--output=${archive}`, revision]);
   await run("tar", ["--extract", "--file", archive, "--directory", folder]);
   // Its dependencies are those of this checkout: what its lock file names and this one lacks would end the build.
   symlinkSync(path.join(root, "node_modules"), path.join(folder, "node_modules"));
-  const tag = `e2e-${EARLIER_REVISION}`;
+  const { version } = JSON.parse(readFileSync(path.join(folder, "package.json"), "utf8")) as { version: string };
+  // The two oldest releases have the same version, and so the same default tag.
+  const tag = revision === OLDEST_RELEASE ? `e2e-${revision}` : version;
   const image = path.join(folder, "image.tar");
   const build = [path.join(folder, "charts/image/build.ts"), image, `docker.io/local/tidemark:${tag}`];
   await run(process.execPath, build, { timeoutMs: 300_000 });
