@@ -142,8 +142,8 @@ function listenerBar(
   const { listener } = user.spec;
   const { name } = cluster.metadata;
   if (isSecurityRemoved) {
-    const message = `The spec of Cluster ${name} has lost security settings; see its status. The Secret is not changed.`;
-    return { reason: "SecurityRemoved", message };
+    const says = `The spec of Cluster ${name} has lost security settings; see its status.`;
+    return { reason: "SecurityRemoved", message: `${says} The Secret is not changed.` };
   }
   if (access === null) {
     const names = listenersOf(cluster).map((one) => one.name);
