@@ -1,8 +1,9 @@
+import { mappingRuleProblem } from "#contract/mapping-rule.ts";
 import { type SaslMechanism, saslMechanisms } from "#contract/users.ts";
 import type { OptionsReader } from "./options-reader.ts";
 import { type AuthorizationMode, type AuthorizationRules, authorizationModes } from "./security/access-control.ts";
 import type { ListenerLogins } from "./security/authentication.ts";
-import { type CertificateRules, isMappingRule } from "./security/certificate-names.ts";
+import type { CertificateRules } from "./security/certificate-names.ts";
 import type { KeysAt } from "./security/oauth/issuer-keys.ts";
 import type { IssuerRules } from "./security/oauth/token-issuer.ts";
 
@@ -28,8 +29,10 @@ function certificatesOf(reader: OptionsReader, value: unknown, path: string): Ce
   const { mode, mappingRules = [], authorities } = reader.object(value, path, ["mode", "mappingRules", "authorities"]);
   const isList = Array.isArray(mappingRules) && mappingRules.every((one) => typeof one === "string");
   if (!isList) return reader.fail(`${path}.mappingRules must be a list of strings`);
-  const wrong = mappingRules.find((rule) => !isMappingRule(rule));
-  if (wrong !== undefined) return reader.fail(`${path}.mappingRules has ${wrong}, which is no rule`);
+  for (const [index, rule] of mappingRules.entries()) {
+    const problem = mappingRuleProblem(rule);
+    if (problem !== null) reader.fail(`${path}.mappingRules[${index}]: ${problem}`);
+  }
   return {
     isRequired: mode !== "Requested",
     mapping: mappingRules,

@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { isMappingRule, namesBy } from "./certificate-names.ts";
+import { namesBy } from "./certificate-names.ts";
 
 const DN = "CN=Billing,OU=Payments,O=Shop";
 
@@ -19,9 +19,4 @@ test.each<[string | null, readonly string[]]>([
   [null, ["RULE:^.*$//"]],
 ])("a certificate names %s by %j", (name, mapping) => {
   expect(namesBy({ mapping })(DN)).toBe(name);
-});
-
-test("what is no rule is known beforehand", () => {
-  expect(["DEFAULT", "RULE:a/b/", "RULE:a/b/L"].map(isMappingRule)).toEqual([true, true, true]);
-  expect(["", "default", "RULE:a/b", "RULE:(/b/", "RULE:a/b/X"].map(isMappingRule)).toEqual(Array(5).fill(false));
 });

@@ -14,6 +14,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "ControllerOutOfMemory",
   "DiskFull",
   "EndsSoon",
+  "InvalidAuthentication",
   "InvalidConfig",
   "InvalidUsername",
   "ListenerNotFound",

@@ -1,5 +1,6 @@
 import { isObject } from "#base/shape.ts";
 import { ADMIN_USER } from "#contract/users.ts";
+import { authenticationProblems } from "./authentication-problems.ts";
 import { type Breach, breaches, show } from "./check.ts";
 import { type Cluster, clusterSchema } from "./cluster.ts";
 import { type SecurityLevel, writtenOut } from "./cluster-security.ts";
@@ -74,6 +75,8 @@ export function readResources(
     names.add(topicNameOf(resource));
     topics.push(resource);
   }
+  const [problem] = authenticationProblems(cluster?.spec ?? {});
+  if (problem !== undefined) refuse(clusters[0]?.where ?? "", problem);
   const { certificates } = cluster?.spec.listeners?.[0]?.authentication ?? {};
   if (certificates !== undefined && certificates.authorities === undefined) {
     const says = "has certificates without authorities: only on Kubernetes a Cluster has one of its own; name them";

@@ -47,6 +47,15 @@ export function heapFlags(resources: Resources): string[] {
   return [`--max-old-space-size=${Math.floor(Math.max(HEAP_LEAST_BYTES, bytes * HEAP_SHARE) / MEBIBYTE)}`];
 }
 
+const UNPRIVILEGED_PORT_MIN = 1024;
+
+/** Brokers run without capabilities. Some container runtimes then deny low ports unless this safe sysctl is set. */
+function lowPortsOf(cluster: ClusterResource): { readonly sysctls?: readonly object[] } {
+  const lowest = Math.min(...listenersOf(cluster).map(({ port }) => port), httpApiPortOf(cluster) ?? BROKER_HTTP_PORT);
+  if (lowest >= UNPRIVILEGED_PORT_MIN) return {};
+  return { sysctls: [{ name: "net.ipv4.ip_unprivileged_port_start", value: String(lowest) }] };
+}
+
 /** The pod template of brokers: fits the `restricted` Pod Security profile, and has no token of the API server. */
 export function podTemplateOf(context: SpecContext): Record<string, unknown> {
   const { cluster } = context;
@@ -72,6 +81,7 @@ export function podTemplateOf(context: SpecContext): Record<string, unknown> {
         ...(spec.podSecurityContext ?? (context.hasPlatformUser ? {} : FIXED_USER)),
         fsGroupChangePolicy: "OnRootMismatch",
         seccompProfile: { type: "RuntimeDefault" },
+        ...lowPortsOf(cluster),
       },
       ...schedulingOf(cluster),
       ...(spec.imagePullSecrets === undefined ? {} : { imagePullSecrets: spec.imagePullSecrets }),

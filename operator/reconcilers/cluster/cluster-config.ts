@@ -4,7 +4,7 @@ import type { ConfigChange } from "#contract/control.ts";
 import type { ClusterOverview } from "../../ports/cluster-overview.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import { configTexts } from "../../resources/kafka-config.ts";
-import { dynamicConfig } from "../../specs/broker-json.ts";
+import { dynamicConfig, startConfig } from "../../specs/broker-json.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { ACCEPTED_CONFIG_ANNOTATION, DYNAMIC_CONFIG_ANNOTATION } from "../../specs/naming.ts";
 
@@ -42,21 +42,34 @@ function acceptedBefore(configMap: KubernetesObject | null): Config {
   return typeof before === "object" && before !== null ? (before as Config) : {};
 }
 
-/** What of a Cluster's config is in force: valid keys as they are, invalid ones as they were while they were valid. */
+/** Brokers start with a subset of the keys, which must be valid without the others too. */
+const problemOf = (config: Config): string | null =>
+  validateStaticConfig(config) ?? validateStaticConfig(startConfig(config));
+
+/**
+ * The part of a Cluster's config that is applied. A key whose change would make the configuration invalid, alone or
+ * together with other keys, keeps its last accepted value.
+ */
 export function acceptConfig(cluster: ClusterResource, configMap: KubernetesObject | null): AcceptedConfig {
-  const before = acceptedBefore(configMap);
-  const config: Record<string, string> = {};
-  const problems: string[] = [];
-  for (const [key, value] of Object.entries(configTexts(cluster.spec.config))) {
-    const problem = validateStaticConfig({ [key]: value });
-    if (problem === null) config[key] = value;
-    else {
-      problems.push(problem);
-      const old = before[key];
-      if (old !== undefined && validateStaticConfig({ [key]: old }) === null) config[key] = old;
-    }
+  const before = changedTowards({}, acceptedBefore(configMap)).config;
+  return changedTowards(before, configTexts(cluster.spec.config));
+}
+
+/** Changes a valid configuration key by key, as far as it stays valid. One change may make another possible. */
+function changedTowards(valid: Config, desired: Config): AcceptedConfig {
+  if (problemOf(desired) === null) return { config: desired, problems: [] };
+  let config = valid;
+  const problems = new Set<string>();
+  for (const key of new Set([...Object.keys(desired), ...Object.keys(valid)])) {
+    const value = desired[key];
+    if (config[key] === value) continue;
+    const { [key]: _, ...others } = config;
+    const changed = value === undefined ? others : { ...others, [key]: value };
+    const problem = problemOf(changed);
+    if (problem === null) config = changed;
+    else problems.add(problem);
   }
-  return { config, problems };
+  return config === valid ? { config, problems: [...problems] } : changedTowards(config, desired);
 }
 
 /** What is to change on running brokers, and which of their keys this Cluster has set by then. */

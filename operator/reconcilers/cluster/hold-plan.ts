@@ -1,4 +1,5 @@
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
+import { authenticationProblems } from "../../resources/authentication-problems.ts";
 import { unknownFieldIn } from "../../resources/unknown-fields.ts";
 import type { SpecContext } from "../../specs/context.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
@@ -63,7 +64,10 @@ export function planHold(input: HoldInput): HoldPlan {
   const lostLimits = removedLimits(stored, applied);
   const limits = applied.spec.allowedNamespaces?.limits ?? lostLimits;
   const record = { protection: violated?.protection ?? current, ...(limits.length === 0 ? {} : { limits }) };
-  const finding = securityRemoved(violated?.removed ?? [], lostLimits.length > 0) ?? unknownFieldOf(applied);
+  const finding =
+    securityRemoved(violated?.removed ?? [], lostLimits.length > 0) ??
+    unknownFieldOf(applied) ??
+    invalidAuthentication(applied);
   const isDue = stored === null ? requiresAnything(record) : canonical(stored) !== canonical(record);
   return { finding, record, running, recordActions: isDue && tokenSecret ? [write(record, tokenSecret)] : [] };
 }
@@ -101,6 +105,12 @@ function securityRemoved(removed: readonly LostProtection[], hasLostLimits: bool
 function unknownFieldOf(cluster: ClusterResource): Finding | null {
   const unknown = unknownFieldIn(cluster);
   return unknown === null ? null : found("False", "UnknownField", `${unknown} ${KEPT}`);
+}
+
+/** Brokers would not start with these settings, or would reject every client. */
+function invalidAuthentication({ spec }: ClusterResource): Finding | null {
+  const [problem] = authenticationProblems(spec);
+  return problem === undefined ? null : found("False", "InvalidAuthentication", `${problem}. ${KEPT}`);
 }
 
 /** What is left of a plan during a hold: disruption budgets still follow the ISRs. */

@@ -1,0 +1,60 @@
+import { X509Certificate } from "node:crypto";
+import { fileURLToPath } from "node:url";
+import { signingKeysIn } from "#contract/jwks.ts";
+import { mappingRuleProblem } from "#contract/mapping-rule.ts";
+import type { CertificatesSpec } from "./client-certificates.ts";
+import type { ClusterSpec } from "./cluster.ts";
+import type { OauthSpec } from "./oauth.ts";
+
+/**
+ * Authentication settings that pass the schema and that a broker cannot use, each as one line that starts with the
+ * field's path. CEL cannot check these, so `up` rejects them and the operator reports them in a condition.
+ */
+export const authenticationProblems = ({ listeners = [] }: Pick<ClusterSpec, "listeners">): string[] =>
+  listeners.flatMap(({ authentication: { certificates, oauth } = {} }, index) =>
+    [...certificatesProblems(certificates ?? {}), ...(oauth === undefined ? [] : oauthProblems(oauth))].map(
+      (problem) => `spec.listeners[${index}].authentication.${problem}`,
+    ),
+  );
+
+const at = (field: string, problem: string | null): string[] => (problem === null ? [] : [`${field}: ${problem}`]);
+
+const certificatesProblems = ({ authorities, mappingRules = [] }: CertificatesSpec): string[] => [
+  ...at("certificates.authorities", pemProblem(authorities)),
+  ...mappingRules.flatMap((rule, index) => at(`certificates.mappingRules[${index}]`, mappingRuleProblem(rule))),
+];
+
+const NO_SIGNING_KEY = "must contain a signing key: RSA of at least 2048 bits, EC (P-256, P-384, P-521) or Ed25519";
+
+function oauthProblems({ authorities, jwks, jwksUrl, proxyUrl }: OauthSpec): string[] {
+  const lacksKeys = jwksUrl === undefined && signingKeysIn(jwks?.keys ?? []).length === 0;
+  return [
+    ...at("oauth.authorities", pemProblem(authorities)),
+    ...at("oauth.jwks", lacksKeys ? NO_SIGNING_KEY : null),
+    ...at("oauth.jwksUrl", urlProblem(jwksUrl)),
+    ...at("oauth.proxyUrl", urlProblem(proxyUrl)),
+  ];
+}
+
+function urlProblem(text: string | undefined): string | null {
+  try {
+    if (text !== undefined && new URL(text).protocol === "file:") fileURLToPath(text);
+    return null;
+  } catch {
+    return "must be a valid URL";
+  }
+}
+
+function pemProblem(text: string | undefined): string | null {
+  const blocks = text?.match(/-----BEGIN CERTIFICATE-----[^-]*(?:-----END CERTIFICATE-----)?/g) ?? [];
+  const wrong = blocks.findIndex((block) => !isCertificate(block));
+  return wrong < 0 ? null : `certificate ${wrong + 1} must be valid PEM; keep its line breaks, in YAML with |`;
+}
+
+function isCertificate(pem: string): boolean {
+  try {
+    return new X509Certificate(pem).raw.length > 0;
+  } catch {
+    return false;
+  }
+}
