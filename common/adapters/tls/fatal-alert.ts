@@ -57,6 +57,8 @@ export class FatalAlert {
   readonly #socket: TLSSocket;
   readonly #transport: Socket;
   #secret: Buffer | null = null;
+  /** TLS 1.3: what the transport had sent after the server's Finished. Anything more is under the application keys. */
+  #handshakeBytes = -1;
 
   /** To be created before the handshake. @param transport  the TCP connection under `socket`. */
   constructor(socket: TLSSocket, transport: Socket) {
@@ -67,6 +69,7 @@ export class FatalAlert {
       if (secret === undefined) return;
       this.#secret = Buffer.from(secret, "hex");
       socket.off("keylog", onKeylog);
+      setImmediate(() => (this.#handshakeBytes = transport.bytesWritten));
     };
     socket.on("keylog", onKeylog);
   }
@@ -80,6 +83,12 @@ export class FatalAlert {
     if (record !== null) this.#transport.write(record);
     // `end` would wait for the next tick. By then OpenSSL would have sent a session ticket under the same nonce.
     this.#transport._final(() => {});
+  }
+
+  /** The same within the event `error` of a handshake, unless OpenSSL has used the nonce for an alert of its own. */
+  sendAfterError(alert: Alert): void {
+    const isNonceUnused = this.#secret !== null && this.#transport.bytesWritten === this.#handshakeBytes;
+    if (isNonceUnused || this.#socket.getProtocol() === "TLSv1.2") this.send(alert);
   }
 
   /** Erases the traffic secret. */

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from "@jest/globals";
-import { createHash } from "node:crypto";
+import { createHash, X509Certificate } from "node:crypto";
 import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from "node:tls";
@@ -307,6 +307,29 @@ describe("a port whose clients show certificates", () => {
     }
     expect(alerts).toEqual([missing, "CERTIFICATE_EXPIRED", "UNKNOWN_CA", "ACCESS_DENIED"]);
   });
+
+  test.each(["TLSv1.2", "TLSv1.3"] as const)(
+    "sends an alert for a wrong signature in a split %s flight",
+    async (maxVersion) => {
+      const { port } = await echoing({ clientCertificates: "required", current: () => trusting(clients) });
+      const { certificate, key } = newCertificate(clients, { name: "billing", hosts: [], validity: thisHour() });
+      const forged = Buffer.from(new X509Certificate(certificate).raw);
+      forged[forged.length - 1]! ^= 1;
+      const transport = connect(port, host);
+      let flights = 0;
+      // The last byte of the flight with the certificate never arrives.
+      const write = (chunk: Buffer, _: unknown, done: () => void): void =>
+        void transport.write(++flights === 2 ? chunk.subarray(0, -1) : chunk, () => done());
+      const relay = new Duplex({ read() {}, write });
+      transport.on("data", (chunk: Buffer) => relay.push(chunk)).on("close", () => relay.push(null));
+      const socket = client(port, { socket: relay, maxVersion, key, cert: new X509Certificate(forged).toString() });
+      const [error] = await Promise.all([
+        new Promise((resolve) => socket.once("error", resolve).once("end", resolve).resume()),
+        ended(transport),
+      ]);
+      expect(error).toMatchObject({ code: expect.stringContaining("BAD_CERTIFICATE") });
+    },
+  );
 
   test("sends nothing after the alert, which has used the first nonce of the connection", async () => {
     const { port } = await echoing({ clientCertificates: "required", current: () => trusting(clients) });

@@ -115,7 +115,12 @@ export class Handshakes {
     const remote = `${accepted.remoteAddress ?? "unknown"}:${accepted.remotePort ?? 0}`;
     const timer = setTimeout(() => socket.destroy(), this.#limits.msMax);
     const fail = (error: NodeJS.ErrnoException): void => {
-      if (this.#unfinished.delete(socket)) this.#log(error, remote);
+      if (this.#unfinished.delete(socket)) {
+        // A certificate with a wrong signature leaves an error in OpenSSL's queue. If the rest of the client's flight
+        // has not arrived yet, Node takes that for a failed handshake, and OpenSSL sends no alert.
+        if (isCryptoError(error)) fatalAlert?.sendAfterError(alerts.badCertificate);
+        this.#log(error, remote);
+      }
       socket.destroy();
     };
     const finish = (): void => {
@@ -174,7 +179,11 @@ export class Handshakes {
   }
 }
 
-/** What OpenSSL found wrong with the client's certificate. */
+/** An error of OpenSSL that is not about the TLS protocol. */
+const isCryptoError = ({ library }: Error & { library?: string }): boolean =>
+  library !== undefined && library !== "SSL routines";
+
+/** What OpenSSL found wrong with the client's certificate. Node crashes if this is called before the handshake. */
 const faultOf = (socket: TLSSocket): NodeJS.ErrnoException | null =>
   (socket as unknown as { _handle: Handle })._handle.verifyError() ?? null;
 
