@@ -2,6 +2,7 @@ import { expect, test } from "@jest/globals";
 import { generateKeyPairSync } from "node:crypto";
 import { readResources } from "./read.ts";
 import { loginsOf } from "./security.ts";
+import { unknownFieldIn } from "./unknown-fields.ts";
 
 const anyConfig = { names: [], validate: () => null };
 const { publicKey, privateKey } = generateKeyPairSync("ed25519");
@@ -33,4 +34,5 @@ test("a JWKS is accepted as issuers publish it, and brokers get only its keys", 
   const published = { ...jwk, x5c: ["AAAA"], "x5t#S256": "b", key_ops: ["verify"], cloud_instance_name: "c" };
   const authentication = read(oauth({ jwks: { keys: [published], spiffe_refresh_hint: 300 } }));
   expect(loginsOf(authentication, null).oauth?.jwks).toEqual({ keys: [jwk] });
+  expect(unknownFieldIn({ kind: "Cluster", spec: { listeners: [{ port: 9092, authentication }] } })).toBeNull();
 });

@@ -23,8 +23,8 @@ function* unknownIn(schema: Schema, value: unknown, path: string): Generator<Bre
   if (properties === undefined || !isObject(value)) return;
   for (const [key, part] of Object.entries(value)) {
     const known = Object.hasOwn(properties, key) ? properties[key] : undefined;
-    if (known === undefined) yield unknownField(`${path}.${key}`, key, Object.keys(properties));
-    else yield* unknownIn(known, part, `${path}.${key}`);
+    if (known !== undefined) yield* unknownIn(known, part, `${path}.${key}`);
+    else if (schema.additionalProperties !== true) yield unknownField(`${path}.${key}`, key, Object.keys(properties));
   }
 }
 
