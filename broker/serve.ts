@@ -8,6 +8,7 @@ import { collectWhenIdle } from "#adapters/idle-collection.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { openFolder } from "#adapters/node-disk.ts";
 import { ProcessFiles } from "#adapters/process-files.ts";
+import { collectUnderPressure } from "#adapters/pressure-collection.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { reasonOf } from "#adapters/process-end.ts";
 import { tokenGuard } from "#adapters/request-guard.ts";
@@ -121,6 +122,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
       fileRoom: files,
       network: httpNetwork(tokens, tls),
       logger,
+      onLargeGarbage: collectUnderPressure(nodeClock),
       compactor: new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
       readKeys,
     },

@@ -16,7 +16,7 @@ const lineOf = ({ name, stallMs, stallCpuMs }: Outcome): string =>
 
 /** Of Tidemark alone: what the largest requests of every API and route do to other clients. */
 export async function limitRows(): Promise<Row[]> {
-  const broker = await LimitedBroker.start(path.join(root, ".cache", "bench", "tidemark-limits"));
+  const broker = await LimitedBroker.start(path.join(root, ".cache", "bench", "tidemark-limits"), { isPackaged: true });
   const outcomes: Outcome[] = [];
   try {
     for (const request of broker.requests()) {

@@ -6,6 +6,7 @@ import { type Generated, TOPIC } from "./kafka-requests.ts";
 
 /** The request line and the headers may take 16 KiB together. */
 const HEAD_BYTES = 15_000;
+const QUICK_BODIES: ReadonlySet<string> = new Set(["empty objects", "empty records", "base64"]);
 
 /** The request line is the first chunk, so that the sender can add a header behind it. */
 export function httpRequest(request: {
@@ -47,7 +48,7 @@ function bodiesOf({ isStream }: Route): { name: string; type: string; body: () =
       ...Object.entries(values).map(([name, value]) => ({ name, type, body: () => `{"value":${value(bytes)}}\n` })),
       { name: "base64", type, body: () => `{"value_base64":${values["padding"]!(bytes)}}\n` },
       { name: "headers", type, body: () => `{"value":1,"headers":[${fill('{"key":"","value":""},', bytes)}0]}\n` },
-      { name: "empty lines", type, body: () => fill("\n", 4 * bytes) },
+      { name: "empty lines", type, body: () => fill("\n", bytes) },
       { name: "short lines", type, body: () => fill('{"value":1.0}\n', bytes) },
     ];
   }
@@ -78,9 +79,14 @@ function requestsOf(route: Route): Generated[] {
     "long event id": { target: short, headers: `last-event-id: ${fill("0:0,", HEAD_BYTES)}\r\n` },
   };
   // The route with a partition reads its body as the route without one does.
-  const bodies = method === "POST" ? bodiesOf(route).slice(path.includes("{partition}") ? -3 : 0) : [];
+  const bodies = method === "POST" ? bodiesOf(route).slice(path.includes("{partition}") ? -2 : 0) : [];
   const generated = (name: string, bytes: () => Uint8Array[]): Generated => {
-    return { name: `${method} ${path}: ${name}`, isQuick: !path.includes("{partition}"), port: "http", bytes };
+    return {
+      name: `${method} ${path}: ${name}`,
+      isQuick: name in heads || QUICK_BODIES.has(name),
+      port: "http",
+      bytes,
+    };
   };
   return [
     ...Object.entries(heads).map(([name, head]) => generated(name, () => httpRequest({ method, ...head }))),

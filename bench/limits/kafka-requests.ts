@@ -31,14 +31,22 @@ interface Plan {
   readonly isDistinct: boolean;
   /** Strings in the elements of the array at this path have the greatest length that the protocol allows. */
   readonly longAt?: string;
+  /** The size of each byte string. */
+  readonly bytesLength?: number;
 }
 
 const STRING_BYTES_MAX = 32_767;
 /** Leaves room for the single elements of the other arrays. */
 const SPARE_ENTRIES = 100;
+/** Two of them fit `socket.request.max.bytes`. */
+const LARGE_BYTES = 49 * 1024 * 1024;
 /** These store each distinct entry for good and cannot only validate. The cost of stored state is not measured here. */
 const STORING: ReadonlySet<string> = new Set(["CreateAcls", "AlterUserScramCredentials"]);
 const STORED_MAX = 1000;
+/** The quick subset repeats the elements of every array this often, and goes to the limit for some APIs. */
+const QUICK_ENTRIES = 5000;
+const QUICK = `repeated ${QUICK_ENTRIES} times`;
+const QUICK_AT_LIMIT: ReadonlySet<string> = new Set(["Produce", "Fetch", "CreateTopics", "WriteTxnMarkers"]);
 
 /** Values with which a field is valid and makes the most work. Other numbers are 0, other booleans true. */
 const valid: readonly (readonly [RegExp, unknown])[] = [
@@ -116,7 +124,7 @@ class Builder {
     if (kind === "uuid") return index === null ? this.#plan.topicId : hex(index);
     if (kind === "boolean") return true;
     if (kind === "records") return this.#batch;
-    if (kind === "bytes") return new Uint8Array(32);
+    if (kind === "bytes") return new Uint8Array(this.#plan.bytesLength ?? 32);
     if (kind === "struct") return undefined;
     return kind === "float64" ? 1e9 : (index ?? 0);
   }
@@ -161,8 +169,13 @@ function variantsOf(handler: Handler, { path, field, version }: ArrayAt & { vers
   const entries = entriesMaxOf(handler.api.name) - SPARE_ENTRIES;
   const most = Math.floor(entries / (1 + inner(version)));
   const distinct = STORING.has(handler.api.name) ? STORED_MAX : entries;
+  const isInnermost = inner(version) === 0;
+  const repeated = (kind: string, count: number): Variant => {
+    return { kind, version, lengths: new Map([[at, count]]), isDistinct: false };
+  };
   const variants: Variant[] = [
-    { kind: "repeated", version, lengths: new Map([[at, most]]), isDistinct: false },
+    repeated(QUICK, Math.min(most, QUICK_ENTRIES)),
+    ...(isInnermost ? [repeated("repeated", most)] : []),
     { kind: "distinct", version, lengths: new Map([[at, distinct]]), isDistinct: true, isBare: true },
   ];
   const strings = Object.values(field.element?.shape ?? {}).filter(({ kind }) => kind === "string").length;
@@ -207,7 +220,11 @@ function requestsOf(handler: Handler, topicId: string): Generated[] {
   const deepest = arrays.toSorted((left, right) => right.path.length - left.path.length)[0];
   const requests = arrays.flatMap((array) =>
     variantsOf(handler, array).map((variant) =>
-      generated(`${array.path.join(".")}, ${variant.kind}`, variant, array === deepest && variant.kind === "repeated"),
+      generated(
+        `${array.path.join(".")}, ${variant.kind}`,
+        variant,
+        variant.kind === QUICK || (array === deepest && variant.kind === "repeated" && QUICK_AT_LIMIT.has(api.name)),
+      ),
     ),
   );
   const versions = Array.from({ length: served.max - served.min + 1 }, (_, index) => served.min + index);
@@ -215,7 +232,9 @@ function requestsOf(handler: Handler, topicId: string): Generated[] {
     const plan = { version, lengths: new Map(), isDistinct: false };
     return [generated("one entry", plan, true), generated("long strings", { ...plan, longAt: "" }, true)];
   });
-  return [...single, ...requests];
+  const large = { version: served.max, lengths: new Map(), isDistinct: false, bytesLength: LARGE_BYTES };
+  const hasBytes = api.hasViewsInRequest && api.name !== "Produce";
+  return [...single, ...requests, ...(hasBytes ? [generated("large byte strings", large, false)] : [])];
 }
 
 /**

@@ -44,10 +44,16 @@ export class LimitedBroker {
     this.#other = other;
   }
 
-  static async start(folder: string): Promise<LimitedBroker> {
+  /** @param isPackaged  runs the bundle that the image has, which needs less memory than a checkout. */
+  static async start(folder: string, { isPackaged = false } = {}): Promise<LimitedBroker> {
     const config = { "auto.create.topics.enable": "false", "group.initial.rebalance.delay.ms": "0" };
     const options = { brokers: 1, heapMebibytes: HEAP_MEBIBYTES, restartsBrokers: false, servesHttp: true };
-    const running = await tidemarkSystem.start(folder, { ...options, config, hasAuthorizer: true });
+    const running = await tidemarkSystem.start(folder, {
+      ...options,
+      config,
+      hasAuthorizer: true,
+      isAlone: isPackaged,
+    });
     try {
       const broker = new LimitedBroker(running, await openConnection(running.brokers[0]!));
       await broker.#prepare();

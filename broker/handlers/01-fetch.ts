@@ -235,7 +235,8 @@ class Fetching implements PartitionOwner, SessionUser {
     partition.watch(replica);
     return result.then((read) => {
       const answer = this.#answerOf(partition, read, limits);
-      this.#diskBytes += sizeOf(answer.records);
+      // Also records that did not fit: otherwise each further partition would be read in vain.
+      if (read.kind !== "refused") this.#diskBytes += sizeOf(read.chunks);
       if (!isWithoutRecord(answer.records)) this.#isImmediate = true;
       return answer;
     });

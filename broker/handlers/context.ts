@@ -77,7 +77,7 @@ export class BrokerContext {
     this.access = parts.access ?? null;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
     this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas, parts.stateMemory.pools.quota_usage);
-    this.memory = new RequestMemory(parts.heapLimitBytes ?? DEFAULT_HEAP_BYTES);
+    this.memory = new RequestMemory(parts.heapLimitBytes ?? DEFAULT_HEAP_BYTES, parts.onLargeGarbage);
     this.slices = new TimeSlices(parts.clock);
     this.audit = new AuditLog(parts.logger, () => this.config().auditLogEnable);
     this.#random = parts.random;

@@ -28,7 +28,10 @@ export class BytePool {
   /** Requests that had to wait or were rejected, since the start. */
   delayedCount = 0;
 
-  constructor(name: string, limitBytes: number) {
+  readonly #onRelease: (() => void) | undefined;
+
+  constructor(name: string, limitBytes: number, onRelease?: () => void) {
+    this.#onRelease = onRelease;
     this.name = name;
     this.limitBytes = limitBytes;
   }
@@ -59,6 +62,7 @@ export class BytePool {
   release(bytes: number): void {
     this.#usedBytes -= bytes;
     assert(this.#usedBytes >= 0, "a pool gets back no more than was taken");
+    this.#onRelease?.();
     if (this.#waiters.size > 0) this.#grant();
   }
 
@@ -109,15 +113,16 @@ export class RequestMemory {
   readonly countedResponseBytesMax: number;
   readonly #largeBytes: number;
 
-  constructor(heapLimitBytes: number) {
+  /** `onLargeGarbage` is called when a large request has given its memory back. */
+  constructor(heapLimitBytes: number, onLargeGarbage?: () => void) {
     const poolBytes = Math.min(POOL_BYTES_MAX, Math.floor(heapLimitBytes / 8));
     this.#largeBytes = poolBytes * LARGE_SHARE;
     this.fetchBytesMax = Math.floor(poolBytes / 4);
     this.countedResponseBytesMax = Math.floor(poolBytes / 2);
     this.requests = new BytePool("requests", poolBytes);
-    this.largeRequests = new BytePool("large_requests", poolBytes);
+    this.largeRequests = new BytePool("large_requests", poolBytes, onLargeGarbage);
     this.decoded = new BytePool("decoded", poolBytes);
-    this.largeDecoded = new BytePool("large_decoded", poolBytes);
+    this.largeDecoded = new BytePool("large_decoded", poolBytes, onLargeGarbage);
     this.responses = new BytePool("responses", poolBytes);
     this.http = new BytePool("http", poolBytes);
   }

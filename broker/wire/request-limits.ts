@@ -6,14 +6,14 @@ import type { Reader } from "./reader.ts";
  * in as many topics has 200,000. Broker ids in replica lists are not entries: no response has one result for each.
  */
 export const REQUEST_ENTRIES_MAX = 250_000;
-/** These APIs handle their partitions in one step: a commit or a heartbeat is atomic. */
+/** These APIs handle many entries in one step: a commit, a heartbeat or the state of a partition is atomic. */
 const ATOMIC_ENTRIES_MAX = 125_000;
 /** These name no partitions, and are handled in one step, too. */
 const SMALL_ENTRIES_MAX = 32_000;
 const lowerLimits: ReadonlyMap<string, number> = new Map([
   ...[
     ...["OffsetCommit", "TxnOffsetCommit", "AddPartitionsToTxn", "ConsumerGroupHeartbeat", "ShareGroupHeartbeat"],
-    ...["AlterShareGroupOffsets", "DescribeTopicPartitions"],
+    ...["AlterShareGroupOffsets", "WriteShareGroupState", "DescribeTopicPartitions"],
   ].map((name) => [name, ATOMIC_ENTRIES_MAX] as const),
   ...[
     ...["JoinGroup", "SyncGroup", "ListGroups", "ListTransactions", "ListConfigResources", "DescribeClientQuotas"],

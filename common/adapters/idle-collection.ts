@@ -19,7 +19,7 @@ export interface CollectedProcess {
 }
 
 /** glibc keeps the memory of freed buffers, unless it lies at the end of its heap. */
-function trimAllocator(): void {
+export function trimAllocator(): void {
   try {
     const trim = { arguments: ["u64"], return: "i32" } as const;
     const { lib, functions } = process.getBuiltinModule("node:ffi").dlopen(null, { malloc_trim: trim });

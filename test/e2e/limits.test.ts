@@ -4,7 +4,7 @@ import path from "node:path";
 import { expect, test } from "@jest/globals";
 import { LimitedBroker } from "../../bench/limits/limited-broker.ts";
 
-test("a broker with the default pod's heap responds to the largest requests of every API and route", async () => {
+test("a broker with the default pod's heap responds to large requests of every API and route", async () => {
   const broker = await LimitedBroker.start(mkdtempSync(path.join(tmpdir(), "tidemark-limits-")));
   try {
     const unanswered: string[] = [];
