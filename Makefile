@@ -112,6 +112,10 @@ protocol: setup ## Compare our declarations of the protocol with Kafka's own, fi
 bench: setup ## Tidemark against Apache Kafka, one table; writes docs/benchmarks.md (ARGS=--quick while developing)
 	@$(NODE) bench/main.ts $(ARGS)
 
+.PHONY: bench-limits
+bench-limits: setup ## The largest requests of every API and route: how long do other clients stall, and at what memory
+	@$(NODE) bench/limits/main.ts
+
 .PHONY: bench-against
 bench-against: setup ## What produce costs here and at the commit BASE, in 20 alternating pairs (PAIRS=n); six minutes
 	@$(NODE) test/compat/produce-cost.ts "$(BASE)" $(PAIRS)

@@ -23,8 +23,8 @@ export interface BrokerPorts {
   readonly logger: Logger;
   /** Left out: compaction shares the broker's own thread. */
   readonly compactor?: Compactor;
-  /** Called when a large request has become garbage, so that the process can collect it early. */
-  readonly onLargeGarbage?: () => void;
+  /** Called around large requests, so that the process can collect garbage early. */
+  readonly relieveMemory?: () => void;
   /** For tokens. Left out: only keys that stand in the settings themselves are known. */
   readonly readKeys?: ReadKeys;
 }

@@ -122,7 +122,7 @@ export class RunningBroker {
       onDiskShortage: () => session.hurryHeartbeat(),
       keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
       heapLimitBytes: setup.heapLimitBytes,
-      onLargeGarbage: ports.onLargeGarbage,
+      relieveMemory: ports.relieveMemory,
     });
     this.context.quotas.addMetrics(metrics);
     this.context.space.addMetrics(metrics);

@@ -122,7 +122,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
       fileRoom: files,
       network: httpNetwork(tokens, tls),
       logger,
-      onLargeGarbage: collectUnderPressure(nodeClock),
+      relieveMemory: collectUnderPressure(),
       compactor: new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
       readKeys,
     },

@@ -1,6 +1,7 @@
 import path from "node:path";
 import { root } from "../jars.ts";
 import { LimitedBroker, type Outcome } from "../limits/limited-broker.ts";
+import { nowMs } from "../machine.ts";
 import type { Row } from "../report.ts";
 import { row, say } from "./context.ts";
 
@@ -8,7 +9,7 @@ const STALL_MS_MAX = 250;
 /** The default pod's memory limit. */
 const POD_MEBIBYTES = 512;
 /** These are also sent on several connections at once. */
-const CONCURRENT = /socket\.request\.max\.bytes|^(Produce|Fetch|Metadata) .*(partition\w*|topics), distinct/;
+const CONCURRENT = /socket\.request\.max\.bytes|^(Produce|Fetch) .*(partitionData|topics\.partitions), distinct/;
 const COPIES = 8;
 
 const lineOf = ({ name, stallMs, stallCpuMs }: Outcome): string =>
@@ -17,6 +18,7 @@ const lineOf = ({ name, stallMs, stallCpuMs }: Outcome): string =>
 /** Of Tidemark alone: what the largest requests of every API and route do to other clients. */
 export async function limitRows(): Promise<Row[]> {
   const broker = await LimitedBroker.start(path.join(root, ".cache", "bench", "tidemark-limits"), { isPackaged: true });
+  const startMs = nowMs();
   const outcomes: Outcome[] = [];
   try {
     for (const request of broker.requests()) {
@@ -24,7 +26,8 @@ export async function limitRows(): Promise<Row[]> {
       if (!CONCURRENT.test(request.name)) continue;
       outcomes.push(await broker.send({ ...request, name: `${request.name}, ${COPIES} at once` }, COPIES));
     }
-    say(`Tidemark: ${outcomes.length} requests; the longest stalls of another client:`);
+    const seconds = Math.round((nowMs() - startMs) / 1000);
+    say(`Tidemark: ${outcomes.length} requests in ${seconds} s; the longest stalls of another client:`);
     for (const worst of outcomes.toSorted((left, right) => right.stallCpuMs - left.stallCpuMs).slice(0, 10)) {
       say(lineOf(worst));
     }

@@ -7,6 +7,7 @@ import { openConnection } from "../access.ts";
 import { ask } from "../ask.ts";
 import { Connection } from "../connection.ts";
 import { nowMs, sleep } from "../machine.ts";
+import { produce, recordBatch } from "../requests.ts";
 import { type Running, type RunningBroker, until } from "../system.ts";
 import { tidemarkSystem } from "../tidemark-system.ts";
 import { batchRequests, batchTopics } from "./batch-requests.ts";
@@ -143,6 +144,11 @@ export class LimitedBroker {
     });
     await ask(this.#other, createTopics, 7, { topics, timeoutMs: 30_000, validateOnly: false });
     const wait = { limitMs: 60_000, pids: [this.#broker.pid] };
+    // A stream of events would wait for its first record for ever.
+    const batch = recordBatch({ count: 1, valueBytes: 1, timestampMs: Date.now() });
+    await until("a leader", wait, async () =>
+      (await produce(this.#other, { topic: TOPIC, partition: 0, batch })) === 0 ? true : undefined,
+    );
     const asked = { topics: [{ name: TOPIC }], includeTopicAuthorizedOperations: false };
     this.#topicId = (await ask(this.#other, metadata, 12, asked as never)).topics[0]!.topicId;
     const shareKey = `${TOPIC}:${Buffer.from(this.#topicId, "hex").toString("base64url")}:0`;

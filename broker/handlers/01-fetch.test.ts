@@ -1,4 +1,4 @@
-import { describe, expect, test } from "@jest/globals";
+import { describe, expect, jest, test } from "@jest/globals";
 import { type LeaderEpoch, NO_TOPIC_ID, type Offset, type PartitionIndex, type TopicId } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import type { FakeReplica } from "../testing/fake-replica.ts";
@@ -116,6 +116,15 @@ describe("records", () => {
     replica.disk = { fails: true };
     expect((await askOne(client)).errorCode).toBe(56);
     expect(broker.lines.map(({ level }) => level)).toEqual(["error"]);
+  });
+
+  test("from disk that do not fit are not read again for each further entry", async () => {
+    const { client, replica } = setUp();
+    fill(replica, 600_000);
+    replica.disk = { fails: false };
+    const read = jest.spyOn(replica, "read");
+    await ask(client, new Array<Wish>(100).fill({}));
+    expect(read).toHaveBeenCalledTimes(2);
   });
 
   test("of which compaction has left none are worth no answer of their own: they wait", async () => {

@@ -39,5 +39,5 @@ export interface BrokerParts {
   readonly keepsFirstUser?: boolean;
   /** The memory budget follows from it. Default: the heap of a pod with the default resources. */
   readonly heapLimitBytes?: number | undefined;
-  readonly onLargeGarbage?: (() => void) | undefined;
+  readonly relieveMemory?: (() => void) | undefined;
 }

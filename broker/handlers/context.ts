@@ -77,8 +77,9 @@ export class BrokerContext {
     this.access = parts.access ?? null;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
     this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas, parts.stateMemory.pools.quota_usage);
-    this.memory = new RequestMemory(parts.heapLimitBytes ?? DEFAULT_HEAP_BYTES, parts.onLargeGarbage);
     this.slices = new TimeSlices(parts.clock);
+    const { heapLimitBytes = DEFAULT_HEAP_BYTES, relieveMemory } = parts;
+    this.memory = new RequestMemory(heapLimitBytes, relieveMemory && (() => this.slices.defer(relieveMemory)));
     this.audit = new AuditLog(parts.logger, () => this.config().auditLogEnable);
     this.#random = parts.random;
     this.#clusterId = parts.clusterId;

@@ -8,6 +8,8 @@ export const DEFAULT_HEAP_BYTES = 256 * MEBIBYTE;
 const POOL_BYTES_MAX = 128 * MEBIBYTE;
 /** A request that needs more than this share of a pool is a large one. */
 const LARGE_SHARE = 1 / 8;
+/** More than ordinary producers send in one request. */
+const NOTICED_BYTES = 2 * MEBIBYTE;
 
 /** A place in the queue of a pool. */
 export interface MemoryWaiter {
@@ -28,10 +30,10 @@ export class BytePool {
   /** Requests that had to wait or were rejected, since the start. */
   delayedCount = 0;
 
-  readonly #onRelease: (() => void) | undefined;
+  readonly #onLarge: (() => void) | undefined;
 
-  constructor(name: string, limitBytes: number, onRelease?: () => void) {
-    this.#onRelease = onRelease;
+  constructor(name: string, limitBytes: number, onLarge?: () => void) {
+    this.#onLarge = onLarge;
     this.name = name;
     this.limitBytes = limitBytes;
   }
@@ -51,6 +53,7 @@ export class BytePool {
       return false;
     }
     this.#usedBytes += bytes;
+    if (bytes > NOTICED_BYTES) this.#onLarge?.();
     return true;
   }
 
@@ -62,7 +65,7 @@ export class BytePool {
   release(bytes: number): void {
     this.#usedBytes -= bytes;
     assert(this.#usedBytes >= 0, "a pool gets back no more than was taken");
-    this.#onRelease?.();
+    if (bytes > NOTICED_BYTES) this.#onLarge?.();
     if (this.#waiters.size > 0) this.#grant();
   }
 
@@ -113,18 +116,18 @@ export class RequestMemory {
   readonly countedResponseBytesMax: number;
   readonly #largeBytes: number;
 
-  /** `onLargeGarbage` is called when a large request has given its memory back. */
-  constructor(heapLimitBytes: number, onLargeGarbage?: () => void) {
+  /** `onLarge` is called when a request takes or gives back several megabytes. */
+  constructor(heapLimitBytes: number, onLarge?: () => void) {
     const poolBytes = Math.min(POOL_BYTES_MAX, Math.floor(heapLimitBytes / 8));
     this.#largeBytes = poolBytes * LARGE_SHARE;
     this.fetchBytesMax = Math.floor(poolBytes / 4);
     this.countedResponseBytesMax = Math.floor(poolBytes / 2);
-    this.requests = new BytePool("requests", poolBytes);
-    this.largeRequests = new BytePool("large_requests", poolBytes, onLargeGarbage);
-    this.decoded = new BytePool("decoded", poolBytes);
-    this.largeDecoded = new BytePool("large_decoded", poolBytes, onLargeGarbage);
-    this.responses = new BytePool("responses", poolBytes);
-    this.http = new BytePool("http", poolBytes);
+    this.requests = new BytePool("requests", poolBytes, onLarge);
+    this.largeRequests = new BytePool("large_requests", poolBytes, onLarge);
+    this.decoded = new BytePool("decoded", poolBytes, onLarge);
+    this.largeDecoded = new BytePool("large_decoded", poolBytes, onLarge);
+    this.responses = new BytePool("responses", poolBytes, onLarge);
+    this.http = new BytePool("http", poolBytes, onLarge);
   }
 
   get pools(): readonly BytePool[] {

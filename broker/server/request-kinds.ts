@@ -22,7 +22,7 @@ export const hasSmallResponse = (key: number): boolean => SMALL_RESPONSE_KEYS.ha
 /** Whether a request of this API with few entries is always handled quickly, so that it needs no time slice. */
 export const isQuick = (key: number): boolean => key === FETCH_KEY || key === SHARE_FETCH_KEY || hasSmallResponse(key);
 
-/** Each result of CreateTopics and DescribeConfigs lists dozens of settings, so their requests count for more memory. */
+/** Each result of CreateTopics and DescribeConfigs lists dozens of settings, so their requests count for more. */
 export const weightOf = (key: number): number => (key === CREATE_TOPICS_KEY || key === DESCRIBE_CONFIGS_KEY ? 16 : 1);
 
 /** The response waits for a rebalance, which can take minutes. Meanwhile the request's contents are group state. */

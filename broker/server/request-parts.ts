@@ -138,6 +138,15 @@ function weightOf(entry: unknown): number {
   return weight;
 }
 
+/** Handlers repeat a topic's name for each partition. Under an illegally long name, parts are smaller. */
+const NAME_LENGTH_PER_ENTRY = 512;
+
+function textLengthOf(entry: Struct): number {
+  let length = 0;
+  for (const name in entry) if (typeof entry[name] === "string") length += entry[name].length;
+  return length;
+}
+
 export interface Part {
   readonly request: Struct;
   /** At how many levels its first entry continues the last entry of the part before. */
@@ -168,9 +177,10 @@ export function* partsOf(request: Struct, by: Cut): Generator<Part | null> {
       lists[depth]!.push({ ...unit.parents[depth], [by.path[depth + 1]!]: lists[depth + 1] });
     }
     open = unit.parents;
+    const nameWeight = Math.floor(open.reduce((sum, parent) => sum + textLengthOf(parent), 0) / NAME_LENGTH_PER_ENTRY);
     for (const entry of unit.entries) {
       lists[open.length]!.push(entry);
-      weight += weightOf(entry);
+      weight += weightOf(entry) + nameWeight;
     }
   }
   yield { request: { ...request, [first]: lists[0] }, continuedLevels };

@@ -56,8 +56,8 @@ interface Compressed {
 }
 
 /**
- * Decompresses `body` without blocking and lends the records to `use`, which must not keep a view on them. Only one batch
- * above 8 MiB is in memory at a time, and smaller ones do not wait for it. Rejects with MalformedError.
+ * Decompresses `body` without blocking and lends the records to `use`, which must not keep a view on them. Only one
+ * batch above 8 MiB is in memory at a time, and smaller ones do not wait for it. Rejects with MalformedError.
  */
 export async function withDecompressed<Result>(
   { codec, body, slices, maxBytes = MAX_OPENED_BYTES }: Compressed,

@@ -49,5 +49,5 @@ export function decodedBytesOf({ entries, textBytes, repeatedTextBytes }: Reader
   if (repeatedTextBytes > REPEATED_TEXT_BYTES_MAX && apiName !== "ListOffsets") {
     throw new MalformedError(`names of more than ${REPEATED_TEXT_BYTES_MAX} bytes, counted for each nested entry`);
   }
-  return entries * ENTRY_HEAP_BYTES + 2 * textBytes;
+  return entries * ENTRY_HEAP_BYTES + 2 * textBytes + Math.min(repeatedTextBytes, REPEATED_TEXT_BYTES_MAX);
 }

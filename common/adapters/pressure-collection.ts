@@ -1,5 +1,4 @@
 import { getHeapStatistics } from "node:v8";
-import type { Clock } from "../base/clock.ts";
 import { trimAllocator } from "./idle-collection.ts";
 
 /** A collection must be able to free at least this much. */
@@ -22,19 +21,17 @@ const thisProcess = (): PressedProcess => ({
 });
 
 /**
- * Returns the function to call when a large request has become garbage. V8 does not know the pod's memory limit, and
+ * Returns the function to call before and after a large request. V8 does not know the pod's memory limit, and
  * would let the garbage of several large requests pile up beyond it. So the process collects when it has more resident
  * memory than its heap limit.
  */
-export function collectUnderPressure(clock: Clock, pressed = thisProcess()): () => void {
+export function collectUnderPressure(pressed = thisProcess()): () => void {
   let leastBytes = 0;
-  const check = (): void => {
+  return () => {
     const bytes = pressed.residentBytes();
     leastBytes = Math.min(leastBytes, bytes);
     if (bytes < pressed.heapLimitBytes || bytes - leastBytes < WORTH_BYTES) return;
     pressed.collect();
     leastBytes = pressed.residentBytes();
   };
-  // Later, when the stack no longer refers to the request.
-  return () => void clock.after(0, check);
 }

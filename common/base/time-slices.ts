@@ -37,6 +37,15 @@ export class TimeSlices {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
+  /** Runs `step` in a later slice. */
+  defer(step: () => void): void {
+    void this.wait().then(() => {
+      const startMs = this.#clock.monotonic();
+      step();
+      this.spendSince(startMs);
+    });
+  }
+
   /**
    * Runs `steps` to its end, and waits for the next slice at a `yield` whenever the current slice is used up. Returns
    * a promise only if it had to wait, so that short work stays synchronous. `onSpent` gets the time of each step.

@@ -1,0 +1,7 @@
+import { limitRows } from "../figures/limits.ts";
+import { tableOf } from "../report.ts";
+import { killStartedAtExit } from "../system.ts";
+
+// The figure "limits" alone, without Kafka and without the other preparations of bench/main.ts.
+killStartedAtExit();
+console.log(`\n${tableOf(await limitRows())}\n`);
