@@ -1,5 +1,6 @@
 import path from "node:path";
 import { root } from "../jars.ts";
+import type { Generated } from "../limits/kafka-requests.ts";
 import { LimitedBroker, type Outcome } from "../limits/limited-broker.ts";
 import { nowMs } from "../machine.ts";
 import type { Row } from "../report.ts";
@@ -20,11 +21,16 @@ export async function limitRows(): Promise<Row[]> {
   const broker = await LimitedBroker.start(path.join(root, ".cache", "bench", "tidemark-limits"), { isPackaged: true });
   const startMs = nowMs();
   const outcomes: Outcome[] = [];
+  const send = async (request: Generated, copies: number): Promise<void> => {
+    const outcome = await broker.send(request, copies);
+    if (outcomes.push(outcome) % 100 === 0) say(`Tidemark: ${outcomes.length} requests, up to ${request.name}`);
+    if (outcome.stallCpuMs > STALL_MS_MAX) say(lineOf(outcome));
+  };
   try {
     for (const request of broker.requests()) {
-      outcomes.push(await broker.send(request));
+      await send(request, 1);
       if (!CONCURRENT.test(request.name)) continue;
-      outcomes.push(await broker.send({ ...request, name: `${request.name}, ${COPIES} at once` }, COPIES));
+      await send({ ...request, name: `${request.name}, ${COPIES} at once` }, COPIES);
     }
     const seconds = Math.round((nowMs() - startMs) / 1000);
     say(`Tidemark: ${outcomes.length} requests in ${seconds} s; the longest stalls of another client:`);

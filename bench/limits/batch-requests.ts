@@ -99,9 +99,9 @@ export function batchRequests(): Generated[] {
   });
   return [
     ...(["zstd", "gzip", "lz4", "snappy"] as const).map((codec) =>
-      kafka(`127 MiB of ${codec}`, () => produceOf("compacted", times(3, batchOf(oneRecord(most, "value"), codec)))),
+      kafka(`127 MiB of ${codec}`, () => produceOf("compacted", times(2, batchOf(oneRecord(most, "value"), codec)))),
     ),
-    kafka("many of 2 MB", () => produceOf("compacted", times(100, batchOf(oneRecord(2e6, "headers"), "zstd")))),
+    kafka("many of 2 MB", () => produceOf("compacted", times(50, batchOf(oneRecord(2e6, "headers"), "zstd")))),
     kafka("records at fault", () => produceOf("compacted", times(50, batchOf(tinyRecords(100_000), "none"))), true),
     kafka("recompressed", () => produceOf("recompressed", times(2, batchOf(oneRecord(most, "headers"), "gzip")))),
     kafka("ten million records", () => produceOf("compacted", [batchOf(tinyRecords(10_000_000), "none")])),

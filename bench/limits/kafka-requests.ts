@@ -1,5 +1,6 @@
 import type { Handler } from "../../broker/handlers/handler.ts";
 import { handlers } from "../../broker/handlers/table.ts";
+import { cuts } from "../../broker/server/request-parts.ts";
 import { encodeRequest } from "../../broker/wire/frame.ts";
 import { buildBatch } from "../../broker/wire/record-batch-builder.ts";
 import { REPEATED_TEXT_BYTES_MAX, entriesMaxOf, REQUEST_TEXT_BYTES_MAX } from "../../broker/wire/request-limits.ts";
@@ -43,6 +44,8 @@ const LARGE_BYTES = 49 * 1024 * 1024;
 /** These store each distinct entry for good and cannot only validate. The cost of stored state is not measured here. */
 const STORING: ReadonlySet<string> = new Set(["CreateAcls", "AlterUserScramCredentials"]);
 const STORED_MAX = 1000;
+/** Distinct entries of a request that is handled in parts. More parts take longer, but each part is the same. */
+const CUT_ENTRIES = 50_000;
 /** The quick subset repeats the elements of every array this often, and goes to the limit for some APIs. */
 const QUICK_ENTRIES = 5000;
 const QUICK = `repeated ${QUICK_ENTRIES} times`;
@@ -168,7 +171,7 @@ function variantsOf(handler: Handler, { path, field, version }: ArrayAt & { vers
   // Each element brings one element of each array within it.
   const entries = entriesMaxOf(handler.api.name) - SPARE_ENTRIES;
   const most = Math.floor(entries / (1 + inner(version)));
-  const distinct = STORING.has(handler.api.name) ? STORED_MAX : entries;
+  const distinct = STORING.has(handler.api.name) ? STORED_MAX : handler.api.name in cuts ? CUT_ENTRIES : entries;
   const isInnermost = inner(version) === 0;
   const repeated = (kind: string, count: number): Variant => {
     return { kind, version, lengths: new Map([[at, count]]), isDistinct: false };
