@@ -23,7 +23,7 @@ import type { BrokerId } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { Broker } from "./broker.ts";
-import type { ClientSecurity } from "./broker-setup.ts";
+import type { BrokerPorts, ClientSecurity } from "./broker-setup.ts";
 import { readKeys } from "#adapters/key-document.ts";
 import type { AuthorizationRules } from "./security/access-control.ts";
 import { type ListenerLogins, namesEverybody } from "./security/authentication.ts";
@@ -88,6 +88,14 @@ export interface ServePorts {
   readonly certificates: Certificates | null;
 }
 
+/** Ports for the work that a broker does beside its requests. */
+const backgroundPorts = (options: {
+  readonly dataFolder: string;
+}): Pick<BrokerPorts, "compactor" | "relieveMemory"> => ({
+  compactor: new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
+  relieveMemory: collectUnderPressure(),
+});
+
 /** Runs a broker with real ports until a signal stops it. Resolves once it serves. */
 export async function serve(options: ServeOptions, { logger, tokens, certificates }: ServePorts) {
   const logAboutPeers = new LimitedLogger({ clock: nodeClock, logger });
@@ -122,8 +130,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
       fileRoom: files,
       network: httpNetwork(tokens, tls),
       logger,
-      relieveMemory: collectUnderPressure(),
-      compactor: new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
+      ...backgroundPorts(options),
       readKeys,
     },
     {
