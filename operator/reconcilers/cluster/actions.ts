@@ -10,7 +10,7 @@ export type Action =
       readonly kind: "apply";
       readonly key: string;
       readonly object: KubernetesObject;
-      /** If the object no longer has this resourceVersion, the plan is stale: nothing is applied, and no pod deleted. */
+      /** If the object has another resourceVersion, the plan is stale: nothing is applied, and no pod deleted. */
       readonly ifVersion?: string | undefined;
     }
   /** Does nothing when an object of that name exists. */
