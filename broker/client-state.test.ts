@@ -1,11 +1,13 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { PartitionIndex } from "#base/ids.ts";
+import { NO_TOPIC_ID, type Offset, type PartitionIndex } from "#base/ids.ts";
 import { STATE_HEAP_SHARE, STATE_KINDS } from "./client-state/state-kinds.ts";
 import { MemoryDisk } from "./storage/testing/memory-disk.ts";
 import { Alone } from "./testing/alone.ts";
 import { CoordinatorScene } from "./testing/coordinator-scene.ts";
 import { idOf, TestBroker } from "./testing/test-broker.ts";
+import { initProducerId } from "./wire/apis/22-init-producer-id.ts";
+import { txnOffsetCommit } from "./wire/apis/28-txn-offset-commit.ts";
 import { deleteGroups } from "./wire/apis/42-delete-groups.ts";
 
 const MEBIBYTE = 1024 * 1024;
@@ -81,6 +83,29 @@ test("a group is not assigned more partitions than there is memory for", async (
   await scene.pass(3000);
   expect(groupsOf(scene).consumerGroup("g")?.state).toBe("Assigning");
   expect(groupsOf(sharing).shares.find("s")?.topicsWithStates.size).toBe(0);
+});
+
+test("the partitions and the staged offsets of an open transaction are limited", async () => {
+  const scene = await CoordinatorScene.start(HEAP / 6);
+  const { client, broker } = scene;
+  const transactionalId = "id";
+  const init = client.request(initProducerId, 2, { transactionalId, transactionTimeoutMs: 60_000 });
+  const { producerId, producerEpoch } = await scene.settled(init);
+  const producer = { transactionalId, producerId, producerEpoch };
+  const indexes = (length: number) => Array.from({ length }, (_, at) => at as PartitionIndex);
+  const add = async (count: number) => {
+    const partitions = indexes(count).map((partition) => ({ topic: "wide", partition }));
+    return (await scene.settled(broker.context.transactions.takePart({ ...producer, partitions, mayAdd: true })))[0];
+  };
+  const stage = async (count: number) => {
+    const offset = { committedOffset: 7 as Offset, committedMetadata: "" };
+    const partitions = indexes(count).map((partitionIndex) => ({ partitionIndex, ...offset }));
+    const topics = [{ name: "wide", topicId: NO_TOPIC_ID, partitions }];
+    const request = client.request(txnOffsetCommit, 5, { ...producer, groupId: "g", memberId: "", topics });
+    return (await scene.settled(request)).topics[0]!.partitions[0]!.errorCode;
+  };
+  expect([await add(100), await add(2)]).toEqual([kafkaErrors.COORDINATOR_NOT_AVAILABLE, 0]);
+  expect([await stage(30), await stage(2)]).toEqual([INVALID_COMMIT_OFFSET_SIZE, 0]);
 });
 
 test("the share coordinator rejects new states at its limit", async () => {

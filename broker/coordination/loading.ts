@@ -9,8 +9,11 @@ const READY_LOOK_MS = 10;
 const READ_AGAIN_MS = 1000;
 /** How often a partition that did not fit checks whether memory has become free. */
 const ROOM_LOOK_MS = 1000;
-/** It is read again when this many times as much memory is free as it had at its last attempt. */
-const ROOM_FACTOR = 1.25;
+/**
+ * It is read again when this many times as much memory is free as at its last attempt, or all that it needs. So
+ * partitions that compete for the last free memory do not read their logs again and again.
+ */
+const ROOM_FACTOR = 2;
 const MEBIBYTE = 1024 * 1024;
 
 interface LoadingPorts {
@@ -65,6 +68,8 @@ export function loadWhenReady(ports: LoadingPorts, of: Loading): void {
     deadlines.after(READY_LOOK_MS, () => loadWhenReady(ports, of));
     return;
   }
+  // At a first attempt, other partitions are about to take most of the free memory.
+  const hadBytes = memory.unloaded.has(of) ? memory.brokerFreeBytes : 0;
   const meter = new LoadMeter(memory);
   memory.add(meter);
   of.read(replica, meter).then(
@@ -75,7 +80,9 @@ export function loadWhenReady(ports: LoadingPorts, of: Loading): void {
     },
     (error: unknown) => {
       memory.remove(meter);
-      if (meter.neededBytes !== null) return leaveUnloaded(ports, of, meter);
+      const { neededBytes, memoryBytes } = meter;
+      if (neededBytes !== null)
+        return leaveUnloaded(ports, of, { neededBytes, hadBytes: Math.max(hadBytes, memoryBytes) });
       ports.logger.error(`${of.what} cannot be read; trying again`, { error: String(error) });
       deadlines.after(READ_AGAIN_MS, () => loadWhenReady(ports, of));
     },
@@ -83,9 +90,13 @@ export function loadWhenReady(ports: LoadingPorts, of: Loading): void {
 }
 
 /** The partition's records stay as they are, and its clients get COORDINATOR_LOAD_IN_PROGRESS. */
-function leaveUnloaded(ports: LoadingPorts, of: Loading, { memoryBytes, neededBytes }: LoadMeter): void {
+function leaveUnloaded(
+  ports: LoadingPorts,
+  of: Loading,
+  { neededBytes, hadBytes }: { neededBytes: number; hadBytes: number },
+): void {
   const { memory, deadlines, logger } = ports;
-  memory.unloaded.set(of, neededBytes!);
+  memory.unloaded.set(of, neededBytes);
   let missingBytes = -memory.brokerFreeBytes;
   for (const bytes of memory.unloaded.values()) missingBytes += bytes;
   const heapMebibytes = Math.max(1, Math.ceil(missingBytes / STATE_HEAP_SHARE / MEBIBYTE));
@@ -93,10 +104,10 @@ function leaveUnloaded(ports: LoadingPorts, of: Loading, { memoryBytes, neededBy
   logger.error("a coordinator partition is not loaded, because its state does not fit in memory", {
     kind: memory.kind,
     partition: of.index,
-    neededBytes: Math.ceil(neededBytes!),
+    neededBytes: Math.ceil(neededBytes),
     advice,
   });
-  const wantedBytes = Math.min(neededBytes!, memoryBytes * ROOM_FACTOR);
+  const wantedBytes = Math.min(neededBytes, hadBytes * ROOM_FACTOR);
   const look = (): void => {
     if (!of.isWanted() || memory.brokerFreeBytes >= wantedBytes) loadWhenReady(ports, of);
     else deadlines.after(ROOM_LOOK_MS, look);
