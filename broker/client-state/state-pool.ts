@@ -71,7 +71,7 @@ export class StatePool {
       this.#temporaryLimitBytes = Math.min(this.#temporaryLimitBytes, this.#loadedLimit());
   }
 
-  /** A coordinator partition was loaded. If the pool is above its limit now, temporary state can still grow a little. */
+  /** A coordinator partition was loaded. Even above the limit, temporary state can still grow a little. */
   onLoaded(): void {
     this.#temporaryLimitBytes = this.#loadedLimit();
   }

@@ -1,5 +1,4 @@
 import { stringBytes } from "../client-state/state-kinds.ts";
-import type { Protocol } from "./classic/member.ts";
 import type { CommittedOffset, OffsetKey } from "./group-records.ts";
 import type { Commits, HostedGroup } from "./hosted-group.ts";
 
@@ -45,8 +44,10 @@ export function groupBytes(id: string, host: HostedGroup, recordBytes: number): 
 /** A record that is kept as it is stored, besides its key and value. */
 export const RECORD_BYTES = 170;
 
+type Protocols = readonly { readonly name: string; readonly metadata: Uint8Array }[];
+
 /** What a classic member offers. */
-export function protocolsBytes(protocols: readonly Protocol[]): number {
+export function protocolsBytes(protocols: Protocols): number {
   let bytes = 0;
   for (const { name, metadata } of protocols) bytes += 260 + stringBytes(name) + withRecords(metadata.length);
   return bytes;
@@ -83,7 +84,7 @@ export function memberBytes(
     readonly topics: readonly string[];
     readonly instanceId?: string | null;
     readonly topicRegex?: string | null;
-    readonly classic?: { readonly protocols: readonly Protocol[] } | null;
+    readonly classic?: { readonly protocols: Protocols } | null;
   },
 ): number {
   const { clientId, rackId, topics, instanceId = null, topicRegex = null, classic } = member;

@@ -22,10 +22,10 @@ export interface FetchSessionsOptions {
 /**
  * The fetch sessions of one broker. A client may use its session on any connection.
  *
- * When all slots or all memory are taken, a new session evicts one that was unused for two minutes. Without such a one, it evicts the
- * smallest session that is older than two minutes and smaller than the new one. Otherwise no session is opened, and the
- * client goes on naming every partition. Source: KIP-227. Kafka's rules about followers are left out: here followers do
- * not fetch.
+ * When all slots or all memory are taken, a new session evicts one that was unused for two minutes. Without such a one,
+ * it evicts the smallest session that is older than two minutes and smaller than the new one. Otherwise no session is
+ * opened, and the client goes on naming every partition. Source: KIP-227. Kafka's rules about followers are left out:
+ * here followers do not fetch.
  */
 export class FetchSessions {
   /** Number of sessions that were evicted. */
