@@ -261,7 +261,7 @@ const around: readonly Room[] = [
   },
   {
     path: "test",
-    may: ["common", "broker", "controller", "operator", "cli", "examples", "bench", "charts"],
+    may: ["common", "broker", "controller", "operator", "cli", "examples", "bench", "charts", "package"],
     door: "tests may import everything",
   },
   {
