@@ -155,7 +155,7 @@ describe("a Topic of another namespace", () => {
     expect(reasons).toEqual(["Serving", "AdoptionNotAllowed", "Serving", "Serving", "AdoptionNotAllowed"]);
   });
 
-  test("keeps a topic that it owned before an upgrade or restore, against limits, grants and older rivals", async () => {
+  test("keeps its topic through an upgrade or restore, against limits, grants and older rivals", async () => {
     const owner = { namespace: "team", name: "orders", uid: "old", deletionPolicy: "Delete" } as const;
     const limits = [{ topicPrefixes: ["{namespace}."], maxPartitions: 0 }];
     const adoption = [{ namespaces: ["other"], topics: ["*"] }];
