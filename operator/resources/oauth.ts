@@ -20,7 +20,10 @@ const secret = keyPart("Rejected: only public keys belong here.");
 /** One public key, in the words of RFC 7517. Every private key has `d`, and every shared secret has `k`. */
 const keySchema = Type.Object(
   {
-    kty: Type.String({ maxLength: 256, description: "Type of the key: RSA, EC or OKP. Other types are ignored." }),
+    kty: Type.Enum(["RSA", "EC", "OKP", "AKP"], {
+      type: "string",
+      description: "Type of the key. AKP keys are ignored.",
+    }),
     kid: word("Name by which tokens refer to it."),
     use: word("sig, or left out: other keys are not used."),
     alg: word("The only algorithm that it is for. Left out: each that fits its type."),

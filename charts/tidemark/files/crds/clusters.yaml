@@ -381,8 +381,12 @@ spec:
                                       properties:
                                         kty:
                                           type: string
-                                          description: "Type of the key: RSA, EC or OKP. Other types are ignored."
-                                          maxLength: 256
+                                          description: Type of the key. AKP keys are ignored.
+                                          enum:
+                                            - RSA
+                                            - EC
+                                            - OKP
+                                            - AKP
                                         kid:
                                           type: string
                                           description: Name by which tokens refer to it.
