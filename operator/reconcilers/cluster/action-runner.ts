@@ -58,6 +58,8 @@ export class ActionRunner {
       if (done.kind === "failed") {
         hasFailed = true;
         this.#tellFailure(cluster, action, done);
+        // The budget may still admit an eviction. A refusal is permanent, and must not stop every roll.
+        isStale ||= action.kind === "apply" && action.ifVersion !== undefined && !done.isRefused;
         // Later actions may restart brokers, which then could not start.
         if (action.kind === "apply" && NEEDED.has(action.object.kind)) break;
         continue;

@@ -376,3 +376,15 @@ describe("a disk that is given up", () => {
     expect(deleted(world)).toEqual([]);
   });
 });
+
+test("a roll deletes no pod until the disruption budget blocks evictions", async () => {
+  const world = new World();
+  await world.start();
+  world.kubernetes.failures.set("apply PodDisruptionBudget", { kind: "unreachable", status: 503, message: "busy" });
+  world.edit({ podLabels: { a: "b" } });
+  await world.pass();
+  expect(deleted(world)).toEqual([]);
+  world.kubernetes.failures.clear();
+  await world.pass(30_000);
+  expect(deleted(world)).toHaveLength(3);
+});
