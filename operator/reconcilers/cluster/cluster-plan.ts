@@ -47,6 +47,7 @@ import {
   withCertificateOf,
 } from "./stateful-set-plan.ts";
 import { planStorage, type StoragePlan } from "./storage-plan.ts";
+import { areServedListenersWeaker, canRevertRoll } from "./weaker-template.ts";
 
 export interface ClusterPlan {
   readonly actions: readonly Action[];
@@ -124,7 +125,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     configChanges: dynamic.changes.length,
   };
   const outside = outsideServicesOf(new Set([cluster, served]), brokers);
-  const isTerminating = statefulSet?.metadata.deletionTimestamp !== undefined;
+  const isFrozen = statefulSet?.metadata.deletionTimestamp !== undefined || areServedListenersWeaker(observed, served);
   const budget = budgetOf(observed, facts);
   const actions: Action[] = [
     ...objectActions(context, budget),
@@ -133,7 +134,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     ...certificateActions(observed),
     ...unwantedObjectActions(observed, { served, outside }),
     ...claimsBeforehand(observed, context.replicas),
-    ...(isTerminating ? [] : [apply(wished)]),
+    ...(isFrozen ? [] : [apply(wished)]),
     ...podLabelActions(observed),
     ...lastingActions(observed),
     ...storageActions(observed, storage),
@@ -230,7 +231,7 @@ function rollOf(observed: ClusterObserved, advertised: Advertised): RollPlan {
     status,
     alive: new Set(sessions.map(({ id }) => id as number)),
     leads: new Map((status?.brokers ?? []).map(({ id, leads }) => [id as number, leads])),
-    hasPreviousTemplate: previousTemplateOf(statefulSet) !== null,
+    hasPreviousTemplate: canRevertRoll(observed),
     astray: new Set(astrayBrokers(advertised, sessions).filter((broker) => ready.has(broker))),
     newAddresses: brokersWithNewAddresses(observed),
     restartsNodes: observed.cluster.spec.brokersPerNode !== undefined,
