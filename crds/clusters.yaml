@@ -345,7 +345,7 @@ spec:
                                 maxLength: 512
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^https?://[^/@?# ]+/?$')
-                                    message: must be a URL such as http://proxy.example.org:3128, without credentials
+                                    message: must be a URL such as http://egress.example.org:3128, without credentials
                               localUrl:
                                 type: boolean
                                 description: jwksUrl is a file, or http on the broker's own machine, for tests. All others must be https.

@@ -45,7 +45,7 @@ test("a byte order mark is dropped", async () => {
   expect(await at("/marked")).toBe('{"keys":[]}');
 });
 
-test("keys are fetched through the proxy of the settings or of the environment, whose password is in no error", async () => {
+test("keys are fetched through a configured proxy, whose password is in no error", async () => {
   let tunnels = 0;
   const proxy = createHttpServer().on("connect", ({ headers }, client) => {
     client.on("error", () => {});

@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { TestCluster } from "../testing/cluster.ts";
 
-test("the status names a broker without OAuth keys from its registration until a heartbeat says otherwise", async () => {
+test("the status names a broker that registers without OAuth keys, until it has some", async () => {
   const cluster = new TestCluster();
   await cluster.start(2);
   const keyless = (): number[] =>

@@ -23,7 +23,7 @@ test.each<[string, object]>([
   ["oauth.authorities: certificate 1", oauth({ jwksUrl: "https://a.test", authorities: FOLDED.slice(0, 35) })],
   ["oauth.jwksUrl: must be a valid URL", oauth({ jwksUrl: "https://" })],
   ["oauth.jwksUrl: must be a valid URL", oauth({ jwksUrl: "file:///a%2Fb", localUrl: true })],
-  ["oauth.proxyUrl: must be a valid URL", oauth({ jwksUrl: "https://a.test", proxyUrl: "http://proxy:port" })],
+  ["oauth.proxyUrl: must be a valid URL", oauth({ jwksUrl: "https://a.test", proxyUrl: "http://egress:port" })],
   ["oauth.jwks: must contain a signing key", oauth({ jwks: { keys: [{ kty: "RSA" }, { ...jwk, use: "enc" }] } })],
   ["oauth.jwks.keys[0] must be a public key", oauth({ jwks: { keys: [privateKey.export({ format: "jwk" })] } })],
 ])("settings that a broker cannot use are rejected: %s", (message, authentication) => {

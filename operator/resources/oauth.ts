@@ -94,7 +94,7 @@ export const oauthSchema = closed(
         description:
           "HTTP proxy through which brokers fetch an https jwksUrl. If omitted, the variables HTTPS_PROXY and " +
           "NO_PROXY of the broker's process apply.",
-        ...matching("^https?://[^/@?# ]+/?$", "be a URL such as http://proxy.example.org:3128, without credentials"),
+        ...matching("^https?://[^/@?# ]+/?$", "be a URL such as http://egress.example.org:3128, without credentials"),
       }),
     ),
     localUrl: Type.Optional(

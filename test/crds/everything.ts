@@ -40,7 +40,7 @@ const oauth = {
   jwksUrl: "https://login.example.org/keys",
   localUrl: false,
   allowMissingAudience: false,
-  proxyUrl: "http://proxy.example.org:3128",
+  proxyUrl: "http://egress.example.org:3128",
   authorities: PEM,
   jwks: { keys: [jwk] },
 };
