@@ -23,10 +23,15 @@ const intersects = (a: Pattern, b: Pattern): boolean => patternCovers(a, b) || p
 const isDefault = ({ origin }: AclRow): boolean => origin === "default";
 export const isIdAcl = ({ resourceType }: AclRow): boolean => resourceType === "TRANSACTIONAL_ID";
 
-/** Of all ACLs on transactional ids, those that decide the exclusions of the user whose ACLs are `own`. */
-export function relatedIdAcls(own: readonly AclRow[], idAcls: readonly AclRow[]): AclRow[] {
+/**
+ * The ACLs of other principals that decide the exclusions of the user whose ACLs are `own`.
+ *
+ * @param near  at least the ACLs that match a transactional id with this prefix.
+ */
+export function relatedIdAcls(own: readonly AclRow[], near: (prefix: string) => readonly AclRow[]): AclRow[] {
   const grant = own.find(isDefault);
-  return grant === undefined ? [] : idAcls.filter((acl) => acl.principal !== grant.principal && intersects(acl, grant));
+  if (grant === undefined) return [];
+  return near(grant.resourceName).filter((acl) => acl.principal !== grant.principal && intersects(acl, grant));
 }
 
 /** An ACL that somebody wrote on purpose allows it, so the default grant is not what gives the access. */
@@ -41,6 +46,10 @@ function isExplicit(acls: readonly AclRow[], wanted: Pattern & { principal: stri
       patternCovers(acl, wanted),
   );
 }
+
+/** Narrows the ACLs once, where `isExplicit` is asked for each of many overlaps. */
+const allowingAcls = (principal: string, acls: readonly AclRow[]): AclRow[] =>
+  acls.filter((acl) => (acl.principal === principal || acl.principal === EVERY_USER) && acl.permission === "ALLOW");
 
 /** Ids of another User inside a default grant. */
 export interface IdOverlap extends Pattern {
@@ -66,13 +75,14 @@ export function idOverlapsOf(principal: string, acls: readonly AclRow[]): IdOver
     // Of two Users with the same prefix, the one that has the ids keeps them.
     return other.resourceName !== grant.resourceName || isInUse(other);
   };
+  const allowing = allowingAcls(principal, related);
   const claims = related
     .filter(isClaim)
     .map((other): IdOverlap => {
       const { resourceName, patternType } = patternCovers(grant, other) ? other : grant;
       return { resourceName, patternType, principal: other.principal };
     })
-    .filter((overlap) => !isExplicit(related, { ...overlap, principal, operation: "WRITE" }))
+    .filter((overlap) => !isExplicit(allowing, { ...overlap, principal, operation: "WRITE" }))
     .sort(widestFirst);
   const overlaps: IdOverlap[] = [];
   for (const claim of claims) {
@@ -90,12 +100,20 @@ function widestFirst(a: IdOverlap, b: IdOverlap): number {
 }
 
 function exclusionsOf(principal: string, acls: readonly AclRow[]): AclRow[] {
+  const allowing = allowingAcls(principal, acls);
   return idOverlapsOf(principal, acls).map(({ resourceName, patternType }) => {
     const pattern = { resourceName, patternType, principal };
-    const operation = isExplicit(acls, { ...pattern, operation: "DESCRIBE" }) ? "WRITE" : "ALL";
+    const operation = isExplicit(allowing, { ...pattern, operation: "DESCRIBE" }) ? "WRITE" : "ALL";
     const rule = { host: EVERY_HOST, operation, permission: "DENY", isManaged: true, origin: "exclusion" } as const;
     return { resourceType: "TRANSACTIONAL_ID", ...pattern, ...rule };
   });
+}
+
+/** Whether a changed ACL can change the exclusions of another User's default grant. */
+function canAffect(changed: AclRow, grant: AclRow): boolean {
+  const isClaim = changed.origin === "namespace" && !isWildcard(changed);
+  // Any other ACL that is wider than the grant, such as one for all ids, claims nothing from it.
+  return isClaim || changed.principal === EVERY_USER ? intersects(changed, grant) : patternCovers(grant, changed);
 }
 
 export interface AclChange {
@@ -114,7 +132,10 @@ export function withExclusions(principal: string, stored: readonly AclRow[], cha
   for (const acl of change.removedAcls) after.delete(aclKey(acl));
   for (const acl of change.acls.filter(isIdAcl)) after.set(aclKey(acl), acl);
   const changed = [...change.acls, ...change.removedAcls].filter(isIdAcl);
-  const affected = [...after.values()].filter((acl) => isDefault(acl) && changed.some((one) => intersects(one, acl)));
+  const grants = [...after.values()].filter(isDefault);
+  // Who keeps a prefix that two Users have depends on the explicit ACLs of both.
+  const shared = changed.length === 0 ? undefined : grants.find((acl) => acl.principal === principal)?.resourceName;
+  const affected = grants.filter((acl) => acl.resourceName === shared || changed.some((one) => canAffect(one, acl)));
   const [acls, removedAcls] = [[...change.acls], [...change.removedAcls]];
   // The principal comes first: a new User yields to one that has the same prefix already.
   for (const one of new Set([principal, ...affected.map((acl) => acl.principal)])) {

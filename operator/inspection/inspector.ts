@@ -1,6 +1,6 @@
 import type { TopicId } from "#base/ids.ts";
 import type { AclRow } from "#contract/acls.ts";
-import { isIdAcl, relatedIdAcls } from "#contract/default-ids.ts";
+import { relatedIdAcls } from "#contract/default-ids.ts";
 import type { HeldUser } from "#contract/managed-user.ts";
 import { heldQuotasOf } from "#contract/tenant-quotas.ts";
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
@@ -17,6 +17,7 @@ import {
   type TopicOverview,
 } from "../ports/cluster-overview.ts";
 import { Census } from "./census.ts";
+import { IdAclIndex } from "./id-acl-index.ts";
 import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
 
 /** Answers the reconcilers' questions about one cluster. It runs in the controller's thread, and only when asked. */
@@ -29,7 +30,7 @@ export class Inspector implements ClusterQuestions {
   #partitionsByNamespace: Map<string | undefined, number> | null = null;
   #spread: BrokerSpread | null = null;
   #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
-  #idAcls: readonly AclRow[] | null = null;
+  #idAcls: IdAclIndex | null = null;
 
   constructor(view: () => ControllerView, storeUid: () => string = () => "") {
     this.#view = view;
@@ -39,10 +40,9 @@ export class Inspector implements ClusterQuestions {
   /** @param rows  of one commit; null: the whole state may be another one. */
   onChange(rows: MetadataRows | null): void {
     this.#spread = null;
-    if (rows === null || rows.security !== undefined) {
-      this.#aclsByPrincipal = null;
-      this.#idAcls = null;
-    }
+    if (rows === null || rows.security !== undefined) this.#aclsByPrincipal = null;
+    if (rows === null) this.#idAcls = null;
+    if (rows?.security !== undefined) this.#idAcls?.update(rows.security);
     if (rows === null || rows.topics.length + rows.deletions.length > 0) this.#partitionsByNamespace = null;
     if (rows === null) this.#census = null;
     if (rows === null || this.#census === null) return;
@@ -101,9 +101,9 @@ export class Inspector implements ClusterQuestions {
   user(name: string): HeldUser {
     const { security, quotas } = this.#view();
     this.#aclsByPrincipal ??= Map.groupBy(security.acls.values(), ({ principal }) => principal);
-    this.#idAcls ??= [...security.acls.values()].filter(isIdAcl);
+    const idAcls = (this.#idAcls ??= new IdAclIndex(security.acls.values()));
     const own = this.#aclsByPrincipal.get(principalOf(name)) ?? [];
-    const acls = [...own, ...relatedIdAcls(own, this.#idAcls)];
+    const acls = [...own, ...relatedIdAcls(own, (prefix) => idAcls.near(prefix))];
     return { row: security.users.get(name), acls, ...heldQuotasOf(quotas, name) };
   }
 
