@@ -10,6 +10,8 @@ export class Claims<Resource extends Referring> {
   /** By Cluster, then by the name that is claimed. No map and no list is empty. */
   readonly #claims = new Map<string, Map<string, readonly Resource[]>>();
   readonly #known = new Map<string, Resource>();
+  /** By Cluster, then by namespace: how many resources there are. No map is empty. */
+  readonly #counts = new Map<string, Map<string, number>>();
 
   /** @param nameOf  the name that a resource claims, for good. */
   constructor(nameOf: (resource: Resource) => string) {
@@ -34,11 +36,17 @@ export class Claims<Resource extends Referring> {
     return [...(this.#claims.get(objectKey(cluster))?.values() ?? [])].flat();
   }
 
+  /** The namespaces that have a resource of this Cluster. */
+  namespacesOf(cluster: ObjectName): readonly string[] {
+    return [...(this.#counts.get(objectKey(cluster))?.keys() ?? [])];
+  }
+
   add(resource: Resource): void {
     const key = keyOfObject(resource);
     const old = this.#known.get(key);
     if (old !== undefined) this.remove(old);
     this.#known.set(key, resource);
+    this.#count(resource, 1);
     this.#setRivals(resource, this.rivalsOf(resource).concat([resource]));
   }
 
@@ -47,8 +55,19 @@ export class Claims<Resource extends Referring> {
     const known = this.#known.get(key);
     if (known === undefined || known.metadata.uid !== resource.metadata.uid) return;
     this.#known.delete(key);
+    this.#count(known, -1);
     const others = this.rivalsOf(known).filter((rival) => rival !== known);
     this.#setRivals(known, others);
+  }
+
+  #count(resource: Resource, change: number): void {
+    const [cluster, namespace] = [objectKey(clusterNameOf(resource)), resource.metadata.namespace ?? ""];
+    const counts = this.#counts.get(cluster) ?? new Map<string, number>();
+    const count = (counts.get(namespace) ?? 0) + change;
+    if (count === 0) counts.delete(namespace);
+    else counts.set(namespace, count);
+    if (counts.size === 0) this.#counts.delete(cluster);
+    else this.#counts.set(cluster, counts);
   }
 
   #setRivals(resource: Resource, rivals: readonly Resource[]): void {

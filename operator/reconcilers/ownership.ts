@@ -1,6 +1,6 @@
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { ClusterControl } from "../ports/cluster-control.ts";
-import { type Kind, type Kubernetes, type KubernetesObject, objectNameOf } from "../ports/kubernetes.ts";
+import { type Cache, type Kind, type Kubernetes, type KubernetesObject, objectNameOf } from "../ports/kubernetes.ts";
 import { hashOf } from "../specs/hash.ts";
 
 /* Which Topic or User owns a topic or user, and whether its absence means that it was deleted (docs/adr/0034). */
@@ -28,6 +28,10 @@ export const ownerOf = ({ metadata, spec }: Owning, lineage: string): ResourceOw
 
 /** Only a bound owner's absence is a deletion. An unbound owner may simply not have been restored yet. */
 export const isBound = (owner: ResourceOwner, lineage: string): boolean => owner.lineage === lineage;
+
+/** An unbound owner whose namespace has not been listed yet may exist, as after an upgrade: nobody may replace it. */
+export const isOwnerUnread = (cache: Cache, owner: ResourceOwner | undefined, lineage: string): boolean =>
+  owner !== undefined && !isBound(owner, lineage) && !cache.isSyncedIn(owner.namespace);
 
 /** The rival that is the stored owner, or its restored copy. A restore reorders creation timestamps. */
 export function holderOf<Resource extends KubernetesObject>(

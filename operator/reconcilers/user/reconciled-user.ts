@@ -15,7 +15,7 @@ import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { found } from "../conditions.ts";
-import { holderOf, isLive, lineageOf, ownerOf } from "../ownership.ts";
+import { holderOf, isLive, isOwnerUnread, lineageOf, ownerOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { awaitsRecord, clusterWithLimits, isSecurityRemoved } from "../recorded-security.ts";
 import { isNews, StatusWriter } from "../status-writer.ts";
@@ -25,7 +25,15 @@ import { timestamp } from "../timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { type UserOutcome, userStatus } from "./user-conditions.ts";
 import { isSecretLost, saltUidOf } from "./user-ownership.ts";
-import { isOfListener, kafkaNameOf, planUser, tenantOf, type UserObserved, type UserPlan } from "./user-plan.ts";
+import {
+  isOfListener,
+  kafkaNameOf,
+  keptAcls,
+  planUser,
+  tenantOf,
+  type UserObserved,
+  type UserPlan,
+} from "./user-plan.ts";
 import { type SecretTrouble, UserSecret } from "./user-secret.ts";
 
 const RESYNC_MS = 30_000;
@@ -92,6 +100,9 @@ export class ReconciledUser {
   async reconcile(read: UserResource): Promise<Reconciled> {
     if (awaitsRecord(this.#links.caches, read)) return { requeueAfterMs: WAITING_MS, hasFailed: false };
     const observed = await this.#observe(this.#status.latest(read));
+    if (isOwnerUnread(this.#links.caches.users, observed.held?.row?.owner, observed.lineage)) {
+      return { requeueAfterMs: WAITING_MS, hasFailed: false };
+    }
     const plan = planUser(observed);
     const outcome =
       plan.bar === null ? await this.#putInForce(observed, plan) : await this.#whileBarred(observed, plan);
@@ -106,11 +117,10 @@ export class ReconciledUser {
     const name = clusterNameOf(user);
     const control = this.#ports.controls.get(name);
     const kafkaName = kafkaNameOf(user);
-    const named = aclsOf(user.spec, kafkaName).flatMap((acl) => (acl.resourceType === "TOPIC" ? acl.resourceName : []));
-    const [held = null, rows = null] = await Promise.all([
-      control?.read("user", kafkaName),
-      control?.read("topicRows", [...new Set(named)]),
-    ]);
+    const held = (await control?.read("user", kafkaName)) ?? null;
+    const acls = [...aclsOf(user.spec, kafkaName), ...(held?.acls ?? [])];
+    const named = acls.flatMap((acl) => (acl.resourceType === "TOPIC" ? acl.resourceName : []));
+    const rows = (await control?.read("topicRows", [...new Set(named)])) ?? null;
     const topics = new Map(rows?.map((row) => [row.name, row]));
     const cluster = clusterWithLimits(caches, name);
     const lineage = cluster === null || control === null ? null : await lineageOf(cluster, control);
@@ -125,7 +135,7 @@ export class ReconciledUser {
       cluster,
       held: rows === null || lineage === null ? null : held,
       lineage: lineage ?? "",
-      namespacesInUse: () => names.ofCluster(name).map(({ metadata }) => metadata.namespace ?? ""),
+      namespacesInUse: () => names.namespacesOf(name),
       isOwnTopic: (topic) => {
         const row = topics.get(topic);
         return row?.owner?.namespace === namespace && row?.madeIn === namespace && hasAllowedPrefix(limits, topic);
@@ -144,11 +154,17 @@ export class ReconciledUser {
     if (!hasSecret(user.spec))
       return outcomeOf(await this.#manage(observed, plan, { verifiers: {} }), { isBound: false });
     const looked = await this.#secret.look(user);
-    if (looked.kind === "trouble") return outcomeOf(looked, { isBound: false });
+    if (looked.kind === "trouble") {
+      await this.#keepWithinLimits(observed, plan);
+      return outcomeOf(looked, { isBound: false });
+    }
     const secret = looked.value;
     const isBound = secret !== null;
     const password = hasPassword(user.spec) ? await this.#secret.passwordFor(user, secret) : null;
-    if (password?.kind === "trouble") return outcomeOf(password, { isBound });
+    if (password?.kind === "trouble") {
+      await this.#keepWithinLimits(observed, plan);
+      return outcomeOf(password, { isBound });
+    }
     if (password !== null)
       await this.#keepUsed(observed, plan, { used: textIn(secret, "password"), next: password.value });
     // Brokers first: until they know a new password, clients go on with the one before.
@@ -186,6 +202,7 @@ export class ReconciledUser {
     if (isOfListener(bar.reason) && owner.uid === this.uid) {
       return outcomeOf(await this.#manage(observed, plan, { verifiers }), { isBound: false });
     }
+    if (bar.reason === "TooManyRights") await this.#keepWithinLimits(observed, plan);
     if (bar.reason !== "NamespaceNotAllowed" || holderOf([user], owner, lineage) === undefined) return unchanged;
     const name = kafkaNameOf(user);
     const problem = problemOf(await control.admin({ kind: "removeManagedUser", name, uid: owner.uid }));
@@ -193,6 +210,16 @@ export class ReconciledUser {
     if (problem === null) this.#ports.logger.info("user deleted: its namespace is not allowed any more", where);
     else this.#ports.logger.warn("a user of a namespace that is not allowed was left", { ...where, why: problem });
     return { problem: null, isBound: false, isRetried: problem !== null };
+  }
+
+  /**
+   * A User that cannot be applied gets no new password or ACL. It is still bound, so that deleting it deletes its user.
+   * And a tenant must not be able to keep ACLs or quotas by breaking its User.
+   */
+  async #keepWithinLimits(observed: UserObserved, plan: UserPlan): Promise<void> {
+    const row = observed.held?.row;
+    if (row?.owner?.uid !== this.uid) return;
+    await this.#manage(observed, { ...plan, acls: keptAcls(observed) }, { verifiers: row.verifiers });
   }
 
   /** On a paused Cluster nothing is changed; whether there would be something to change is told. */

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { AclRow } from "#contract/acls.ts";
 import type { HeldUser, ManagedUser } from "#contract/managed-user.ts";
-import { ADMIN_USER, SYSTEM_PREFIX } from "#contract/users.ts";
+import { ADMIN_USER, principalOf, SYSTEM_PREFIX } from "#contract/users.ts";
 import { hasCertificate, hasPassword, hasSecret, quotasIn, usernameOf } from "../../resources/user.ts";
 import { aclsOf, aclsWithDefaults } from "../../resources/user-acls.ts";
 import { listenersOf } from "../../specs/broker-json.ts";
@@ -133,6 +133,18 @@ export function planUser(observed: UserObserved): UserPlan {
   // Of another namespace's transactional ids the Cluster says which its Users may have.
   const all = namespace === cluster.metadata.namespace ? aclsWithDefaults(user, name) : [...granted, ...excluded];
   return { bar: hasSecret(user.spec) ? listenerBar(observed, cluster) : null, acls: all, refused, excluded };
+}
+
+/** The ACLs that the User gave its user earlier, and that the Cluster still grants. */
+export function keptAcls({ user, cluster, held, isOwnTopic, namespacesInUse }: UserObserved): AclRow[] {
+  assert(cluster !== null && held !== null, "a stored user has a Cluster and a controller");
+  const principal = principalOf(kafkaNameOf(user));
+  const acls = held.acls.filter(
+    (acl) => acl.principal === principal && acl.isManaged === true && acl.origin !== "exclusion",
+  );
+  const { namespace = "" } = user.metadata;
+  const { granted, excluded } = grantedRights({ acls, cluster, namespace, isOwnTopic, namespacesInUse });
+  return [...granted, ...excluded];
 }
 
 function listenerBar(

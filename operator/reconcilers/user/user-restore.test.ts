@@ -118,3 +118,17 @@ test("in a live cluster, a User that is deleted and created again does not keep 
   await apply(world, userObject({ ...SPEC, passwordOverlapSeconds: 3600 }));
   expect(validPasswords(world)).toEqual(["new"]);
 });
+
+test("after an upgrade, deleting a User whose password is missing deletes its user", async () => {
+  const world = new World();
+  await world.start(CLUSTER);
+  await apply(world, userObject(SPEC));
+  await apply(world, userObject({ ...SPEC, passwordSecretRef: { name: "missing" } }));
+  const row = rowOf(world)!;
+  const { lineage: _, ...owner } = row.owner!;
+  world.control.changeSecurity({ users: [{ ...row, owner }] });
+  await world.pass();
+  world.kubernetes.remove(USER);
+  await world.pass(5000);
+  expect(rowOf(world)).toBeUndefined();
+});

@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
 import type { AclRow } from "#contract/acls.ts";
+import { securityRowsOf } from "#contract/security.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import type { UserSpec } from "../../resources/user.ts";
 import { aclText } from "../../resources/user-acls.ts";
@@ -103,4 +104,34 @@ test("a tenant's User that is older does not take the user of another User", asy
   await world.pass();
   expect(conditionOf(world, "app")?.["reason"]).toBe("ResourceConflict");
   expect(world.control.security().users.get("team.app")?.owner?.namespace).toBe("apps");
+});
+
+test.each<[string, Partial<UserSpec>]>([
+  ["PasswordMissing", { passwordSecretRef: { name: "missing" } }],
+  ["TooManyRights", { access: [{ topics: Array.from({ length: 1001 }, (_, i) => `t${i}`), allow: ["Read"] }] }],
+])("a tenant's User with %s gains no ACL, and loses what the Cluster no longer grants", async (reason, broken) => {
+  const world = await withCluster({ access: [{ topics: ["shared", "added"] }] });
+  world.kubernetes.put(topicObject({ clusterRef }, { namespace: "team" }));
+  await apply(world, "app", { access: [{ topics: ["orders", "shared"], allow: ["Read"] }] });
+  await apply(world, "app", { access: [{ topics: ["added"], allow: ["Read"] }], ...broken });
+  expect(conditionOf(world, "app")?.["reason"]).toBe(reason);
+  expect(aclsOf(world)).toEqual(["Allow READ on topic orders", "Allow READ on topic shared"]);
+  world.edit({ allowedNamespaces: { from: "All", limits: [{ maxQuotas: { producerByteRate: 100 } }] } });
+  await world.pass();
+  expect(aclsOf(world)).toEqual(["Allow READ on topic orders"]);
+  expect([...world.control.quotas().values()].map(({ values }) => values)).toEqual([{ producer_byte_rate: 100 }]);
+});
+
+test("after an upgrade, a tenant keeps its user while the Users of its namespace are not listed yet", async () => {
+  const world = await withCluster();
+  await apply(world, "app");
+  world.kubernetes.failures.set("list User in team", { kind: "notFound", status: 404, message: "not yet" });
+  const security = securityRowsOf(world.control.security());
+  await world.takeOver();
+  await world.pass(500);
+  world.control.storeUid = "root-2";
+  world.control.changeSecurity(security);
+  world.control.set({ condition: "active" });
+  await apply(world, "team.app", {}, "apps");
+  expect(world.control.security().users.get("team.app")?.owner?.namespace).toBe("team");
 });
