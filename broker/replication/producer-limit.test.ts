@@ -10,8 +10,8 @@ import { IDLE_MS_MIN, PRODUCER_BYTES, ProducerLimit } from "./producer-limit.ts"
 const batchOf = (id: number, baseSequence = 0, isTransactional = false): Uint8Array =>
   buildBatch([{ value: "v", timestamp: 0 }], { producer: { id, epoch: 0, baseSequence }, isTransactional });
 
-/** One partition in a broker with memory for ten producers. */
-function setUp() {
+/** One followed partition in a broker with memory for ten producers. `led`: those of a partition that it leads. */
+function setUp(led = new ProducerStates()) {
   const clock = new FakeClock();
   const producers = new ProducerStates();
   const snapshots: unknown[] = [];
@@ -20,7 +20,10 @@ function setUp() {
     logger: silent,
     pool: new StatePool("producers", 10 * PRODUCER_BYTES, { freeBytes: () => 0, onRejected: () => {} }),
     expirationMs: 86_400_000,
-    replicas: () => [{ log: { producers }, leadership: null }],
+    replicas: () => [
+      { log: { producers }, leadership: null },
+      { log: { producers: led }, leadership: { verification: { size: 0 }, expireGuards: () => {} } },
+    ],
     onExpired: (replica) => snapshots.push(replica),
   });
   let offset = 0;
@@ -59,4 +62,13 @@ test("a follower appends every producer, and keeps the newest when they are twic
   for (let id = 0; id < 100; id++) append(batchOf(id));
   expect(ids().length).toBeLessThanOrEqual(20);
   expect(ids().slice(-10)).toEqual([90, 91, 92, 93, 94, 95, 96, 97, 98, 99]);
+});
+
+test("a leader still recognises every retry when followed partitions take the broker to twice the limit", () => {
+  const led = new ProducerStates();
+  const { clock, limit, append } = setUp(led);
+  for (let id = 0; id < 10; id++) led.update(batchOf(id), 0, { lastOffset: id as Offset, nowMs: clock.now() });
+  limit.review();
+  for (let id = 100; id < 200; id++) append(batchOf(id));
+  expect(led.check(batchOf(0), 0).kind).toBe("duplicate");
 });

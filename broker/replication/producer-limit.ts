@@ -104,7 +104,7 @@ export class ProducerLimit<Replica extends ProducingReplica> {
       this.#expireIdle(idleMs);
     }
     if (this.#count >= this.#followedCountMax) this.#expireOldest();
-    // Open transactions never expire. They must not cause a review for every new producer.
+    // Open transactions and leaders keep their producers. They must not cause a review for every new producer.
     this.#urgentCount = Math.max(this.#followedCountMax, this.#count * 1.25);
     this.isNear = this.#isCrowded || clock.monotonic() - this.#rejectedAtMs < IN_FLIGHT_MS;
     if (this.#count === before) return;
@@ -141,9 +141,10 @@ export class ProducerLimit<Replica extends ProducingReplica> {
     this.#recount();
   }
 
-  /** In the partitions with the most producers first. */
+  /** In the partitions with the most producers first. Never in a leader, which would append a retry a second time. */
   #expireOldest(): void {
-    const replicas = [...this.#ports.replicas()].sort((a, b) => b.log.producers.size - a.log.producers.size);
+    const replicas = [...this.#ports.replicas()].filter(({ leadership }) => leadership === null);
+    replicas.sort((a, b) => b.log.producers.size - a.log.producers.size);
     for (const replica of replicas) {
       if (this.#count <= 0.75 * this.#followedCountMax) return;
       const { producers } = replica.log;
