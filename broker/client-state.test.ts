@@ -105,7 +105,7 @@ test("the partitions and the staged offsets of an open transaction are limited",
     return (await scene.settled(request)).topics[0]!.partitions[0]!.errorCode;
   };
   expect([await add(100), await add(2)]).toEqual([kafkaErrors.COORDINATOR_NOT_AVAILABLE, 0]);
-  expect([await stage(30), await stage(2)]).toEqual([INVALID_COMMIT_OFFSET_SIZE, 0]);
+  expect([await stage(30), await stage(2)]).toEqual([kafkaErrors.COORDINATOR_NOT_AVAILABLE, 0]);
 });
 
 test("the share coordinator rejects new states at its limit", async () => {
@@ -136,6 +136,29 @@ test("a broker loads twice its limit after a failover, rejects new groups, and l
   expect(groupsOf(scene).ids).toEqual(admitted);
   expect(await scene.settled(scene.commit("new"))).toBe(INVALID_COMMIT_OFFSET_SIZE);
   expect(await scene.settled(scene.joinClassic(admitted[0]!))).toBe(0);
+});
+
+test("idle transactional ids that a failover brings expire early only to make room for new ones", async () => {
+  const failed = await CoordinatorScene.start(2 * HEAP);
+  const { admitted } = await flood(failed, (scene, id) => scene.initProducer(id));
+  const scene = await CoordinatorScene.start(HEAP, failed);
+  const { transactions } = scene.broker.context;
+  const count = () => [...transactions.partitions[0]!.list()].length;
+  const passChecks = async (checks: number) => {
+    for (let check = 0; check < checks; check++) {
+      await scene.broker.clock.advance(10_000);
+      await scene.pass(20);
+    }
+  };
+  await scene.broker.clock.advance(61_000);
+  transactions.start();
+  await passChecks(3);
+  expect(count()).toBe(admitted.length);
+  expect(await scene.settled(scene.initProducer("new"))).toBe(THROTTLING_QUOTA_EXCEEDED);
+  await passChecks(3);
+  expect(await scene.settled(scene.initProducer("new"))).toBe(0);
+  expect(count()).toBeGreaterThan(admitted.length - 5);
+  expect(count()).toBeLessThanOrEqual(admitted.length);
 });
 
 test("state that cannot fit leaves its partition unloaded, and the log says how much memory is needed", async () => {

@@ -329,10 +329,11 @@ export class GroupPartition {
     const { host } = this.#entries.get(id) ?? this.#add(id);
     const problem = host.transactionalCommitProblem(who, commits);
     if (problem !== 0 || commits.length === 0) return done(problem);
-    const isAdmitted =
-      this.#admits(id, this.#store.offsets.growthOf(id, commits), "stored") &&
-      this.#admits(id, stagedCommitsBytes(id, commits), "temporary");
-    if (!isAdmitted) return done(kafkaErrors.INVALID_COMMIT_OFFSET_SIZE);
+    const growthBytes = this.#store.offsets.growthOf(id, commits);
+    if (!this.#admits(id, growthBytes, "stored")) return done(kafkaErrors.INVALID_COMMIT_OFFSET_SIZE);
+    // That error is fatal for a producer. It retries after this one, and other transactions end meanwhile.
+    if (!this.#admits(id, stagedCommitsBytes(id, commits), "temporary"))
+      return done(kafkaErrors.COORDINATOR_NOT_AVAILABLE);
     this.#store.stage(id, {
       producer: { ...producer, guard },
       commits,

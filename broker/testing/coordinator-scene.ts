@@ -12,7 +12,7 @@ import type { FakeReplica } from "./fake-replica.ts";
 import { TestBroker } from "./test-broker.ts";
 import type { TestClient } from "./test-client.ts";
 
-const CONFIG = { "group.initial.rebalance.delay.ms": "0" };
+const CONFIG = { "group.initial.rebalance.delay.ms": "0", "transaction.max.timeout.ms": "60000" };
 const STEP_MS = 5;
 
 /**

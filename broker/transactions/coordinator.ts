@@ -10,6 +10,7 @@ import type { Deadlines } from "../replication/deadlines.ts";
 import { type AddPartitionsToTxnResponse, addPartitionsToTxn } from "../wire/apis/24-add-partitions-to-txn.ts";
 import type { AskBroker } from "../wire/question.ts";
 import { byTopic } from "./by-topic.ts";
+import { IdExchange } from "./id-exchange.ts";
 import { MarkerSender } from "./marker-sender.ts";
 import type { Leader } from "./marker-state.ts";
 import type { TakePart } from "./participation.ts";
@@ -66,12 +67,14 @@ export class TransactionCoordinator {
   timedOutCount = 0;
   readonly #parts: TransactionParts;
   readonly #markers: MarkerSender;
+  readonly #exchange: IdExchange;
   readonly #led = new LedPartitions<TransactionPartition>();
   #timers: readonly Timer[] = [];
 
   constructor(parts: TransactionParts) {
     this.#parts = parts;
     this.#markers = new MarkerSender(parts);
+    this.#exchange = new IdExchange(parts.memory);
   }
 
   /** Starts what runs by timers. */
@@ -79,9 +82,10 @@ export class TransactionCoordinator {
     const { clock, limits } = this.#parts;
     const { abortIntervalMs, expiryIntervalMs } = limits();
     const abort = every(clock, abortIntervalMs, () => {
+      const part = this.#exchange.takePartToExpire();
       for (const partition of this.partitions) {
         partition.abortOverdue();
-        partition.makeRoom(limits().idRestMs);
+        partition.makeRoom(limits().idRestMs, part);
       }
     });
     const expiry = every(clock, expiryIntervalMs, () => {
@@ -130,6 +134,7 @@ export class TransactionCoordinator {
       logger,
       deadlines,
       memory,
+      exchange: this.#exchange,
       takeProducerId: () => this.#parts.takeProducerId(),
       rewriteBytesMin: () => this.#parts.rewriteBytesMin(),
       idsMax: () => this.#parts.limits().idsMax / this.partitions.length,

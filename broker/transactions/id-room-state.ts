@@ -28,14 +28,13 @@ export class IdRoom {
 
   /**
    * The ids to forget for lack of room: of those that have rested for `restMs`, the ones that have rested longest.
-   * @param isMemoryShort  the broker's memory for transactions is nearly used up, however many slots are free.
+   * @param part  at least this part of the ids is needed for new ones, however many slots are free.
    */
   surplus(
     ids: Iterable<{ readonly transactionalId: string; readonly transaction: Transaction }>,
-    { nowMs, restMs, isMemoryShort }: { nowMs: number; restMs: number; isMemoryShort: boolean },
+    { nowMs, restMs, part }: { nowMs: number; restMs: number; part: number },
   ): string[] {
-    let excess =
-      this.#slots - CROWDED * Math.min(this.#slotsMax(), isMemoryShort ? this.#slots : Number.POSITIVE_INFINITY);
+    let excess = Math.max(this.#slots - CROWDED * this.#slotsMax(), part * this.#slots);
     if (excess <= 0) return [];
     const rested = [...ids].filter(({ transaction }) => isExpired(transaction, { nowMs, expirationMs: restMs }));
     rested.sort((one, other) => one.transaction.updateMs - other.transaction.updateMs);

@@ -8,6 +8,7 @@ import { type CoordinatorReplica, readCommitted, whenNotReplaced } from "../coor
 import { type LoadMeter, loadWhenReady } from "../coordination/loading.ts";
 import { LogRewrite } from "../coordination/log-rewrite.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
+import type { IdExchange } from "./id-exchange.ts";
 import { IdRoom } from "./id-room-state.ts";
 import type { MarkerSender } from "./marker-sender.ts";
 import type { Ending } from "./marker-state.ts";
@@ -32,6 +33,7 @@ export interface TransactionPartitionPorts {
   readonly logger: Logger;
   readonly deadlines: Deadlines;
   readonly memory: StatePool;
+  readonly exchange: IdExchange;
   readonly markers: Pick<MarkerSender, "send" | "drop" | "partitionsOf">;
   /** A producer id that was never used; null when there is none at the moment. Never rejects. */
   takeProducerId(): Promise<number | null>;
@@ -233,10 +235,10 @@ export class TransactionPartition {
     }
   }
 
-  /** Forgets ids that have rested for `restMs`, if new ones need their room. */
-  makeRoom(restMs: number): void {
-    const { clock, logger, memory } = this.#ports;
-    const surplus = this.#room.surplus(this.list(), { nowMs: clock.now(), restMs, isMemoryShort: memory.isCrowded });
+  /** Forgets ids that have rested for `restMs`, if new ones need their slots or the memory of `part` of all ids. */
+  makeRoom(restMs: number, part: number): void {
+    const { clock, logger, exchange } = this.#ports;
+    const surplus = this.#room.surplus(this.list(), { nowMs: clock.now(), restMs, part });
     if (surplus.length === 0 && !this.#room.isFull) return;
     logger.warn("too many transactional ids: use fewer, or raise transactional.id.slots and the broker's memory", {
       forgotten: surplus.length,
@@ -244,7 +246,11 @@ export class TransactionPartition {
     });
     for (const transactionalId of surplus) {
       const entry = this.#entries.get(transactionalId)!;
-      if (!isBusy(entry)) this.#write(transactionalId, entry, { next: null, done: () => {} });
+      if (isBusy(entry)) continue;
+      const done = (errorCode: number): void => {
+        if (errorCode === 0 && part > 0) exchange.onExpired(idBytes(transactionalId));
+      };
+      this.#write(transactionalId, entry, { next: null, done });
     }
   }
 
@@ -295,8 +301,8 @@ export class TransactionPartition {
   }
 
   #admitsId(transactionalId: string): boolean {
-    const { memory } = this.#ports;
-    return this.#room.isFull ? memory.reject() : memory.admitsNew(idBytes(transactionalId));
+    const { memory, exchange } = this.#ports;
+    return this.#room.isFull ? memory.reject() : exchange.admits(idBytes(transactionalId));
   }
 
   #holdEarly(request: Request): void {
