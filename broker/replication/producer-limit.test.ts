@@ -67,7 +67,7 @@ test("a follower appends every producer, and keeps the newest when they are twic
 test("a leader still recognises every retry when followed partitions take the broker to twice the limit", () => {
   const led = new ProducerStates();
   const { clock, limit, append } = setUp(led);
-  for (let id = 0; id < 10; id++) led.update(batchOf(id), 0, { lastOffset: id as Offset, nowMs: clock.now() });
+  for (let id = 0; id < 12; id++) led.update(batchOf(id), 0, { lastOffset: id as Offset, nowMs: clock.now() });
   limit.review();
   for (let id = 100; id < 200; id++) append(batchOf(id));
   expect(led.check(batchOf(0), 0).kind).toBe("duplicate");
