@@ -21,7 +21,6 @@ import {
 } from "../../specs/security-record.ts";
 import { type Finding, found } from "../conditions.ts";
 import { type Action, apply, identityOf } from "./actions.ts";
-import type { ClusterObserved } from "./cluster-observed.ts";
 import { type RunningBrokers, type RunningProtection, runningProtectionOf } from "./running-protection.ts";
 import { configHashOf, previousTemplateOf, withPreviousTemplate } from "./stateful-set-plan.ts";
 
@@ -113,8 +112,10 @@ function invalidAuthentication({ spec }: ClusterResource): Finding | null {
   return problem === undefined ? null : found("False", "InvalidAuthentication", `${problem}. ${KEPT}`);
 }
 
+type Held = RunningBrokers & { readonly hold: HoldPlan };
+
 /** What is left of a plan during a hold: disruption budgets still follow the ISRs. */
-export function heldActions(planned: readonly Action[], observed: ClusterObserved, context: SpecContext): Action[] {
+export function heldActions(planned: readonly Action[], observed: Held, context: SpecContext): Action[] {
   const isHarmless = (action: Action): boolean =>
     "object" in action &&
     (action.object.kind === "PodDisruptionBudget" || (action.object.kind === "Pod" && action.kind === "patch"));
@@ -126,7 +127,7 @@ export function heldActions(planned: readonly Action[], observed: ClusterObserve
  * An older operator wrote a pod template from the pruned spec, and brokers still run with the previous template. A
  * broker that restarts would be open.
  */
-function isTemplateOpened({ hold, statefulSet, configMap, pods }: ClusterObserved): boolean {
+function isTemplateOpened({ hold, statefulSet, configMap, pods }: Held): boolean {
   const isWeaker = (after: Protection): boolean =>
     lostProtections({ before: hold.record.protection, after }).length > 0;
   const previousHash = configHashOf(previousTemplateOf(statefulSet));
