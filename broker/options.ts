@@ -23,7 +23,7 @@ export interface BrokerOptions {
   };
   readonly http: Address;
   /** Where the HTTP API listens; null: nowhere. */
-  readonly api: (Address & { readonly tls: boolean }) | null;
+  readonly api: (Address & { readonly tls: boolean; readonly mustLogIn: boolean }) | null;
   readonly rack: string | null;
   /** The cluster's static configuration, by Kafka's keys. */
   readonly config: Readonly<Record<string, string>>;
@@ -100,6 +100,6 @@ export function parseBrokerOptions(json: string, source: string): BrokerOptions 
 
 function apiOf(reader: OptionsReader, value: unknown): BrokerOptions["api"] {
   if (value === undefined || value === null) return null;
-  const api = reader.object(value, "api", ["host", "port", "tls"]);
-  return { ...reader.address(api, "api"), tls: api["tls"] === true };
+  const api = reader.object(value, "api", ["host", "port", "tls", "mustLogIn"]);
+  return { ...reader.address(api, "api"), tls: api["tls"] === true, mustLogIn: api["mustLogIn"] === true };
 }

@@ -29,3 +29,12 @@ test("a cluster that was started with --secure stays closed until a file says th
   expect([isClosedAfter(fileWith({ security: "Open" })), isClosedAfter(null)]).toEqual([false, false]);
   expect(isClosedAfter(silent)).toBe(false);
 });
+
+test("a Secure HTTP API requires authentication, whatever the listener admits", () => {
+  const apiOf = (http: NonNullable<ClusterSpec["http"]>): object => {
+    const access = new LocalAccess({ folder, isSecure: false });
+    access.plan(fileWith({ http, listeners: [{ port: 9092, authentication: {} }] }), null);
+    return access.brokerOptions.api;
+  };
+  expect([apiOf({}), apiOf({ security: "Secure" })]).toEqual([{}, { mustLogIn: true }]);
+});

@@ -41,6 +41,8 @@ export class LocalAccess {
   /** What asks for TLS, for messages; null: nothing does. */
   #asksForTls: string | null;
   #security: LocalSecurity | null = null;
+  /** The HTTP API requires authentication, even if the listener admits anonymous clients. */
+  #isApiSecure = false;
   #admin: AdminUser | null = null;
   #users: LocalUsers;
 
@@ -68,6 +70,7 @@ export class LocalAccess {
     if ((listeners[0]?.tls ?? http?.tls) !== undefined) this.#asksForTls ??= "tls in its Cluster";
     this.#users = new LocalUsers(this.#folder, resources?.users ?? []);
     if (this.#security === null) return {};
+    this.#isApiSecure = (http?.security ?? (isSecure ? "Secure" : asked.security)) === "Secure";
     this.#admin = new AdminUser(this.#folder);
     return { security: this.#security, ...(isSecure ? { isSecure } : {}) };
   }
@@ -117,7 +120,7 @@ export class LocalAccess {
     return {
       process: authorization === null ? {} : { authorization },
       kafka: { ...listenerOptions, ...(this.#security === null ? {} : { authentication }) },
-      api: listenerOptions,
+      api: { ...listenerOptions, ...(this.#isApiSecure ? { mustLogIn: true } : {}) },
     };
   }
 }
