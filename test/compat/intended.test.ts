@@ -1,0 +1,13 @@
+import { existsSync, readFileSync } from "node:fs";
+import path from "node:path";
+import { expect, test } from "@jest/globals";
+import { corrected } from "./intended.ts";
+
+const root = path.join(import.meta.dirname, "../..");
+
+test("every corrected result has a row in the changelog and a test file", () => {
+  const changelog = readFileSync(path.join(root, "CHANGELOG.md"), "utf8");
+  const rows = [...changelog.matchAll(/^\| \*\*(.+?)\*\* \| .+ \| .+ \|$/gm)].map(([, title]) => title);
+  expect(rows).toEqual(corrected.map(({ title }) => title));
+  expect(corrected.filter((one) => !existsSync(path.join(root, one.test)))).toEqual([]);
+});
