@@ -112,7 +112,7 @@ export const wholeCluster: Value = {
     from: "Names",
     names: ["a"],
     access: [{ namespaces: ["a"], topics: ["a"], groups: ["{namespace}.*"], transactionalIds: ["a"], allow: ["Read"] }],
-    adoption: [{ namespaces: ["a"], topics: ["legacy-*"] }],
+    adoption: [{ namespaces: ["a"], topics: ["legacy"] }],
     limits: [
       {
         namespaces: ["a"],
