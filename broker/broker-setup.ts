@@ -46,7 +46,7 @@ export interface BrokerSetup {
   readonly security?: ClientSecurity;
   /**
    * V8's heap limit, from which the memory budgets follow. If omitted, requests have the budget of a pod with the
-   * default resources, and client state has no limit.
+   * default resources, and client state and partitions have no limit.
    */
   readonly heapLimitBytes?: number;
 }

@@ -199,7 +199,7 @@ export class Broker {
   #registration(): Registration {
     assert(this.#running !== null, "registration comes after recovery");
     const { folder, damaged } = this.#running;
-    const { brokerId, clusterId, endpoints, http, rack, host } = this.#setup;
+    const { brokerId, clusterId, endpoints, http, rack, host, heapLimitBytes } = this.#setup;
     return {
       type: "register",
       contractVersion: CONTRACT_VERSION,
@@ -217,6 +217,7 @@ export class Broker {
       metadataVersion: this.#metadata.newest.version,
       metadataWriter: this.#metadata.newest.writer,
       abilities: ABILITIES,
+      ...(heapLimitBytes === undefined ? {} : { heapLimitBytes }),
       ...(this.#lacksOauthKeys ? { lacksOauthKeys: true } : {}),
     };
   }

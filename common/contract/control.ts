@@ -74,6 +74,8 @@ export interface Registration extends Able {
   readonly metadataWriter?: string | undefined;
   /** See `Heartbeat`. */
   readonly lacksOauthKeys?: boolean;
+  /** V8's heap limit, which limits new partitions. Absent: this broker sets no limit. */
+  readonly heapLimitBytes?: number | undefined;
 }
 
 /** Keeps the broker's session alive. `applied` is the version of its metadata. */

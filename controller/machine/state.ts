@@ -48,6 +48,8 @@ export interface BrokerRecord extends BrokerRow {
   readonly isDraining: boolean;
   /** The machine that it runs on. Known only where the Cluster has `brokersPerNode`. */
   readonly node?: string;
+  /** See `Registration`. */
+  readonly heapLimitBytes?: number;
 }
 
 /** Everything that is stored, as plain values: the content of a snapshot. */

@@ -147,6 +147,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     metadataVersion: nullable(metadataVersion),
     metadataWriter: optional(text),
     abilities: optional(list(text)),
+    heapLimitBytes: optional(whole(0)),
     lacksOauthKeys: optional(flag),
   }),
   heartbeat: object({

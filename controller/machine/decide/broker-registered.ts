@@ -22,7 +22,10 @@ export function decideBrokerRegistered(state: State, event: Extract<Event, { kin
   if (refusal !== null) return decided([], refusal);
   const known = state.brokers.get(registration.brokerId) ?? null;
   if (known !== null && known.incarnation === registration.incarnation) {
-    const isWhole = known.storageId !== UNKNOWN_STORAGE && isSameText(known.abilities, registration.abilities);
+    const isWhole =
+      known.storageId !== UNKNOWN_STORAGE &&
+      isSameText(known.abilities, registration.abilities) &&
+      known.heapLimitBytes === registration.heapLimitBytes;
     const broker = isWhole ? { ...known, isFenced: false } : recordOf(registration, known.epoch, known);
     const changes: Change[] = known.isFenced || !isWhole ? [{ kind: "broker", broker }] : [];
     return decided(changes, { kind: "registered", brokerEpoch: known.epoch });
@@ -75,6 +78,7 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
     isDraining: known?.isDraining ?? false,
     ...(known?.node === undefined ? {} : { node: known.node }),
     ...(registration.abilities === undefined ? {} : { abilities: registration.abilities }),
+    ...(registration.heapLimitBytes === undefined ? {} : { heapLimitBytes: registration.heapLimitBytes }),
   };
 }
 

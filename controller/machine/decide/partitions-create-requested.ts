@@ -8,6 +8,7 @@ import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { assignmentProblem, newPartition, roomProblem } from "../new-partitions.ts";
+import { PartitionMemory } from "../partition-memory.ts";
 import { place } from "../placement.ts";
 import { targetOf } from "../reassignment.ts";
 import { type State, topicByName } from "../state.ts";
@@ -27,11 +28,12 @@ export function decidePartitionsCreateRequested(
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const changes: Change[][] = [];
+  const memory = new PartitionMemory();
   const topics = request.topics.map((asked, index): Answered => {
     const isRepeated = counts.get(asked.name)! > 1;
     const grown = isRepeated
       ? { errorCode: kafkaErrors.INVALID_REQUEST, errorMessage: `Topic '${asked.name}' is named more than once.` }
-      : grow(draft, asked, event.start + index);
+      : grow(draft, asked, { start: event.start + index, memory });
     if (!Array.isArray(grown)) return { name: asked.name, ...grown };
     applyAll(draft, grown);
     changes.push(grown);
@@ -41,7 +43,11 @@ export function decidePartitionsCreateRequested(
   return decided(request.validateOnly ? [] : changes.flat(), { kind: "admin", response });
 }
 
-function grow(state: State, asked: Asked, start: number): Change[] | Problem {
+function grow(
+  state: State,
+  asked: Asked,
+  { start, memory }: { start: number; memory: PartitionMemory },
+): Change[] | Problem {
   const topic = topicByName(state, asked.name);
   if (topic === null) {
     const errorMessage = "This server does not host this topic-partition.";
@@ -54,8 +60,9 @@ function grow(state: State, asked: Asked, start: number): Change[] | Problem {
   const problem = countProblem(topic, asked.totalCount);
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_PARTITIONS, errorMessage: problem };
   const added = asked.totalCount - topic.partitionCount;
-  const placed = roomProblem(state, added) ?? replicasOf(state, topic, { asked, added, start });
-  if (!Array.isArray(placed)) return placed;
+  const placed =
+    roomProblem(state, added) ?? memory.admit(state, 0, () => replicasOf(state, topic, { asked, added, start }));
+  if ("errorCode" in placed) return placed;
   const changes = placed.map((replicas, index): Change => {
     const partition = topic.partitionCount + index;
     return { kind: "partition", row: newPartition(state, topic, { partition, replicas }) };

@@ -1,5 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
+import { NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import { canonicalTopicConfig, validateTopicConfig } from "#contract/config-validation.ts";
 import type { AdminResponse, NewTopic } from "#contract/control.ts";
 import {
@@ -16,6 +16,7 @@ import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { assignmentProblem, newPartition, roomProblem } from "../new-partitions.ts";
+import { type Assignments, PartitionMemory } from "../partition-memory.ts";
 import { place } from "../placement.ts";
 import { clusterConfigOf, collisionKey, type State } from "../state.ts";
 import { problemOfTransactions } from "../transactions.ts";
@@ -35,6 +36,7 @@ export function decideTopicsCreateRequested(
   const counts = new Map<string, number>();
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1);
   const changes: Change[][] = [];
+  const memory = new PartitionMemory();
   const topics = request.topics.map((asked, index): Answered => {
     const topic = asWritten(state, asked);
     const isRepeated = counts.get(topic.name)! > 1;
@@ -46,7 +48,7 @@ export function decideTopicsCreateRequested(
         configProblem(topic));
     if (problem !== null) return refused(topic, problem);
     const topicId = event.topicIds[index]!;
-    const created = create(draft, topic, { topicId, start: event.start + index });
+    const created = create(draft, topic, { topicId, start: event.start + index, memory });
     if ("errorCode" in created) return refused(topic, created);
     applyAll(draft, created.changes);
     changes.push(created.changes);
@@ -107,18 +109,20 @@ function configProblem({ config }: NewTopic): Problem | null {
 function create(
   draft: Draft,
   topic: NewTopic,
-  { topicId, start }: { topicId: TopicId; start: number },
+  { topicId, start, memory }: { topicId: TopicId; start: number; memory: PartitionMemory },
 ): { changes: Change[]; answer: Answered } | Problem {
-  const placed = topic.assignments === null ? placeByRule(draft, topic, start) : placeByHand(draft, topic.assignments);
+  const assign = (): Placed =>
+    topic.assignments === null ? placeByRule(draft, topic, start) : placeByHand(draft, topic.assignments);
+  const placed = isCoordinatorTopic(topic.name) ? assign() : memory.admit(draft, 1, assign);
   if ("errorCode" in placed) return placed;
   const row: TopicRow = {
     topicId,
     name: topic.name,
     config: canonicalTopicConfig(topic.config),
-    partitionCount: placed.replicas.length,
+    partitionCount: placed.length,
     ...(topic.owner === undefined ? {} : { owner: topic.owner, madeIn: topic.owner.namespace }),
   };
-  const changes = placed.replicas.map((replicas, partition): Change => {
+  const changes = placed.map((replicas, partition): Change => {
     return { kind: "partition", row: newPartition(draft, row, { partition, replicas }) };
   });
   // Last, so that a creation that is cut off leaves rows which count for nothing.
@@ -127,7 +131,7 @@ function create(
     name: topic.name,
     topicId,
     partitionCount: row.partitionCount,
-    replicationFactor: placed.replicas[0]!.length,
+    replicationFactor: placed[0]!.length,
     config: row.config,
     errorCode: kafkaErrors.NONE,
     errorMessage: null,
@@ -135,15 +139,15 @@ function create(
   return { changes, answer };
 }
 
-type Placed = { readonly replicas: readonly (readonly BrokerId[])[] } | Problem;
+type Placed = Assignments | Problem;
 
-function placeByHand(state: State, assignments: readonly (readonly BrokerId[])[]): Placed {
+function placeByHand(state: State, assignments: Assignments): Placed {
   if (assignments.length === 0) {
     return { errorCode: kafkaErrors.INVALID_PARTITIONS, errorMessage: "The manual assignment has no partitions." };
   }
   const problem = assignmentProblem(state, assignments);
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT, errorMessage: problem };
-  return roomProblem(state, assignments.length) ?? { replicas: assignments };
+  return roomProblem(state, assignments.length) ?? assignments;
 }
 
 function placeByRule(state: State, topic: NewTopic, start: number): Placed {
@@ -163,7 +167,7 @@ function placeByRule(state: State, topic: NewTopic, start: number): Placed {
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_REPLICATION_FACTOR, errorMessage: problem };
   // Groups and transactions have to work in a full cluster, too.
   const full = isCoordinatorTopic(topic.name) ? null : roomProblem(state, partitionCount);
-  return full ?? { replicas: place(state, { partitionCount, replicationFactor, start }) };
+  return full ?? place(state, { partitionCount, replicationFactor, start });
 }
 
 function replicationProblem(state: State, replicationFactor: number): string | null {
