@@ -1,6 +1,5 @@
 import { X509Certificate } from "node:crypto";
 import { certificatesIn } from "./credentials.ts";
-import { subjectOf } from "./distinguished-name.ts";
 
 /** A client's certificate that OpenSSL has verified against the CAs of a port. */
 export class ClientCertificate {
@@ -9,8 +8,8 @@ export class ClientCertificate {
   readonly #verdicts = new Map<string, boolean>();
 
   /** @param leaf  with the other certificates that the client sent, as `getPeerX509Certificate` returns it. */
-  constructor(leaf: X509Certificate) {
-    this.subject = subjectOf(leaf);
+  constructor(leaf: X509Certificate, subject: string) {
+    this.subject = subject;
     this.#leaf = leaf;
   }
 

@@ -46,3 +46,15 @@ test.each<[string, Buffer]>([
 test("the subject of a real certificate is read", () => {
   expect(subjectOf(new X509Certificate(authorityOf("billing").certificate))).toBe("CN=billing");
 });
+
+test.each([
+  ["an indefinite length", Buffer.of(0x30, 0x80, ...nameOf([["CN", "a"]]).subarray(2), 0, 0)],
+  ["a tag of two bytes", Buffer.of(0x3f, 0x10, ...nameOf([["CN", "a"]]).subarray(1))],
+])("a certificate with %s has no subject", (_, name) => {
+  expect(subjectOf(certificateFor(name))).toBeNull();
+});
+
+test("a subject with a long run of spaces is read", () => {
+  const name = `a${" ".repeat(500_000)}b`;
+  expect(subjectOf(certificateFor(nameOf([["CN", name]])))).toBe(`CN=${name}`);
+});

@@ -6,11 +6,20 @@ interface Element {
   readonly whole: Uint8Array;
 }
 
-/** The elements in `bytes`, one behind the other. OpenSSL has read the certificate, so they are well formed. */
+class NotDerError extends Error {}
+
+const LONG_TAG = 0x1f;
+const INDEFINITE_LENGTH = 0x80;
+
+/**
+ * The elements in `bytes`, one behind the other. OpenSSL has read the certificate, so they are well formed.
+ * @throws NotDerError for forms of BER that OpenSSL accepts: after one, any bytes could pass for the next element.
+ */
 function elementsIn(bytes: Uint8Array): Element[] {
   const found: Element[] = [];
   for (let at = 0; at + 1 < bytes.length; ) {
     const [tag = 0, first = 0] = bytes.subarray(at, at + 2);
+    if (first === INDEFINITE_LENGTH || (tag & LONG_TAG) === LONG_TAG) throw new NotDerError();
     const lengthBytes = first < 0x80 ? 0 : first - 0x80;
     const start = at + 2 + lengthBytes;
     const length = lengthBytes === 0 ? first : bytes.subarray(at + 2, start).reduce((sum, byte) => sum * 256 + byte, 0);
@@ -58,7 +67,8 @@ const escaped = (text: string): string =>
   text
     .replace(/[,=+<>#;"\\]/g, "\\$&")
     .replaceAll("\0", "\\00")
-    .replace(/^ +| +$/g, (spaces) => spaces.replaceAll(" ", "\\ "));
+    // Without the lookbehind, a long run of spaces inside the text takes quadratic time.
+    .replace(/^ +|(?<! ) +$/g, (spaces) => spaces.replaceAll(" ", "\\ "));
 
 function attribute({ content }: Element): string {
   const [type, value] = elementsIn(content);
@@ -73,8 +83,18 @@ const EXPLICIT_VERSION = 0xa0;
 
 /**
  * Whom a certificate names, as RFC 2253 writes it and Kafka names users: the last part first, "CN=billing,O=Shop".
+ * Null for a certificate that is not encoded in DER, as RFC 5280 requires.
  */
-export function subjectOf({ raw }: { readonly raw: Uint8Array }): string {
+export function subjectOf({ raw }: { readonly raw: Uint8Array }): string | null {
+  try {
+    return subjectIn(raw);
+  } catch (error) {
+    if (error instanceof NotDerError) return null;
+    throw error;
+  }
+}
+
+function subjectIn(raw: Uint8Array): string {
   const [certificate] = elementsIn(raw);
   const [body] = elementsIn(certificate?.content ?? new Uint8Array());
   const fields = elementsIn(body?.content ?? new Uint8Array());

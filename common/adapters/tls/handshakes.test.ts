@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from "@jest/globals";
-import { createHash, X509Certificate } from "node:crypto";
+import { createHash, sign, X509Certificate } from "node:crypto";
 import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from "node:tls";
@@ -7,6 +7,7 @@ import { silent } from "../../base/logging.ts";
 import type { ByteStream } from "../../ports/network.ts";
 import { listenTcp } from "../tcp-listener.ts";
 import { type CertificateFiles, type Credentials, credentialsOf } from "./credentials.ts";
+import { bits, sequence } from "./der.ts";
 import { type ClientCertificates, clusterOf, Handshakes } from "./handshakes.ts";
 import { type KeyPair, newCertificate } from "./authority.ts";
 import { authorityOf, processCredentials, processFiles, thisHour } from "./testing/certificates.ts";
@@ -330,6 +331,20 @@ describe("a port whose clients show certificates", () => {
       expect(error).toMatchObject({ code: expect.stringContaining("BAD_CERTIFICATE") });
     },
   );
+
+  test("rejects a certificate that is not encoded in DER, which OpenSSL accepts", async () => {
+    const { port, subjects } = await echoing({ clientCertificates: "required", current: () => trusting(clients) });
+    const { certificate, key } = newCertificate(clients, { name: "billing", hosts: [], validity: thisHour() });
+    // The signed part, with an indefinite length in place of its two length bytes.
+    const { raw } = new X509Certificate(certificate);
+    const end = 8 + raw.readUInt16BE(6);
+    const body = Buffer.concat([Buffer.of(0x30, 0x80), raw.subarray(8, end), Buffer.of(0, 0)]);
+    const algorithm = raw.subarray(end, end + 12);
+    const cert = new X509Certificate(sequence(body, algorithm, bits(sign("sha256", body, clients.key)))).toString();
+    const socket = client(port, { cert, key });
+    await expect(echo(socket, "hello")).rejects.toMatchObject({ code: expect.stringContaining("BAD_CERTIFICATE") });
+    expect(subjects).toEqual([]);
+  });
 
   test("sends nothing after the alert, which has used the first nonce of the connection", async () => {
     const { port } = await echoing({ clientCertificates: "required", current: () => trusting(clients) });

@@ -4,6 +4,7 @@ import type { Logger } from "../../base/logging.ts";
 import type { StartTls } from "../tcp-listener.ts";
 import { ClientCertificate } from "./client-certificate.ts";
 import { type Certificates, type Credentials, speaksNoTls } from "./credentials.ts";
+import { subjectOf } from "./distinguished-name.ts";
 import { type Alert, alertFor, alerts, FatalAlert } from "./fatal-alert.ts";
 
 /** Time for a handshake. Node has no limit for a TLSSocket that is made by hand. */
@@ -160,13 +161,16 @@ export class Handshakes {
       this.#logger.warn("a client came without a certificate; closing", { remote });
       return alerts.certificateRequired;
     }
-    const certificate = new ClientCertificate(leaf);
+    const subject = subjectOf(leaf);
+    if (subject === null) {
+      this.#logger.warn("a client's certificate is not trusted; closing", { remote, reason: "not encoded in DER" });
+      return alerts.badCertificate;
+    }
     const fault = faultOf(socket);
     if (fault === null) {
-      clientCertificatesBySocket.set(socket, certificate);
+      clientCertificatesBySocket.set(socket, new ClientCertificate(leaf, subject));
       return null;
     }
-    const { subject } = certificate;
     this.#logger.warn("a client's certificate is not trusted; closing", { remote, subject, reason: fault.message });
     return alertFor(fault);
   }
