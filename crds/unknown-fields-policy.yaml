@@ -38,20 +38,14 @@ spec:
         'serviceAccounts'])).map(key, 'spec.listeners[].authentication.' + key + '\\n').join('') + ('oauth' in
         item1['authentication'] ? item1['authentication']['oauth'].filter(key, !(key in ['issuer', 'audience',
         'allowMissingAudience', 'usernameClaim', 'jwksUrl', 'proxyUrl', 'localUrl', 'authorities', 'jwks'])).map(key,
-        'spec.listeners[].authentication.oauth.' + key + '\\n').join('') + ('jwks' in item1['authentication']['oauth'] ?
-        item1['authentication']['oauth']['jwks'].filter(key, !(key in ['keys'])).map(key,
-        'spec.listeners[].authentication.oauth.jwks.' + key + '\\n').join('') + ('keys' in
-        item1['authentication']['oauth']['jwks'] ? item1['authentication']['oauth']['jwks']['keys'].map(item2,
-        item2.filter(key, !(key in ['kty', 'kid', 'use', 'alg', 'n', 'e', 'crv', 'x', 'y', 'd', 'k'])).map(key,
-        'spec.listeners[].authentication.oauth.jwks.keys[].' + key + '\\n').join('')).join('') : '') : '') : '') +
-        ('certificates' in item1['authentication'] ? item1['authentication']['certificates'].filter(key, !(key in
-        ['mode', 'authorities', 'mappingRules'])).map(key, 'spec.listeners[].authentication.certificates.' + key +
-        '\\n').join('') : '') + ('serviceAccounts' in item1['authentication'] ?
-        item1['authentication']['serviceAccounts'].filter(key, !(key in [])).map(key,
-        'spec.listeners[].authentication.serviceAccounts.' + key + '\\n').join('') : '') : '')).join('') : '') + ('http'
-        in one.spec ? one.spec['http'].filter(key, !(key in ['port', 'tls', 'security'])).map(key, 'spec.http.' + key +
-        '\\n').join('') + ('tls' in one.spec['http'] ? one.spec['http']['tls'].filter(key, !(key in ['secretName',
-        'issuerRef', 'hosts'])).map(key, 'spec.http.tls.' + key + '\\n').join('') + ('issuerRef' in
+        'spec.listeners[].authentication.oauth.' + key + '\\n').join('') : '') + ('certificates' in
+        item1['authentication'] ? item1['authentication']['certificates'].filter(key, !(key in ['mode', 'authorities',
+        'mappingRules'])).map(key, 'spec.listeners[].authentication.certificates.' + key + '\\n').join('') : '') +
+        ('serviceAccounts' in item1['authentication'] ? item1['authentication']['serviceAccounts'].filter(key, !(key in
+        [])).map(key, 'spec.listeners[].authentication.serviceAccounts.' + key + '\\n').join('') : '') : '')).join('') :
+        '') + ('http' in one.spec ? one.spec['http'].filter(key, !(key in ['port', 'tls', 'security'])).map(key,
+        'spec.http.' + key + '\\n').join('') + ('tls' in one.spec['http'] ? one.spec['http']['tls'].filter(key, !(key in
+        ['secretName', 'issuerRef', 'hosts'])).map(key, 'spec.http.tls.' + key + '\\n').join('') + ('issuerRef' in
         one.spec['http']['tls'] ? one.spec['http']['tls']['issuerRef'].filter(key, !(key in ['name', 'kind',
         'group'])).map(key, 'spec.http.tls.issuerRef.' + key + '\\n').join('') : '') : '') : '') + ('authorization' in
         one.spec ? one.spec['authorization'].filter(key, !(key in ['mode', 'superUsers'])).map(key,

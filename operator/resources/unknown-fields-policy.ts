@@ -10,10 +10,11 @@ import { SPEC_SCHEMAS } from "./unknown-fields.ts";
 const NAME = `unknown-fields.${API_GROUP}`;
 
 /**
- * CEL for a string that has the path of each unknown field in `value`, followed by a newline; null if the schema has no
- * fields. It joins strings because Kubernetes 1.30 cannot flatten lists.
+ * CEL for a string that has the path of each unknown field in `value`, followed by a newline; null if it can have none.
+ * It joins strings because Kubernetes 1.30 cannot flatten lists.
  */
-function unknownPaths({ items, properties }: Schema, at: { value: string; path: string }): string | null {
+function unknownPaths(schema: Schema, at: { value: string; path: string }): string | null {
+  const { items, properties, additionalProperties } = schema;
   const { value, path } = at;
   if (items !== undefined) {
     const item = `item${path.split("[]").length}`;
@@ -27,7 +28,8 @@ function unknownPaths({ items, properties }: Schema, at: { value: string; path: 
     const ofPart = unknownPaths(part, { value: `${value}['${key}']`, path: `${path}.${key}` });
     return ofPart === null ? [] : `('${key}' in ${value} ? ${ofPart} : '')`;
   });
-  return [own, ...nested].join(" + ");
+  const parts = additionalProperties === true ? nested : [own, ...nested];
+  return parts.length === 0 ? null : parts.join(" + ");
 }
 
 /** The policy that rejects a field that is unknown and not stored already, and its binding. */

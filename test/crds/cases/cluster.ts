@@ -151,6 +151,7 @@ export const clusterCases: readonly CreateCase[] = [
     refused: "mechanisms",
   }),
   create("tokens of an issuer whose keys stand in the Cluster", tokens({ jwks: { keys: [{ kty: "RSA" }] } })),
+  create("a JWKS with further members", tokens({ jwks: { keys: [{ kty: "RSA", x5c: ["AAAA"] }], hint: 300 } })),
   create("tokens of an issuer without keys", tokens({}), { refused: "must have jwksUrl or jwks" }),
   create("keys behind plain http elsewhere", tokens({ jwksUrl: "http://a.example/keys", localUrl: true }), {
     refused: "must have a jwksUrl that begins with https://",
