@@ -104,7 +104,7 @@ export function lostProtections({ before, after }: { before: Protection; after: 
     };
     return after.ports.filter((port) => !port[name] && hadIt(port)).map((port) => ({ name, port: port.name }));
   });
-  const isAuthorizationLost = before.authorization !== "None" && after.authorization === "None";
+  const isAuthorizationLost = before.authorization === "Enforce" && after.authorization === "None";
   return isAuthorizationLost ? [...ofPorts, { name: "authorization", port: null }] : ofPorts;
 }
 

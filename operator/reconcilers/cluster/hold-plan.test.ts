@@ -64,6 +64,16 @@ test("a listener can be opened on its own, and a protected one can be removed be
   expect([restarts(world), world.condition("Reconciled")?.status]).toEqual([3, "True"]);
 });
 
+test("authorization: {mode: Report} is an instruction that can be deleted once it is in effect", async () => {
+  const listeners = [{ ...internal, authentication: {} }];
+  const world = await started({ listeners, authorization: {} });
+  world.edit({ authorization: { mode: "Report" } });
+  await world.pass(15_000);
+  world.replaceSpec({ ...BARE, listeners });
+  await world.pass(15_000);
+  expect([restarts(world), world.condition("Reconciled")?.status]).toEqual([6, "True"]);
+});
+
 test("without a record, the template that an older operator opened is replaced by the running one", async () => {
   const [world, open] = [await started({ security: "Secure" }), await started({})];
   const running = template(world);

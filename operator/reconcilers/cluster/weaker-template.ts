@@ -5,8 +5,12 @@ import { configHashOf, previousTemplateOf, updateRevisionOf } from "./stateful-s
 
 /* The operator falls back to earlier settings in two places. Neither may open brokers that are protected (ADR 36). */
 
-const isWeaker = (before: Protection | null, after: Protection | null): boolean =>
-  before !== null && after !== null && lostProtections({ before, after }).length > 0;
+function isWeaker(before: Protection | null, after: Protection | null): boolean {
+  if (before === null || after === null) return false;
+  // In a spec, mode Report is an explicit instruction. In a fallback it is a loss.
+  const stopsEnforcing = before.authorization === "Enforce" && after.authorization !== "Enforce";
+  return stopsEnforcing || lostProtections({ before, after }).length > 0;
+}
 
 /**
  * Whether a failed roll can be reverted. The previous template is the last one that was seen with a ready broker when
