@@ -70,7 +70,7 @@ function onSocketDrain(this: OwnedSocket): void {
 }
 
 function onSocketEnd(this: OwnedSocket): void {
-  this[STREAM].close();
+  this[STREAM].peerEnded();
 }
 
 function onSocketClose(this: OwnedSocket): void {
@@ -83,6 +83,9 @@ class SocketStream implements ByteStream {
   readonly #socket: Socket;
   readonly #isEncrypted: boolean;
   #isClosed = false;
+  #isPaused = false;
+  /** The other side closed while the stream was paused. */
+  #isEndDue = false;
   #corks = 0;
   #written: Written[] = [];
   #writtenBytes = 0;
@@ -103,8 +106,8 @@ class SocketStream implements ByteStream {
     socket.on("data", onSocketData);
     if (!this.#isEncrypted) socket.on("drain", onSocketDrain);
     socket.on("error", ignore);
-    // By default a server's upgraded socket stays half open after the other side has closed. Then only the next write
-    // would show that.
+    // The stream, not Node, decides when the socket closes after the other side has closed.
+    socket.allowHalfOpen = true;
     socket.on("end", onSocketEnd);
     socket.on("close", onSocketClose);
   }
@@ -192,11 +195,24 @@ class SocketStream implements ByteStream {
   }
 
   pause(): void {
+    this.#isPaused = true;
     this.#socket.pause();
   }
 
   resume(): void {
-    if (!this.#isClosed) this.#socket.resume();
+    this.#isPaused = false;
+    if (this.#isClosed) return;
+    if (this.#isEndDue) this.close();
+    else this.#socket.resume();
+  }
+
+  /**
+   * TLS reports the end together with the last bytes, even to a paused socket. The reader has not handled those bytes
+   * yet: they may be a producer's last requests with acks=0.
+   */
+  peerEnded(): void {
+    if (this.#isPaused) this.#isEndDue = true;
+    else this.close();
   }
 
   close(): void {

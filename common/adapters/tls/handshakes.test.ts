@@ -100,6 +100,22 @@ const echo = (socket: Socket, words: string): Promise<string> =>
   });
 
 describe("a port that speaks TLS", () => {
+  test("keeps a paused stream open until it resumes, when the client closes behind its last bytes", async () => {
+    const { port, streams } = await echoing();
+    const socket = client(port);
+    await echo(socket, "first");
+    const stream = streams[0]!;
+    let isClosed = false;
+    stream.onClose = () => (isClosed = true);
+    stream.onData = () => stream.pause();
+    await new Promise<void>((resolve) => socket.end("last", resolve));
+    // A handshake takes more turns of the event loop than closing does.
+    await echo(client(port), "later");
+    expect(isClosed).toBe(false);
+    stream.resume();
+    expect(await ended(socket)).toBe("closed");
+  });
+
   test.each(["TLSv1.2", "TLSv1.3"] as const)("echoes megabytes unchanged with %s", async (version) => {
     const { port, streams } = await echoing();
     const socket = client(port, { minVersion: version, maxVersion: version });
