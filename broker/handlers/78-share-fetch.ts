@@ -232,7 +232,10 @@ export const shareFetchHandler = handler(shareFetch, { served: { min: 1, max: 2 
   // The client asks again at once.
   const deadline = broker.deadlines.after(Math.max(0, request.maxWaitMs), () => refuse(call, session));
   call.onGone = () => deadline.cancel();
-  call.onHurry = () => refuse(call, session);
+  call.onHurry = () => {
+    deadline.cancel();
+    refuse(call, session);
+  };
 });
 
 const refuse = (call: Call<ShareFetchResponse>, why: ShareRefusal): void =>

@@ -261,7 +261,11 @@ export class Connection implements AnswerOwner {
   #work(): void {
     while (this.#stage === "open" && (this.#parked !== null || !this.#inbox.isEmpty)) {
       if (this.#waitsForSlice || this.#account.isWaiting) return this.#pause();
-      if (this.#parked === null && this.#isFull()) return this.#pause();
+      if (this.#parked === null && this.#isFull()) {
+        // Memory that was granted meanwhile would stay unused for as long as the client is throttled or does not read.
+        this.#account.dropClaim();
+        return this.#pause();
+      }
       const frame = this.#parked ?? this.#inbox.next();
       if (frame !== null) this.#begin(frame);
       else if (this.#inbox.problem !== null) return this.#refuseStream(this.#inbox.problem);

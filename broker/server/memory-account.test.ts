@@ -85,6 +85,24 @@ describe("an unfinished request that fills the pool of large requests", () => {
     expect([await sent, replica.logEnd, slow.isClosed]).toEqual([0, 2, false]);
   });
 
+  test("does not hand the pool to a connection that the broker has stopped reading", async () => {
+    const { broker, slow, replica } = await withUnfinished();
+    const deaf = broker.connect();
+    deaf.stream.pause();
+    void fetchFrom(deaf, { maxWaitMs: 3_600_000 });
+    const sent = send(deaf, 3 * MEBIBYTE);
+    const [near, far] = streamPair();
+    broker.server.acceptPeer(far);
+    await send(new TestClient(near), 3 * MEBIBYTE);
+    replica.commit();
+    await settle();
+    slow.stream.destroy();
+    await settle();
+    expect(broker.context.memory.largeRequests.usedBytes).toBe(0);
+    deaf.stream.resume();
+    expect(await sent).toBe(0);
+  });
+
   test("leaves nothing behind when it and those that wait disconnect", async () => {
     const { broker, slow, usedBytes } = await withUnfinished();
     const waiting = broker.connect();

@@ -96,7 +96,7 @@ export class MemoryAccount {
 
   /** Moves what is held for the next request to that request. Null if nothing is held. */
   start(): RequestCharge | null {
-    if (this.#claim !== null) this.#dropClaim();
+    if (this.#claim !== null) this.dropClaim();
     if (this.#frameBytes === 0 && this.#decodedBytes === 0) return null;
     const charge = { frameBytes: this.#frameBytes, decodedBytes: this.#decodedBytes, responseBytes: 0 };
     this.#frameBytes = 0;
@@ -178,7 +178,7 @@ export class MemoryAccount {
         this.#claim = null;
         return true;
       }
-      this.#dropClaim();
+      this.dropClaim();
     }
     if (pool.tryTake(bytes)) return true;
     const queued: Claim = { pool, bytes, isGranted: false, onGranted: () => this.#granted(queued) };
@@ -194,7 +194,8 @@ export class MemoryAccount {
     this.#owner.onMemoryGranted();
   }
 
-  #dropClaim(): void {
+  /** Leaves the queue, or gives back what was granted and is not used yet. */
+  dropClaim(): void {
     const claim = this.#claim;
     this.#claim = null;
     if (claim !== null && !claim.pool.dequeue(claim)) claim.pool.release(claim.bytes);
