@@ -6,7 +6,7 @@ import type { Caches } from "../caches.ts";
 import type { Claims } from "../claims.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import type { KeyedMutex } from "../keyed-mutex.ts";
-import { isLive, lineageOf } from "../ownership.ts";
+import { isLive, isOwnerUnread, lineageOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { askToMove } from "../reassignment-requests.ts";
 import { awaitsRecord, clusterWithLimits } from "../recorded-security.ts";
@@ -75,11 +75,13 @@ export class ReconciledTopic {
     return { requeueAfterMs: plan.partitions.reassigning > 0 ? PROGRESS_MS : null, hasFailed: false };
   }
 
-  /** @returns how things are afterwards; null when the API server does not confirm the cached Topic. */
+  /** @returns how things are afterwards; null while the cache cannot be relied on for a change of owner. */
   async #change(topic: TopicResource, cluster: ClusterResource | null): Promise<TopicObserved | null> {
     const before = await this.#observe(topic, cluster);
     const requests = cluster !== null && isPaused(cluster) ? [] : planTopic(before).requests;
     if (requests.length === 0) return before;
+    const { status } = before;
+    if (status !== null && isOwnerUnread(this.#links.caches.topics, status.row?.owner, status.lineage)) return null;
     const changesOwner = requests.some(({ key }) => key === "own" || key === "bind" || key === "delete");
     if (changesOwner && !(await isLive(this.#ports.kubernetes, topic))) return null;
     const refusals = await this.#ask(requests, topic, clusterNameOf(topic));

@@ -201,3 +201,16 @@ describe("a Topic of another namespace", () => {
     expect(rows(world)[0]).toMatchObject({ name: "a", partitionCount: 7 });
   });
 });
+
+test("after an upgrade, an owner keeps its topic while the Topics of its namespace are not listed yet", async () => {
+  const owner = { namespace: "team", name: "orders", uid: "old", deletionPolicy: "Delete" } as const;
+  const row = topicWith({ owner, madeIn: "team", config: { "retention.ms": "-1" } });
+  const world = await started({}, row);
+  world.kubernetes.failures.set("list Topic in team", { kind: "notFound", status: 404, message: "not yet" });
+  put(world, "apps/orders");
+  await world.pass();
+  expect(rows(world)).toEqual([row]);
+  world.kubernetes.failures.clear();
+  await world.pass(10_000);
+  expect(rows(world)[0]?.owner?.namespace).toBe("apps");
+});
