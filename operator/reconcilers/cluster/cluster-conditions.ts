@@ -309,7 +309,9 @@ export function clusterFindings(observed: ClusterObserved, facts: ClusterFacts):
     RacksKnown: facts.rack.finding,
     ReplicasSpread: facts.spread.finding,
     CertificatesValid: certificatesOf(observed.certificates, observed.nowMs),
-    Secured: securedOf(observed.hold.running, protectionOf(observed.cluster)),
+    Secured: securedOf(observed.hold.running, protectionOf(observed.cluster), {
+      isHeld: observed.hold.finding !== null,
+    }),
     OperatorMemorySufficient: operatorMemoryOf(observed.host),
     ReconciliationPaused: paused,
   };

@@ -6,19 +6,25 @@ const isSecure = (protection: Protection): boolean => PROTECTIONS.every((name) =
 
 /**
  * `Secured`: what the least protected broker requires of clients.
- * @param desired  what the spec asks for; it only changes the advice.
+ * @param desired  what the spec asks for. It never makes the condition True.
+ * @param options.isHeld  the operator does not apply the spec.
  */
-export function securedOf({ groups, template }: RunningProtection, desired: Protection): Finding {
+export function securedOf(
+  { groups, template }: RunningProtection,
+  desired: Protection,
+  { isHeld = false } = {},
+): Finding {
   const weak = groups.filter(({ protection }) => protection !== null && !isSecure(protection));
   if (weak.length > 0) {
     const brokers = weak.flatMap((group) => group.brokers).sort((a, b) => a - b);
     const scope = weak.length === groups.length ? "" : ` This applies to broker ${brokers.join(", ")}.`;
-    const next = isSecure(desired) ? " The secure spec is not yet in effect on every broker; see Progressing." : "";
+    const advice = isSecure(desired) ? " The secure spec is not yet in effect on every broker; see Progressing." : "";
     const { reason, message } = gapsOf(weak.flatMap(({ protection }) => protection ?? []));
-    return found("False", reason, `${message}${scope}${next}`);
+    return found("False", reason, `${message}${scope}${advice}`);
   }
-  if (template !== null && !isSecure(template)) {
-    const { reason, message } = gapsOf([template]);
+  const next = template ?? (groups.length === 0 && !isHeld ? desired : null);
+  if (next !== null && !isSecure(next)) {
+    const { reason, message } = gapsOf([next]);
     return found("False", reason, `${message} This applies to each broker when it starts.`);
   }
   const unknown = groups.find(({ protection }) => protection === null);
