@@ -236,6 +236,11 @@ const resources = [
     ],
   }),
   graph({
+    title: "OAuth signing keys",
+    description: "A broker without a key of an issuer cannot authenticate that issuer's clients.",
+    lines: [{ query: `min by (issuer) (tidemark_oauth_keys${b})`, legend: "{{issuer}}" }],
+  }),
+  graph({
     title: "Processors",
     description: "In use.",
     lines: [{ query: `sum by (pod) (rate(process_cpu_seconds_total${b}[$__rate_interval]))`, legend: "{{pod}}" }],
@@ -254,6 +259,45 @@ const resources = [
     description: "Of records.",
     unit: "bytes",
     lines: [{ query: `sum by (pod) (tidemark_log_bytes${b})`, legend: "{{pod}}" }],
+  }),
+];
+
+const limits = [
+  graph({
+    title: "Client state",
+    description: "Share of its memory limit that each kind uses, on the fullest broker.",
+    unit: "percentunit",
+    lines: [
+      {
+        query: `max by (kind) (tidemark_client_state_bytes${b} / tidemark_client_state_limit_bytes${b})`,
+        legend: "{{kind}}",
+      },
+    ],
+  }),
+  graph({
+    title: "Client state rejected",
+    description: "Rejections of new state, and coordinator partitions that do not fit in memory.",
+    lines: [
+      {
+        query: `sum by (kind) (increase(tidemark_client_state_rejections_total${b}[$__rate_interval]))`,
+        legend: "{{kind}}",
+      },
+      {
+        query: `sum by (kind) (tidemark_client_state_unloaded_partitions${b})`,
+        legend: "{{kind}} partitions not loaded",
+      },
+    ],
+  }),
+  graph({
+    title: "Waiting for request memory",
+    description: "Connections that wait now, and requests that had to wait or were rejected.",
+    lines: [
+      { query: `sum by (pool) (tidemark_request_memory_waiting_connections${b})`, legend: "{{pool}} connections" },
+      {
+        query: `sum by (pool) (increase(tidemark_request_memory_exhausted_total${b}[$__rate_interval]))`,
+        legend: "{{pool}} requests",
+      },
+    ],
   }),
 ];
 
@@ -308,6 +352,7 @@ export const broker = board(
     { title: "Requests", panels: requests },
     { title: "HTTP API", panels: http },
     { title: "Resources", panels: resources },
+    { title: "Memory limits", panels: limits },
     { title: "Compaction", panels: compaction },
   ],
 );

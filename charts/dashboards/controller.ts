@@ -69,6 +69,22 @@ const cluster = [
 
 const reconciling = [
   graph({
+    title: "Stalled resources",
+    description: "Resources whose Stalled condition is True, and 1 while a roll has failed.",
+    lines: [
+      { query: `sum by (kind, reason) (tidemark_stalled_resources${c})`, legend: "{{kind}} {{reason}}" },
+      { query: `max(tidemark_cluster_roll_failed${c})`, legend: "roll failed" },
+    ],
+  }),
+  graph({
+    title: "Security",
+    description: "1 while every broker enforces a protection, or while a protection was lost.",
+    lines: [
+      { query: `min by (protection) (tidemark_cluster_protection_enforced${c})`, legend: "{{protection}} enforced" },
+      { query: `max by (protection) (tidemark_cluster_protection_lost${c})`, legend: "{{protection}} lost" },
+    ],
+  }),
+  graph({
     title: "Reconciles per second",
     description: "By reconciler and result.",
     unit: "cps",
