@@ -207,6 +207,7 @@ export const plants: readonly Plant[] = [
     replaces: "broker/storage/producers/producer-state.ts",
     story: "a leader refuses a marker that it has already, and the coordinator asks for ever",
     needs: "copiers",
+    rareFrom: 301,
   },
   {
     name: "epoch-bumped-twice",
