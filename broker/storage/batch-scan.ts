@@ -59,7 +59,7 @@ export class ScanBlock {
    * Reads once and walks the whole batches in that, `more` when others follow, to be asked for from `position` on. What
    * the visitor sees is overwritten by the next scan.
    */
-  async scan(file: DiskFile, range: ScanRange, visit: BatchVisitor): Promise<ScanStep> {
+  async scan(file: Pick<DiskFile, "read">, range: ScanRange, visit: BatchVisitor): Promise<ScanStep> {
     const block = this.#room(Math.min(range.to - range.from, Math.max(this.#blockBytes, this.#needBytes)));
     const readBytes = await file.read(block, range.from);
     const walked = walkBlock(block.subarray(0, readBytes), range.from, visit);

@@ -28,6 +28,8 @@ export const METADATA_NAME = "partition.metadata";
 export const CUT_NAME = "cut-checkpoint";
 /** Says that recovery found more missing than an incomplete last write, until a controller was told. */
 export const DAMAGE_NAME = "damaged";
+/** Lists the offsets that cannot be read, until they are repaired. */
+export const DAMAGED_RANGES_NAME = "damaged-ranges";
 /** Says below which offset records stand that took the place of others, which compaction has removed. */
 export const SUPERSEDED_NAME = "superseded-checkpoint";
 /** A rewritten segment that does not count yet. */

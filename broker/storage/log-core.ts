@@ -3,6 +3,7 @@ import type { Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { AbortedTransactions } from "./aborted-transactions.ts";
 import type { CompactedLog } from "./compaction/log-compaction.ts";
+import { LogDamage } from "./damage/log-damage.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "./log-config.ts";
 import { LogEnds } from "./log-ends.ts";
@@ -25,6 +26,8 @@ import { Tail, TAIL_BYTES_MAX } from "./tail.ts";
 export interface LogListener {
   /** `ackableEnd` rose. */
   onAckable?(): void;
+  /** `damage.ranges` changed. */
+  onDamageChange?(): void;
   /** A write or sync failed: the process must end, for the page cache may no longer be true. Called once. */
   onLogFailure?(error: unknown): void;
 }
@@ -36,6 +39,8 @@ export interface LogListener {
 export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   readonly folder: LogFolder;
   readonly clock: Clock;
+  readonly logger: Logger;
+  readonly damage: LogDamage;
   readonly tail: Tail;
   readonly epochs: LeaderEpochCache;
   readonly ends: LogEnds;
@@ -52,7 +57,6 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   isClosed = false;
   /** What has broken the log; null while nothing has. */
   failure: unknown = null;
-  readonly #logger: Logger;
   #syncer: LogSyncer | null = null;
   #schedule: SyncSchedule | null = null;
   #writtenWaiters: OffsetWaiters | null = null;
@@ -60,7 +64,8 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   constructor(options: OpenOptions, { folder, loaded }: { folder: LogFolder; loaded: LoadedLog }) {
     this.folder = folder;
     this.clock = options.clock;
-    this.#logger = options.logger;
+    this.logger = options.logger;
+    this.damage = new LogDamage(this, loaded.damaged);
     this.config = options.config;
     // The copy has no spare room. An array that was pushed to has room for sixteen more.
     this.segments = loaded.segments.slice();
@@ -131,7 +136,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     if (this.failure !== null) return;
     this.failure = error;
     this.#writtenWaiters?.fail(error);
-    this.#logger.error("storage failed", { folder: this.folder.path, error: String(error) });
+    this.logger.error("storage failed", { folder: this.folder.path, error: String(error) });
     this.listener?.onLogFailure?.(error);
   }
 

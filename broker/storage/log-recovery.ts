@@ -1,3 +1,4 @@
+import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { Clock } from "#base/clock.ts";
 import { NO_EPOCH, type Offset, offset, plusRecords, FIRST_OFFSET, higherOffset, lowerOffset } from "#base/ids.ts";
 import { baseOffsetOf, hasValidCrc, lastOffsetOf, leaderEpochOf, newestTimestampOf } from "../wire/record-batch.ts";
@@ -69,6 +70,8 @@ export interface LoadedLog {
   /** See LogCompaction. */
   readonly cleanedEnd: Offset;
   readonly supersededEnd: Offset;
+  /** Offsets that cannot be read. Absent: none. */
+  readonly damaged?: OffsetRanges;
   readonly recovery: Recovery;
 }
 

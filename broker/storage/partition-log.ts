@@ -1,3 +1,4 @@
+import type { LogDamage } from "./damage/log-damage.ts";
 import { assert } from "#base/assert.ts";
 import {
   type LeaderEpoch,
@@ -87,6 +88,10 @@ export class PartitionLog {
 
   get aborted(): AbortedTransactions {
     return this.#core.aborted;
+  }
+
+  get damage(): LogDamage {
+    return this.#core.damage;
   }
 
   /** First offset readers may ask for. */
@@ -366,6 +371,7 @@ export class PartitionLog {
     const current = { states: this.#core.producers, upTo: this.#ends.logEnd };
     this.#ends.cutTo(end);
     this.compaction.cutTo(end);
+    this.damage.keepWithin({ from: this.copyStart, to: end });
     this.aborted.cutTo(end);
     await this.#core.persistence.dropSnapshotsAbove(end);
     const at = { nowMs: this.#core.clock.now(), supersededEnd: this.compaction.supersededEnd };
@@ -420,6 +426,7 @@ export class PartitionLog {
     this.#core.turns.removed();
     const start = this.#core.segments[0]!.baseOffset;
     this.advanceLogStart(start);
+    this.damage.keepWithin({ from: start, to: this.logEnd });
     if (this.#core.epochs.truncateFromStart(start)) this.#core.persistence.areEpochsDirty = true;
     this.#remover ??= new SegmentRemover(this.#core);
     await this.#remover.remove(leaving, fileDeleteDelayMs);

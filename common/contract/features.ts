@@ -8,6 +8,8 @@ export const LEADER_CHECK_FEATURE = "leader-check";
 export const GROUP_CONFIGS_FEATURE = "group-configs";
 /** Of both sides of a control stream: rows come in pieces, and a returning broker gets only what has changed. */
 export const PIECES_FEATURE = "pieces";
+/** Of a controller: it accepts reports of damaged replicas (`replicaDamage`) and resolves log conflicts. */
+export const DAMAGE_FEATURE = "damage";
 
 /**
  * The kinds of messages and frames that this process understands beyond those of the first release. A process of the

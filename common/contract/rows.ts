@@ -1,3 +1,4 @@
+import type { DamagedReplica } from "./damage.ts";
 import type {
   BrokerEpoch,
   BrokerId,
@@ -47,6 +48,8 @@ export interface PartitionRow {
   readonly minIsr: number;
   /** `flush.messages=1` is in force, and every ISR member has synced its whole log. */
   readonly synced: boolean;
+  /** The replicas that have reported damage. Absent: none. */
+  readonly damaged?: readonly DamagedReplica[];
 }
 
 /** The Topic resource that manages a topic. */

@@ -1,0 +1,196 @@
+import { isTidemarkError } from "#base/errors.ts";
+import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
+import type { DiskFile } from "#ports/disk.ts";
+import {
+  BATCH_HEADER_BYTES,
+  baseOffsetOf,
+  hasValidCrc,
+  lastOffsetDeltaOf,
+  lastOffsetOf,
+  leaderEpochOf,
+  MAGIC_V2,
+  magicOf,
+  sizeBytesOf,
+} from "../../wire/record-batch.ts";
+import { BATCH_BYTES_MAX, type BatchVisitor, ScanBlock } from "../batch-scan.ts";
+
+const BLOCK_BYTES = 1024 * 1024;
+/** A disk fails reads page by page. */
+const PAGE_BYTES = 4096;
+const MAGIC_AT = 16;
+
+export type ReadableFile = Pick<DiskFile, "read">;
+
+/** The batch with this base offset belongs at this position of a segment file. */
+export interface Place {
+  readonly position: number;
+  readonly offset: Offset;
+}
+
+/** The bytes between two places do not hold the offsets between them. Either distance may be 0. */
+export interface Gap {
+  readonly start: Place;
+  readonly end: Place;
+}
+
+/** What a segment file must hold. */
+export interface Expected {
+  readonly sizeBytes: number;
+  /** Null if the end is not known, as for the last segment after a crash. */
+  readonly endOffset: Offset | null;
+  /** The leader epoch of the record at an offset; −1 if it is not known. */
+  epochAt(offset: Offset): LeaderEpoch;
+}
+
+export interface SurveyHooks {
+  /** Sees every intact batch, in order. The bytes are reused afterwards. */
+  onBatch?: ((...batch: Parameters<BatchVisitor>) => void) | undefined;
+  /** Awaited after each block that was read, to throttle the survey. It may throw to abort the survey. */
+  onBlock?: ((sizeBytes: number) => Promise<void>) | undefined;
+}
+
+/**
+ * Verifies every batch from `start` to the end of the file: CRC, and the base offset and leader epoch that the CRC
+ * does not cover. Returns the gaps in order. If the end offset is not known, a last gap has no offsets.
+ */
+export async function surveySegment(
+  file: ReadableFile,
+  { start, expected }: { start: Place; expected: Expected },
+  hooks: SurveyHooks = {},
+): Promise<Gap[]> {
+  const gaps: Gap[] = [];
+  for (let place = start; ; ) {
+    const gap = await nextGap(file, { start: place, expected }, hooks);
+    if (gap === null) return gaps;
+    gaps.push(gap);
+    place = gap.end;
+  }
+}
+
+/** As `surveySegment`, but stops at the first gap. Null if there is none. */
+export async function nextGap(
+  file: ReadableFile,
+  { start, expected }: { start: Place; expected: Expected },
+  hooks: SurveyHooks = {},
+): Promise<Gap | null> {
+  const readable = zeroingUnreadable(file);
+  const bad = await endOfIntact(readable, { start, expected }, hooks);
+  const end = { position: Math.max(expected.sizeBytes, bad.position), offset: expected.endOffset ?? bad.offset };
+  if (bad.position === end.position && bad.offset === end.offset) return null;
+  return { start: bad, end: (await nextIntact(readable, { bad, expected }, hooks)) ?? end };
+}
+
+async function endOfIntact(
+  file: ReadableFile,
+  { start, expected }: { start: Place; expected: Expected },
+  hooks: SurveyHooks,
+): Promise<Place> {
+  const block = new ScanBlock(BLOCK_BYTES);
+  let { position, offset } = start;
+  const visit: BatchVisitor = (bytes, at, place) => {
+    if (baseOffsetOf(bytes, at) !== offset || !fits(bytes, at, expected) || !hasValidCrc(bytes, at)) return false;
+    offset = plusRecords(lastOffsetOf(bytes, at), 1);
+    hooks.onBatch?.(bytes, at, place);
+    return true;
+  };
+  while (position < expected.sizeBytes) {
+    const step = await block.scan(file, { from: position, to: expected.sizeBytes }, visit);
+    position = step.position;
+    await hooks.onBlock?.(step.readBytes);
+    if (step.kind !== "more") break;
+  }
+  return { position, offset };
+}
+
+/** Whether the offsets and the leader epoch in a batch header are possible in this segment. */
+function fits(bytes: Uint8Array, at: number, expected: Expected): boolean {
+  const lastOffset = lastOffsetOf(bytes, at);
+  if (lastOffsetDeltaOf(bytes, at) < 0 || lastOffset >= (expected.endOffset ?? Number.MAX_SAFE_INTEGER)) return false;
+  const epoch = expected.epochAt(baseOffsetOf(bytes, at));
+  return epoch < 0 || epoch === leaderEpochOf(bytes, at);
+}
+
+/** The first intact batch after a damaged one; null if there is none. */
+async function nextIntact(
+  file: ReadableFile,
+  search: { bad: Place; expected: Expected },
+  hooks: SurveyHooks,
+): Promise<Place | null> {
+  const { bad, expected } = search;
+  // A record may contain a valid batch as its value, so the length field has priority over a search.
+  const header = await readAt(file, bad.position, BATCH_HEADER_BYTES);
+  const statedBytes = header.length === BATCH_HEADER_BYTES ? sizeBytesOf(header, 0) : 0;
+  const stated = statedBytes >= BATCH_HEADER_BYTES ? await resumesAt(file, bad.position + statedBytes, search) : null;
+  // A damaged length can point at a later batch by chance.
+  const following = bad.offset + (statedBytes > 0 ? lastOffsetDeltaOf(header, 0) + 1 : 0);
+  if (stated?.offset === following) return stated;
+  for (let from = bad.position + 1; from < expected.sizeBytes; from += BLOCK_BYTES) {
+    const block = await readAt(file, from, Math.min(BLOCK_BYTES + BATCH_HEADER_BYTES - 1, expected.sizeBytes - from));
+    for (let magic = block.indexOf(MAGIC_V2, MAGIC_AT); magic >= 0; magic = block.indexOf(MAGIC_V2, magic + 1)) {
+      if (!isPlausible(block, magic - MAGIC_AT, search)) continue;
+      const found = await resumesAt(file, from + magic - MAGIC_AT, search);
+      if (found !== null) return found;
+    }
+    await hooks.onBlock?.(block.length);
+  }
+  return null;
+}
+
+function isPlausible(bytes: Uint8Array, at: number, { bad, expected }: { bad: Place; expected: Expected }): boolean {
+  if (bytes.length - at < BATCH_HEADER_BYTES || magicOf(bytes, at) !== MAGIC_V2) return false;
+  const sizeBytes = sizeBytesOf(bytes, at);
+  if (sizeBytes < BATCH_HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX) return false;
+  return baseOffsetOf(bytes, at) > bad.offset && fits(bytes, at, expected);
+}
+
+/**
+ * The place of an intact batch at `position`, or null. No predecessor confirms its base offset, so its successor or
+ * the end of the segment must.
+ */
+async function resumesAt(
+  file: ReadableFile,
+  position: number,
+  search: { bad: Place; expected: Expected },
+): Promise<Place | null> {
+  const { sizeBytes: fileBytes, endOffset } = search.expected;
+  if (position >= fileBytes) return null;
+  const header = await readAt(file, position, BATCH_HEADER_BYTES);
+  if (!isPlausible(header, 0, search)) return null;
+  const end = position + sizeBytesOf(header, 0);
+  if (end > fileBytes) return null;
+  const nextOffset = plusRecords(lastOffsetOf(header, 0), 1);
+  const next = await readAt(file, end, Math.min(BATCH_HEADER_BYTES, fileBytes - end));
+  const confirmed = next.length === BATCH_HEADER_BYTES ? baseOffsetOf(next, 0) : (endOffset ?? nextOffset);
+  if (confirmed !== nextOffset) return null;
+  const batch = await readAt(file, position, end - position);
+  return batch.length === end - position && hasValidCrc(batch, 0)
+    ? { position, offset: baseOffsetOf(header, 0) }
+    : null;
+}
+
+async function readAt(file: ReadableFile, position: number, sizeBytes: number): Promise<Uint8Array> {
+  const bytes = new Uint8Array(sizeBytes);
+  return bytes.subarray(0, await file.read(bytes, position));
+}
+
+/** Pages that the disk cannot read appear as zeros, so that a read error is one more kind of damaged batch. */
+function zeroingUnreadable(file: ReadableFile): ReadableFile {
+  const attempt = (target: Uint8Array, position: number): Promise<number | null> =>
+    file.read(target, position).catch((error: unknown) => {
+      if (isTidemarkError(error) && error.code === "DISK_FAILED") return null;
+      throw error;
+    });
+  const readByPage = async (target: Uint8Array, position: number): Promise<number> => {
+    for (let at = 0; at < target.length; ) {
+      const page = target.subarray(at, at + PAGE_BYTES - ((position + at) % PAGE_BYTES));
+      const length = await attempt(page, position + at);
+      if (length === null) page.fill(0);
+      else if (length < page.length) return at + length;
+      at += page.length;
+    }
+    return target.length;
+  };
+  return {
+    read: async (target, position) => (await attempt(target, position)) ?? (await readByPage(target, position)),
+  };
+}

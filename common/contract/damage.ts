@@ -1,0 +1,41 @@
+import type { BrokerId, PartitionIndex, TopicId } from "../base/ids.ts";
+import type { OffsetRanges } from "../base/offset-ranges.ts";
+
+/** A report lists at most this many ranges. The last one then covers all further damage. */
+export const REPORTED_RANGES_MAX = 16;
+
+/** What is wrong with one replica. A replica without ranges and without a failure is intact. */
+export interface ReplicaDamage {
+  /** Offsets in the log that the replica cannot read. */
+  readonly ranges: OffsetRanges;
+  /** The parts of `ranges` that no reachable replica supplied in the last repair attempt. Absent: none. */
+  readonly unavailable?: OffsetRanges;
+  /**
+   * A write or fsync failed, or the directory disappeared: the replica is offline and may lack records that it has
+   * acknowledged. The value identifies this failure. Absent: the replica is online.
+   */
+  readonly failure?: string;
+}
+
+/**
+ * A broker sends the current state of a replica whenever it changes. At the start of each session the broker also
+ * sends it for every replica that is damaged, or that the partition's row lists as damaged.
+ */
+export interface DamageReport extends ReplicaDamage {
+  readonly type: "replicaDamage";
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+}
+
+/** An entry of `PartitionRow.damaged`. */
+export interface DamagedReplica extends ReplicaDamage {
+  readonly broker: BrokerId;
+}
+
+/** An administrator gives up records that no replica can read. The controller sends this to every replica. */
+export interface SkipDamaged {
+  readonly type: "skipDamaged";
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+  readonly ranges: OffsetRanges;
+}
