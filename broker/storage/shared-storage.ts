@@ -6,6 +6,7 @@ import type { FileRoom } from "#ports/file-room.ts";
 import { BriefDisk } from "./brief-disk.ts";
 import { IndexCache } from "./index-cache.ts";
 import { OpenFiles } from "./open-files.ts";
+import { Quarantine } from "./repair/quarantine.ts";
 import { TailBudget } from "./tail-budget.ts";
 
 const FILES_MAX = 1024;
@@ -22,6 +23,7 @@ export class SharedStorage {
   readonly files: OpenFiles;
   readonly tails: TailBudget;
   readonly indexes: IndexCache;
+  readonly quarantine: Quarantine;
   /** Blocks for reads from segments. The caller that sends the records gives the block back (`writeAndGiveBack`). */
   readonly blocks = new MemoryPool(READ_BLOCK_BYTES, READ_BLOCKS_KEPT);
   /** For searches in large batches. */
@@ -41,6 +43,7 @@ export class SharedStorage {
   ) {
     this.slices = limits.slices ?? { run: runAtOnce };
     this.disk = new BriefDisk(disk);
+    this.quarantine = new Quarantine(this.disk);
     this.files = new OpenFiles(disk, limits.fileRoom ?? { logFilesMax: FILES_MAX, onLess: () => undefined });
     this.tails = new TailBudget(limits.tailBytesMax ?? TAIL_BYTES_MAX);
     this.indexes = new IndexCache(limits.indexBytesMax ?? INDEX_BYTES_MAX);

@@ -174,7 +174,7 @@ async function readAt(file: ReadableFile, position: number, sizeBytes: number): 
 }
 
 /** Pages that the disk cannot read appear as zeros, so that a read error is one more kind of damaged batch. */
-function zeroingUnreadable(file: ReadableFile): ReadableFile {
+export function zeroingUnreadable(file: ReadableFile): ReadableFile {
   const attempt = (target: Uint8Array, position: number): Promise<number | null> =>
     file.read(target, position).catch((error: unknown) => {
       if (isTidemarkError(error) && error.code === "DISK_FAILED") return null;
