@@ -274,7 +274,7 @@ export class Broker {
 
   #onDirective(directive: Directive): void {
     if (directive.type === "shutdownReady") this.#departure?.onReady();
-    else this.#running?.replicas.onDirective(directive);
+    else if (directive.type !== "skipDamaged") this.#running?.replicas.onDirective(directive);
   }
 
   /** A request has failed by a bug. After a broken invariant the broker may do nothing more. */

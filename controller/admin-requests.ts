@@ -8,15 +8,15 @@ import { preferredStanding } from "./machine/leader-moves.ts";
 import { partitionsWhere, type State, topicByName } from "./machine/state.ts";
 import type { HandOvers } from "./moves/hand-overs.ts";
 import { COPIES_MAX, type Reassigner } from "./moves/reassigner.ts";
+import { type SkipLinks, skipDamaged } from "./recovery/skip-damaged.ts";
 
 type Elected = Extract<AdminResponse, { kind: "electLeaders" }>["partitions"][number];
 type Named = { readonly topic: string; readonly partition: number };
 
-export interface AdminLinks {
+export interface AdminLinks extends SkipLinks {
   readonly random: Random;
   readonly handOvers: HandOvers;
   readonly reassigner: Reassigner;
-  state(): State;
   submit(event: Event, done: (answer: Answer | null) => void): void;
   review(): void;
   knownEnds(): PartitionEnds[];
@@ -30,6 +30,7 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
   if (request.kind === "listReassignments") {
     return { kind: "listReassignments", reassignments: links.reassigner.list(request.partitions) };
   }
+  if (request.kind === "skipDamaged") return skipDamaged(request, links);
   if (request.kind === "rebalance") {
     const answer = await links.reassigner.rebalance();
     if (answer?.kind !== "copies") return failedOf(answer);
@@ -58,7 +59,7 @@ function failedOf(answer: Answer | null): AdminResponse {
 }
 
 /** Those that the controller answers by itself. */
-type Undecided = "listReassignments" | "rebalance";
+type Undecided = "listReassignments" | "rebalance" | "skipDamaged";
 
 function eventOf(request: Exclude<AdminRequest, { kind: Undecided }>, links: AdminLinks): Event {
   const start = below(links.random, 1 << 20);

@@ -241,7 +241,7 @@ export class Controller {
       const errorMessage = this.#blockedBy?.reason ?? "this controller is not active; try again";
       return { kind: "failed", errorCode: kafkaErrors.NOT_CONTROLLER, errorMessage };
     }
-    const { queue, handOvers, comparison, reassigner } = active;
+    const { queue, handOvers, comparison, reassigner, sessions } = active;
     return answerAdmin(request, {
       random: this.#ports.random,
       handOvers,
@@ -250,6 +250,8 @@ export class Controller {
       submit: (event, done) => queue.submit(event, done),
       review: () => queue.review(),
       knownEnds: () => comparison.known(),
+      hasSession: (broker) => sessions.holder(broker) !== null,
+      send: (broker, message) => sessions.send(broker, message),
     });
   }
 

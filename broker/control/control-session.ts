@@ -29,16 +29,24 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
+import type { SkipDamaged } from "#contract/damage.ts";
 import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";
 import { type DiskShortage, isSameVersion, type MetadataVersion } from "#contract/rows.ts";
-import { GROUP_CONFIGS_FEATURE, PIECES_FEATURE, QUOTAS_FEATURE, SECURITY_FEATURE } from "#contract/features.ts";
+import {
+  DAMAGE_FEATURE,
+  GROUP_CONFIGS_FEATURE,
+  NO_FEATURES,
+  PIECES_FEATURE,
+  QUOTAS_FEATURE,
+  SECURITY_FEATURE,
+} from "#contract/features.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
 import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-image.ts";
 import { parseRedirect, parseToBroker } from "./parse.ts";
 
 /** What a controller asks of a broker's replicas, or of the broker itself. */
-export type Directive = IsrRefused | QueryLogEnds | HandOver | HandOverVoid | ShutdownReady;
+export type Directive = IsrRefused | QueryLogEnds | HandOver | HandOverVoid | ShutdownReady | SkipDamaged;
 
 export interface ControlHandlers {
   /** Asked at each dial: the registration says what is true at that time. */
@@ -89,6 +97,7 @@ const featuresOfRequests: { readonly [K in AdminRequest["kind"]]?: string } = {
   createAcls: SECURITY_FEATURE,
   deleteAcls: SECURITY_FEATURE,
   alterQuotas: QUOTAS_FEATURE,
+  skipDamaged: DAMAGE_FEATURE,
 };
 
 /** What the controller must know to be asked this. Otherwise it would break the session. */
@@ -100,6 +109,7 @@ function featureOf(request: AdminRequest): string | undefined {
 const wordsFor: Readonly<Record<string, string>> = {
   [SECURITY_FEATURE]: "users",
   [GROUP_CONFIGS_FEATURE]: "settings of groups",
+  [DAMAGE_FEATURE]: "repair of damaged replicas",
 };
 
 /**
@@ -126,6 +136,7 @@ export class ControlSession {
   #brokerEpoch: BrokerEpoch = brokerEpoch(-1);
   #clusterId = "";
   #sessionTimeoutMs = 0;
+  #features = NO_FEATURES;
   #redialMs = REDIAL_MS_MIN;
   #redial: Timer | null = null;
   /** When to warn that there is no controller; null while there is one. */
@@ -184,6 +195,11 @@ export class ControlSession {
   /** Sends to the controller. Without a session the message is dropped; callers send it again from `onRegistered`. */
   send(message: ToController): void {
     if (this.#state.kind === "registered") this.#state.stream.write(encodeLine(message));
+  }
+
+  /** Whether the controller of the latest session has the feature. False before the first session. */
+  hasFeature(name: string): boolean {
+    return this.#features.has(name);
   }
 
   /** Asks the controller to decide. Always resolves: a call that cannot be answered resolves to `failed`. */
@@ -409,6 +425,7 @@ export class ControlSession {
     this.#clusterId = message.clusterId;
     this.#brokerEpoch = message.brokerEpoch;
     this.#sessionTimeoutMs = message.sessionTimeoutMs;
+    this.#features = stream.features;
     this.#state = { kind: "registered", stream };
     this.#warnAtMs = null;
     this.#redialMs = REDIAL_MS_MIN;

@@ -1,7 +1,15 @@
 import { type Check, isObject, list, nullable, object, optional, text, textMap, whole } from "#base/shape.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { AdminResponse, ControllerAnnouncement, ToBroker } from "#contract/control.ts";
-import { aclRow, brokerIds, metadataRows, metadataVersion, partitionName, topicId } from "#contract/row-shapes.ts";
+import {
+  aclRow,
+  brokerIds,
+  metadataRows,
+  metadataVersion,
+  offsetRanges,
+  partitionName,
+  topicId,
+} from "#contract/row-shapes.ts";
 import type { Address } from "#ports/network.ts";
 
 const int32 = whole(-(2 ** 31));
@@ -39,6 +47,7 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
   setReplicationFactor: object({ ...outcome, remaining: whole(0) }),
   removeBroker: object(outcome),
   setRacks: object(outcome),
+  skipDamaged: object({ ...outcome, ranges: offsetRanges }),
   alterUsers: object({ changes: list(object(outcome)) }),
   createAcls: object({ acls: list(object(outcome)) }),
   deleteAcls: object({ filters: list(object({ ...outcome, deleted: list(aclRow) })) }),
@@ -80,6 +89,7 @@ const messages: Readonly<Record<ToBroker["type"], Check>> = {
   handOver: object({ ...partitionName, leaderEpoch: whole(-1), target: whole(0), attempt: whole(0) }),
   handOverVoid: object({ ...partitionName, attempt: whole(0) }),
   shutdownReady: object({}),
+  skipDamaged: object({ ...partitionName, ranges: offsetRanges }),
   adminAnswer: object({ call: whole(0), response }),
 };
 

@@ -19,6 +19,8 @@ export interface ClusterView extends BrokersView {
  */
 export interface ControllerLink {
   send(message: ToController): void;
+  /** Whether the controller of the latest session has the feature (docs/adr/0021). False before the first session. */
+  hasFeature(name: string): boolean;
 }
 
 /** Of the broker's process that the metadata knows; −1 when it knows none. */

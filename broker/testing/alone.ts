@@ -67,7 +67,7 @@ export class Alone {
       {
         me: 1 as BrokerId,
         cluster: this.broker.image,
-        controller: { send: () => {} },
+        controller: { send: () => {}, hasFeature: () => false },
         logs: new LogFolders({ disk, clock, logger: silent }, this.#folder),
         clusterId: () => "c",
         brokerEpoch: () => 1 as BrokerEpoch,

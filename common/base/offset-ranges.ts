@@ -43,3 +43,7 @@ export const areSameRanges = (one: OffsetRanges, other: OffsetRanges): boolean =
 /** With inclusive ends, as messages show offsets: "10-19, 25". */
 export const describeRanges = (ranges: OffsetRanges): string =>
   ranges.map(({ from, to }) => (to - from === 1 ? `${from}` : `${from}-${to - 1}`)).join(", ");
+
+/** The offsets that are in both. */
+export const commonRanges = (one: OffsetRanges, other: OffsetRanges): OffsetRanges =>
+  other.flatMap((bounds) => rangesWithin(one, bounds));

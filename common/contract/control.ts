@@ -10,9 +10,11 @@ import type {
   StorageId,
   TopicId,
 } from "../base/ids.ts";
+import type { OffsetRanges } from "../base/offset-ranges.ts";
 import type { Able } from "./abilities.ts";
 import type { DiskShortage, Endpoint, MetadataRows, MetadataVersion, ProcessAddress, TopicOwner } from "./rows.ts";
 import type { AclFilter, AclRow } from "./acls.ts";
+import type { DamageReport, SkipDamaged } from "./damage.ts";
 import type { ManagedUser } from "./managed-user.ts";
 import type { QuotaChange } from "./quotas.ts";
 import type { VerifierChange } from "./users.ts";
@@ -193,6 +195,7 @@ export type ToController =
   | SyncedReport
   | ShutdownWish
   | StorageFailed
+  | DamageReport
   | MetadataReport
   | AdminCall;
 
@@ -316,6 +319,7 @@ export type ToBroker =
   | HandOver
   | HandOverVoid
   | ShutdownReady
+  | SkipDamaged
   | AdminAnswer;
 
 /** A new controller names itself to brokers. They ignore a lower controller epoch than one that they have seen. */
@@ -422,6 +426,8 @@ export type AdminRequest =
   | { readonly kind: "removeBroker"; readonly broker: BrokerId }
   /** Sets the racks and nodes of brokers that do not know their own. */
   | { readonly kind: "setRacks"; readonly racks: readonly BrokerRack[] }
+  /** Gives up the records of a partition that no replica can read. */
+  | { readonly kind: "skipDamaged"; readonly topic: string; readonly partition: number; readonly validateOnly: boolean }
   | { readonly kind: "alterUsers"; readonly changes: readonly VerifierChange[] }
   | { readonly kind: "createAcls"; readonly acls: readonly AclRow[] }
   | { readonly kind: "deleteAcls"; readonly filters: readonly AclFilter[] }
@@ -489,6 +495,8 @@ export type AdminResponse =
   | ({ readonly kind: "setReplicationFactor"; readonly remaining: number } & Outcome)
   | ({ readonly kind: "removeBroker" } & Outcome)
   | ({ readonly kind: "setRacks" } & Outcome)
+  /** `ranges`: the offsets that every replica reports as damaged, and is told to skip. Empty with an error. */
+  | ({ readonly kind: "skipDamaged"; readonly ranges: OffsetRanges } & Outcome)
   /** Results in the order of the request, as for the next three. */
   | { readonly kind: "alterUsers"; readonly changes: readonly Outcome[] }
   | { readonly kind: "createAcls"; readonly acls: readonly Outcome[] }

@@ -23,6 +23,7 @@ export const FEATURES: readonly string[] = [
   GROUP_CONFIGS_FEATURE,
   LEADER_CHECK_FEATURE,
   PIECES_FEATURE,
+  DAMAGE_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

@@ -1,6 +1,6 @@
 import type { BrokerId, LeaderEpoch, PartitionEpoch, PartitionIndex, TopicId } from "../base/ids.ts";
 import { type Check, flag, list, object, optional, whole } from "../base/shape.ts";
-import { brokerIds, topicId as isTopicId } from "./row-shapes.ts";
+import { brokerIds, partitionFaults, topicId as isTopicId } from "./row-shapes.ts";
 import type { PartitionRow } from "./rows.ts";
 
 /* Rows of partitions in little room. Controller and brokers hold, send and store a hundred thousand of them. */
@@ -131,6 +131,7 @@ const unusualFields = object({
     (value) => value === undefined,
   ),
   synced: optional(flag),
+  ...partitionFaults,
 });
 const packedRow = tuple(whole(0), whole(-1), whole(-1), whole(0), whole(0), brokerIds, optional(unusualFields));
 export const packedPartitions: Check = list(tuple(isTopicId, list(packedRow)));

@@ -1,3 +1,4 @@
+import type { OffsetRanges } from "../base/offset-ranges.ts";
 import {
   type Check,
   flag,
@@ -59,6 +60,15 @@ export const topicRow = object({
   madeIn: optional(text),
 });
 
+const offsetRange = object({ from: whole(0), to: whole(1) });
+/** Sorted, not empty, not overlapping. */
+export const offsetRanges: Check = (value) =>
+  list(offsetRange)(value) &&
+  (value as OffsetRanges).every(({ from, to }, at, all) => from < to && from >= (all[at - 1]?.to ?? 0));
+export const replicaDamage = { ranges: offsetRanges, unavailable: optional(offsetRanges), failure: optional(text) };
+/** The fields of a partition's row that are absent while nothing has gone wrong. */
+export const partitionFaults = { damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))) };
+
 const partitionFields = {
   ...partitionName,
   replicas: brokerIds,
@@ -72,6 +82,7 @@ const partitionFields = {
   lost: brokerIds,
   minIsr: whole(0),
   synced: flag,
+  ...partitionFaults,
 };
 export const partitionRow = object({ ...partitionFields, removed: brokerIds });
 /** Stores written before there was reassignment have no `removed`. */

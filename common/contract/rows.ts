@@ -49,7 +49,7 @@ export interface PartitionRow {
   /** `flush.messages=1` is in force, and every ISR member has synced its whole log. */
   readonly synced: boolean;
   /** The replicas that have reported damage. Absent: none. */
-  readonly damaged?: readonly DamagedReplica[];
+  readonly damaged?: readonly DamagedReplica[] | undefined;
 }
 
 /** The Topic resource that manages a topic. */

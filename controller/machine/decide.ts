@@ -6,6 +6,7 @@ import { decideBrokersLost } from "./decide/brokers-lost.ts";
 import { decideCircumstancesChanged } from "./decide/circumstances-changed.ts";
 import { decideConfigsAlterRequested } from "./decide/configs-alter-requested.ts";
 import { decideCopiesCalled } from "./decide/copies-called.ts";
+import { decideDamageReported } from "./decide/damage-reported.ts";
 import { decideDiskShortageReported } from "./decide/disk-shortage-reported.ts";
 import { decideDrainRequested } from "./decide/drain-requested.ts";
 import { decideHandOverAnswered } from "./decide/hand-over-answered.ts";
@@ -52,6 +53,8 @@ export function decide(state: State, event: Event): Decision {
       return decideHandOverAnswered(state, event);
     case "diskShortageReported":
       return decideDiskShortageReported(state, event);
+    case "damageReported":
+      return decideDamageReported(state, event);
     case "shutdownWished":
       return decideShutdownWished(state, event);
     case "shutdownPrepared":

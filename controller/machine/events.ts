@@ -1,5 +1,6 @@
 import type { BrokerEpoch, BrokerId, Incarnation, LeaderEpoch, Offset, PartitionEpoch, TopicId } from "#base/ids.ts";
 import type { AdminRequest, IsrProposal, PartitionName, Registration } from "#contract/control.ts";
+import type { DamageReport } from "#contract/damage.ts";
 import type { DiskShortage } from "#contract/rows.ts";
 
 type Admin<Kind extends AdminRequest["kind"]> = Extract<AdminRequest, { kind: Kind }>;
@@ -48,6 +49,12 @@ export type Event =
       readonly broker: BrokerId;
       readonly epoch: BrokerEpoch;
       readonly shortage: DiskShortage | null;
+    }
+  | {
+      readonly kind: "damageReported";
+      readonly broker: BrokerId;
+      readonly brokerEpoch: BrokerEpoch;
+      readonly report: DamageReport;
     }
   | { readonly kind: "shutdownWished"; readonly broker: BrokerId }
   /** Whatever could be moved away from the broker was. */

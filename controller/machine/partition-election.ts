@@ -17,11 +17,14 @@ export const nextLeaderEpoch = (row: PartitionRow): LeaderEpoch => leaderEpoch(r
 /** The changed row under its next partition epoch, or the very same row when nothing differs. */
 export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "partitionEpoch">>): PartitionRow {
   const next: PartitionRow = { ...row, ...changed };
+  // Rows of healthy partitions share one shape.
+  if ("damaged" in next && next.damaged === undefined) Reflect.deleteProperty(next, "damaged");
   const isSame =
     next.leader === row.leader &&
     next.leaderEpoch === row.leaderEpoch &&
     next.minIsr === row.minIsr &&
     next.synced === row.synced &&
+    next.damaged === row.damaged &&
     isSameList(next.replicas, row.replicas) &&
     isSameList(next.adding, row.adding) &&
     isSameList(next.removing, row.removing) &&

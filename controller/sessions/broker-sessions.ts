@@ -185,6 +185,8 @@ export class BrokerSessions {
         // Its leaders must move at once: it appends nothing more.
         this.#logger.error("broker has a failed disk", { broker });
         return queue.submit({ kind: "brokersLost", brokers: [holder] });
+      case "replicaDamage":
+        return queue.submit({ kind: "damageReported", broker, brokerEpoch: holder.epoch, report: message });
       case "metadataReport":
         return session.break("nobody asked what it kept of the metadata");
       case "admin":

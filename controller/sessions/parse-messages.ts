@@ -24,6 +24,7 @@ import {
   metadataRows,
   metadataVersion,
   partitionName,
+  replicaDamage,
   resourceOwner,
   topicId,
   topicOwner,
@@ -88,6 +89,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   setReplicationFactor: object({ topic: text, replicationFactor: int32 }),
   removeBroker: object({ broker: whole(0) }),
   setRacks: object({ racks: list(object({ broker: whole(0), rack: nullable(text), node: optional(text) })) }),
+  skipDamaged: object({ ...namedPartition, validateOnly: flag }),
   ownTopics: object({ topics: list(object({ topicId, owner: nullable(topicOwner) })) }),
   alterUsers: object({
     changes: list(object({ user: text, mechanism: oneOf(...scramMechanismNames), verifier: nullable(verifier) })),
@@ -188,6 +190,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
   synced: object({ ...partitionName, leaderEpoch: whole(-1), partitionEpoch: whole(0), synced: flag }),
   shutdownWish: object({}),
   storageFailed: object({}),
+  replicaDamage: object({ ...partitionName, ...replicaDamage }),
   metadataReport: object({
     version: metadataVersion,
     rows: metadataRows,

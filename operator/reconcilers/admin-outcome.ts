@@ -27,6 +27,7 @@ function outcomesOf(response: AdminResponse): readonly Outcome[] {
     case "setReplicationFactor":
     case "removeBroker":
     case "setRacks":
+    case "skipDamaged":
     case "manageUser":
     case "removeManagedUser":
     case "failed":

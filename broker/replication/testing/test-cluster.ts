@@ -218,7 +218,7 @@ export class TestCluster {
       {
         me: id as BrokerId,
         cluster,
-        controller: { send: (message) => this.said.push({ from: id, message }) },
+        controller: { send: (message) => this.said.push({ from: id, message }), hasFeature: () => true },
         logs: this.stores.get(id) as TestStore,
         clusterId: () => "test",
         brokerEpoch: () => this.broker(id).epoch,

@@ -286,6 +286,8 @@ export class FakeControl implements ClusterControl {
       case "manageUser":
       case "removeManagedUser":
         return this.#manage(request);
+      case "skipDamaged":
+        throw new Error("the operator skips no records");
       case "setRacks":
         return this.#setRacks(request);
     }

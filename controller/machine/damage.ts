@@ -1,0 +1,45 @@
+import type { BrokerId } from "#base/ids.ts";
+import { areSameRanges, commonRanges, type OffsetRanges } from "#base/offset-ranges.ts";
+import { type DamagedReplica, REPORTED_RANGES_MAX, type ReplicaDamage } from "#contract/damage.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+
+/* What a partition's row says about damaged and failed replicas. */
+
+export const INTACT: ReplicaDamage = { ranges: [] };
+
+export const damageOf = (row: PartitionRow, broker: BrokerId): ReplicaDamage =>
+  row.damaged?.find((entry) => entry.broker === broker) ?? INTACT;
+
+/** The offsets that none of these replicas can read. @param brokers  at least one. */
+export const damagedOnAll = (row: PartitionRow, brokers: readonly BrokerId[]): OffsetRanges =>
+  brokers.map((broker) => damageOf(row, broker).ranges).reduce(commonRanges);
+
+/** `row.damaged` with this state of one replica; the very same list when it says that already. */
+export function withDamage(row: PartitionRow, broker: BrokerId, damage: ReplicaDamage): PartitionRow["damaged"] {
+  const ranges = bounded(damage.ranges);
+  const unavailable = bounded(damage.unavailable ?? []);
+  const { failure } = damage;
+  const known = damageOf(row, broker);
+  const isKnown =
+    areSameRanges(known.ranges, ranges) &&
+    areSameRanges(known.unavailable ?? [], unavailable) &&
+    known.failure === failure;
+  if (isKnown) return row.damaged;
+  const entries: DamagedReplica[] = (row.damaged ?? []).filter((entry) => entry.broker !== broker);
+  if (ranges.length > 0 || failure !== undefined) {
+    entries.push({
+      broker,
+      ranges,
+      ...(unavailable.length === 0 ? {} : { unavailable }),
+      ...(failure === undefined ? {} : { failure }),
+    });
+  }
+  return entries.length === 0 ? undefined : entries.sort((a, b) => a.broker - b.broker);
+}
+
+/** The last range covers all that do not fit. */
+function bounded(ranges: OffsetRanges): OffsetRanges {
+  return ranges
+    .slice(0, REPORTED_RANGES_MAX)
+    .map(({ from, to }, at) => ({ from, to: at === REPORTED_RANGES_MAX - 1 ? ranges.at(-1)!.to : to }));
+}
