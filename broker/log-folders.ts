@@ -155,8 +155,9 @@ export class LogFolders implements LogStore {
   }
 
   async checkpoint(partitions: readonly CheckpointSource[]): Promise<void> {
-    const checkpoints = partitions.values().map(({ highWatermark, log }) => {
-      const { folder, recoveryPoint, keptStart: logStart, compaction } = log;
+    const checkpoints = partitions.values().map(({ highWatermark, log, start }) => {
+      const { folder, recoveryPoint, compaction } = log;
+      const logStart = start?.toStore ?? log.keptStart;
       return [folder, { recoveryPoint, logStart, highWatermark, cleanedEnd: compaction.cleanedEnd }] as const;
     });
     await this.#folder.writeCheckpoints(checkpoints);

@@ -173,7 +173,7 @@ describe("a leader that sends consumers to followers", () => {
 
   test("knows where a follower's own retention has removed records, also after it came back", async () => {
     cluster.log(2).retentionStart = 2;
-    await cluster.replica(2).applyRetention({ nowMs: 0, producerIdExpirationMs: 1 });
+    await cluster.applyRetention(2, { nowMs: 0, producerIdExpirationMs: 1 });
     await settle();
     expect([followersAt(1), followersAt(2)]).toEqual([[3], [2, 3]]);
     await cluster.kill(2);

@@ -13,6 +13,7 @@ import type { PartitionLog } from "../storage/partition-log.ts";
 import { batchPositions, isPlaceholder } from "../wire/record-batch.ts";
 import { epochBefore } from "./leader-epochs.ts";
 import type { ProducerGate } from "./producer-limit.ts";
+import type { ReplicaStart } from "./replica-start.ts";
 import { truncationPoint } from "./truncation.ts";
 
 /** The partition that is followed, as its following sees and changes it. */
@@ -21,13 +22,12 @@ export interface FollowedPartition {
   readonly topicId: TopicId;
   readonly partition: PartitionIndex;
   readonly log: PartitionLog;
+  readonly start: Pick<ReplicaStart, "save" | "resetLog">;
   readonly config: LogConfig;
   readonly producerLimit: ProducerGate;
   readonly highWatermark: Offset;
   /** The leader says what is committed, and where its log begins. */
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void;
-  /** Makes the log start in force the one that a restart begins with, then calls `done`. */
-  keepLogStart(done: () => void): void;
   /** Runs `work`, which cuts the log, and then `done`, after everything that is under way. Until then nobody reads. */
   cutLog(work: () => Promise<void>, done: () => void): void;
   /** The log was cut: the high watermark ends with it at the latest. */
@@ -162,9 +162,9 @@ export class Following {
   /** The two logs have no record in common: empties this one, to go on at `logStart`, then calls `done`. */
   restart(logStart: Offset, done: () => void): void {
     this.#cut(done, async () => {
-      const { log, highWatermark } = this.partition;
+      const { start, highWatermark } = this.partition;
       this.#report(logStart, highWatermark > logStart);
-      await log.resetTo(logStart);
+      await start.resetLog(logStart);
       await this.partition.lowerHighWatermark();
     });
   }

@@ -73,6 +73,7 @@ export interface LeaderPorts {
 export interface LedPartition {
   readonly row: PartitionRow;
   readonly log: PartitionLog;
+  readonly start: { readonly confirmed: Offset };
   readonly highWatermark: Offset;
   raiseHighWatermark(to: Offset): void;
   /** A follower's counted log end moved. */
@@ -118,7 +119,7 @@ export class Leadership {
     this.epoch = partition.row.leaderEpoch;
     this.epochStart = partition.log.logEnd;
     this.#isr = committedIsr(partition.row.isr);
-    this.deletion = new RecordDeletion(ports, this);
+    this.deletion = new RecordDeletion(ports, this, partition.start.confirmed);
     this.#addFollowers();
   }
 

@@ -194,7 +194,11 @@ export class LinkToFollower {
 
   sendStart(channel: Channel): void {
     if (this.#isClosed || !channel.isLive) return;
-    this.#write(encodeStart({ handle: channel.frame.handle, logStart: channel.replica.log.logStart }));
+    const { start } = channel.replica;
+    start.save(() => {
+      if (this.#isClosed || !channel.isLive) return;
+      this.#write(encodeStart({ handle: channel.frame.handle, logStart: start.propagated }));
+    });
   }
 
   /** A follower of the first release cannot be asked: its leader takes it that it follows. */
@@ -301,7 +305,9 @@ export class LinkToFollower {
 
   #onStarted({ handle, logStart }: StartedFrame): void {
     const channel = this.#channels.get(handle);
-    if (channel?.isLive === true) channel.leadership?.started(this.follower, logStart);
+    if (channel?.isLive !== true) return;
+    channel.replica.start.corroborate(logStart);
+    channel.leadership?.started(this.follower, logStart);
   }
 
   #onChecked({ handle, question }: CheckedFrame): void {
@@ -445,9 +451,9 @@ export class LinkToFollower {
     let bytes = 0;
     for (const chunk of chunks) bytes += chunk.length;
     if (this.#isCatchingUp(channel)) this.#host.copyThrottle.spend(bytes, channel.replica, this.follower);
-    const { highWatermark, log } = channel.replica;
+    const { highWatermark, start } = channel.replica;
     const { handle } = channel.frame;
-    this.#write(encodeDataHeader({ handle, highWatermark, logStart: log.logStart }, bytes));
+    this.#write(encodeDataHeader({ handle, highWatermark, logStart: start.propagated }, bytes));
     for (const chunk of chunks) writeAndGiveBack(this.#stream, chunk);
     channel.pushedEnd = offsetAfter(last);
     channel.sentMark = highWatermark;
@@ -462,10 +468,10 @@ export class LinkToFollower {
     if (this.#isClosed) return;
     this.#stream.cork();
     for (const channel of this.#marks) {
-      const { highWatermark, log } = channel.replica;
+      const { highWatermark, start } = channel.replica;
       if (!channel.isLive || channel.sentMark >= highWatermark) continue;
       channel.sentMark = highWatermark;
-      this.#write(encodeMarks({ handle: channel.frame.handle, highWatermark, logStart: log.logStart }));
+      this.#write(encodeMarks({ handle: channel.frame.handle, highWatermark, logStart: start.propagated }));
     }
     this.#marks.clear();
     this.#stream.uncork();
@@ -507,11 +513,11 @@ export class LinkToFollower {
 
 function answerOf(channel: Channel, alignment: Alignment): OpenedFrame {
   const { handle } = channel.frame;
-  const { highWatermark, log } = channel.replica;
+  const { highWatermark, start } = channel.replica;
   switch (alignment.kind) {
     case "aligned":
       channel.sentMark = highWatermark;
-      return { kind: "opened", handle, outcome: "aligned", highWatermark, logStart: log.logStart };
+      return { kind: "opened", handle, outcome: "aligned", highWatermark, logStart: start.propagated };
     case "diverged":
       return { kind: "opened", handle, outcome: "diverged", end: alignment.end };
     case "restart":

@@ -371,7 +371,7 @@ export class LinkToLeader {
     const { logStart } = partition.log;
     if (wantedStart === null || logStart < wantedStart) return;
     channel.wantedStart = null;
-    partition.keepLogStart(() => {
+    partition.start.save(() => {
       if (this.#channels.get(handle) === channel) this.#write(encodeStarted({ handle, logStart }));
     });
   }

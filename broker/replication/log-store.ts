@@ -12,6 +12,8 @@ export interface StoredPartition {
   readonly highWatermark: Offset;
   /** Recovery cut more than an incomplete last write, or the log ends below the checkpointed high watermark. */
   readonly isDamaged: boolean;
+  /** False if the log start was inferred or has no checksum; see ReplicaStart. Omitted: true. */
+  readonly isStartConfirmed?: boolean;
 }
 
 /** Names a partition's folder before it is opened. */
@@ -21,10 +23,18 @@ export interface StoredName {
   readonly partition: PartitionIndex;
 }
 
+/** The log start of a replica, as its checkpoint gets it. */
+export interface CheckpointedStart {
+  readonly toStore: Offset;
+  readonly isConfirmed: boolean;
+}
+
 /** What checkpoints are written from. */
 export interface CheckpointSource extends StoredName {
   readonly highWatermark: Offset;
   readonly log: PartitionLog;
+  /** Omitted: the start of `log`, confirmed. */
+  readonly start?: CheckpointedStart;
 }
 
 /**

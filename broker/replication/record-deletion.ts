@@ -37,10 +37,10 @@ export class RecordDeletion {
   /** Records below this offset are deleted. */
   #deletedEnd: Offset;
 
-  constructor(ports: DeletionPorts, partition: DeletionPartition) {
+  constructor(ports: DeletionPorts, partition: DeletionPartition, deletedEnd: Offset) {
     this.#ports = ports;
     this.#partition = partition;
-    this.#deletedEnd = partition.log.logStart;
+    this.#deletedEnd = deletedEnd;
   }
 
   get isWaiting(): boolean {

@@ -344,10 +344,11 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     return row?.replicas.includes(this.me) === true ? row : undefined;
   }
 
-  #add({ topic, topicId, partition, log, highWatermark }: StoredPartition): Replica {
+  #add(stored: StoredPartition): Replica {
+    const { topic } = stored;
     const config = this.#options.logConfig(topic);
     const traffic = this.traffics.add(topic);
-    const replica = new Replica(this, { topic, topicId, partition, log, highWatermark, config, traffic });
+    const replica = new Replica(this, { ...stored, config, traffic });
     this.#table.add(replica);
     return replica;
   }

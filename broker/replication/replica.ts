@@ -1,15 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
-import {
-  FIRST_OFFSET,
-  type LeaderEpoch,
-  NO_EPOCH,
-  NO_OFFSET,
-  type Offset,
-  type PartitionIndex,
-  type TopicId,
-} from "#base/ids.ts";
+import type { TidemarkError } from "#base/errors.ts";
+import { FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, type Offset, type PartitionIndex, type TopicId } from "#base/ids.ts";
 import type { HandOver, HandOverVoid, IsrRefused } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { endMarker, type TransactionEnd } from "../wire/end-marker.ts";
@@ -28,15 +20,13 @@ import type { DeletionDone } from "./record-deletion.ts";
 import type { AppendOptions, AppendResult, ReadOptions, ReadResult } from "./replica-answers.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaReads } from "./replica-reads.ts";
-import { SavedStart } from "./saved-start.ts";
+import { ReplicaStart } from "./replica-start.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { SyncedReport } from "./synced-report.ts";
 import { countIsrChange, type TopicTraffic } from "./topic-traffic.ts";
 
 const NOT_LEADER: AppendResult = { kind: "refused", errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER };
 const NOT_ENOUGH_REPLICAS: AppendResult = { kind: "refused", errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS };
-/** DeleteRecords names the high watermark by this offset. */
-const TO_HIGH_WATERMARK = -1 as Offset;
 /** Appends are held while more bytes than this wait for the disk, until half of them are written. */
 const UNWRITTEN_BYTES_MAX = 32 * 1024 * 1024;
 /** Written records that a leader keeps in memory for followers and consumers. A follower keeps none. */
@@ -65,6 +55,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
   readonly topicId: TopicId;
   readonly partition: PartitionIndex;
   readonly log: PartitionLog;
+  readonly start: ReplicaStart;
   readonly #traffic: TopicTraffic;
   readonly #host: ReplicaHost<Replica>;
   readonly #queue: SerialQueue;
@@ -75,7 +66,6 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
   #listeners: Set<ReplicaListener> | null = null;
   #handOver: HandOverWatch | null = null;
   readonly #reads: ReplicaReads;
-  readonly #savedStart: SavedStart;
   readonly #syncedReport: SyncedReport;
   #config: LogConfig;
   #row: PartitionRow | null = null;
@@ -95,6 +85,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
       traffic: TopicTraffic;
       /** As the last checkpoint says. */
       highWatermark: Offset;
+      isStartConfirmed?: boolean | undefined;
     },
   ) {
     this.#host = host;
@@ -107,7 +98,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     this.#highWatermark = clamp(of.highWatermark, of.log);
     this.#queue = new SerialQueue(host);
     this.#reads = new ReplicaReads(this, of.traffic);
-    this.#savedStart = new SavedStart(of.log);
+    this.start = new ReplicaStart(this, { isConfirmed: of.isStartConfirmed ?? true });
     this.#syncedReport = new SyncedReport(host.controller);
     this.log.listen(this);
   }
@@ -143,6 +134,10 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
   /** Null unless this broker leads the partition. */
   get leadership(): Leadership | null {
     return this.#role.kind === "leader" ? this.#role.leadership : null;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   get isLeading(): boolean {
@@ -277,23 +272,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
    * `timeoutMs`, when the deletion still goes on.
    */
   deleteRecords(before: Offset, options: { timeoutMs: number }, done: DeletionDone): void {
-    const { leadership } = this;
-    const offset = before === TO_HIGH_WATERMARK ? this.#highWatermark : before;
-    if (leadership === null) return done(kafkaErrors.NOT_LEADER_OR_FOLLOWER, NO_OFFSET);
-    if (offset < 0 || offset > this.#highWatermark) return done(kafkaErrors.OFFSET_OUT_OF_RANGE, NO_OFFSET);
-    if (offset > this.log.logStart) {
-      this.log.advanceLogStart(offset);
-      this.#notify();
-    }
-    this.keepLogStart(() => {
-      if (this.leadership === leadership) leadership.deleteBefore(offset, options, done);
-      else done(kafkaErrors.NOT_LEADER_OR_FOLLOWER, NO_OFFSET);
-    });
-  }
-
-  keepLogStart(done: () => void): void {
-    const checkpoint = (): Promise<void> => this.#host.checkpoint(this);
-    this.#savedStart.save(done, { checkpoint, onFailure: (error) => this.onLogFailure(error) });
+    this.start.deleteRecords(before, options, done);
   }
 
   listen(listener: ReplicaListener): void {
@@ -305,7 +284,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     this.#listeners?.delete(listener);
   }
 
-  #notify(): void {
+  notify(): void {
     if (this.#listeners === null || this.#listeners.size === 0) return;
     for (const listener of [...this.#listeners]) listener.onReplicaChange();
   }
@@ -326,7 +305,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     if (row.isr.length < row.minIsr) this.#commitWaiters?.fail(kafkaErrors.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
     this.#syncedReport.forget();
     this.#reportIfSynced();
-    this.#notify();
+    this.notify();
   }
 
   #leaveRole(next: { isStillLeader: boolean }): void {
@@ -379,7 +358,8 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     const leadership = new Leadership(this.#host, this);
     this.#role = { kind: "leader", leadership };
     leadership.advance();
-    this.#notify();
+    if (row.replicas.length === 1) this.start.corroborate(this.log.logStart);
+    this.notify();
   }
 
   #follow(row: PartitionRow): void {
@@ -462,32 +442,19 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     return isSettled ? "settled" : "restless";
   }
 
-  /**
-   * Removes old segments by the topic's retention, but nothing at or above the high watermark. Resolves when done. A
-   * segment that cannot be read stays, and is reported.
-   */
-  applyRetention(options: { nowMs: number; producerIdExpirationMs: number }): Promise<void> {
+  /** Runs `work` between role changes and truncations. Skips it before the first row, which brings the topic's config. */
+  maintain(work: () => Promise<unknown>): Promise<void> {
     return new Promise((resolve) => {
       this.#queue.run(async () => {
-        // Before the first row the topic's retention is not known.
-        if (this.#isClosed || this.#row === null) return;
-        const { logStart } = this.log;
-        try {
-          this.leadership?.expireGuards(options);
-          await this.log.applyRetention({ highWatermark: this.#highWatermark, ...options });
-          if (this.log.logStart > logStart) this.#onRetention();
-        } catch (error) {
-          if (!isTidemarkError(error) || error.code !== "LOG_CORRUPT") throw error;
-          this.reportUnreadable(error);
-        }
+        if (!this.#isClosed && this.#row !== null) await work();
       });
       this.#queue.run(resolve);
     });
   }
 
-  #onRetention(): void {
+  onRetention(): void {
     if (this.#role.kind === "follower") this.#host.stateLogStart(this.#role.following);
-    this.#notify();
+    this.notify();
   }
 
   raiseHighWatermark(to: Offset): void {
@@ -497,7 +464,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     this.log.producers.committed(to);
     this.#commitWaiters?.passed(to);
     this.leadership?.pushMark();
-    this.#notify();
+    this.notify();
   }
 
   onProgress(): void {
@@ -515,16 +482,12 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
       isNews = true;
     }
     const logStart = marks.logStart < this.#highWatermark ? marks.logStart : this.#highWatermark;
-    if (logStart > log.logStart) {
-      log.advanceLogStart(logStart);
-      isNews = true;
-    }
-    if (isNews) this.#notify();
+    if (this.start.advance(logStart) || isNews) this.notify();
   }
 
   cutLog(work: () => Promise<void>, done: () => void): void {
     this.#reads.end();
-    this.#notify();
+    this.notify();
     this.#queue.run(work);
     this.#queue.run(done);
   }
@@ -536,8 +499,12 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
   async lowerHighWatermark(): Promise<void> {
     const before = this.#highWatermark;
     this.#highWatermark = clamp(before, this.log);
-    this.#savedStart.cut();
-    if (this.#highWatermark < before) await this.#host.checkpoint(this);
+    this.start.onTruncation();
+    if (this.#highWatermark < before) await this.checkpoint();
+  }
+
+  checkpoint(): Promise<void> {
+    return this.#host.checkpoint(this);
   }
 
   /** Leaves its role, and takes no other. */
@@ -546,7 +513,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     this.#isClosed = true;
     this.#leaveRole({ isStillLeader: false });
     this.#role = { kind: "offline" };
-    this.#notify();
+    this.notify();
   }
 
   /** Leaves its role and closes the log (see there). Resolves when no work is under way. */

@@ -315,7 +315,7 @@ test("a replica that copies the log from its start knows the same of transaction
 test("guards of transactions that never began are forgotten with their producers", async () => {
   await started();
   const guard = guardOf(append("a", { at: 0 }));
-  await cluster.replica(1).applyRetention({ nowMs: 86_400_000, producerIdExpirationMs: 86_400_000 });
+  await cluster.applyRetention(1, { nowMs: 86_400_000, producerIdExpirationMs: 86_400_000 });
   expect(append("a", { at: 0, guard })).toEqual(refused(48));
 });
 

@@ -1,9 +1,10 @@
-import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
+import { type Clock, every, type Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import { type StatePool, unlimitedPool } from "../client-state/state-pool.ts";
 import type { LogStore } from "./log-store.ts";
 import { ProducerLimit } from "./producer-limit.ts";
 import type { Replica } from "./replica.ts";
+import { applyRetention } from "./retention-round.ts";
 
 const CHECKPOINT_MS = 5000;
 /** A log without appends for so long gives its memory back. Readers at its end have had the records long before. */
@@ -12,8 +13,6 @@ const REST_MS = 10_000;
 const UNUSED_MS = 30_000;
 /** A log without appends for so many rests is flushed. Then a stop need not sync it, nor a recovery read it. */
 const RESTS_BEFORE_FLUSH = 30;
-/** Retention lets the event loop serve clients after so many logs. */
-const LOGS_IN_ONE_TURN = 100;
 
 export interface UpkeepOptions {
   readonly logs: LogStore;
@@ -86,17 +85,15 @@ export class Upkeep {
     this.#timers.push(every(this.#broker.clock, periodMs, begin));
   }
 
-  async #applyRetention(): Promise<void> {
-    const { clock } = this.#broker;
-    const { producerIdExpirationMs } = this.#options;
-    let count = 0;
-    for (const replica of [...this.#broker.replicas()]) {
-      if (this.#isStopped) return;
-      const producers = replica.log.producers.size;
-      await replica.applyRetention({ nowMs: clock.now(), producerIdExpirationMs });
-      this.producerLimit.noteExpired(replica, producers - replica.log.producers.size);
-      if (++count % LOGS_IN_ONE_TURN === 0) await sleep(clock, 0);
-    }
+  #applyRetention(): Promise<void> {
+    const { logs, producerIdExpirationMs } = this.#options;
+    return applyRetention([...this.#broker.replicas()], {
+      clock: this.#broker.clock,
+      logs,
+      producerIdExpirationMs,
+      isStopped: () => this.#isStopped,
+      onProducersExpired: (replica, count) => this.producerLimit.noteExpired(replica, count),
+    });
   }
 
   #rest(): void {

@@ -33,6 +33,11 @@ export interface Checkpoint {
   readonly highWatermark?: Offset;
   /** See LogCompaction.cleanedEnd. */
   readonly cleanedEnd?: Offset;
+  /**
+   * The offsets have a valid checksum, and no older version has written to the log since. Otherwise they are claims
+   * that have to be checked against the log. Omitted: false.
+   */
+  readonly isVerified?: boolean;
 }
 
 export interface RecoveryOptions {

@@ -22,6 +22,8 @@ export interface OpenOptions {
   readonly checkpoint: Checkpoint | null;
   /** The clean-stop marker of the last incarnation was there: nothing is scanned. */
   readonly isCleanStart: boolean;
+  /** The unsynced writes of the previous process are known to have survived. Omitted: false. */
+  readonly hasPageCache?: boolean;
   /** What the last clean stop left of this log, whose folder is unchanged since: then no file is read. */
   readonly summary?: LogSummary | undefined;
   /** Bounds shared by all logs of a broker; a private one when left out. */

@@ -33,7 +33,7 @@ import type { AppendedBatch } from "./log-writer.ts";
 import type { OpenOptions } from "./open-options.ts";
 import type { AbortedTransaction, ProducerStates } from "./producers/producer-state.ts";
 import { beginningAt } from "./record-read.ts";
-import { retentionLimits } from "./retention.ts";
+import { type ExpiryOptions, retentionLimits } from "./retention.ts";
 import { segmentHolding } from "./segment.ts";
 import { countDeletable, SegmentRemover } from "./segment-remover.ts";
 import { SharedStorage } from "./shared-storage.ts";
@@ -399,33 +399,49 @@ export class PartitionLog {
     );
   }
 
-  /** Removes the segments that retention.ms, retention.bytes or the log start let go. The count removed. */
-  async applyRetention(options: {
-    highWatermark: Offset;
-    nowMs: number;
-    producerIdExpirationMs?: number;
-  }): Promise<number> {
+  /**
+   * Moves the log start past the segments that retention.ms, retention.bytes or `deletedEnd` (default: the log start)
+   * let go, and resolves to their end; null if there are none. `keptStart` is then at least that offset.
+   */
+  async expireSegments(options: ExpiryOptions): Promise<Offset | null> {
     if (options.producerIdExpirationMs !== undefined) {
       this.#core.producers.expire({ nowMs: options.nowMs, expirationMs: options.producerIdExpirationMs });
     }
-    return await this.#core.turns.run(() => this.#removeOld(options));
+    const end = await this.#core.turns.run(() => this.#expire(options));
+    if (end !== null && this.keptStart < end) await this.flush();
+    return end;
   }
 
-  async #removeOld({ highWatermark, nowMs }: { highWatermark: Offset; nowMs: number }): Promise<number> {
-    const { fileDeleteDelayMs } = this.#core.config;
-    const { logStart, logEnd } = this;
-    const limits = retentionLimits(this.#core.config, { logStart, highWatermark, nowMs });
+  async #expire({ highWatermark, nowMs, deletedEnd = this.logStart }: ExpiryOptions): Promise<Offset | null> {
+    const { logEnd } = this;
+    const limits = retentionLimits(this.#core.config, { logStart: deletedEnd, highWatermark, nowMs });
     const old = await countDeletable(this.#core.reader, [...this.#core.segments], limits);
     // Records may have been appended to the last one meanwhile: then it is not old.
     const count = old > 0 && this.#core.segments[old - 1]!.endOffset > logEnd ? old - 1 : old;
-    if (count === 0 || this.#core.turns.isCutting || this.#core.isClosed) return 0;
+    if (count === 0 || this.#core.turns.isCutting || this.#core.isClosed) return null;
     if (count === this.#core.segments.length) this.#core.roll();
+    const end = this.#core.segments[count]!.baseOffset;
+    // No newer record replaces an expired one, so nothing has to be synced before this log start is stored.
+    const isKept = this.keptStart === this.logStart;
+    this.advanceLogStart(end);
+    if (isKept) this.#ends.keepStart(this.logStart);
+    return end;
+  }
+
+  /** Removes the segments that end at or below `end`, which a checkpoint has as the log start. Resolves to their count. */
+  async removeSegmentsBelow(end: Offset): Promise<number> {
+    return await this.#core.turns.run(() => this.#removeBelow(lowerOffset(end, this.logStart)));
+  }
+
+  async #removeBelow(end: Offset): Promise<number> {
+    const { fileDeleteDelayMs } = this.#core.config;
+    const count = this.#core.segments.findLastIndex((segment) => segment.baseOffset <= end);
+    if (count <= 0 || this.#core.turns.isCutting || this.#core.isClosed) return 0;
     const leaving = this.#core.segments.slice(0, count);
     await this.#core.whenWritten(leaving.at(-1)!.endOffset);
     this.#core.segments = this.#core.segments.slice(count);
     this.#core.turns.removed();
     const start = this.#core.segments[0]!.baseOffset;
-    this.advanceLogStart(start);
     this.damage.keepWithin({ from: start, to: this.logEnd });
     if (this.#core.epochs.truncateFromStart(start)) this.#core.persistence.areEpochsDirty = true;
     this.#remover ??= new SegmentRemover(this.#core);

@@ -4,6 +4,7 @@ import { stampMaxTimestamp } from "../wire/record-batch.ts";
 import type { FoundOffset } from "./log-reader.ts";
 import { deletableSegments, type RetentionLimits } from "./retention.ts";
 import { batchOf, FOLDER, LogFixture } from "./testing/log-fixture.ts";
+import { applyRetention } from "./testing/retention.ts";
 
 const segment = (endOffset: number, maxTimestampMs: number, sizeBytes = 100) => ({
   endOffset: offset(endOffset),
@@ -71,7 +72,7 @@ describe("a log under retention", () => {
     const fixture = new LogFixture({ segmentBytes: 700, retentionBytes: 1500, fileDeleteDelayMs: 500 });
     await logOfTen(fixture);
     const { log, disk } = fixture;
-    const removed = await log.applyRetention({ highWatermark: log.logEnd, nowMs: 0 });
+    const removed = await applyRetention(log, { highWatermark: log.logEnd, nowMs: 0 });
     expect(removed).toBeGreaterThan(0);
     expect(log.sizeBytes).toBeGreaterThanOrEqual(1500);
     expect((await fixture.values())[0]).toBe(`v${log.logStart}`);
@@ -90,7 +91,7 @@ describe("a log under retention", () => {
     const fixture = new LogFixture({ retentionMs: 1000 });
     await logOfTen(fixture);
     const { log } = fixture;
-    await log.applyRetention({ highWatermark: log.logEnd, nowMs: 100_000 });
+    await applyRetention(log, { highWatermark: log.logEnd, nowMs: 100_000 });
     expect([log.logStart, log.logEnd, log.lastEpoch]).toEqual([40, 40, 0]);
     fixture.append(["next"]);
     expect(await fixture.values()).toEqual(["next"]);
@@ -116,10 +117,10 @@ describe("records whose batches name no greatest time", () => {
     await fixture.written();
     const log = await reopen(fixture);
     expect(await log.offsetForTimestamp(2000 as TimestampMs)).toMatchObject({ offset: 20, timestampMs: 2000 });
-    await log.applyRetention({ highWatermark: log.logEnd, nowMs: 4000 });
+    await applyRetention(log, { highWatermark: log.logEnd, nowMs: 4000 });
     expect(log.logStart).toBeGreaterThan(20);
     expect(log.logStart).toBeLessThanOrEqual(42);
-    await log.applyRetention({ highWatermark: log.logEnd, nowMs: 100_000 });
+    await applyRetention(log, { highWatermark: log.logEnd, nowMs: 100_000 });
     expect(log.logStart).toBe(log.logEnd);
   });
 
@@ -137,7 +138,7 @@ describe("records whose batches name no greatest time", () => {
     await index.write([Uint8Array.of(0, 0, 0, 0, 0, 0, 3, 232, 0, 0, 0, 0)], 0);
     const log = await reopen(fixture);
     fixture.disk.modifiedMs = 5_000_000;
-    await log.applyRetention({ highWatermark: log.logEnd, nowMs: 5_500_000 });
+    await applyRetention(log, { highWatermark: log.logEnd, nowMs: 5_500_000 });
     expect(log.logStart).toBe(0);
   });
 
@@ -147,9 +148,9 @@ describe("records whose batches name no greatest time", () => {
     appendNameless(fixture, -1);
     await fixture.written();
     fixture.disk.modifiedMs = 50_000;
-    await log.applyRetention({ highWatermark: log.logEnd, nowMs: 50_500 });
+    await applyRetention(log, { highWatermark: log.logEnd, nowMs: 50_500 });
     expect(log.logStart).toBe(0);
-    await log.applyRetention({ highWatermark: log.logEnd, nowMs: 52_000 });
+    await applyRetention(log, { highWatermark: log.logEnd, nowMs: 52_000 });
     expect(log.logStart).toBe(log.logEnd);
   });
 });
@@ -224,6 +225,6 @@ test("a record that comes while retention looks at old ones stays", async () => 
   const log = await fixture.open();
   fixture.append(["old"], { timestamp: 1000 });
   await fixture.written();
-  await log.applyRetention({ highWatermark: log.logEnd, nowMs: 100_000 });
+  await applyRetention(log, { highWatermark: log.logEnd, nowMs: 100_000 });
   expect(await fixture.values()).toEqual(["old", "young"]);
 });

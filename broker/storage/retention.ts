@@ -25,6 +25,14 @@ export interface RetentionLimits {
   readonly nowMs: number;
 }
 
+export interface ExpiryOptions {
+  readonly highWatermark: Offset;
+  readonly nowMs: number;
+  /** The records below this offset are known to be deleted. */
+  readonly deletedEnd?: Offset;
+  readonly producerIdExpirationMs?: number;
+}
+
 /** As a topic's settings say: without `delete` in `cleanup.policy`, records go by the log start alone. */
 export const retentionLimits = (
   { deletesOld, retentionMs, retentionBytes }: LogConfig,

@@ -7,6 +7,7 @@ import { SharedStorage } from "./shared-storage.ts";
 import { batchOf, FOLDER, LogFixture, seededRandom, TOPIC_ID } from "./testing/log-fixture.ts";
 import { MemoryDisk } from "./testing/memory-disk.ts";
 import { MarkedLife, markAtRandom } from "./testing/marked-life.ts";
+import { applyRetention } from "./testing/retention.ts";
 
 // Some hundred lives each: seconds, and many of them where others compute besides.
 jest.setTimeout(120_000);
@@ -149,7 +150,7 @@ describe("the index of aborted transactions", () => {
   test("goes with its segment", async () => {
     const fixture = await aborted();
     const { log } = fixture;
-    await log.applyRetention({ highWatermark: log.logEnd, nowMs: 0 });
+    await applyRetention(log, { highWatermark: log.logEnd, nowMs: 0 });
     expect(log.logStart).toBeGreaterThan(0);
     expect(Math.min(...(await indexes(fixture)))).toBe(log.logStart);
     expect(await abortedIn(fixture)).toEqual(all.filter(([, , last]) => last! >= log.logStart));

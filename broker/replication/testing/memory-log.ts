@@ -233,9 +233,15 @@ export class MemoryLog {
     this.#kept = this.#kept.filter((kept) => kept.end > offset);
   }
 
-  async applyRetention(): Promise<number> {
+  async expireSegments(): Promise<Offset | null> {
     if (this.unreadable !== null) throw this.unreadable;
-    this.removeBelow(this.retentionStart);
+    if (this.retentionStart <= this.copyStart) return null;
+    this.#start = Math.max(this.#start, this.retentionStart);
+    return this.retentionStart as Offset;
+  }
+
+  async removeSegmentsBelow(end: Offset): Promise<number> {
+    this.removeBelow(end);
     return 0;
   }
 

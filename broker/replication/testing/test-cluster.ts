@@ -10,6 +10,7 @@ import type { ClusterView } from "../cluster-view.ts";
 import type { CopiesView } from "../copy-throttle.ts";
 import type { Replica } from "../replica.ts";
 import { ReplicaManager } from "../replica-manager.ts";
+import { applyRetention } from "../retention-round.ts";
 import { batchOf, type MemoryLog } from "./memory-log.ts";
 import { MemoryStore, type TestStore } from "./memory-store.ts";
 
@@ -162,6 +163,17 @@ export class TestCluster {
 
   replica(id: number): Replica {
     return this.manager(id).get(TOPIC, 0) as Replica;
+  }
+
+  /** One round of retention at broker `id`, as if it were `nowMs`. */
+  applyRetention(id: number, options: { nowMs: number; producerIdExpirationMs: number }): Promise<void> {
+    return applyRetention([this.replica(id)], {
+      clock: Object.assign(new FakeClock(), { now: () => options.nowMs }),
+      logs: this.stores.get(id)!,
+      producerIdExpirationMs: options.producerIdExpirationMs,
+      isStopped: () => false,
+      onProducersExpired: () => undefined,
+    });
   }
 
   log(id: number): MemoryLog {

@@ -127,7 +127,7 @@ export class TransactingCluster {
     this.#leader.deleteRecords(before, { timeoutMs: 1000 }, () => undefined);
     await this.#replicas.wait(10);
     for (const id of this.#alive) {
-      void this.cluster.replica(id).applyRetention({ nowMs: 0, producerIdExpirationMs: LONG_MS });
+      void this.cluster.applyRetention(id, { nowMs: 0, producerIdExpirationMs: LONG_MS });
     }
     await this.#replicas.wait(10);
   }

@@ -17,6 +17,7 @@ import { readRecords } from "../record-read.ts";
 import { SegmentCleaner } from "./segment-cleaner.ts";
 import { holdFirstRead, sizesOfReads } from "../testing/watched-reads.ts";
 import { LogFixture } from "../testing/log-fixture.ts";
+import { applyRetention } from "../testing/retention.ts";
 
 const small = { segmentBytes: 400, indexIntervalBytes: 100, isCompacted: true, deletesOld: false } as const;
 
@@ -408,7 +409,7 @@ test.each(["a cut", "retention", "the end"])(
       "a cut": () => log.truncateTo(offset(log.logEnd - 1)),
       retention: async () => {
         log.advanceLogStart(offset(9));
-        await log.applyRetention({ highWatermark: log.writtenEnd, nowMs: 0 });
+        await applyRetention(log, { highWatermark: log.writtenEnd, nowMs: 0 });
       },
       "the end": () => log.close(),
     };
@@ -481,7 +482,7 @@ describe("segments that retention removes during a run", () => {
         if (isFirst) {
           isFirst = false;
           log.advanceLogStart(offset(20));
-          await log.applyRetention({ highWatermark: log.logEnd, nowMs: 0 });
+          await applyRetention(log, { highWatermark: log.logEnd, nowMs: 0 });
         }
         return await work(job);
       };

@@ -13,6 +13,7 @@ import { recordsOf } from "../../wire/record-batch-records.ts";
 import type { LogConfig } from "../log-config.ts";
 import { seededRandom } from "../testing/log-fixture.ts";
 import { doSomething, TransactionalLife, transactAtRandom } from "../testing/transactional-life.ts";
+import { applyRetention } from "../testing/retention.ts";
 
 // Some hundred lives: seconds, and many of them where others compute besides.
 jest.setTimeout(120_000);
@@ -149,7 +150,7 @@ describe("a marker", () => {
     await life.reopenWithoutSnapshots();
     await life.check();
     const { log } = life.fixture;
-    await log.applyRetention({ highWatermark: log.logEnd, nowMs: 1e15, producerIdExpirationMs: 1 });
+    await applyRetention(log, { highWatermark: log.logEnd, nowMs: 1e15, producerIdExpirationMs: 1 });
     await life.compact();
     expect(await contentOf(life, 2)).toEqual(["0-1 nothing"]);
   });

@@ -6,6 +6,7 @@ import type { LogConfig } from "../log-config.ts";
 import { ProducerStates } from "../producers/producer-state.ts";
 import { valuesOf } from "./log-fixture.ts";
 import { type Below, liveAndDie, MortalLog } from "./mortal-log.ts";
+import { applyRetention } from "./retention.ts";
 
 /** A content that the log had at some time: `values[i]` at offset `start + i`. */
 interface Version {
@@ -91,7 +92,7 @@ export class LogLife extends MortalLog {
     return this.living(async () => {
       const { log, clock } = this.fixture;
       this.#startMax = Math.max(this.#startMax, log.writtenEnd);
-      await log.applyRetention({ highWatermark: log.writtenEnd, nowMs: clock.now() });
+      await applyRetention(log, { highWatermark: log.writtenEnd, nowMs: clock.now() });
     });
   }
 

@@ -1,0 +1,138 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { FIRST_OFFSET, higherOffset, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
+import type { PartitionLog } from "../storage/partition-log.ts";
+import type { Leadership } from "./leadership.ts";
+import type { CheckpointedStart } from "./log-store.ts";
+import type { DeletionDone } from "./record-deletion.ts";
+import { SavedStart } from "./saved-start.ts";
+
+/** DeleteRecords names the high watermark by this offset. */
+const TO_HIGH_WATERMARK = -1 as Offset;
+/** How long a leader asks its in-sync followers to take a log start that has just been confirmed. */
+const CONFIRMED_TIMEOUT_MS = 30_000;
+
+/** The replica that a log start belongs to. */
+export interface StartedReplica {
+  readonly log: PartitionLog;
+  readonly highWatermark: Offset;
+  readonly leadership: Leadership | null;
+  /** Writes the checkpoint of this replica. */
+  checkpoint(): Promise<void>;
+  /** Wakes the fetches that wait for a change. */
+  notify(): void;
+  onLogFailure(error: unknown): void;
+}
+
+/**
+ * The log start offset of one replica: what moves it, when it is stored, and how much of it followers are sent.
+ *
+ * A log start is *confirmed* if retention, DeleteRecords or the leader set it. One that recovery inferred from the
+ * first segment, or read from a file without a checksum, hides records on this replica but deletes nothing anywhere.
+ */
+export class ReplicaStart implements CheckpointedStart {
+  readonly #replica: StartedReplica;
+  readonly #saved: SavedStart;
+  #confirmed: Offset;
+  /** The offset at which the emptied log is about to restart; null at all other times. */
+  #restartAt: Offset | null = null;
+
+  constructor(replica: StartedReplica, { isConfirmed }: { isConfirmed: boolean }) {
+    this.#replica = replica;
+    this.#saved = new SavedStart(replica.log);
+    this.#confirmed = isConfirmed ? replica.log.logStart : FIRST_OFFSET;
+  }
+
+  /** The records below this offset are known to be deleted. At most the log start. */
+  get confirmed(): Offset {
+    return this.#confirmed;
+  }
+
+  /** The log start that a leader sends to its followers: confirmed, and stored with a checksum. */
+  get propagated(): Offset {
+    return lowerOffset(this.#confirmed, this.#saved.stored);
+  }
+
+  get toStore(): Offset {
+    return this.#restartAt ?? this.#replica.log.keptStart;
+  }
+
+  get isConfirmed(): boolean {
+    return this.#confirmed >= this.toStore;
+  }
+
+  /** Whether a restart would find the log start that is in effect. */
+  get isSaved(): boolean {
+    return this.#saved.isSaved;
+  }
+
+  /** Calls `done` once a restart would find the log start that is in effect. */
+  save(done: () => void): void {
+    const replica = this.#replica;
+    this.#saved.save(done, {
+      checkpoint: () => replica.checkpoint(),
+      onFailure: (error) => replica.onLogFailure(error),
+    });
+  }
+
+  /** For a caller that checkpoints many replicas at once: see {@link SavedStart.beginSave}. */
+  beginSave(): () => void {
+    return this.#saved.beginSave();
+  }
+
+  /** Deletes the records below `offset`. Returns whether the log start moved. */
+  advance(offset: Offset): boolean {
+    const { log } = this.#replica;
+    const isHigher = offset > log.logStart;
+    if (isHigher) log.advanceLogStart(offset);
+    this.#confirmed = higherOffset(this.#confirmed, lowerOffset(offset, log.logStart));
+    return isHigher;
+  }
+
+  /** See Replica.deleteRecords. */
+  deleteRecords(before: Offset, options: { timeoutMs: number }, done: DeletionDone): void {
+    const replica = this.#replica;
+    const { leadership, highWatermark } = replica;
+    const offset = before === TO_HIGH_WATERMARK ? highWatermark : before;
+    if (leadership === null) return done(kafkaErrors.NOT_LEADER_OR_FOLLOWER, NO_OFFSET);
+    if (offset < 0 || offset > highWatermark) return done(kafkaErrors.OFFSET_OUT_OF_RANGE, NO_OFFSET);
+    if (this.advance(offset)) replica.notify();
+    this.save(() => {
+      if (replica.leadership === leadership) leadership.deleteBefore(offset, options, done);
+      else done(kafkaErrors.NOT_LEADER_OR_FOLLOWER, NO_OFFSET);
+    });
+  }
+
+  /**
+   * A second source has the log start `offset`: a follower, or this replica itself if the partition has no other.
+   * An offset at or below the first segment confirms nothing, because a follower may have copied it from this log.
+   */
+  corroborate(offset: Offset): void {
+    const { log } = this.#replica;
+    const agreed = lowerOffset(offset, log.logStart);
+    if (agreed <= this.#confirmed || agreed <= log.copyStart) return;
+    this.deleteRecords(agreed, { timeoutMs: CONFIRMED_TIMEOUT_MS }, () => undefined);
+  }
+
+  /** Empties the log; its next record gets `offset`. */
+  async resetLog(offset: Offset): Promise<void> {
+    const { log } = this.#replica;
+    try {
+      // Recovery takes a first segment above the stored log start for damage, so the log start is stored first. The
+      // records go before that: a restart would otherwise count them as committed, because they are below the start.
+      if (offset > log.copyStart) {
+        if (log.logEnd > log.copyStart) await log.resetTo(log.copyStart);
+        this.#restartAt = offset;
+        await this.#replica.checkpoint();
+      }
+      await log.resetTo(offset);
+    } finally {
+      this.#restartAt = null;
+    }
+  }
+
+  /** The log was truncated, perhaps below its start. */
+  onTruncation(): void {
+    this.#saved.cut();
+    this.#confirmed = lowerOffset(this.#confirmed, this.#replica.log.logStart);
+  }
+}
