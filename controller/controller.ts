@@ -167,6 +167,12 @@ export class Controller {
     await this.#takeOver({ isRecovering: true });
   }
 
+  /** `start` has found the store damaged. The controller reports `reason` until `recover` is called. */
+  block(reason: string): void {
+    this.#ports.logger.error("nothing is decided any more", { reason });
+    this.#blockedBy = { kind: "lost", reason, newestReported: null };
+  }
+
   async #takeOver({ isRecovering }: { isRecovering: boolean }): Promise<void> {
     const taken = await this.#takeover.run({ isRecovering });
     if (taken !== null && !this.#isEnded) this.#activate(taken);
@@ -357,7 +363,7 @@ export class Controller {
     if (this.#isEnded) return refuse(421, "this controller was replaced");
     const { recovery } = this.#takeover;
     if (recovery !== null) return recovery.accept(accept());
-    if (this.#active === null) return refuse(503, "this controller is starting");
+    if (this.#active === null) return refuse(503, this.#blockedBy?.reason ?? "this controller is starting");
     this.#active.sessions.accept(accept());
   }
 

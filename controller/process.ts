@@ -28,6 +28,9 @@ const pages = new Map<string, (controller: Controller) => object>([
   ["/v1/standing", (controller) => controller.view().standing()],
 ]);
 
+/** POST: `tidemark up --recover` beside a running cluster. */
+const RECOVER_PATH = "/v1/recover";
+
 /** One line for people on standard error, then the end. */
 function die(code: number, what: string): never {
   process.stderr.write(`tidemark controller: ${what}\n`);
@@ -55,6 +58,7 @@ function onEnd(end: ControllerEnd): never {
 async function serve(options: ControllerProcessOptions, logger: Logger): Promise<void> {
   const folder = await openFolder(options.dataFolder, { secretFiles: STORE_FILES });
   const store = new FileStore({ disk: folder.disk, clock: nodeClock, logger });
+  if (options.recover) store.acceptDamage();
   const tokens = new TokenFiles({ current: options.tokenFile }, () => nodeClock.monotonic());
   const certificates = certificatesIn(options.tlsFolder, { clock: nodeClock, logger });
   const logAboutPeers = new LimitedLogger({ clock: nodeClock, logger });
@@ -74,7 +78,11 @@ async function serve(options: ControllerProcessOptions, logger: Logger): Promise
     ...(certificates === null ? {} : { tls: { isSpokenByAll: async () => true, settleMs: 0 } }),
     onEnd,
   });
-  const exchanges: ExchangeServer = controller.exchangeServer;
+  const exchanges: ExchangeServer = {
+    ...controller.exchangeServer,
+    onPost: async (path, body) =>
+      path === RECOVER_PATH ? startRecovery(controller, store) : controller.exchangeServer.onPost(path, body),
+  };
   const http = await serveHttp({
     ...options.http,
     exchanges,
@@ -90,8 +98,24 @@ async function serve(options: ControllerProcessOptions, logger: Logger): Promise
     },
     (error) => die(EXIT.failed, `it could not stop cleanly: ${reasonOf(error)}`),
   );
-  await controller.start();
-  logger.info("controller is active", { host: address.host, port: address.port });
+  try {
+    await controller.start();
+    logger.info("controller is active", { host: address.host, port: address.port });
+  } catch (error) {
+    if (!store.isDamaged || options.recover) throw error;
+    // A restart would fail again. A running controller can report the damage and accept the request to recover.
+    controller.block(reasonOf(error));
+  }
+}
+
+/** Only a blocked controller recovers: a recovery leaves every partition without a leader for a moment. */
+function startRecovery(controller: Controller, store: FileStore): { status: number; body: unknown } {
+  const { condition } = controller;
+  if (condition === "blocked") {
+    store.acceptDamage();
+    controller.recover().catch((error: unknown) => die(EXIT.failed, reasonOf(error)));
+  }
+  return { status: condition === "blocked" || condition === "recovering" ? 200 : 409, body: { condition } };
 }
 
 function answerPage(controller: Controller, request: IncomingMessage, response: ServerResponse): void {

@@ -40,8 +40,9 @@ export function readRecord(file: Uint8Array, start: number): ReadRecord {
   if (left < HEADER_BYTES) return { kind: "torn" };
   const header = new DataView(file.buffer, file.byteOffset + start, HEADER_BYTES);
   if (header.getUint32(12, true) !== crc32c(file.subarray(start, start + 12))) {
-    // Nothing says how long the record is, so all that is left must be its write.
-    return hasMissingSector(file, start) ? { kind: "torn" } : { kind: "corrupt", reason: "a header is damaged" };
+    // The record's length is unknown. Only the last write can be torn, so a later record proves damage.
+    const isTorn = hasMissingSector(file, start) && !hasHeaderAfter(file, start);
+    return isTorn ? { kind: "torn" } : { kind: "corrupt", reason: "a header is damaged" };
   }
   const end = start + HEADER_BYTES + header.getUint32(0, true);
   if (end > file.length) return { kind: "torn" };
@@ -67,6 +68,17 @@ function hasMissingSector(file: Uint8Array, start: number): boolean {
     const to = Math.min(file.length, from - (from % SECTOR_BYTES) + SECTOR_BYTES);
     if (isZero(file, from, to)) return true;
     from = to;
+  }
+  return false;
+}
+
+function hasHeaderAfter(file: Uint8Array, start: number): boolean {
+  const view = new DataView(file.buffer, file.byteOffset, file.length);
+  for (let at = start + 1; at + HEADER_BYTES <= file.length; at++) {
+    // JSON has no byte below 0x20, so this skips payloads and zeros without computing a checksum.
+    const sizeBytes = view.getUint32(at, true);
+    if (sizeBytes === 0 || sizeBytes >= 0x2000_0000) continue;
+    if (view.getUint32(at + 12, true) === crc32c(file.subarray(at, at + 12))) return true;
   }
   return false;
 }

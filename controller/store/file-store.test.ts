@@ -1,14 +1,20 @@
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
 import { describe, expect, test } from "@jest/globals";
 import { nodeClock } from "#adapters/node-clock.ts";
+import { NodeDisk } from "#adapters/node-disk.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { controllerEpoch, topicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
+import { replaceFile } from "#ports/disk.ts";
 import { MemoryDisk } from "../../broker/storage/testing/memory-disk.ts";
 import type { Change } from "../machine/changes.ts";
 import { FileStore } from "./file-store.ts";
 import type { CommitOutcome, MetadataStore } from "./metadata-store.ts";
+import { readStoreFiles, verifyStoreFiles } from "./store-files.ts";
 import { encodeRecord } from "#base/checked-record.ts";
 
 const version = (sequence: number): MetadataVersion => ({ controllerEpoch: controllerEpoch(1), sequence });
@@ -183,6 +189,94 @@ describe("file store", () => {
     await store.load();
     disk.failNextSync = true;
     expect(await codeOf(commit(store, 1))).toBe("DISK_FAILED");
+  });
+});
+
+describe("damaged files", () => {
+  const storeOn = (disk: MemoryDisk | NodeDisk, journalBytesMin = 1e6): FileStore =>
+    new FileStore({ disk, clock: nodeClock, logger: silent }, { journalBytesMin });
+
+  /** A snapshot, and a journal with later records. */
+  async function compacted(): Promise<MemoryDisk> {
+    const disk = new MemoryDisk();
+    const store = storeOn(disk, 3000);
+    await store.load();
+    for (let sequence = 1; sequence <= 7; sequence++) await commit(store, sequence);
+    await store.close();
+    expect(disk.contentOf("snapshot")).not.toBeNull();
+    expect(disk.contentOf("journal")!.length).toBeGreaterThan(0);
+    return disk;
+  }
+
+  test("a zeroed sector before the last record is not a torn write, and the journal is not truncated", async () => {
+    const { disk, ends } = await filled(8);
+    const journal = disk.contentOf("journal")!;
+    for (let from = 0; from + 512 <= ends.at(-2)!; from += 512) {
+      const damaged = await journalOf(journal.slice().fill(0, from, from + 512));
+      expect(await codeOf(loadedFrom(damaged))).toBe("STORE_CORRUPT");
+      expect(damaged.contentOf("journal")!.length).toBe(journal.length);
+    }
+  });
+
+  test.each<[string, (disk: MemoryDisk) => unknown, string[]]>([
+    ["a damaged journal", (disk) => disk.corrupt("journal", 40), ["journal.damaged"]],
+    ["a missing journal", (disk) => disk.remove("journal"), []],
+    ["a damaged snapshot", (disk) => disk.corrupt("snapshot", 40), ["journal.damaged", "snapshot.damaged"]],
+    ["a missing snapshot", (disk) => disk.remove("snapshot"), ["journal.damaged"]],
+  ])("%s is reported, and the first commit of a recovery replaces it", async (_, damage, kept) => {
+    const disk = await compacted();
+    expect(await verifyStoreFiles(disk)).toBeNull();
+    await damage(disk);
+    const before = await disk.list("");
+    expect(await verifyStoreFiles(disk)).not.toBeNull();
+    const store = storeOn(disk);
+    expect(await codeOf(store.load())).toBe("STORE_CORRUPT");
+    store.acceptDamage();
+    const { version: expected } = await store.load();
+    expect(expected.sequence).toBeLessThan(7);
+    expect(await disk.list("")).toEqual(before);
+    expect(await store.commit({ expected, version: version(99), writer: "w", changes: [] })).toBe("committed");
+    await store.close();
+    expect((await loadedFrom(disk)).version).toEqual(version(99));
+    expect((await disk.list("")).filter((name) => name.endsWith(".damaged"))).toEqual(kept);
+  });
+
+  test("a recovery does not replace the files of a later version", async () => {
+    const store = storeOn(await journalOf(encodeRecord(1, { format: 99 })));
+    store.acceptDamage();
+    await expect(store.load()).rejects.toThrow(/use the version that wrote it/);
+  });
+
+  test("commits after a journal that is older than the snapshot can be read again", async () => {
+    const disk = await compacted();
+    await replaceFile(disk, "journal", (await filled(1)).disk.contentOf("journal")!);
+    const store = storeOn(disk);
+    const next = (await store.load()).version.sequence + 1;
+    expect(await commit(store, next)).toBe("committed");
+    expect((await loadedFrom(disk)).version).toEqual(version(next));
+  });
+
+  test.each<[string, (folder: string) => void]>([
+    ["journal is deleted", (folder) => rmSync(path.join(folder, "journal"))],
+    ["snapshot is deleted", (folder) => rmSync(path.join(folder, "snapshot"))],
+    ["journal is truncated", (folder) => writeFileSync(path.join(folder, "journal"), "x")],
+    ["snapshot is overwritten", (folder) => copyFileSync(path.join(folder, "journal"), path.join(folder, "snapshot"))],
+  ])("a running store whose %s rewrites its files", async (_, damage) => {
+    const folder = mkdtempSync(path.join(tmpdir(), "tidemark-store-"));
+    try {
+      const store = storeOn(new NodeDisk(folder), 3000);
+      await store.load();
+      for (let sequence = 1; sequence <= 7; sequence++) await commit(store, sequence);
+      damage(folder);
+      await store.newest();
+      expect(readFileSync(path.join(folder, "journal"))).toHaveLength(0);
+      await commit(store, 8);
+      const { state, damage: found } = await readStoreFiles(new NodeDisk(folder));
+      expect([state.version, found]).toEqual([version(8), null]);
+      await store.close();
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 });
 

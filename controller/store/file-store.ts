@@ -1,53 +1,42 @@
-import { encodeRecord, HEADER_BYTES, headerOf, readRecord } from "#base/checked-record.ts";
+import { encodeRecord, HEADER_BYTES, headerOf } from "#base/checked-record.ts";
 import { type Clock, nextTurn } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { jsonPieces } from "#base/json-pieces.ts";
 import type { Logger } from "#base/logging.ts";
-import { compactRow } from "#contract/packed-partitions.ts";
-import { isSameVersion, type PartitionRow } from "#contract/rows.ts";
-import type { Disk, DiskFile } from "#ports/disk.ts";
-import { replaceFile } from "#ports/disk.ts";
+import { isSameVersion } from "#contract/rows.ts";
+import { type Disk, type DiskFile, replaceFile } from "#ports/disk.ts";
 import { apply } from "../machine/apply.ts";
+import { EMPTY_STORED_STATE, FIRST_VERSION, type State, stateOf, storedOf } from "../machine/state.ts";
+import { formatOfChanges, formatOfState } from "../machine/stored-format.ts";
+import type { CommitOutcome, Loaded, MetadataStore, StoreWrite, Written } from "./metadata-store.ts";
 import {
-  EMPTY_STORED_STATE,
-  FIRST_VERSION,
-  type State,
-  type StoredState,
-  stateOf,
-  storedOf,
-  wholeRow,
-} from "../machine/state.ts";
-import { formatOfChanges, formatOfState, isKnownFormat } from "../machine/stored-format.ts";
-import type { Commit, CommitOutcome, Loaded, MetadataStore, StoreWrite, Written } from "./metadata-store.ts";
+  corruptStore,
+  JOURNAL,
+  readStoreFiles,
+  SNAPSHOT,
+  type StoreDamage,
+  type StoredCommit,
+  type StoredSnapshot,
+} from "./store-files.ts";
 
-const JOURNAL = "journal";
-const SNAPSHOT = "snapshot";
 /** They have the verifiers of passwords: only their owner may read them. */
 export const STORE_FILES: readonly string[] = [JOURNAL, SNAPSHOT];
 /** A journal this long, and longer than the snapshot, is replaced by a new snapshot. */
 const JOURNAL_BYTES_MIN_DEFAULT = 1024 * 1024;
-/** Changes of the last commits that `load` hands out. */
-const RECENT_CHANGES_MAX = 20_000;
-
-interface StoredCommit extends Commit {
-  readonly format: number;
-}
-
-interface StoredSnapshot extends Written {
-  readonly format: number;
-  readonly state: StoredState;
-}
 
 /**
  * The controller's state in a folder of its own: a snapshot, and a journal of the commits since, each synced before it
  * counts. Record numbers go on from the snapshot into the journal, so a crash between the two leaves a journal whose
- * first records are merely known already. The folder is this process's alone: the Disk holds its lock.
+ * first records are merely known already. The folder is this process's alone: the Disk holds its lock. Files that
+ * another program deletes or changes are rewritten from memory.
  */
 export class FileStore implements MetadataStore {
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #journalBytesMin: number;
+  /** `Disk.changeMark` of each existing file after this store's last write to it. */
+  readonly #marks = new Map<string, string | null>();
   #journal: DiskFile | null = null;
   /** Position after the last whole record. */
   #end = 0;
@@ -55,8 +44,13 @@ export class FileStore implements MetadataStore {
   #state: State = stateOf(EMPTY_STORED_STATE, FIRST_VERSION, {});
   #writer = "";
   #snapshotBytes = 0;
-  #compaction: Promise<void> = Promise.resolve();
+  /** The last queued operation on the files. Once one has failed, all later ones fail. */
+  #queue: Promise<unknown> = Promise.resolve();
   #isFull = false;
+  #damage: StoreDamage | null = null;
+  #acceptsDamage = false;
+  /** The files do not hold `#state`: they must be rewritten before the next commit. */
+  #needsRewrite = false;
 
   constructor(ports: { disk: Disk; clock: Clock; logger: Logger }, options: { journalBytesMin?: number } = {}) {
     this.#journalBytesMin = options.journalBytesMin ?? JOURNAL_BYTES_MIN_DEFAULT;
@@ -65,49 +59,88 @@ export class FileStore implements MetadataStore {
     this.#logger = ports.logger;
   }
 
+  /** The last `load` found damage, which a recovery from the brokers repairs. */
+  get isDamaged(): boolean {
+    return this.#damage !== null;
+  }
+
+  /**
+   * For a recovery: `load` returns the state before the first damage instead of failing. The damaged files stay
+   * untouched until the next commit, which renames them to `NAME.damaged` and so replaces those of an earlier recovery.
+   */
+  acceptDamage(): void {
+    this.#acceptsDamage = true;
+  }
+
   async load(): Promise<Loaded> {
-    await this.#compaction;
-    await this.#readSnapshot();
-    const recent: Commit[] = [{ ...(await this.newest()), changes: [] }];
-    let changeCount = 0;
-    await this.#openJournal((commit) => {
-      recent.push(commit);
-      changeCount += commit.changes.length;
-      while (changeCount > RECENT_CHANGES_MAX && recent.length > 1) changeCount -= recent.shift()!.changes.length;
+    const loaded = await this.#inTurn(() => this.#load());
+    if (this.#damage !== null && !this.#acceptsDamage) throw corruptStore(this.#damage);
+    return loaded;
+  }
+
+  newest(): Promise<Written> {
+    return this.#inTurn(async () => {
+      if (this.#journal !== null) await this.#restoreFiles();
+      return { version: this.#state.version, writer: this.#writer };
     });
-    return { ...(await this.newest()), state: storedOf(this.#state), recent };
   }
 
-  async newest(): Promise<Written> {
-    return { version: this.#state.version, writer: this.#writer };
+  commit(write: StoreWrite): Promise<CommitOutcome> {
+    return this.#inTurn(() => this.#commit(write));
   }
 
-  async commit(write: StoreWrite): Promise<CommitOutcome> {
-    await this.#compaction;
-    const journal = this.#journal;
-    if (journal === null) throw new TidemarkError("STORE_FAILED", "the metadata store was not loaded");
-    if (!isSameVersion(this.#state.version, write.expected)) return "conflict";
-    const { version, writer, changes } = write;
+  close(): Promise<void> {
+    return this.#inTurn(async () => {
+      // A directory that was deleted on purpose must not make the stop fail.
+      if (this.#journal !== null && (await this.#hasDirectory())) await this.#restoreFiles();
+      await this.#closeJournal();
+    });
+  }
+
+  #inTurn<T>(operation: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(operation);
+    // Only the outcome is kept: the result of a load is as large as the metadata.
+    this.#queue = result.then(() => {});
+    this.#queue.catch(() => {});
+    return result;
+  }
+
+  async #load(): Promise<Loaded> {
+    if (this.#journal !== null) await this.#restoreFiles();
+    await this.#closeJournal();
+    const { state, writer, number, recent, snapshotBytes, journalEnd, damage } = await readStoreFiles(this.#disk);
+    this.#state = state;
+    this.#writer = writer;
+    this.#number = number;
+    this.#snapshotBytes = snapshotBytes;
+    this.#damage = damage;
+    this.#needsRewrite = false;
+    if (damage === null) await this.#openJournal(journalEnd);
+    return { version: state.version, writer, state: storedOf(state), recent };
+  }
+
+  async #commit({ expected, version, writer, changes }: StoreWrite): Promise<CommitOutcome> {
+    if (this.#damage !== null && this.#acceptsDamage) await this.#setAside(this.#damage);
+    if (this.#journal === null && !this.#needsRewrite) {
+      throw new TidemarkError("STORE_FAILED", "the metadata store was not loaded");
+    }
+    if (!isSameVersion(this.#state.version, expected)) return "conflict";
+    await this.#restoreFiles();
+    if (this.#needsRewrite || this.#journal === null) return "unknown";
     const stored: StoredCommit = { format: formatOfChanges(changes), version, writer, changes };
     const record = encodeRecord(this.#number + 1, stored);
-    if (!(await this.#append(journal, record))) return "unknown";
+    const isAppended = await this.#append(this.#journal, record);
+    await this.#mark(JOURNAL);
+    if (!isAppended) return "unknown";
     this.#end += record.length;
     this.#number++;
     this.#state = apply(this.#state, changes, version);
     this.#writer = writer;
-    const bound = Math.max(this.#journalBytesMin, this.#snapshotBytes);
-    if (this.#end > bound) {
-      this.#compaction = this.#compact();
+    if (this.#end > Math.max(this.#journalBytesMin, this.#snapshotBytes)) {
       // Its failure meets the next commit.
-      this.#compaction.catch(() => {});
+      this.#inTurn(() => this.#compact()).catch(() => {});
     }
     return "committed";
-  }
-
-  async close(): Promise<void> {
-    await this.#compaction;
-    await this.#journal?.close();
-    this.#journal = null;
   }
 
   /** @returns false when the disk is full; then nothing of the record is left. */
@@ -128,66 +161,60 @@ export class FileStore implements MetadataStore {
     return true;
   }
 
-  async #readSnapshot(): Promise<void> {
-    const file = await this.#disk.readFile(SNAPSHOT);
-    if (file === null) return;
-    const read = file.length === 0 ? null : readRecord(file, 0);
-    if (read?.kind !== "record" || read.end !== file.length) throw corrupt(SNAPSHOT, "it is damaged");
-    const { format, version, writer, state } = read.value as StoredSnapshot;
-    checkFormat(SNAPSHOT, format);
-    this.#number = read.number;
-    this.#state = stateOf({ ...state, partitions: state.partitions.map(held) }, version, {});
-    this.#writer = writer;
-    this.#snapshotBytes = file.length;
-  }
-
-  async #openJournal(onCommit: (commit: Commit) => void): Promise<void> {
+  async #openJournal(end: number): Promise<void> {
     await this.#disk.remove(`${SNAPSHOT}.tmp`);
     await this.#disk.remove(`${JOURNAL}.tmp`);
     const journal = await this.#disk.open(JOURNAL, { create: true });
     if (journal === null) throw new TidemarkError("DISK_FAILED", "the metadata journal could not be created");
     await this.#disk.syncFolder("");
-    const content = new Uint8Array(journal.sizeBytes);
-    const readBytes = await journal.read(content, 0);
-    if (readBytes !== content.length) throw corrupt(JOURNAL, "it ends before its size");
-    const end = this.#replay(content, onCommit);
-    if (end < content.length) {
+    if (end < journal.sizeBytes) {
       this.#logger.info("an unfinished write at the end of the metadata journal is dropped", {
-        bytes: content.length - end,
+        bytes: journal.sizeBytes - end,
       });
       await journal.truncate(end);
       await journal.sync();
     }
     this.#journal = journal;
     this.#end = end;
+    this.#marks.clear();
+    await this.#mark(JOURNAL);
+    if (this.#snapshotBytes > 0) await this.#mark(SNAPSHOT);
   }
 
-  /** @returns the position after the last whole record. */
-  #replay(content: Uint8Array, onCommit: (commit: Commit) => void): number {
-    let at = 0;
-    let number: number | null = null;
-    while (at < content.length) {
-      const read = readRecord(content, at);
-      if (read.kind === "torn") break;
-      if (read.kind === "corrupt") throw corrupt(JOURNAL, `${read.reason} at byte ${at}`);
-      const isNext: boolean = number === null ? read.number <= this.#number + 1 : read.number === number + 1;
-      if (!isNext) throw corrupt(JOURNAL, `record ${read.number} does not follow at byte ${at}`);
-      number = read.number;
-      if (number === this.#number + 1) onCommit(this.#adopt(read.value as StoredCommit, number));
-      at = read.end;
+  async #closeJournal(): Promise<void> {
+    await this.#journal?.close();
+    this.#journal = null;
+  }
+
+  async #mark(file: string): Promise<void> {
+    if (this.#disk.changeMark !== undefined) this.#marks.set(file, await this.#disk.changeMark(file));
+  }
+
+  /** Writes to a deleted or replaced journal succeed, but the next controller would not see them. */
+  async #restoreFiles(): Promise<void> {
+    for (const [file, mark] of this.#marks) {
+      if (this.#needsRewrite || (mark !== null && mark === (await this.#disk.changeMark?.(file)))) continue;
+      this.#logger.warn("metadata file was deleted or changed by another program; rewriting it", { file });
+      this.#needsRewrite = true;
     }
-    return at;
+    if (!this.#needsRewrite) return;
+    if (!(await this.#hasDirectory())) throw new TidemarkError("DISK_FAILED", "the controller's directory is missing");
+    await this.#compact();
   }
 
-  #adopt({ format, version, writer, changes: stored }: StoredCommit, number: number): Commit {
-    checkFormat(JOURNAL, format);
-    const changes = stored.map((change) =>
-      change.kind === "partition" ? { ...change, row: held(change.row) } : change,
-    );
-    this.#state = apply(this.#state, changes, version);
-    this.#writer = writer;
-    this.#number = number;
-    return { version, writer, changes };
+  async #hasDirectory(): Promise<boolean> {
+    return (await this.#disk.changeMark?.("")) !== null;
+  }
+
+  async #setAside(damage: StoreDamage): Promise<void> {
+    const present = await this.#disk.list("");
+    // The journal first: its records must never be replayed on top of the new snapshot.
+    const files = (damage.file === JOURNAL ? [JOURNAL] : [JOURNAL, SNAPSHOT]).filter((file) => present.includes(file));
+    for (const file of files) await this.#disk.rename(file, `${file}.damaged`);
+    await this.#disk.syncFolder("");
+    this.#logger.warn("damaged metadata files renamed to *.damaged", { files, ...damage });
+    this.#damage = null;
+    this.#needsRewrite = true;
   }
 
   async #compact(): Promise<void> {
@@ -205,29 +232,18 @@ export class FileStore implements MetadataStore {
     }
     try {
       await replaceFile(this.#disk, SNAPSHOT, [headerOf(this.#number, payload), ...payload]);
+      await this.#mark(SNAPSHOT);
       await replaceFile(this.#disk, JOURNAL, new Uint8Array());
     } catch (error) {
       if (!isTidemarkError(error) || error.code !== "DISK_FULL") throw error;
       this.#logger.warn("no space for a snapshot of the metadata; the journal goes on");
       return;
     }
-    const old = this.#journal;
+    await this.#closeJournal();
     this.#journal = await this.#disk.open(JOURNAL);
+    await this.#mark(JOURNAL);
     this.#end = 0;
+    this.#needsRewrite = false;
     this.#snapshotBytes = payload.reduce((sum, piece) => sum + piece.length, HEADER_BYTES);
-    await old?.close();
   }
-}
-
-const held = (row: PartitionRow): PartitionRow => compactRow(wholeRow(row));
-
-const corrupt = (file: string, reason: string): TidemarkError =>
-  new TidemarkError(
-    "STORE_CORRUPT",
-    `the controller's ${file} cannot be trusted: ${reason}; restore the folder from a backup`,
-  );
-
-function checkFormat(file: string, format: number): void {
-  if (isKnownFormat(format)) return;
-  throw corrupt(file, `it has format ${format}, which this version does not read; use the version that wrote it`);
 }
