@@ -11,6 +11,7 @@ import {
 } from "./local/controller-client.ts";
 import { controllerStanding } from "./local/process-standing.ts";
 import { endWithReader } from "./terminal/exit.ts";
+import { recoveryAdvice } from "./terminal/shell-command.ts";
 import { idCell, jsonText, type Output, table } from "./terminal/table.ts";
 
 export interface StatusOptions {
@@ -30,7 +31,7 @@ export async function status(options: StatusOptions): Promise<void> {
     const says = `the controller at ${running.controller.url} does not answer; brokers serve on without it`;
     throw new TidemarkError("PEER_UNREACHABLE", `${says}; is \`tidemark up\` running?`);
   }
-  const text = options.output === "json" ? `${jsonText(answer)}\n` : report(running, answer);
+  const text = options.output === "json" ? `${jsonText(answer)}\n` : report(running, answer, options.data);
   process.stdout.write(text);
 }
 
@@ -56,12 +57,13 @@ function brokerRows(running: ClusterFile, answer: ControllerStatus): string[][] 
   });
 }
 
-function report(running: ClusterFile, answer: ControllerStatus): string {
+function report(running: ClusterFile, answer: ControllerStatus, data: string): string {
   const lines = [
     `cluster ${answer.clusterId}  bootstrap ${running.bootstrap}  controller ${running.controller.url}`,
     ...(answer.condition === "active"
       ? []
       : [`the controller is ${answer.condition}: ${answer.reason ?? reasons[answer.condition] ?? "no reason given"}`]),
+    ...(answer.condition === "blocked" ? [recoveryAdvice(data)] : []),
     "",
     ...table([["BROKER", "STATE", "PID", "KAFKA", "HTTP", "LEADS", "REPLICAS"], ...brokerRows(running, answer)]),
   ];

@@ -31,7 +31,8 @@ async function broker(incarnation: string): Promise<string> {
 
 function says(brokers: readonly { http: string; incarnation: string }[]): void {
   const entries = brokers.map((one, id) => ({ id, pid: process.pid, kafka: `127.0.0.1:${9092 + id}`, ...one }));
-  const file = { bootstrap: "", clusterId: "c", supervisor: { pid: 1 }, controller: {}, brokers: entries };
+  const controller = { pid: null, incarnation: null, url: "http://127.0.0.1:1" };
+  const file = { bootstrap: "", clusterId: "c", supervisor: { pid: 1 }, controller, brokers: entries };
   writeFileSync(path.join(folder, "cluster.json"), JSON.stringify(file));
 }
 

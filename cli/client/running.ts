@@ -1,9 +1,15 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { CLUSTER_FILE, type ClusterFile, IDENTITY_FILE, readClusterFile, TOKEN_FILE } from "../local/cluster-file.ts";
+import {
+  CLUSTER_FILE,
+  type ClusterFile,
+  IDENTITY_FILE,
+  readClusterFile,
+  TOKEN_FILE,
+  tokenIn,
+} from "../local/cluster-file.ts";
 import type { ControllerAt } from "../local/controller-client.ts";
-import { readText } from "../local/files.ts";
 import { isDataFolderLocked } from "../local/folder-lock.ts";
 import { brokerStanding } from "../local/process-standing.ts";
 import { credentialsIn } from "../local/tls-files.ts";
@@ -25,7 +31,7 @@ export function runningCluster(data: string): ClusterFile {
 /** Where the controller of a data folder is, with what it demands to be shown. */
 export function controllerOf(data: string): ControllerAt {
   const { url } = runningCluster(data).controller;
-  const token = (readText(path.resolve(data, TOKEN_FILE)) ?? "").trim();
+  const token = tokenIn(path.resolve(data, TOKEN_FILE)) ?? "";
   return { url, token, credentials: credentialsIn(path.resolve(data)) };
 }
 

@@ -1,5 +1,8 @@
-import { readText, writeJson } from "./files.ts";
+import path from "node:path";
+import { crc32c } from "#base/crc32c.ts";
+import { type Check, isObject, list, nullable, object, optional, text, whole } from "#base/shape.ts";
 import type { SaslMechanism } from "#contract/users.ts";
+import { readText, writeJson } from "./files.ts";
 
 /** `cluster.json` of a data folder: what runs, always true. */
 export interface ClusterFile {
@@ -67,29 +70,89 @@ export const TOKEN_FILE = "token";
 /** Settings for Kafka clients. Only a cluster that speaks TLS has the file. */
 export const CLIENT_FILE = "client.properties";
 
-function parse<T>(text: string | null): T | null {
-  if (text === null) return null;
+function parse(content: string | null): unknown {
   try {
-    return JSON.parse(text) as T;
+    return JSON.parse(content ?? "null");
   } catch {
     return null;
   }
 }
 
+const url: Check = (value) => typeof value === "string" && URL.canParse(value);
+const entry = { pid: nullable(whole(1)), incarnation: nullable(text) };
+const isClusterFile = object({
+  bootstrap: text,
+  clusterId: text,
+  supervisor: object({ pid: whole(1) }),
+  controller: object({ ...entry, url }),
+  brokers: list(object({ ...entry, id: whole(0), kafka: text, http: url })),
+});
+
 /** Null when there is none, or nothing readable: then nothing of it is relied on. */
-export function readClusterFile(path: string): ClusterFile | null {
-  const file = parse<ClusterFile>(readText(path));
-  return file !== null && Array.isArray(file.brokers) && typeof file.controller === "object" ? file : null;
+export function readClusterFile(file: string): ClusterFile | null {
+  const value = parse(readText(file));
+  return isClusterFile(value) ? (value as ClusterFile) : null;
 }
 
-/** Null when the folder is new; "unreadable" when it is not, but cannot be understood. */
-export function readIdentity(path: string): Identity | null | "unreadable" {
-  const text = readText(path);
-  if (text === null) return null;
-  const identity = parse<Identity>(text);
-  const isWhole = typeof identity?.clusterId === "string" && Array.isArray(identity.ports?.kafka);
-  return isWhole ? identity : "unreadable";
+/** One of the two copies of the identity. */
+interface StoredIdentity {
+  readonly identity: Identity;
+  /** Increases with every change. Null: the file has no checksum, because 0.1.0 or a person wrote it. */
+  readonly revision: number | null;
 }
 
-export const writeIdentity = (path: string, identity: Identity): void =>
-  writeJson(path, identity, { survivesPowerCut: true });
+const port: Check = (value) => whole(0)(value) && (value as number) <= 65_535;
+const isIdentity = object({
+  clusterId: text,
+  name: text,
+  ports: object({ controller: port, kafka: list(port), http: list(port), api: optional(list(port)) }),
+});
+const checksumOf = (value: object): number => crc32c(Buffer.from(JSON.stringify(value)));
+const copyOf = (file: string): string => path.join(path.dirname(file), "run", IDENTITY_FILE);
+
+function readStored(file: string): StoredIdentity | null | "unreadable" {
+  const content = readText(file);
+  if (content === null) return null;
+  const value = parse(content);
+  if (!isObject(value) || !isIdentity(value)) return "unreadable";
+  const { checksum, ...checked } = value;
+  if (checksum !== undefined && checksum !== checksumOf(checked)) return "unreadable";
+  const { revision, ...identity } = checked;
+  return { identity: identity as unknown as Identity, revision: checksum === undefined ? null : Number(revision) };
+}
+
+/** The copy in `run/` replaces a file that is missing, damaged or older. */
+function newestStored(file: string): { stored: StoredIdentity | null | "unreadable"; isCopy: boolean } {
+  const own = readStored(file);
+  const copy = readStored(copyOf(file));
+  if (copy === null || copy === "unreadable") return { stored: own, isCopy: false };
+  const isCopy = own === null || own === "unreadable" || (own.revision ?? Infinity) < (copy.revision ?? 0);
+  return { stored: isCopy ? copy : own, isCopy };
+}
+
+/** Null when there is no identity; "unreadable" when no copy of it is intact. */
+export function readIdentity(file: string): Identity | null | "unreadable" {
+  const { stored } = newestStored(file);
+  return stored === null || stored === "unreadable" ? stored : stored.identity;
+}
+
+/** Whether `readIdentity` has to use the copy. */
+export const isIdentityDamaged = (file: string): boolean => newestStored(file).isCopy;
+
+/** Writes both copies. `run/` must exist. */
+export function writeIdentity(file: string, identity: Identity): void {
+  const [own, copy] = [readStored(file), readStored(copyOf(file))];
+  const revisions = [own, copy].map((one) => (one === null || one === "unreadable" ? 0 : (one.revision ?? 0)));
+  const newest = Math.max(...revisions);
+  const isSame = JSON.stringify(readIdentity(file)) === JSON.stringify(identity);
+  const checked = { ...identity, revision: isSame && !revisions.includes(0) ? newest : newest + 1 };
+  for (const target of [file, copyOf(file)]) {
+    writeJson(target, { ...checked, checksum: checksumOf(checked) }, { survivesPowerCut: true });
+  }
+}
+
+/** Null if the file is missing, or holds nothing that an HTTP header can carry. */
+export function tokenIn(file: string): string | null {
+  const token = (readText(file) ?? "").trim();
+  return /^[\x21-\x7e]+$/.test(token) ? token : null;
+}

@@ -94,3 +94,8 @@ export async function incarnationAt(url: string, timeoutMs: number): Promise<str
   const isKnown = answer?.status === 200 && typeof incarnation === "string" && incarnation !== "";
   return isKnown ? incarnation : null;
 }
+
+/** Asks a blocked controller to recover its metadata from the brokers. False: it is not blocked, or does not answer. */
+export async function requestRecovery({ url, ...shown }: ControllerAt): Promise<boolean> {
+  return (await askJson(`${url}/v1/recover`, { timeoutMs: ADMIN_TIMEOUT_MS, ...shown, body: {} }))?.status === 200;
+}

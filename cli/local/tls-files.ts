@@ -1,4 +1,5 @@
 import { processHostOf } from "#contract/process-host.ts";
+import { createPrivateKey, sign, verify, X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import path from "node:path";
 import type { KeyPair } from "#adapters/tls/authority.ts";
@@ -6,7 +7,6 @@ import { type Credentials, credentialsOf } from "#adapters/tls/credentials.ts";
 import { authoritiesIn, filesOf, renewedAuthorities, renewedCertificate, textOf } from "#adapters/tls/renewal.ts";
 import { makeFolder, readText, writeSecretFile } from "./files.ts";
 
-/** The file is there if the cluster speaks TLS. */
 const AUTHORITIES_FILE = "authorities.pem";
 /** Hosts by which clients on this machine reach brokers. */
 const HOSTS = ["localhost", "127.0.0.1", "::1"];
@@ -15,7 +15,28 @@ const folderOf = (data: string): string => path.join(data, "tls");
 
 /** Folder with the certificate of the processes; null if they do not speak TLS. */
 export const tlsFolderOf = (data: string): string | null =>
-  existsSync(path.join(folderOf(data), AUTHORITIES_FILE)) ? folderOf(data) : null;
+  [AUTHORITIES_FILE, "ca.crt"].some((file) => existsSync(path.join(folderOf(data), file))) ? folderOf(data) : null;
+
+/** Whether the key makes signatures that the certificate verifies. */
+function isKeyOfCertificate({ certificate, key }: KeyPair): boolean {
+  try {
+    const probe = Buffer.from("probe");
+    const parsed = new X509Certificate(certificate);
+    const privateKey = createPrivateKey(key);
+    // A key file holds the public key too, and `checkPrivateKey` compares only that.
+    return (
+      parsed.checkPrivateKey(privateKey) && verify("sha256", probe, parsed.publicKey, sign("sha256", probe, privateKey))
+    );
+  } catch {
+    return false;
+  }
+}
+
+function isIntactAuthority(authority: KeyPair): boolean {
+  if (!isKeyOfCertificate(authority)) return false;
+  const certificate = new X509Certificate(authority.certificate);
+  return certificate.verify(certificate.publicKey);
+}
 
 function certificateIn(folder: string): KeyPair | null {
   const certificate = readText(path.join(folder, "tls.crt"));
@@ -40,24 +61,33 @@ export function authoritiesOf(data: string): string | null {
 
 /**
  * Creates authority and certificate, or renews what is about to expire. Running processes read the
- * new files.
+ * new files. Damaged files are replaced.
+ * @returns true if no CA was intact: clients must be given the new CA certificate.
  * @throws TidemarkError DISK_FULL, DISK_FAILED
  */
-export function renewTls(data: string, name: string): void {
+export function renewTls(data: string, name: string): boolean {
   const folder = folderOf(data);
   const nowMs = Date.now();
+  const hadAuthority = tlsFolderOf(data) !== null;
   makeFolder(folder);
   const write = (file: string, text: string): void => {
     if (readText(file)?.trimEnd() !== text.trimEnd()) writeSecretFile(file, text.trimEnd());
   };
-  const held = authoritiesIn(readText(path.join(folder, AUTHORITIES_FILE)) ?? "");
+  const held = authoritiesIn(readText(path.join(folder, AUTHORITIES_FILE)) ?? "").filter(isIntactAuthority);
   const authorities = renewedAuthorities(held, { name: `Tidemark ${name}`, nowMs });
   const hosts = [processHostOf(name), ...HOSTS];
-  const own = renewedCertificate(certificateIn(folder), { authorities, name, hosts, nowMs });
+  const stored = certificateIn(folder);
+  const own = renewedCertificate(stored !== null && isKeyOfCertificate(stored) ? stored : null, {
+    authorities,
+    name,
+    hosts,
+    nowMs,
+  });
   const files = filesOf(own, authorities);
   // Processes must trust a new authority before one of them shows a certificate of it.
   write(path.join(folder, "ca.crt"), files.authorities);
   write(path.join(folder, "tls.crt"), files.chain);
   write(path.join(folder, "tls.key"), files.key);
   write(path.join(folder, AUTHORITIES_FILE), textOf(authorities));
+  return hadAuthority && held.length === 0;
 }

@@ -1,6 +1,6 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
-import { writeJson } from "../local/files.ts";
+import { readText, writeJson } from "../local/files.ts";
 
 const AGAIN_MS = 1000;
 
@@ -42,7 +42,7 @@ export class KeptFiles {
   /** Null when it is written, else why not. */
   #try(file: string, value: unknown): string | null {
     try {
-      writeJson(file, value, { survivesPowerCut: false });
+      if (readText(file)?.trimEnd() !== JSON.stringify(value)) writeJson(file, value, { survivesPowerCut: false });
       this.#waiting.delete(file);
       return null;
     } catch (error) {

@@ -46,9 +46,12 @@ export class LocalAccess {
   #admin: AdminUser | null = null;
   #users: LocalUsers;
 
-  constructor(options: { readonly folder: string; readonly isSecure: boolean }) {
+  constructor(
+    options: { readonly folder: string; readonly isSecure: boolean },
+    say: (line: string) => void = () => {},
+  ) {
     this.#folder = options.folder;
-    this.#tls = new LocalTls(options.folder);
+    this.#tls = new LocalTls(options.folder, say);
     this.#isAskedFor = options.isSecure;
     this.#asksForTls = options.isSecure ? "--secure" : null;
     this.#users = new LocalUsers(options.folder, []);
@@ -93,10 +96,14 @@ export class LocalAccess {
     controller: ControllerAt,
     { clusterId, bootstrap }: { clusterId: string; bootstrap: string },
   ): Promise<readonly Applied[]> {
-    this.#tls.renew();
     await this.#admin?.renew(controller, clusterId);
     writeClientFile(this.#folder, bootstrap);
     return this.#users.apply(controller, { clusterId, bootstrap });
+  }
+
+  /** Replaces certificates that are damaged or about to expire. @throws TidemarkError DISK_FULL, DISK_FAILED */
+  renewTls(): void {
+    this.#tls.renew();
   }
 
   get mustLogIn(): boolean {

@@ -16,6 +16,7 @@ import {
   readClusterFile,
   readIdentity,
   TOKEN_FILE,
+  tokenIn,
   writeIdentity,
 } from "../local/cluster-file.ts";
 import { type ControllerAt, controllerStanding, incarnationAt } from "../local/controller-client.ts";
@@ -23,9 +24,11 @@ import { boundLog, makeFolder, readText, removeFile, writeJson, writeSecretFile 
 import { lockDataFolder } from "../local/folder-lock.ts";
 import { isAlive, runsWith } from "../local/process-table.ts";
 import { credentialsIn } from "../local/tls-files.ts";
+import { recoveryAdvice } from "../terminal/shell-command.ts";
 import { applyNodes } from "./apply-nodes.ts";
 import { type Applied, applyTopics } from "./apply-topics.ts";
 import { clusterConfig } from "./cluster-config.ts";
+import { CLUSTER_NAME_DEFAULT, identityOf } from "./folder-identity.ts";
 import { PLACE_FILE, placeOf } from "./folder-place.ts";
 import { FrozenProcesses } from "./frozen-processes.ts";
 import { KeptFiles } from "./kept-files.ts";
@@ -52,6 +55,8 @@ export interface LocalOptions {
   readonly isTemporary: boolean;
   /** Go on although brokers were told more than the controller's folder knows. */
   readonly recovers: boolean;
+  /** The command line of this start, with `--recover`. */
+  readonly recoverCommand: string;
   /** `--secure` was given. */
   readonly isSecure: boolean;
   /** The programs of the two kinds of process. */
@@ -85,7 +90,6 @@ const CONTROLLER_STOP_MS = 5000;
 const LOG_BYTES_MAX = 32 * 1024 * 1024;
 const LOOK_AGAIN_MS = 5000;
 const ANSWER_MS_MAX = 5000;
-const CLUSTER_NAME_DEFAULT = "local";
 const FLAGS = nodeFlagsOf(process.versions.node);
 const LIFELINE = new URL("./lifeline.ts", import.meta.url);
 
@@ -123,13 +127,14 @@ export class LocalCluster {
   #startFault: ((error: TidemarkError) => void) | null = null;
   #lookTimer: Timer | null = null;
   #isStopping = false;
+  #wasBlocked = false;
 
   constructor(ports: LocalPortsOfCall, options: LocalOptions) {
     this.#clock = ports.clock;
     this.#say = (line) => ports.say(line);
     this.#options = options;
     this.#kept = new KeptFiles({ clock: ports.clock, say: this.#say });
-    this.#access = new LocalAccess(options);
+    this.#access = new LocalAccess(options, this.#say);
   }
 
   get #members(): Member[] {
@@ -151,7 +156,8 @@ export class LocalCluster {
     this.#lock = await lockDataFolder(folder);
     if (this.#lock === null) throw this.#inUse();
     for (const part of ["logs", "run"]) makeFolder(path.join(folder, part));
-    const identity = this.#identity();
+    const { resources } = this.#options;
+    const identity = identityOf({ ...this.#options, name: resources?.cluster?.metadata.name, say: this.#say });
     const running = readClusterFile(this.#path(CLUSTER_FILE));
     const adoptable = running?.clusterId === identity?.clusterId ? await this.#adoptable(running) : new Set<number>();
     this.#settle({ isRunning: adoptable.size > 0 });
@@ -159,7 +165,6 @@ export class LocalCluster {
     await this.#plan(identity, { running, adoptable });
     const subject = { name: this.#name, bootstrap: this.bootstrap };
     const clientConfig = this.#access.begin({ isRunning: adoptable.size > 0, ...subject });
-    const { resources } = this.#options;
     const place = { folder, brokers: this.#ports.kafka.length, mustLogIn: this.#access.mustLogIn };
     for (const warning of startWarnings(resources, place)) this.#say(`warning: ${warning}`);
     const fault = new Promise<never>((_resolve, reject) => {
@@ -171,7 +176,7 @@ export class LocalCluster {
     this.#lookTimer = every(this.#clock, LOOK_AGAIN_MS, () => {
       this.#boundLogs();
       // The start applies the users itself, and prints what it did.
-      if (this.#startFault === null) void this.#unlessRefused(async () => void (await this.#renewAccess()));
+      if (this.#startFault === null) void this.#unlessRefused(() => this.#watchRunning());
       // Who leaves dead brokers dead may have frozen one on purpose, in a debugger.
       if (this.#options.restarts) void frozen.look();
     });
@@ -198,8 +203,8 @@ export class LocalCluster {
     const { isSame, now } = placeOf(this.#options.folder, file);
     this.#copy = now.copy;
     const token = this.#path(TOKEN_FILE);
-    const before = (readText(token) ?? "").trim();
-    const isKept = before !== "" && (isSame || isRunning);
+    const before = tokenIn(token);
+    const isKept = before !== null && (isSame || isRunning);
     this.#token = isKept ? before : randomBytes(32).toString("base64url");
     if (!isKept) writeSecretFile(token, this.#token);
     if (!isSame) writeJson(file, now, { survivesPowerCut: true });
@@ -215,19 +220,20 @@ export class LocalCluster {
   }
 
   /**
-   * Puts back what a process reads when it starts, as far as it is gone.
+   * Puts back what a process reads when it starts, if it is missing or damaged.
    * @throws TidemarkError DISK_FULL, DISK_FAILED
    */
   #prepare(optionsFile: string): void {
     const { folder } = this.#options;
     // A disk that is not mounted leaves an empty folder: a cluster must not begin anew in it.
-    if (readText(this.#path(IDENTITY_FILE)) === null) {
+    if (readIdentity(this.#path(IDENTITY_FILE)) === null) {
       throw new TidemarkError("DISK_FAILED", `${folder} is gone or empty; put it back, or stop this \`tidemark up\``);
     }
     for (const part of ["logs", "run"]) makeFolder(this.#path(part));
-    if (readText(this.#path(TOKEN_FILE)) === null) writeSecretFile(this.#path(TOKEN_FILE), this.#token);
-    if (readText(optionsFile) !== null) return;
-    writeJson(optionsFile, this.#processOptions.get(optionsFile), { survivesPowerCut: false });
+    this.#restoreToken();
+    const options = this.#processOptions.get(optionsFile);
+    if (readText(optionsFile)?.trimEnd() === JSON.stringify(options)) return;
+    writeJson(optionsFile, options, { survivesPowerCut: false });
   }
 
   /** Starts every broker that is down (`--no-restart` leaves them so). */
@@ -291,21 +297,6 @@ export class LocalCluster {
     );
   }
 
-  #identity(): Identity | null {
-    const file = this.#path(IDENTITY_FILE);
-    const identity = readIdentity(file);
-    const { folder, resources } = this.#options;
-    if (identity === "unreadable") {
-      throw new TidemarkError("BAD_INPUT", `${file} is unreadable; restore it, or move ${folder} away to start anew`);
-    }
-    const name = resources?.cluster?.metadata.name;
-    if (identity !== null && name !== undefined && name !== identity.name) {
-      const says = `${folder} has the data of Cluster ${identity.name}, not of ${name}; give another --data`;
-      throw new TidemarkError("FOLDER_OF_ANOTHER_CLUSTER", says);
-    }
-    return identity;
-  }
-
   /** Which broker ids (−1: the controller) still run as the file says. */
   async #adoptable(running: ClusterFile | null): Promise<Set<number>> {
     const found = new Set<number>();
@@ -359,7 +350,7 @@ export class LocalCluster {
             .add(before.api?.[id] ?? 0);
       }
     }
-    const first = port ?? (before === null ? (spec?.listeners?.[0]?.port ?? null) : null);
+    const first = port ?? (!before?.kafka[0] ? (spec?.listeners?.[0]?.port ?? null) : null);
     const isMoving = running !== null && adoptable.size > 0 && port !== null && port !== 0 && port !== before?.kafka[0];
     if (isMoving) {
       const says = `runs already, on ${running.bootstrap}; stop its processes before you give another --port`;
@@ -541,7 +532,32 @@ export class LocalCluster {
 
   #blocked(reason: string | null): TidemarkError {
     const says = `the controller decides nothing: ${reason ?? "its metadata is older than what brokers were told"}`;
-    return new TidemarkError("REFUSED", `${says}; restore ${this.#path("controller")}, or start with --recover`);
+    const remedy = `restore ${this.#path("controller")}, or start with --recover: \`${this.#options.recoverCommand}\``;
+    return new TidemarkError("REFUSED", `${says}; ${remedy}`);
+  }
+
+  /** Repairs the files of a running cluster, and reports a blocked controller once. */
+  async #watchRunning(): Promise<void> {
+    if (readIdentity(this.#path(IDENTITY_FILE)) !== null) {
+      this.#restoreToken();
+      this.#access.renewTls();
+      if (!this.#isStopping) this.#writeClusterFile();
+    }
+    const standing = await controllerStanding(this.#controllerAt());
+    const isBlocked = standing?.condition === "blocked";
+    if (isBlocked && !this.#wasBlocked) {
+      this.#say(`the controller is blocked: ${standing.reason}; ${recoveryAdvice(this.#options.folder)}`);
+    }
+    this.#wasBlocked = isBlocked;
+    if (!isBlocked && !this.#isStopping) await this.#renewAccess();
+  }
+
+  #restoreToken(): void {
+    const file = this.#path(TOKEN_FILE);
+    const stored = tokenIn(file);
+    // The processes read the file again when it changes, so a usable token in it takes precedence.
+    if (stored === null) writeSecretFile(file, this.#token);
+    else this.#token = stored;
   }
 
   #frozenProcesses(): FrozenProcesses<Member> {

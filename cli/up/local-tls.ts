@@ -1,13 +1,16 @@
+import path from "node:path";
 import { TidemarkError } from "#base/errors.ts";
 import { renewTls, tlsFolderOf } from "../local/tls-files.ts";
 
 /** The TLS of a cluster on this machine. */
 export class LocalTls {
   readonly #folder: string;
+  readonly #say: (line: string) => void;
   /** Null: the cluster does not speak TLS. */
   #name: string | null = null;
 
-  constructor(folder: string) {
+  constructor(folder: string, say: (line: string) => void) {
+    this.#say = say;
     this.#folder = folder;
   }
 
@@ -29,7 +32,9 @@ export class LocalTls {
 
   /** Renews certificates that are about to expire. @throws TidemarkError DISK_FULL, DISK_FAILED */
   renew(): void {
-    if (this.#name !== null) renewTls(this.#folder, this.#name);
+    if (this.#name === null || !renewTls(this.#folder, this.#name)) return;
+    const folder = path.join(this.#folder, "tls");
+    this.#say(`warning: the CA in ${folder} was missing or damaged and has been replaced; give clients the new ca.crt`);
   }
 
   /** For the options of every process. */

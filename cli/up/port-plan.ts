@@ -44,7 +44,7 @@ export async function planPorts(wish: PortWish): Promise<LocalPorts> {
   };
   const http: number[] = [];
   for (let id = 0; id < brokers; id++) http.push(await keepOrFind(before?.http[id]));
-  return { kafka, http, api, controller: await keepOrFind(before?.controller) };
+  return { kafka, http, api, controller: await keepOrFind(before?.controller || undefined) };
 }
 
 async function apiPort(
@@ -76,11 +76,12 @@ async function kafkaPort(
   { first, before }: PortWish,
   { id, kafka, isOurs }: { id: number; kafka: readonly number[]; isOurs: (port: number) => Promise<boolean> },
 ): Promise<number> {
-  const old = before?.kafka[id];
+  // 0: the identity was rebuilt, and the port is unknown.
+  const old = before?.kafka[id] || undefined;
   const isAny = first === 0;
   if (isAny && old !== undefined && !kafka.includes(old) && (await isOurs(old))) return old;
   if (isAny) return firstFreePort(LOCAL_HOST, (kafka.at(-1) ?? anyPort()) + 1, new Set(kafka));
-  const start = first ?? before?.kafka[0] ?? KAFKA_PORT_DEFAULT;
+  const start = first ?? (before?.kafka[0] || KAFKA_PORT_DEFAULT);
   const port = first === null && old !== undefined ? old : start + id;
   if (port > 65_535)
     throw new TidemarkError("BAD_INPUT", `Kafka port ${port} of broker ${id} is over 65535; give a lower --port`);

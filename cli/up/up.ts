@@ -9,8 +9,11 @@ import type { SecurityLevel } from "../../operator/resources/cluster-security.ts
 import type { AllConfigRules, Resources } from "../../operator/resources/read.ts";
 import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
 import { readText } from "../local/files.ts";
+import { isDataFolderLocked } from "../local/folder-lock.ts";
 import { launchContextOf, watchParent } from "../local/launch-context.ts";
 import { FAILED, lineFor } from "../terminal/exit.ts";
+import { shellCommand } from "../terminal/shell-command.ts";
+import { recoverRunning } from "./live-recovery.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
 export interface UpOptions {
@@ -78,6 +81,13 @@ export async function up(options: UpOptions): Promise<never> {
   // The file's ports are for the cluster that lasts: several temporary ones may run beside each other.
   const anyPort = isTemporary ? 0 : null;
   const folder = isTemporary ? mkdtempSync(path.join(tmpdir(), "tidemark-")) : path.resolve(options.data);
+  const isRecovered =
+    options.recover === true && !isTemporary && (await recoverRunning(folder, { clock: nodeClock, say }));
+  // Without another `tidemark up`, this one adopts the running processes.
+  if (isRecovered && (await isDataFolderLocked(folder))) {
+    process.stdout.write("recovered the metadata; the cluster keeps running\n");
+    process.exit(0);
+  }
   const cluster = new LocalCluster(
     { clock: nodeClock, say },
     {
@@ -88,7 +98,8 @@ export async function up(options: UpOptions): Promise<never> {
       httpPort: options.httpPort ?? (resources?.cluster?.spec.http === undefined ? null : anyPort),
       restarts: options.restart,
       isTemporary,
-      recovers: options.recover === true,
+      recovers: options.recover === true && !isRecovered,
+      recoverCommand: shellCommand([...process.argv.slice(2), "--recover"]),
       isSecure: options.secure === true,
       programs: programs(),
     },
