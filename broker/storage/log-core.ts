@@ -18,6 +18,7 @@ import { OffsetWaiters } from "./offset-waiters.ts";
 import type { OpenOptions } from "./open-options.ts";
 import { encodeSnapshot } from "./producers/producer-snapshot.ts";
 import type { ProducerStates } from "./producers/producer-state.ts";
+import { canCloseStateGap, closeStateGap } from "./producers/state-rebuild.ts";
 import type { Segment } from "./segment.ts";
 import { isSyncLimited, SyncSchedule } from "./sync-schedule.ts";
 import { Tail, TAIL_BYTES_MAX } from "./tail.ts";
@@ -104,6 +105,13 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.turns.run(work).catch((error: unknown) => this.fail(error));
   }
 
+  onRangesChange(): void {
+    if (this.producers.gap === null) return;
+    this.later(async () => {
+      if (canCloseStateGap(this)) await closeStateGap(this);
+    });
+  }
+
   onWritten(endOffset: Offset): void {
     this.ends.written(endOffset);
     this.#writtenWaiters?.reached(endOffset);
@@ -163,7 +171,9 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
 
   /** A flush would have nothing to do. */
   get isFlushed(): boolean {
-    return this.persistence.isComplete(this.ends.logEnd) && !this.segments.some((one) => one.isUnsynced);
+    return (
+      this.persistence.isComplete(this.ends.logEnd, this.producers) && !this.segments.some((one) => one.isUnsynced)
+    );
   }
 
   async flush(): Promise<void> {
@@ -180,9 +190,9 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   #flushOfNow(): () => Promise<void> {
     const { logEnd: target, logStart } = this.ends;
     const { producers } = this;
-    const snapshot = encodeSnapshot(producers);
+    const snapshot = producers.gap === null ? encodeSnapshot(producers) : null;
     return async () => {
-      // The log was truncated while this flush waited: take a new snapshot of the producers.
+      // The producer state was rebuilt while this flush waited: take a new snapshot of the producers.
       if (producers !== this.producers) return await this.#flushOfNow()();
       await this.whenWritten(target);
       await this.persistence.flushTo(target, { segments: [...this.segments], snapshot });

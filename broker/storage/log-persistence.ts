@@ -1,4 +1,5 @@
-import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import { type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import type { OffsetRanges } from "#base/offset-ranges.ts";
 import { checkAborted } from "./aborted-check.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogFolder } from "./log-folder.ts";
@@ -55,8 +56,8 @@ export class LogPersistence {
   }
 
   /** Whether everything that belongs to a log ending at `end` is saved, besides cuts of segments. */
-  isComplete(end: Offset): boolean {
-    return end <= this.#recoveryPoint && !this.areEpochsDirty && !this.#lacksSnapshot(end);
+  isComplete(end: Offset, producers: ProducerStates): boolean {
+    return end <= this.#recoveryPoint && !this.areEpochsDirty && (producers.gap !== null || !this.#lacksSnapshot(end));
   }
 
   /** Whether producer state at `end` would have to be read out of the records. */
@@ -64,8 +65,11 @@ export class LogPersistence {
     return end > 0 && this.#snapshots.at(-1) !== end;
   }
 
-  /** Syncs everything below `target`, all of it written, with `snapshot` as the producer state there. */
-  async flushTo(target: Offset, what: { segments: readonly Segment[]; snapshot: Uint8Array }): Promise<void> {
+  /**
+   * Syncs everything below `target`, all of it written, with `snapshot` as the producer state there. Null: that state
+   * has a gap. Recovery then replays from an older snapshot, and finds the gap again.
+   */
+  async flushTo(target: Offset, what: { segments: readonly Segment[]; snapshot: Uint8Array | null }): Promise<void> {
     const isAhead = target > this.#recoveryPoint;
     for (const segment of what.segments) {
       if (segment.baseOffset >= target || !segment.isOnDisk) continue;
@@ -74,7 +78,7 @@ export class LogPersistence {
       await segment.syncIndexes();
       this.#folder.entriesChanged();
     }
-    if (this.#lacksSnapshot(target)) {
+    if (what.snapshot !== null && this.#lacksSnapshot(target)) {
       await this.#folder.writeSnapshot(target, what.snapshot);
       this.#snapshots = [...this.#snapshots, target];
     }
@@ -83,6 +87,7 @@ export class LogPersistence {
     if (!isAhead) return;
     this.#recoveryPoint = target;
     await this.#forgetCut(target);
+    if (what.snapshot === null) return;
     const bases = new Set(what.segments.map((segment) => segment.baseOffset));
     await this.#dropSnapshots((at) => at < target && !bases.has(at));
   }
@@ -119,17 +124,28 @@ export class LogPersistence {
     if (end < this.#recoveryPoint) this.#recoveryPoint = end;
   }
 
-  /** Producer state after a cut: as of the newest snapshot left, and read on from there. */
+  /** Producer state after a cut: as of the newest snapshot left, and read on from there past damaged ranges. */
   async rebuildProducers(
     current: KnownProducers,
     segments: readonly Segment[],
     at: { readonly nowMs: number; readonly supersededEnd: Offset },
-  ): Promise<ProducerStates> {
+  ): Promise<{ states: ProducerStates; skipped: OffsetRanges }> {
     const logStart = segments[0]!.baseOffset;
     const snapshot = await this.#folder.newestSnapshot(this.#snapshots, { from: logStart, ...at });
     const known = producersAfterCut({ current, snapshot, logStart });
-    await replayProducers(this.#folder.shared, { segments, known, nowMs: at.nowMs });
-    return known.states;
+    const end = segments.at(-1)!.endOffset;
+    const abortedEnd = lowerOffset(current.states.gap?.abortedEnd ?? end, end);
+    const { skipped } = await replayProducers(this.#folder.shared, {
+      segments,
+      known,
+      epochs: this.#epochs,
+      nowMs: at.nowMs,
+      onAborted: (segment, aborted) => {
+        if (aborted.lastOffset >= abortedEnd) segment.noteAborted(aborted);
+      },
+    });
+    known.states.noteAbortedEnd(abortedEnd);
+    return { states: known.states, skipped };
   }
 
   /** See {@link checkAborted}. */

@@ -3,6 +3,7 @@ import type { Clock } from "#base/clock.ts";
 import { NO_EPOCH, type Offset, offset, plusRecords, FIRST_OFFSET, higherOffset, lowerOffset } from "#base/ids.ts";
 import { baseOffsetOf, hasValidCrc, lastOffsetOf, leaderEpochOf, newestTimestampOf } from "../wire/record-batch.ts";
 import { type ScanEnd, scanBatches } from "./batch-scan.ts";
+import { confirmedPlace } from "./damage/indexed-place.ts";
 import { checkAborted } from "./aborted-check.ts";
 import {
   abortedIndexName,
@@ -398,11 +399,18 @@ class LogRecovery {
 
   /** Reads producer state on, up to the place where verification begins and does so itself. */
   async #replayTo(segment: Segment, position: number): Promise<void> {
+    const entry = { position, offset: segment.endOffset };
+    const { files } = this.#folder.shared;
+    const place = segment.isOnDisk
+      ? await files.useExisting(segment.path, (file) => confirmedPlace(file, entry))
+      : null;
+    const endOffset = place?.offset ?? segment.endOffset;
     const replay = await replayProducers(this.#folder.shared, {
       segments: this.#segments.slice(0, this.#segments.indexOf(segment) + 1),
       known: this.#known,
       nowMs: this.#options.clock.now(),
       endPosition: position,
+      endOffset,
       onAborted: (where, aborted) => where.noteAborted(aborted),
     });
     this.#scannedBytes += replay.readBytes;

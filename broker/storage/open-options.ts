@@ -24,6 +24,8 @@ export interface OpenOptions {
   readonly isCleanStart: boolean;
   /** The unsynced writes of the previous process are known to have survived. Omitted: false. */
   readonly hasPageCache?: boolean;
+  /** A write or fsync of this log failed: the page cache may hold bytes that the disk does not. Omitted: false. */
+  readonly hasFailed?: boolean;
   /** What the last clean stop left of this log, whose folder is unchanged since: then no file is read. */
   readonly summary?: LogSummary | undefined;
   /** Bounds shared by all logs of a broker; a private one when left out. */

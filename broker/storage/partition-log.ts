@@ -32,6 +32,7 @@ import { type LogSummary, restoreLog, summaryOf } from "./log-summary.ts";
 import type { AppendedBatch } from "./log-writer.ts";
 import type { OpenOptions } from "./open-options.ts";
 import type { AbortedTransaction, ProducerStates } from "./producers/producer-state.ts";
+import { closeStateGap, rebuildAborted } from "./producers/state-rebuild.ts";
 import { beginningAt } from "./record-read.ts";
 import { type ExpiryOptions, retentionLimits } from "./retention.ts";
 import { segmentHolding } from "./segment.ts";
@@ -144,6 +145,18 @@ export class PartitionLog {
 
   get producers(): ProducerStates {
     return this.#core.producers;
+  }
+
+  /** Producer state is incomplete from this offset on, because a replay had to skip a damaged range. */
+  get stateGapAt(): Offset | null {
+    return this.#core.producers.gap?.at ?? null;
+  }
+
+  /** Rebuilds producer state, `.txnindex` files and snapshots after a range was repaired. Safe beside appends. */
+  async rebuildState(from: Offset, to: Offset = this.logEnd): Promise<void> {
+    await this.#core.turns.run(() => closeStateGap(this.#core));
+    await this.#core.turns.run(() => rebuildAborted(this.#core, { from, to }));
+    if (!this.#core.isClosed) await this.flush();
   }
 
   /** Below this no transaction is open, nor ended with a marker at or above `highWatermark`. ≥ `logStart`. */
@@ -375,7 +388,9 @@ export class PartitionLog {
     this.aborted.cutTo(end);
     await this.#core.persistence.dropSnapshotsAbove(end);
     const at = { nowMs: this.#core.clock.now(), supersededEnd: this.compaction.supersededEnd };
-    this.#core.producers = await this.#core.persistence.rebuildProducers(current, this.#core.segments, at);
+    const { states, skipped } = await this.#core.persistence.rebuildProducers(current, this.#core.segments, at);
+    this.#core.producers = states;
+    for (const range of skipped) this.damage.add(range, { foundBy: "producer replay" });
   }
 
   /** Hides everything below `offset` from readers; retention removes it. Never goes back, never beyond `logEnd`. */
@@ -480,6 +495,7 @@ export class PartitionLog {
   async summary(): Promise<LogSummary | null> {
     const { isClosed, failure, folder, segments, epochs, producers, persistence } = this.#core;
     if (!isClosed || failure !== null || !this.isFlushed) return null;
+    if (producers.gap !== null || this.damage.ranges.length > 0) return null;
     const { supersededEnd } = this.compaction;
     return await summaryOf(folder, { segments, epochs, producers, snapshots: persistence.snapshots, supersededEnd });
   }

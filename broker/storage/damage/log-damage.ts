@@ -24,6 +24,7 @@ export interface DamagedLog {
   readonly isClosed: boolean;
   readonly listener: { onDamageChange?(): void } | null;
   later(work: () => Promise<void>): void;
+  onRangesChange?(): void;
 }
 
 /**
@@ -73,6 +74,7 @@ export class LogDamage {
     this.#ranges = ranges;
     if (this.#log.isClosed) return;
     this.#log.later(() => storeDamagedRanges(this.#log.folder, this.#ranges));
+    this.#log.onRangesChange?.();
     this.#log.listener?.onDamageChange?.();
   }
 }

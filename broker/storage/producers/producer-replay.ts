@@ -1,46 +1,66 @@
-import type { Offset } from "#base/ids.ts";
-import { lastOffsetOf } from "../../wire/record-batch.ts";
-import { scanBatches } from "../batch-scan.ts";
-import type { KnownProducers } from "./producer-rebuild.ts";
-import type { AbortedTransaction } from "./producer-state.ts";
+import { higherOffset, type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
+import { type OffsetRanges, withRange } from "#base/offset-ranges.ts";
+import { baseOffsetOf, lastOffsetOf } from "../../wire/record-batch.ts";
+import { placeBefore } from "../damage/indexed-place.ts";
+import { surveySegment } from "../damage/segment-survey.ts";
 import type { Segment } from "../segment.ts";
 import type { SharedStorage } from "../shared-storage.ts";
+import type { KnownProducers } from "./producer-rebuild.ts";
+import type { AbortedTransaction } from "./producer-state.ts";
+
+export interface ProducerReplay {
+  readonly segments: readonly Segment[];
+  readonly known: KnownProducers;
+  readonly nowMs: number;
+  /** Omitted: leader epochs are not checked. */
+  readonly epochs?: { epochAt(offset: Offset): LeaderEpoch };
+  /** In the last segment, only the batches before this position are read. */
+  readonly endPosition?: number;
+  /** A batch boundary up to which everything is written. Omitted: the end of the last segment. */
+  readonly endOffset?: Offset;
+  /** Called for each transaction that is aborted before the first gap, with the segment that has its marker. */
+  readonly onAborted?: (segment: Segment, aborted: AbortedTransaction) => void;
+}
 
 /**
- * Reads the batches at and above `known.upTo` into `known.states`, in the last of `segments` only those before
- * `endPosition`. All of them must be written.
+ * Reads the intact batches at and above `known.upTo` into `known.states`. Resolves to the damaged ranges that it had to
+ * skip; the first of them becomes the gap of the state.
  */
 export async function replayProducers(
   shared: SharedStorage,
-  log: {
-    readonly segments: readonly Segment[];
-    readonly known: KnownProducers;
-    readonly nowMs: number;
-    readonly endPosition?: number;
-    /** Where to end, when more may stand there, or when the last segment's own end is not known yet. */
-    readonly endOffset?: Offset;
-    /** Called for each transaction that is aborted on the way, with the segment that has its marker. */
-    readonly onAborted?: (segment: Segment, aborted: AbortedTransaction) => void;
-  },
-): Promise<{ readBytes: number }> {
+  log: ProducerReplay,
+): Promise<{ readBytes: number; skipped: OffsetRanges }> {
   const { states, upTo } = log.known;
   let readBytes = 0;
+  let skipped: OffsetRanges = [];
+  let next = upTo;
+  const skipTo = (to: Offset): void => {
+    if (to <= next) return;
+    states.noteGap(next);
+    skipped = withRange(skipped, { from: next, to });
+    next = to;
+  };
   for (const segment of log.segments) {
     const isLast = segment === log.segments.at(-1);
-    const to = isLast ? (log.endPosition ?? segment.writtenBytes) : segment.writtenBytes;
-    const endOffset = isLast ? (log.endOffset ?? segment.endOffset) : segment.endOffset;
-    if (endOffset <= upTo || !segment.isOnDisk) continue;
-    const from = upTo > segment.baseOffset ? ((await segment.offsetIndex.lookup(upTo))?.position ?? 0) : 0;
-    if (from >= to) continue;
-    const note = (bytes: Uint8Array, at: number): boolean => {
-      const lastOffset: Offset = lastOffsetOf(bytes, at);
-      if (log.endOffset !== undefined && lastOffset >= log.endOffset) return false;
-      const aborted = lastOffset < upTo ? null : states.update(bytes, at, { lastOffset, nowMs: log.nowMs });
+    const limit = log.endOffset ?? segment.endOffset;
+    const endOffset = isLast ? limit : lowerOffset(limit, segment.endOffset);
+    if (endOffset <= next || !segment.isOnDisk) continue;
+    const sizeBytes = isLast ? (log.endPosition ?? segment.writtenBytes) : segment.writtenBytes;
+    const expected = { sizeBytes, endOffset, epochAt: (at: Offset) => log.epochs?.epochAt(at) ?? NO_EPOCH };
+    const start = await placeBefore(shared, segment, higherOffset(next, segment.baseOffset));
+    const onBatch = (bytes: Uint8Array, at: number): void => {
+      const lastOffset = lastOffsetOf(bytes, at);
+      if (lastOffset < next) return;
+      skipTo(baseOffsetOf(bytes, at));
+      next = plusRecords(lastOffset, 1);
+      const aborted = states.update(bytes, at, { lastOffset, nowMs: log.nowMs });
       if (aborted !== null) log.onAborted?.(segment, aborted);
-      return true;
     };
-    const end = await shared.files.useExisting(segment.path, (file) => scanBatches(file, { from, to }, note));
-    readBytes += end.readBytes;
+    const onBlock = async (blockBytes: number): Promise<void> => void (readBytes += blockBytes);
+    await shared.files.use(segment.path, { create: false }, (file) =>
+      surveySegment(file, { start, expected }, { onBatch, onBlock }),
+    );
+    skipTo(endOffset);
   }
-  return { readBytes };
+  return { readBytes, skipped };
 }

@@ -1,8 +1,9 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { assert } from "#base/assert.ts";
-import { NO_OFFSET, type Offset, plusRecords, type TimestampMs } from "#base/ids.ts";
+import { higherOffset, lowerOffset, NO_OFFSET, type Offset, plusRecords, type TimestampMs } from "#base/ids.ts";
 import { readEndMarker, type TransactionEnd } from "../../wire/end-marker.ts";
 import {
+  BATCH_HEADER_BYTES,
   baseSequenceOf,
   isControl,
   isTransactional,
@@ -12,6 +13,7 @@ import {
   producerEpochOf,
   producerIdOf,
   recordsCountOf,
+  sizeBytesOf,
 } from "../../wire/record-batch.ts";
 import { type OpenTransaction, OpenTransactions } from "./open-transactions-state.ts";
 
@@ -68,6 +70,23 @@ export interface AbortedTransaction {
   readonly stableEnd: Offset;
 }
 
+/** Producer state is incomplete, because a replay had to skip a damaged range. */
+export interface StateGap {
+  /** The first offset that was skipped. */
+  readonly at: Offset;
+  /** The last stable offset stays at or below this: a marker of a transaction that was open may have been skipped. */
+  readonly stableEnd: Offset;
+  /** The `.txnindex` files have the transactions with a marker below this offset, and get no others. */
+  readonly abortedEnd: Offset;
+}
+
+/** The arguments of one call of `update`. Of a batch with records, only the header is kept. */
+export interface RecordedUpdate {
+  readonly batch: Uint8Array;
+  readonly lastOffset: Offset;
+  readonly nowMs: number;
+}
+
 const FIELDS = 4;
 const [LAST_SEQUENCE, LAST_OFFSET, OFFSET_DELTA, TIMESTAMP] = [0, 1, 2, 3];
 
@@ -113,6 +132,8 @@ export class ProducerStates {
   readonly #producers = new Map<number, Producer>();
   /** Null until the first transaction. */
   #transactions: OpenTransactions | null = null;
+  #gap: StateGap | null = null;
+  #recorded: RecordedUpdate[] | null = null;
 
   /** The state that `stored` was made of. A producer may come in several parts, its oldest batches first. */
   static restored(stored: Iterable<StoredProducer>, nowMs: number): ProducerStates {
@@ -129,6 +150,31 @@ export class ProducerStates {
     for (const { producer, since } of open.sort((one, other) => one.since - other.since))
       states.#begin(producer, since);
     return states;
+  }
+
+  /** Null if the state is complete. State with a gap must not be stored in a snapshot. */
+  get gap(): StateGap | null {
+    return this.#gap;
+  }
+
+  /** The batches from `at` on cannot be read. Only the first gap matters. */
+  noteGap(at: Offset): void {
+    this.#gap ??= { at, stableEnd: this.hasOpenTransaction ? lowerOffset(this.firstOpen, at) : at, abortedEnd: at };
+  }
+
+  /** The `.txnindex` files are known to be complete up to `end`, even if this state is not. */
+  noteAbortedEnd(end: Offset): void {
+    if (this.#gap !== null) this.#gap = { ...this.#gap, abortedEnd: higherOffset(this.#gap.at, end) };
+  }
+
+  /** The returned list receives every update until `stopRecording`. */
+  recordUpdates(): readonly RecordedUpdate[] {
+    this.#recorded = [];
+    return this.#recorded;
+  }
+
+  stopRecording(): void {
+    this.#recorded = null;
   }
 
   get size(): number {
@@ -162,6 +208,7 @@ export class ProducerStates {
   check(bytes: Uint8Array, at: number, transactionVersion = 0): ProducerCheck {
     const producerId = producerIdOf(bytes, at);
     if (producerId < 0 || isControl(bytes, at)) return APPEND;
+    if (this.#gap !== null) return refused(kafkaErrors.KAFKA_STORAGE_ERROR);
     const producer = this.#producers.get(producerId);
     if (producer === undefined) {
       if (!isTransactional(bytes, at)) return APPEND;
@@ -189,6 +236,7 @@ export class ProducerStates {
    * the coordinator asks until it hears an answer.
    */
   checkEnd(end: TransactionEnd, transactionVersion: number): number {
+    if (this.#gap !== null) return kafkaErrors.KAFKA_STORAGE_ERROR;
     const producer = this.#producers.get(end.producerId);
     if (producer === undefined) return 0;
     if (end.coordinatorEpoch < producer.coordinatorEpoch) return kafkaErrors.TRANSACTION_COORDINATOR_FENCED;
@@ -202,11 +250,12 @@ export class ProducerStates {
 
   /**
    * Notes the batch at `at` as appended with its last record at `lastOffset`, whatever it is. Answers the transaction
-   * that it aborts; null for nearly every batch.
+   * that it aborts; null for nearly every batch, and always after a gap.
    */
   update(bytes: Uint8Array, at: number, appended: { lastOffset: Offset; nowMs: number }): AbortedTransaction | null {
     const producerId = producerIdOf(bytes, at);
     if (producerId < 0) return null;
+    this.#recorded?.push({ batch: copyForUpdate(bytes, at), ...appended });
     if (isControl(bytes, at)) return this.#end(bytes, at, appended);
     const { lastOffset, nowMs } = appended;
     const offsetDelta = lastOffsetDeltaOf(bytes, at);
@@ -275,7 +324,7 @@ export class ProducerStates {
     if (transaction === null || this.#transactions === null) return null;
     producer.transaction = null;
     this.#transactions.end(transaction, lastOffset);
-    if (marker.isCommit) return null;
+    if (marker.isCommit || this.#gap !== null) return null;
     const { firstOpen } = this.#transactions;
     const stableEnd = firstOpen < 0 ? plusRecords(lastOffset, 1) : firstOpen;
     return { producerId, firstOffset: transaction.firstOffset, lastOffset, stableEnd };
@@ -283,10 +332,12 @@ export class ProducerStates {
 
   /**
    * The first offset at which a transaction is open, or has ended with a marker that is not below `highWatermark`; −1
-   * when there is none.
+   * when there is none. Nothing after a gap is stable.
    */
   firstUnstable(highWatermark: Offset): Offset {
-    return this.#transactions === null ? NO_OFFSET : this.#transactions.firstUnstable(highWatermark);
+    const first = this.#transactions === null ? NO_OFFSET : this.#transactions.firstUnstable(highWatermark);
+    if (this.#gap === null) return first;
+    return first < 0 ? this.#gap.stableEnd : lowerOffset(first, this.#gap.stableEnd);
   }
 
   /** Forgets markers that hold nothing back any more. To be called when the high watermark has risen. */
@@ -359,6 +410,9 @@ export class ProducerStates {
     }
   }
 }
+
+const copyForUpdate = (bytes: Uint8Array, at: number): Uint8Array =>
+  new Uint8Array(bytes.subarray(at, at + (isControl(bytes, at) ? sizeBytesOf(bytes, at) : BATCH_HEADER_BYTES)));
 
 /** Adds one batch of a producer's epoch, behind those before it in the log. */
 function remember(producer: Producer, { lastSequence, lastOffset, offsetDelta, timestampMs }: ProducerBatch): void {

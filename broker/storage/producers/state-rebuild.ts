@@ -1,0 +1,94 @@
+import { lowerOffset, type Offset } from "#base/ids.ts";
+import type { LogCore } from "../log-core.ts";
+import type { Segment } from "../segment.ts";
+import type { KnownProducers } from "./producer-rebuild.ts";
+import { type ProducerReplay, replayProducers } from "./producer-replay.ts";
+import { type AbortedTransaction, ProducerStates } from "./producer-state.ts";
+
+type Found = [Segment, AbortedTransaction][];
+
+/**
+ * Replays the log again if its producer state has a gap, and replaces that state. Runs in a turn of the log, beside
+ * appends. If another damaged range follows, the new state has its gap there.
+ */
+export async function closeStateGap(log: LogCore): Promise<void> {
+  const old = log.producers;
+  if (old.gap === null || log.isClosed) return;
+  const { states, upTo } = await stateAtOrBelow(log, old.gap.at);
+  const { abortedEnd } = old.gap;
+  const found: Found = [];
+  const onAborted = (segment: Segment, aborted: AbortedTransaction): void => {
+    if (aborted.lastOffset >= abortedEnd) found.push([segment, aborted]);
+  };
+  const writtenEnd = log.ends.writtenEnd;
+  await replay(log, { known: { states, upTo }, endOffset: writtenEnd, onAborted });
+  // A busy log has always more to read, so the last batches are taken from the appends.
+  const appended = old.recordUpdates();
+  try {
+    const endOffset = log.ends.logEnd;
+    await log.whenWritten(endOffset);
+    await replay(log, { known: { states, upTo: writtenEnd }, endOffset, onAborted });
+    for (const segment of log.segments.filter((one) => one.endOffset > abortedEnd)) {
+      await segment.aborted?.truncateTo(abortedEnd);
+    }
+  } finally {
+    old.stopRecording();
+  }
+  for (const { batch, lastOffset, nowMs } of appended) {
+    const aborted = states.update(batch, 0, { lastOffset, nowMs });
+    if (aborted !== null) onAborted(log.segments.findLast((one) => one.baseOffset <= lastOffset)!, aborted);
+  }
+  for (const [segment, aborted] of found) segment.noteAborted(aborted);
+  states.noteAbortedEnd(abortedEnd);
+  log.aborted.cutTo(log.ends.logEnd);
+  log.producers = states;
+}
+
+/** Whether the damaged range that caused a gap in the producer state was repaired or deleted. */
+export function canCloseStateGap(log: LogCore): boolean {
+  const { gap } = log.producers;
+  if (gap === null) return false;
+  const range = log.damage.firstFrom(gap.at);
+  return range === undefined || range.from > gap.at;
+}
+
+/**
+ * Rebuilds the `.txnindex` files of the closed segments that hold offsets of `range`, which may have been lost with the
+ * records. Runs in a turn of the log. A segment that follows a damaged range keeps its file.
+ */
+export async function rebuildAborted(log: LogCore, range: { from: Offset; to: Offset }): Promise<void> {
+  const to = lowerOffset(range.to, log.producers.gap?.at ?? range.to);
+  const segments = log.segments.slice(0, -1).filter((one) => one.endOffset > range.from && one.baseOffset < to);
+  if (segments.length === 0 || log.isClosed) return;
+  const { endOffset } = segments.at(-1)!;
+  await log.whenWritten(endOffset);
+  const known = await stateAtOrBelow(log, segments[0]!.baseOffset);
+  const found: Found = [];
+  await replay(log, { known, endOffset, onAborted: (segment, aborted) => found.push([segment, aborted]) });
+  const completeEnd = known.states.gap?.at ?? endOffset;
+  await log.turns.swap(async () => {
+    for (const segment of segments.filter((one) => one.endOffset <= completeEnd)) {
+      const entries = found.filter(([where]) => where === segment).map(([, aborted]) => aborted);
+      await segment.aborted?.file.persist();
+      if (segment.aborted !== null) await segment.aborted.replaceBy(entries);
+      else for (const aborted of entries) segment.noteAborted(aborted);
+      await segment.syncIndexes();
+    }
+    log.folder.entriesChanged();
+    await log.folder.syncEntries();
+  });
+}
+
+async function stateAtOrBelow(log: LogCore, to: Offset): Promise<KnownProducers> {
+  const from = log.segments[0]!.baseOffset;
+  const range = { from, to, supersededEnd: await log.folder.readSuperseded(), nowMs: log.clock.now() };
+  const snapshot = await log.folder.newestSnapshot(log.persistence.snapshots, range);
+  return snapshot ?? { states: new ProducerStates(), upTo: from };
+}
+
+async function replay(log: LogCore, what: Pick<ProducerReplay, "known" | "endOffset" | "onAborted">): Promise<void> {
+  const { epochs, folder } = log;
+  const all = { ...what, segments: [...log.segments], epochs, nowMs: log.clock.now() };
+  const { skipped } = await replayProducers(folder.shared, all);
+  for (const range of skipped) log.damage.add(range, { foundBy: "producer replay" });
+}
