@@ -41,7 +41,9 @@ export function orderOfProducers(facts: Facts): Invariant {
     // What a loss left of it, retention may have deleted since.
     const logStart = partition.mirrors.get(partition.row?.leader ?? -1)?.start ?? 0;
     const isForgotten = known === undefined || (partition.hasLost && known.endOffset <= logStart);
-    const expected = isForgotten ? first : known.sequence;
+    // As in Kafka, a replica that was copied after retention removed every batch of a producer accepts any sequence.
+    const isRetired = partition.hasRetention && known !== undefined && known.endOffset <= logStart;
+    const expected = isRetired ? batch.baseSequence : isForgotten ? first : known.sequence;
     if (batch.baseSequence !== expected && !facts.isVolatile(partition.topicId)) {
       const what = `sequence ${batch.baseSequence} where ${expected} must come, offset ${batch.baseOffset}`;
       facts.fail(5, `${partition.name}: producer ${batch.producerId} has ${what}`);
