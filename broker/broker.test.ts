@@ -1,121 +1,17 @@
 import { describe, expect, test } from "@jest/globals";
-import { brokerId, controllerEpoch, type LeaderEpoch, type TopicId } from "#base/ids.ts";
-import { encodeLine, LineDecoder } from "#base/json-lines.ts";
+import { brokerId, type LeaderEpoch, type TopicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
-import { FakeClock, settle } from "#base/testing/fake-clock.ts";
-import { Broker } from "./broker.ts";
-import type { BrokerPorts } from "./broker-setup.ts";
-import type { Registration, ToBroker, ToController } from "#contract/control.ts";
-import { PieceJoiner } from "#contract/row-pieces.ts";
+import { settle } from "#base/testing/fake-clock.ts";
+import type { Broker } from "./broker.ts";
 import type { MetadataRows } from "#contract/rows.ts";
-import type { ByteStream, ExchangeResult, Network } from "#ports/network.ts";
-import { streamPair } from "#ports/testing/stream-pair.ts";
 import { DataFolder } from "./storage/data-folder.ts";
 import { defaultLogConfig } from "./storage/log-config.ts";
 import { PartitionLog } from "./storage/partition-log.ts";
 import { batchOf } from "./storage/testing/log-fixture.ts";
-import { MemoryDisk } from "./storage/testing/memory-disk.ts";
-
-const EMPTY: MetadataRows = { brokers: [], topics: [], partitions: [], deletions: [], brokerConfigs: [] };
-const TOPIC = "0".repeat(31).concat("1") as TopicId;
-
-/** Broker 1 on a disk in memory, with this test as its controller. */
-class World implements Network {
-  readonly clock = new FakeClock();
-  readonly disk = new MemoryDisk();
-  readonly heard: ToController[] = [];
-  readonly failures: { error: unknown; hasMark: boolean }[] = [];
-  stream: ByteStream | null = null;
-  dials = 0;
-  #lives = 0;
-
-  async exchange(): Promise<ExchangeResult> {
-    this.dials++;
-    const [near, far] = streamPair();
-    const decoder = new LineDecoder(1e6);
-    const joiner = new PieceJoiner();
-    far.onData = (chunk) => this.heard.push(...joiner.push(decoder.push(chunk), (value) => value as ToController));
-    this.stream = far;
-    return { kind: "accepted", stream: near };
-  }
-
-  async probe(): Promise<never> {
-    throw new Error("brokers probe nobody");
-  }
-
-  async post(): Promise<null> {
-    return null;
-  }
-
-  async start(): Promise<Broker> {
-    const life = ++this.#lives;
-    let ids = 0;
-    const random = { next: () => 0, id: () => `${life}${ids++}`.padStart(32, "0") };
-    const ports: BrokerPorts = { clock: this.clock, random, disk: this.disk.mount(), network: this, logger: silent };
-    const address = { host: "h", port: 1 };
-    const broker = new Broker(
-      ports,
-      {
-        brokerId: brokerId(1),
-        clusterId: "c1",
-        controller: address,
-        endpoints: [],
-        http: address,
-        rack: null,
-        host: { bootId: "boot", device: "disk", mountId: "mount" },
-        config: {},
-      },
-      {
-        onFailure: (error) => this.failures.push({ error, hasMark: this.disk.contentOf("io-error") !== null }),
-        onBanned() {},
-      },
-    );
-    await broker.start();
-    await settle();
-    return broker;
-  }
-
-  say(message: ToBroker): void {
-    this.stream?.write(encodeLine(message));
-  }
-
-  async register(snapshot: MetadataRows): Promise<void> {
-    const version = { controllerEpoch: controllerEpoch(1), sequence: 1 };
-    const epochs = { controllerEpoch: controllerEpoch(1), brokerEpoch: 7, sessionTimeoutMs: 4000 };
-    this.say({ type: "registered", clusterId: "c1", ...epochs, version, snapshot } as ToBroker);
-    await this.clock.advance(100);
-  }
-
-  get registration(): Registration {
-    return this.heard.findLast((message) => message.type === "register") as Registration;
-  }
-}
-
-const partition = (isr: readonly number[], topicId: TopicId) => ({
-  topicId,
-  partition: 0,
-  replicas: [1, 2],
-  adding: [],
-  removing: [],
-  removed: [],
-  leader: 2,
-  leaderEpoch: 0,
-  partitionEpoch: 0,
-  isr,
-  elr: [],
-  lost: [],
-  minIsr: 1,
-  synced: false,
-});
-
-const oneTopic = (topicId = TOPIC): MetadataRows => ({
-  ...EMPTY,
-  topics: [{ topicId, name: "orders", config: {}, partitionCount: 1 }],
-  partitions: [partition([1, 2], topicId)] as unknown as MetadataRows["partitions"],
-});
+import { EMPTY, oneTopic, PlayedController, TOPIC } from "./testing/played-controller.ts";
 
 test("a broker tells a controller that lost its store what it, or its earlier process, was told", async () => {
-  const world = new World();
+  const world = new PlayedController();
   const first = await world.start();
   world.say({ type: "queryMetadata" });
   await settle();
@@ -132,7 +28,7 @@ test("a broker tells a controller that lost its store what it, or its earlier pr
 });
 
 test("a broker deletes no old record before it was told how long its topic keeps them", async () => {
-  const world = new World();
+  const world = new PlayedController();
   const { log } = await PartitionLog.open({
     disk: world.disk,
     folder: "orders-0",
@@ -158,7 +54,7 @@ test("a broker deletes no old record before it was told how long its topic keeps
 
 describe("a broker whose disk fails", () => {
   test("leaves its mark before the process ends, and says so to the controller", async () => {
-    const world = new World();
+    const world = new PlayedController();
     await world.start();
     world.disk.failNextSync = true;
     await world.register(EMPTY);
@@ -167,7 +63,7 @@ describe("a broker whose disk fails", () => {
   });
 
   test("ends all the same when the disk does not take the mark", async () => {
-    const world = new World();
+    const world = new PlayedController();
     await world.start();
     world.disk.failNextSync = true;
     const mark = Promise.withResolvers<void>();
@@ -181,7 +77,7 @@ describe("a broker whose disk fails", () => {
   });
 
   test("that fails in the last flush of a stop is marked before the stop is over", async () => {
-    const world = new World();
+    const world = new PlayedController();
     const broker = await world.start();
     await world.register(oneTopic());
     const stop = broker.stop();
@@ -193,7 +89,7 @@ describe("a broker whose disk fails", () => {
   });
 
   test("does not register again before it has ended", async () => {
-    const world = new World();
+    const world = new PlayedController();
     await world.start();
     world.disk.failNextSync = true;
     world.disk.onStep = (step) => {
@@ -208,7 +104,7 @@ describe("a broker whose disk fails", () => {
 
 describe("a broker that finds less than it had", () => {
   test("reports a partition whose folder is gone as damaged", async () => {
-    const world = new World();
+    const world = new PlayedController();
     await stopped(world, await serving(world, oneTopic()));
     await world.disk.remove("orders-0");
     await world.start();
@@ -216,7 +112,7 @@ describe("a broker that finds less than it had", () => {
   });
 
   test("reports nothing where every folder is there", async () => {
-    const world = new World();
+    const world = new PlayedController();
     await stopped(world, await serving(world, oneTopic()));
     await world.start();
     expect(world.registration.damaged).toEqual([]);
@@ -224,7 +120,7 @@ describe("a broker that finds less than it had", () => {
 });
 
 test("a folder that cannot be opened is told as damaged, harms no other, and is served once it can be", async () => {
-  const world = new World();
+  const world = new PlayedController();
   const other = "0".repeat(31).concat("2") as TopicId;
   const both: MetadataRows = {
     ...EMPTY,
@@ -246,7 +142,7 @@ describe("a broker whose controller went back to another history", () => {
   const OTHER = "f".repeat(32) as TopicId;
 
   test("keeps aside what another topic of the same name left, and hosts the one that there is", async () => {
-    const world = new World();
+    const world = new PlayedController();
     await stopped(world, await serving(world, oneTopic()));
     await serving(world, oneTopic(OTHER));
     expect(world.failures).toEqual([]);
@@ -255,7 +151,7 @@ describe("a broker whose controller went back to another history", () => {
   });
 
   test("does so too while it runs", async () => {
-    const world = new World();
+    const world = new PlayedController();
     await serving(world, oneTopic());
     world.stream?.destroy();
     await world.clock.advance(1000);
@@ -267,7 +163,7 @@ describe("a broker whose controller went back to another history", () => {
 
 describe("a broker that stops", () => {
   test("asks the next controller, too, when the one that it asked is gone", async () => {
-    const world = new World();
+    const world = new PlayedController();
     const broker = await serving(world, EMPTY);
     const stop = broker.stop();
     await world.clock.advance(100);
@@ -283,7 +179,7 @@ describe("a broker that stops", () => {
 });
 
 test("a broker that stops without a controller serves on until the next one has moved its leaders", async () => {
-  const world = new World();
+  const world = new PlayedController();
   const { partitions, ...rows } = oneTopic();
   const led = { ...rows, partitions: partitions.map((row) => ({ ...row, leader: brokerId(1) })) };
   const broker = await serving(world, led);
@@ -301,7 +197,7 @@ test("a broker that stops without a controller serves on until the next one has 
 });
 
 test("a broker whose kept metadata is not what it wrote says so and does not start", async () => {
-  const world = new World();
+  const world = new PlayedController();
   await stopped(world, await serving(world, EMPTY));
   await world.disk.remove("metadata.json");
   const file = await world.disk.open("metadata.json", { create: true });
@@ -309,13 +205,13 @@ test("a broker whose kept metadata is not what it wrote says so and does not sta
   await expect(world.start()).rejects.toMatchObject({ code: "LOG_CORRUPT" });
 });
 
-async function serving(world: World, snapshot: MetadataRows): Promise<Broker> {
+async function serving(world: PlayedController, snapshot: MetadataRows): Promise<Broker> {
   const broker = await world.start();
   await world.register(snapshot);
   return broker;
 }
 
-async function stopped(world: World, broker: Broker): Promise<void> {
+async function stopped(world: PlayedController, broker: Broker): Promise<void> {
   const stop = broker.stop();
   await world.clock.advance(20_000);
   await stop;

@@ -1,5 +1,7 @@
+import { DAMAGE_NAME } from "./storage/file-names.ts";
+import { LogFolder } from "./storage/log-folder.ts";
 import type { Clock } from "#base/clock.ts";
-import { concernsOneFolder, isRefusal } from "#base/errors.ts";
+import { concernsOneFolder, isRefusal, isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { TimeSlices } from "#base/time-slices.ts";
@@ -22,7 +24,7 @@ export interface LogFoldersPorts {
   readonly logger: Logger;
 }
 
-type Opening = Pick<OpenOptions, "config" | "isCleanStart" | "isIdKnown" | "summary">;
+type Opening = Pick<OpenOptions, "config" | "isCleanStart" | "isIdKnown" | "summary" | "hasFailed">;
 
 /** The partitions of one data folder, for replication to open, remove and checkpoint. */
 export class LogFolders implements LogStore {
@@ -44,14 +46,14 @@ export class LogFolders implements LogStore {
        */
       mayLeaveOut?: boolean;
       /** The disk failed to keep records of a log that nobody was using at that moment. */
-      onFailure?: (error: unknown) => void;
+      onFailure?: (folder: string, error: unknown) => void;
     } = {},
   ) {
     this.#ports = ports;
     this.#folder = folder;
     this.#mayLeaveOut = mayLeaveOut;
     this.#shared = new SharedStorage(ports.disk, { fileRoom: ports.fileRoom, slices: new TimeSlices(ports.clock) });
-    this.#shared.files.onFailure = onFailure;
+    this.#shared.files.onFailure = (error, path) => onFailure(path.slice(0, path.indexOf("/")), error);
   }
 
   async recover(configOf: (topic: string) => LogConfig): Promise<StoredPartition[]> {
@@ -104,7 +106,7 @@ export class LogFolders implements LogStore {
 
   async #open(
     name: StoredName,
-    { config, isCleanStart, isIdKnown = false, summary }: Opening,
+    { config, isCleanStart, isIdKnown = false, summary, hasFailed = false }: Opening,
   ): Promise<StoredPartition> {
     const folder = folderOf(name.topic, name.partition);
     const checkpoint = this.#folder.checkpointOf(folder);
@@ -117,6 +119,7 @@ export class LogFolders implements LogStore {
       isCleanStart,
       isIdKnown,
       summary,
+      hasFailed,
       folder,
       topicId: name.topicId,
       checkpoint,
@@ -131,6 +134,31 @@ export class LogFolders implements LogStore {
     }
     const { topic, topicId, partition } = name;
     return { topic, topicId, partition, log, highWatermark, isDamaged };
+  }
+
+  async markFailed(name: StoredName): Promise<void> {
+    const folder = folderOf(name.topic, name.partition);
+    this.#folder.noteOpened(folder, { isOpen: false });
+    await new LogFolder(this.#shared, { path: folder, topicId: name.topicId }).markDamaged();
+  }
+
+  async reopen(name: StoredName, config: LogConfig): Promise<StoredPartition | null> {
+    const folder = folderOf(name.topic, name.partition);
+    let stored: StoredPartition | null = null;
+    try {
+      stored = await this.#open(name, { config, isCleanStart: false, hasFailed: true });
+      // Recovery may have lowered the checkpoint, which must be durable before other records take those offsets.
+      await this.#folder.writeCheckpoints([]);
+      await this.#ports.disk.remove(`${folder}/${DAMAGE_NAME}`);
+      this.#ports.logger.info("a replica is online again after a storage error", { folder });
+      return stored;
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      await stored?.log.close({ isDoomed: true });
+      this.#folder.noteOpened(folder, { isOpen: false });
+      this.#ports.logger.error("a failed replica cannot be recovered; retrying", { folder, why: error.message });
+      return null;
+    }
   }
 
   async remove(name: StoredName): Promise<void> {
@@ -155,7 +183,9 @@ export class LogFolders implements LogStore {
   }
 
   async checkpoint(partitions: readonly CheckpointSource[]): Promise<void> {
-    const checkpoints = partitions.values().map(({ highWatermark, log, start }) => {
+    // An fsync that succeeded beside the failed one may have moved the recovery point of a failed log.
+    const healthy = partitions.values().filter(({ log }) => !log.hasFailed);
+    const checkpoints = healthy.map(({ highWatermark, log, start }) => {
       const { folder, recoveryPoint, compaction } = log;
       const logStart = start?.toStore ?? log.keptStart;
       return [folder, { recoveryPoint, logStart, highWatermark, cleanedEnd: compaction.cleanedEnd }] as const;

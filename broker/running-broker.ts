@@ -226,7 +226,7 @@ export class RunningBroker {
         logs: new LogFolders(ports, this.folder, {
           // The stored rows name the partitions that are then missing.
           mayLeaveOut: this.earlierRows !== null,
-          onFailure: onStorageFailure,
+          onFailure: (folder, error) => this.replicas.onFolderFailure(folder, error),
         }),
         clusterId: () => session.clusterId,
         brokerEpoch: () => session.brokerEpoch,

@@ -46,6 +46,10 @@ export interface LogStore {
   recover(configOf: (topic: string) => LogConfig): Promise<StoredPartition[]>;
   /** Opens a partition's folder, made when missing. Rejects with LOG_CORRUPT or FILE_REFUSED for that folder alone. */
   open(name: StoredName, config: LogConfig): Promise<StoredPartition>;
+  /** Stores that a write or fsync of this log failed, for the next process. */
+  markFailed(name: StoredName): Promise<void>;
+  /** Recovers a failed log that is closed, once the controller knows of the failure. Null while the disk still fails. */
+  reopen(name: StoredName, config: LogConfig): Promise<StoredPartition | null>;
   /** Removes the folder of a log that was closed. */
   remove(name: StoredName): Promise<void>;
   /** Keeps the folder of a closed log under a name that no partition has. */

@@ -18,6 +18,10 @@ export interface ReplicaHost<Replica> extends LeaderPorts {
   checkpoint(replica: CheckpointSource): Promise<void>;
   /** Calls the replica's `tick` a few times a second, until that says "settled". */
   keepTicking(replica: Replica): void;
-  /** A disk failed: the process must end. */
-  onStorageFailure(error: unknown): void;
+  /** The replica's damaged ranges changed, or it failed. */
+  onDamage(replica: Replica): void;
+  /** Tells the controller the replica's `damageReport`. */
+  reportDamage(replica: Replica): void;
+  /** Work on the replica's files failed. */
+  onReplicaFailure(replica: Replica, error: unknown): void;
 }

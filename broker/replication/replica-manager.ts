@@ -1,3 +1,5 @@
+import { DamageReports } from "./damage-reports.ts";
+import { FailedReplicas } from "./failed-replicas.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { concernsOneFolder } from "#base/errors.ts";
 import {
@@ -61,6 +63,8 @@ export interface ReplicaManagerOptions extends UpkeepOptions {
   readonly copyRates: CopyRates;
   /** `replica.selector.class`, as in force now, sends consumers to followers. */
   followersServeReads(): boolean;
+  /** A replica's damaged ranges changed, or its log was opened with some. */
+  onDamage?(replica: Replica): void;
   /** A disk failed: the process must say so and end. Called at most once. */
   onStorageFailure(error: unknown): void;
 }
@@ -93,6 +97,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   /** The replicas that time may change. All others cost nothing while nobody uses them. */
   readonly #restless = new Set<Replica>();
   readonly #upkeep: Upkeep;
+  readonly #reports = new DamageReports(this);
+  readonly #failed: FailedReplicas;
   readonly producerLimit: Upkeep["producerLimit"];
   #attempts = 0;
   #hasFailed = false;
@@ -110,6 +116,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.controller = options.controller;
     this.#options = options;
     this.#upkeep = new Upkeep(this, options);
+    this.#failed = new FailedReplicas(this, options.logs);
     this.producerLimit = this.#upkeep.producerLimit;
   }
 
@@ -192,6 +199,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       else this.#setAside(replica, "the metadata knows no such partition here");
     }
     for (const name of this.#removed.values()) this.#onRemoved(name);
+    this.#failed.onSession();
+    for (const replica of this.#table.all()) this.#reports.report(replica);
   }
 
   onDirective(message: IsrRefused | QueryLogEnds | HandOver | HandOverVoid): void {
@@ -240,6 +249,54 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.#linksToLeaders.get(following.leader)?.stateLogStart(following);
   }
 
+  onDamage(replica: Replica): void {
+    this.reportDamage(replica);
+    this.#options.onDamage?.(replica);
+  }
+
+  reportDamage(replica: Replica): void {
+    if (this.#isHosted(replica)) this.#reports.report(replica);
+  }
+
+  onReplicaFailure(replica: Replica, error: unknown): void {
+    if (this.#isHosted(replica)) this.#failed.add(replica, error);
+    else this.onStorageFailure(error);
+  }
+
+  /** The fsync before an idle file of this directory was closed has failed. */
+  onFolderFailure(folder: string, error: unknown): void {
+    const replica = [...this.#table.all()].find(({ log }) => log.folder === folder);
+    if (replica === undefined) this.onStorageFailure(error);
+    else replica.onLogFailure(error);
+  }
+
+  /** See FailedReplicas. The failed replica stays in the table until here, so that removals find its directory. */
+  reopen(failed: Replica): Promise<boolean> {
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    this.#inFolder(failed, async () => {
+      if (this.#isStopped || !this.#isHosted(failed)) return resolve(true);
+      const stored = await this.#options.logs.reopen(failed, this.#options.logConfig(failed.topic));
+      resolve(stored !== null);
+      if (stored === null) return;
+      if (this.#isStopped || !this.#isHosted(failed)) return await stored.log.close({ isDoomed: true });
+      this.#drop(failed);
+      const replica = this.#add(stored);
+      const row = this.#wantedRow(replica);
+      if (row !== undefined) this.#applyRow(replica, row);
+    });
+    return promise;
+  }
+
+  #isHosted(replica: Replica): boolean {
+    return this.#table.get(replica.topicId, replica.partition) === replica;
+  }
+
+  #applyRow(replica: Replica, row: PartitionRow): void {
+    replica.applyRow(row);
+    this.#reports.compare(replica);
+    this.#failed.onRow(replica);
+  }
+
   onStorageFailure(error: unknown): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
@@ -254,6 +311,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     for (const link of [...this.#linksToFollowers]) link.close();
     const replicas = [...this.#table.all()];
     for (const replica of replicas) replica.retire();
+    this.#reports.stop();
+    await this.#failed.stop();
     await Promise.all(replicas.map((replica) => this.#folderTurns.pass(() => replica.close())));
     // A log that is being removed was not synced: its folder has to be gone before the stop counts as clean.
     await Promise.all([...this.#folders.values()].map((queue) => new Promise<void>((resolve) => queue.run(resolve))));
@@ -280,7 +339,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       if (replica !== undefined) this.#setAside(replica, "the partition is no longer assigned to this broker");
       return;
     }
-    if (replica !== undefined) return replica.applyRow(row);
+    if (replica !== undefined) return this.#applyRow(replica, row);
     const topic = this.cluster.topic(topicId)?.name;
     if (topic === undefined) return;
     const namesake = this.#table.getByName(topic, partition);
@@ -309,7 +368,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     if (stored === null) return;
     const replica = this.#add(stored);
     const newest = this.#wantedRow(name);
-    if (newest !== undefined) return replica.applyRow(newest);
+    if (newest !== undefined) return this.#applyRow(replica, newest);
     // While it was opened its topic was deleted, or the partition went elsewhere, or this broker stops.
     this.#drop(replica);
     await replica.close();
@@ -350,6 +409,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const traffic = this.traffics.add(topic);
     const replica = new Replica(this, { ...stored, config, traffic });
     this.#table.add(replica);
+    if (replica.log.damage.ranges.length > 0) this.#options.onDamage?.(replica);
     return replica;
   }
 
@@ -425,6 +485,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
 
   #drop(replica: Replica): void {
     this.#table.remove(replica);
+    this.#failed.forget(replica);
     this.traffics.remove(replica.topic);
   }
 
@@ -455,7 +516,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const key = `${name.topic}-${name.partition}`;
     let queue = this.#folders.get(key);
     if (queue === undefined) {
-      queue = new SerialQueue(this);
+      queue = new SerialQueue({ onLogFailure: (error) => this.onStorageFailure(error) });
       this.#folders.set(key, queue);
     }
     queue.run(() => this.#folderTurns.pass(work));
@@ -479,8 +540,9 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
 
   #logEnds(query: QueryLogEnds): LogEnds {
     const ends = query.partitions.flatMap(({ topicId, partition }) => {
-      const log = this.#table.get(topicId, partition)?.log;
-      if (log !== undefined) {
+      const replica = this.#table.get(topicId, partition);
+      if (replica !== undefined && replica.damageReport.failure === undefined) {
+        const { log } = replica;
         return [{ topicId, partition, lastEpoch: epochBefore(log, log.writtenEnd), logEnd: log.writtenEnd }];
       }
       // A folder that cannot be opened may hold committed records, if this broker was in the ISR. Without an answer the

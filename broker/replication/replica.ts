@@ -1,3 +1,7 @@
+import { NO_ITEMS } from "#base/nothing.ts";
+import type { OffsetRanges } from "#base/offset-ranges.ts";
+import type { ReplicaDamage } from "#contract/damage.ts";
+import { reportOf } from "./damage-reports.ts";
 import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TidemarkError } from "#base/errors.ts";
@@ -73,6 +77,8 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
   #highWatermark: Offset;
   #isTicking = false;
   #isClosed = false;
+  #unavailable: OffsetRanges = NO_ITEMS;
+  #failure: string | null = null;
 
   constructor(
     host: ReplicaHost<Replica>,
@@ -96,7 +102,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     this.#traffic = of.traffic;
     this.#config = of.config;
     this.#highWatermark = clamp(of.highWatermark, of.log);
-    this.#queue = new SerialQueue(host);
+    this.#queue = new SerialQueue(this);
     this.#reads = new ReplicaReads(this, of.traffic);
     this.start = new ReplicaStart(this, { isConfirmed: of.isStartConfirmed ?? true });
     this.#syncedReport = new SyncedReport(host.controller);
@@ -525,8 +531,33 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     });
   }
 
+  /** Takes the replica offline for good; see FailedReplicas. Resolves when its files are closed. */
+  fail({ id, error }: { id: string; error: unknown }): Promise<void> {
+    this.#failure = id;
+    this.log.fail(error);
+    const closed = this.close({ isDoomed: true });
+    this.onDamageChange();
+    return closed;
+  }
+
+  get damageReport(): ReplicaDamage {
+    const report = reportOf(this.log.damage.ranges, this.#unavailable);
+    return this.#failure === null ? report : { ...report, failure: this.#failure };
+  }
+
+  /** The damaged offsets that no other replica supplied in the last repair attempt. */
+  setUnavailable(ranges: OffsetRanges): void {
+    this.#unavailable = ranges;
+    this.#host.reportDamage(this);
+  }
+
+  onDamageChange(): void {
+    if (this.log.damage.ranges.length === 0) this.#unavailable = NO_ITEMS;
+    this.#host.onDamage(this);
+  }
+
   onLogFailure(error: unknown): void {
-    this.#host.onStorageFailure(error);
+    if (this.#failure === null) this.#host.onReplicaFailure(this, error);
   }
 
   onAckable(): void {

@@ -1,6 +1,6 @@
 interface QueueOwner {
   /** A task has failed. */
-  onStorageFailure(error: unknown): void;
+  onLogFailure(error: unknown): void;
 }
 
 /** Runs tasks one after the other. A task that has nothing to wait for runs at once when none is before it. */
@@ -33,7 +33,7 @@ export class SerialQueue {
         running.then(
           () => this.#resume(),
           (error: unknown) => {
-            this.#owner.onStorageFailure(error);
+            this.#owner.onLogFailure(error);
             this.#resume();
           },
         );
@@ -49,7 +49,7 @@ export class SerialQueue {
     try {
       return task();
     } catch (error) {
-      this.#owner.onStorageFailure(error);
+      this.#owner.onLogFailure(error);
     }
   }
 

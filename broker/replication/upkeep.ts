@@ -107,7 +107,8 @@ export class Upkeep {
     for (const replica of this.#quiet) {
       this.#quiet.delete(replica);
       // A replica that is closed has no role, and its folder may be gone.
-      if (replica.role === "leader" || replica.role === "follower") await replica.log.flush();
+      if (replica.role !== "leader" && replica.role !== "follower") continue;
+      await replica.log.flush().catch((error: unknown) => replica.onLogFailure(error));
     }
   }
 }

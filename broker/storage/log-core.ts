@@ -29,7 +29,7 @@ export interface LogListener {
   onAckable?(): void;
   /** `damage.ranges` changed. */
   onDamageChange?(): void;
-  /** A write or sync failed: the process must end, for the page cache may no longer be true. Called once. */
+  /** A write or fsync failed, so the page cache may differ from the disk. Called once. */
   onLogFailure?(error: unknown): void;
 }
 
@@ -125,6 +125,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   }
 
   #raiseAckable(): void {
+    if (this.failure !== null) return;
     if (this.ends.raiseAckable({ mustSync: mustSync(this.config) })) this.listener?.onAckable?.();
   }
 

@@ -27,8 +27,8 @@ export const missing: unique symbol = Symbol("missing");
  * reports a failed write-back only to processes that have the file open, so the error would be lost.
  */
 export class OpenFiles {
-  /** Written records may be lost, and no later use of the file may notice: the process must end. */
-  onFailure: (error: unknown) => void = () => undefined;
+  /** Written records may be lost, and no later use of the file may notice. */
+  onFailure: (error: unknown, path: string) => void = () => undefined;
   readonly #disk: Disk;
   readonly #room: FileRoom;
   /** In order of use, oldest first. */
@@ -242,11 +242,14 @@ export class OpenFiles {
 
   async #syncAndClose({ path, file }: OpenFile & { file: DiskFile }): Promise<void> {
     try {
-      if (file.isUnsynced) await file.sync();
-      await file.close();
+      try {
+        if (file.isUnsynced) await file.sync();
+      } finally {
+        await file.close();
+      }
     } catch (error) {
       this.#failures.set(path, error);
-      this.onFailure(error);
+      this.onFailure(error, path);
     }
     this.#closing.delete(path);
     this.#giveBack();

@@ -484,6 +484,15 @@ export class PartitionLog {
     return this.#core.isFlushed;
   }
 
+  get hasFailed(): boolean {
+    return this.#core.failure !== null;
+  }
+
+  /** Nothing more is synced or counted as synced. */
+  fail(error: unknown): void {
+    this.#core.fail(error);
+  }
+
   /** Flushes and closes the log. `isDoomed`: its folder is about to be removed, so nothing is synced. */
   async close({ isDoomed = false } = {}): Promise<void> {
     if (this.#core.isClosed) return;

@@ -1,3 +1,5 @@
+import { cleanerKeys } from "./cleaner-keys.ts";
+import { scrubKeys } from "./scrub-keys.ts";
 import type { ConfigKey, ConfigKeyDraft } from "./config-key.ts";
 import { brokerKeysOfGroups, groupKeys } from "./group-keys.ts";
 import { hintKeys } from "./hint-keys.ts";
@@ -361,29 +363,7 @@ export const brokerConfigKeys: ReadonlyMap<string, ConfigKey> = table({
     update: "perBroker",
     doc: "Bytes a second that one broker sends to all replicas that are not in sync.",
   },
-  "log.cleaner.backoff.ms": {
-    type: "long",
-    defaultValue: "15000",
-    least: 1,
-    update: "clusterWide",
-    doc: "How long the cleaner pauses when there is nothing to compact.",
-  },
-  "log.cleaner.dedupe.buffer.size": {
-    type: "long",
-    defaultValue: "33554432",
-    least: 65536,
-    most: 2 ** 32,
-    update: "clusterWide",
-    doc: "Most memory for the keys of one compaction, 30 bytes each; freed afterwards.",
-  },
   "log.cleaner.delete.retention.ms": defaultOf("delete.retention.ms"),
-  "log.cleaner.io.max.bytes.per.second": {
-    type: "double",
-    defaultValue: "1.7976931348623157E308",
-    least: 1,
-    update: "clusterWide",
-    doc: "Most bytes a second that compaction reads and writes.",
-  },
   "log.cleaner.max.compaction.lag.ms": defaultOf("max.compaction.lag.ms"),
   "log.cleaner.min.cleanable.ratio": defaultOf("min.cleanable.dirty.ratio"),
   "log.cleaner.min.compaction.lag.ms": defaultOf("min.compaction.lag.ms"),
@@ -587,6 +567,8 @@ export const brokerConfigKeys: ReadonlyMap<string, ConfigKey> = table({
     doc: "Largest request; a connection that announces a larger one is closed.",
   },
   ...brokerKeysOfGroups,
+  ...cleanerKeys,
+  ...scrubKeys,
   ...transactionKeys,
   "unclean.leader.election.enable": defaultOf("unclean.leader.election.enable"),
   "unclean.recovery.timeout.ms": {

@@ -85,6 +85,9 @@ export interface BrokerConfig {
   readonly logCleanerBackoffMs: number;
   readonly logCleanerDedupeBufferBytes: number;
   readonly logCleanerIoBytesPerSecondMax: number;
+  /** −1: no scrub. */
+  readonly logScrubIntervalMs: number;
+  readonly logScrubIoBytesPerSecondMax: number;
   /** −1: the broker decides by the size of its disk. */
   readonly logMinFreeBytes: number;
   readonly logRetentionCheckIntervalMs: number;
@@ -189,6 +192,8 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     groupShareMaxSize: number("group.share.max.size"),
     leaderReplicationThrottledRate: number("leader.replication.throttled.rate"),
     logCleanerBackoffMs: number("log.cleaner.backoff.ms"),
+    logScrubIntervalMs: number("log.scrub.interval.ms"),
+    logScrubIoBytesPerSecondMax: number("log.scrub.io.max.bytes.per.second"),
     logCleanerDedupeBufferBytes: number("log.cleaner.dedupe.buffer.size"),
     logCleanerIoBytesPerSecondMax: number("log.cleaner.io.max.bytes.per.second"),
     logMinFreeBytes: number("log.min.free.bytes"),

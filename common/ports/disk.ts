@@ -23,7 +23,7 @@ export interface DiskFile {
    */
   writeNow?(chunks: readonly Uint8Array[], position: number): boolean;
   /**
-   * `fdatasync`. After a failure the process has to end: the kernel may have dropped the bytes, so a retry would lie.
+   * `fdatasync`. After a failure the kernel may have dropped the bytes, so a successful retry proves nothing.
    */
   sync(): Promise<void>;
   truncate(sizeBytes: number): Promise<void>;

@@ -46,6 +46,12 @@ export class DiskStore implements TestStore {
     return { ...one, log, highWatermark: 0 as Offset, isDamaged: recovery.isDamaged };
   }
 
+  async markFailed(): Promise<void> {}
+
+  reopen(one: StoredName, config: LogConfig): Promise<StoredPartition> {
+    return this.open(one, config);
+  }
+
   async remove(one: StoredName): Promise<void> {
     this.removed.push(key(one));
     await this.disk.remove(key(one));

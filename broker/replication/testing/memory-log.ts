@@ -51,6 +51,7 @@ export class MemoryLog {
   /** While set, reading from disk and retention fail with it. */
   unreadable: Error | null = null;
   readonly isFlushed = true;
+  readonly damage = { ranges: [], firstFrom: () => undefined };
   unwrittenBytes = 0;
   readonly compaction = { hasHole: false, cleanedEnd: 0, supersededEnd: 0 };
   producers: { check(bytes: Uint8Array, at: number): ProducerCheck; committed(): void } = {
@@ -67,6 +68,8 @@ export class MemoryLog {
   #written = 0;
   #epochs: { epoch: number; start: number }[] = [];
   #isScheduled = false;
+
+  fail(): void {}
 
   /** What stands in for the real log. */
   get log(): PartitionLog {

@@ -33,6 +33,12 @@ export class MemoryStore implements TestStore {
     return this.#stored(one);
   }
 
+  async markFailed(): Promise<void> {}
+
+  reopen(one: StoredName) {
+    return this.open(one);
+  }
+
   async remove(one: StoredName): Promise<void> {
     this.removed.push(key(one));
     this.logs.delete(key(one));

@@ -1,0 +1,27 @@
+import type { ConfigKeyDraft } from "./config-key.ts";
+
+/** The brokers' keys for the log cleaner, other than the defaults of topics. */
+export const cleanerKeys: Readonly<Record<string, ConfigKeyDraft>> = {
+  "log.cleaner.backoff.ms": {
+    type: "long",
+    defaultValue: "15000",
+    least: 1,
+    update: "clusterWide",
+    doc: "How long the cleaner pauses when there is nothing to compact.",
+  },
+  "log.cleaner.dedupe.buffer.size": {
+    type: "long",
+    defaultValue: "33554432",
+    least: 65536,
+    most: 2 ** 32,
+    update: "clusterWide",
+    doc: "Most memory for the keys of one compaction, 30 bytes each; freed afterwards.",
+  },
+  "log.cleaner.io.max.bytes.per.second": {
+    type: "double",
+    defaultValue: "1.7976931348623157E308",
+    least: 1,
+    update: "clusterWide",
+    doc: "Most bytes a second that compaction reads and writes.",
+  },
+};
