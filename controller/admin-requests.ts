@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { partitionIndex, type TopicId, topicId } from "#base/ids.ts";
 import { below, type Random } from "#base/random.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import { isDamaged } from "./machine/damage.ts";
 import type { Answer, Move } from "./machine/decision.ts";
 import type { Event, PartitionEnds } from "./machine/events.ts";
 import { preferredStanding } from "./machine/leader-moves.ts";
@@ -147,7 +148,9 @@ function standingOf(
         errorMessage: "The preferred replica leads already.",
       };
     case "notAvailable": {
-      const errorMessage = "The preferred replica is not alive and in sync.";
+      const errorMessage = isDamaged(row, row.replicas[0]!)
+        ? "The preferred replica is damaged. Retry when it is repaired."
+        : "The preferred replica is not alive and in sync.";
       return { move: null, errorCode: kafkaErrors.PREFERRED_LEADER_NOT_AVAILABLE, errorMessage };
     }
     case "couldLead":

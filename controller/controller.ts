@@ -30,6 +30,7 @@ import {
   type State,
   stateOf,
 } from "./machine/state.ts";
+import { DamagedLeaders } from "./moves/damaged-leaders.ts";
 import { HandOvers } from "./moves/hand-overs.ts";
 import { PreferredLeaders } from "./moves/preferred-leaders.ts";
 import { Reassigner } from "./moves/reassigner.ts";
@@ -103,6 +104,7 @@ interface Active {
   readonly handOvers: HandOvers;
   readonly comparison: LogComparison;
   readonly preferredLeaders: PreferredLeaders;
+  readonly damagedLeaders: DamagedLeaders;
   readonly reassigner: Reassigner;
   readonly timers: readonly Timer[];
 }
@@ -256,6 +258,7 @@ export class Controller {
       submit: (event, done) => queue.submit(event, done),
       review: () => queue.review(),
       knownEnds: () => comparison.known(),
+      askEnd: (broker, partition) => comparison.askEnd(broker, partition),
       hasSession: (broker) => sessions.holder(broker) !== null,
       send: (broker, message) => sessions.send(broker, message),
     });
@@ -297,11 +300,7 @@ export class Controller {
     const handOvers = new HandOvers({ clock }, { submit, send: (broker, message) => sessions.send(broker, message) });
     const comparison = new LogComparison(
       { clock },
-      {
-        submit,
-        state: () => queue.state,
-        send: (broker, message) => void sessions.send(broker, message),
-      },
+      { submit, state: () => queue.state, send: (broker, message) => void sessions.send(broker, message) },
     );
     const sessions = new BrokerSessions(
       { clock, logger },
@@ -326,11 +325,11 @@ export class Controller {
     const links = { handOvers, state: () => queue.state, hasSession };
     const { clientDnsCacheMs = 0 } = this.#options;
     const preferredLeaders = new PreferredLeaders({ clock, logger }, { ...links, clientDnsCacheMs });
-    const reassigner = new Reassigner(
-      { clock, logger },
-      { ...links, submit: (event, done) => queue.submit(event, done) },
-    );
-    this.#begin({ queue, sessions, detector, handOvers, comparison, preferredLeaders, reassigner, timers }, state);
+    const reassigner = new Reassigner({ clock, logger }, { ...links, submit });
+    const silenceMs = (broker: BrokerId): number | null => detector.silenceMs(broker);
+    const damagedLeaders = new DamagedLeaders({ clock, logger }, { ...links, submit, silenceMs });
+    const movers = { handOvers, preferredLeaders, damagedLeaders, reassigner };
+    this.#begin({ queue, sessions, detector, comparison, timers, ...movers }, state);
   }
 
   #begin(active: Active, state: State): void {
@@ -339,6 +338,7 @@ export class Controller {
     detector.start();
     active.comparison.start();
     active.preferredLeaders.start();
+    active.damagedLeaders.start();
     active.reassigner.start();
     const { controllerEpoch: epoch } = state.version;
     this.#ports.logger.info("took over as controller", { clusterId: state.clusterId, controllerEpoch: epoch });
@@ -388,6 +388,7 @@ export class Controller {
     }
     active.comparison.onCommitted(changes);
     active.reassigner.onCommitted(changes);
+    active.damagedLeaders.onCommitted(changes);
     this.#options.onChange?.(delta.rows);
   }
 
@@ -520,6 +521,7 @@ export class Controller {
     active.detector.stop();
     active.comparison.stop();
     active.preferredLeaders.stop();
+    active.damagedLeaders.stop();
     active.reassigner.stop();
     active.handOvers.stop();
     active.queue.close();

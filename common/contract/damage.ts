@@ -12,7 +12,8 @@ export interface ReplicaDamage {
   readonly unavailable?: OffsetRanges;
   /**
    * A write or fsync failed, or the directory disappeared: the replica is offline and may lack records that it has
-   * acknowledged. The value identifies this failure. Absent: the replica is online.
+   * acknowledged. The value identifies this failure in at most 128 characters.
+   * Absent: the replica is online.
    */
   readonly failure?: string;
 }

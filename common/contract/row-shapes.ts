@@ -65,9 +65,17 @@ const offsetRange = object({ from: whole(0), to: whole(1) });
 export const offsetRanges: Check = (value) =>
   list(offsetRange)(value) &&
   (value as OffsetRanges).every(({ from, to }, at, all) => from < to && from >= (all[at - 1]?.to ?? 0));
-export const replicaDamage = { ranges: offsetRanges, unavailable: optional(offsetRanges), failure: optional(text) };
+const failureId: Check = (value) => typeof value === "string" && value.length <= 128;
+export const replicaDamage = {
+  ranges: offsetRanges,
+  unavailable: optional(offsetRanges),
+  failure: optional(failureId),
+};
 /** The fields of a partition's row that are absent while nothing has gone wrong. */
-export const partitionFaults = { damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))) };
+export const partitionFaults = {
+  damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))),
+  lossyEpoch: optional(whole(0)),
+};
 
 const partitionFields = {
   ...partitionName,

@@ -50,6 +50,11 @@ export interface PartitionRow {
   readonly synced: boolean;
   /** The replicas that have reported damage. Absent: none. */
   readonly damaged?: readonly DamagedReplica[] | undefined;
+  /**
+   * The latest leader epoch in which committed records may have been lost: by an unclean election, by log comparison,
+   * or by a log conflict (docs/adr/0043). Absent: none, or all replicas have been in sync since.
+   */
+  readonly lossyEpoch?: LeaderEpoch | undefined;
 }
 
 /** The Topic resource that manages a topic. */

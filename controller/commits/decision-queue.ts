@@ -1,11 +1,12 @@
 import { assert } from "#base/assert.ts";
 import { type Clock, nextTurn, sleep, type Timer } from "#base/clock.ts";
+import { partitionKey } from "#base/ids.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { apply, applyAll, draftOf } from "../machine/apply.ts";
 import { type Change, SINGLE_KINDS } from "../machine/changes.ts";
 import { decide } from "../machine/decide.ts";
-import type { Answer } from "../machine/decision.ts";
+import { type Answer, NO_ANSWER } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 import { checkInvariants } from "../machine/invariants.ts";
 import type { State } from "../machine/state.ts";
@@ -66,6 +67,10 @@ const ASKED: ReadonlySet<Event["kind"]> = new Set([
   "managedUserRemovalRequested",
   "quotasAlterRequested",
 ]);
+
+/** The key of a postponed event. A damage report replaces the earlier reports about the same replica. */
+const subjectOf = (event: Event): string =>
+  event.kind === "damageReported" ? `${event.broker} ${partitionKey(event.report)}` : JSON.stringify(event);
 
 /** The outcome of a write. `closed`: this controller decides nothing more. */
 type Written = "committed" | "closed" | { readonly refused: string };
@@ -128,6 +133,7 @@ export class DecisionQueue {
       done(null);
       return;
     }
+    if (event.kind === "damageReported") this.#dropPostponed(subjectOf(event));
     this.#tasks.push({ event, done });
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -226,8 +232,15 @@ export class DecisionQueue {
     await sleep(this.#clock, Math.min(PAUSE_MS_MAX, 10 * 2 ** Math.min(this.#refusals - REFUSALS_AT_ONCE, 10)));
   }
 
+  #dropPostponed(key: string): void {
+    this.#postponed.get(key)?.done(NO_ANSWER);
+    if (this.#postponed.delete(key) && this.#postponed.size === 0) this.#refusal = null;
+  }
+
   #postpone(task: Task, reason: string): void {
-    const key = JSON.stringify(task.event);
+    const key = subjectOf(task.event);
+    const isReplaced = ({ event }: Task): boolean => event.kind === "damageReported" && subjectOf(event) === key;
+    if (this.#tasks.some(isReplaced)) return task.done(NO_ANSWER);
     const earlier = this.#postponed.get(key);
     this.#refusal = reason;
     this.#postponed.set(key, {

@@ -10,6 +10,23 @@ export const INTACT: ReplicaDamage = { ranges: [] };
 export const damageOf = (row: PartitionRow, broker: BrokerId): ReplicaDamage =>
   row.damaged?.find((entry) => entry.broker === broker) ?? INTACT;
 
+/** The replica cannot read some of its offsets, or has failed. */
+export const isDamaged = (row: PartitionRow, broker: BrokerId): boolean => damageOf(row, broker) !== INTACT;
+
+/** The replica is offline until its broker has reopened it. It neither leads nor joins the ISR. */
+export const hasFailed = (row: PartitionRow, broker: BrokerId): boolean => damageOf(row, broker).failure !== undefined;
+
+/** An older controller keeps the entries of brokers that it removes from the assignment. */
+export const listsFormerReplicas = ({ damaged, replicas }: PartitionRow): boolean =>
+  damaged?.some(({ broker }) => !replicas.includes(broker)) === true;
+
+/** `row.damaged` without the brokers that are not replicas. */
+export function damageOfReplicas(row: PartitionRow): PartitionRow["damaged"] {
+  if (!listsFormerReplicas(row)) return row.damaged;
+  const entries = row.damaged?.filter(({ broker }) => row.replicas.includes(broker));
+  return entries?.length === 0 ? undefined : entries;
+}
+
 /** The offsets that none of these replicas can read. @param brokers  at least one. */
 export const damagedOnAll = (row: PartitionRow, brokers: readonly BrokerId[]): OffsetRanges =>
   brokers.map((broker) => damageOf(row, broker).ranges).reduce(commonRanges);

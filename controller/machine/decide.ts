@@ -7,6 +7,7 @@ import { decideCircumstancesChanged } from "./decide/circumstances-changed.ts";
 import { decideConfigsAlterRequested } from "./decide/configs-alter-requested.ts";
 import { decideCopiesCalled } from "./decide/copies-called.ts";
 import { decideDamageReported } from "./decide/damage-reported.ts";
+import { decideDamagedLeaderStuck } from "./decide/damaged-leader-stuck.ts";
 import { decideDiskShortageReported } from "./decide/disk-shortage-reported.ts";
 import { decideDrainRequested } from "./decide/drain-requested.ts";
 import { decideHandOverAnswered } from "./decide/hand-over-answered.ts";
@@ -55,6 +56,8 @@ export function decide(state: State, event: Event): Decision {
       return decideDiskShortageReported(state, event);
     case "damageReported":
       return decideDamageReported(state, event);
+    case "damagedLeaderStuck":
+      return decideDamagedLeaderStuck(state, event);
     case "shutdownWished":
       return decideShutdownWished(state, event);
     case "shutdownPrepared":

@@ -9,7 +9,7 @@ export interface ElectionCounts {
   readonly elected: number;
   /** Partitions that lost their leader and wait. */
   readonly offline: number;
-  /** Partitions led by a replica that was neither in sync nor eligible: acknowledged records may be lost. */
+  /** Partitions with a new `lossyEpoch`: acknowledged records may be lost. */
   readonly unclean: readonly PartitionName[];
 }
 
@@ -21,14 +21,12 @@ export function electionCountsOf(before: State, changes: readonly Change[]): Ele
     if (change.kind !== "partition") continue;
     const { row } = change;
     const old = partitionOf(before, row);
-    if (old === null || old.leaderEpoch === row.leaderEpoch) continue;
-    if (row.leader === NO_BROKER) {
-      offline++;
-      continue;
-    }
-    elected++;
-    const wasEligible = old.isr.includes(row.leader) || old.elr.includes(row.leader);
-    if (!wasEligible) unclean.push({ topicId: row.topicId, partition: row.partition });
+    if (old === null) continue;
+    const isLossy = row.lossyEpoch !== undefined && row.lossyEpoch !== old.lossyEpoch;
+    if (isLossy) unclean.push({ topicId: row.topicId, partition: row.partition });
+    if (old.leaderEpoch === row.leaderEpoch) continue;
+    if (row.leader === NO_BROKER) offline++;
+    else elected++;
   }
   return { elected, offline, unclean };
 }

@@ -2,6 +2,7 @@ import type { BrokerEpoch, BrokerId, Incarnation, LeaderEpoch, Offset, Partition
 import type { AdminRequest, IsrProposal, PartitionName, Registration } from "#contract/control.ts";
 import type { DamageReport } from "#contract/damage.ts";
 import type { DiskShortage } from "#contract/rows.ts";
+import type { Move } from "./decision.ts";
 
 type Admin<Kind extends AdminRequest["kind"]> = Extract<AdminRequest, { kind: Kind }>;
 
@@ -56,6 +57,8 @@ export type Event =
       readonly brokerEpoch: BrokerEpoch;
       readonly report: DamageReport;
     }
+  /** The hand-over from a damaged leader has failed. */
+  | { readonly kind: "damagedLeaderStuck"; readonly move: Move }
   | { readonly kind: "shutdownWished"; readonly broker: BrokerId }
   /** Whatever could be moved away from the broker was. */
   | { readonly kind: "shutdownPrepared"; readonly broker: BrokerId }

@@ -1,7 +1,9 @@
 import { assert } from "#base/assert.ts";
 import { type BrokerId, NO_BROKER, type TopicId } from "#base/ids.ts";
+import { REPORTED_RANGES_MAX } from "#contract/damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type Change, SINGLE_KINDS } from "./changes.ts";
+import { hasFailed, isDamaged } from "./damage.ts";
 import { partitionsWhere, type BrokerRecord, partitionOf, type State } from "./state.ts";
 
 /** States what must hold between the state and the changes about to be committed to it. A break ends the process. */
@@ -60,6 +62,11 @@ function checkRow(row: PartitionRow, name: string): void {
   assert(!row.replicas.every(leaves), `${name}: somebody stays`);
   assert(!row.removed.some(isReplica) && isSet(row.removed), `${name}: who was removed is no replica`);
   assert(row.minIsr >= 1 && row.minIsr <= row.replicas.length, `${name}: minIsr is between 1 and the replicas`);
+  assert((row.lossyEpoch ?? 0) <= Math.max(row.leaderEpoch, 0), `${name}: the lossy epoch has begun`);
+  if (row.damaged === undefined) return;
+  assert(isSet(row.damaged.map(({ broker }) => broker)), `${name}: a replica has one damage entry at most`);
+  const isBounded = row.damaged.every(({ ranges }) => ranges.length <= REPORTED_RANGES_MAX);
+  assert(isBounded, `${name}: the damaged ranges are bounded`);
 }
 
 function checkStep(before: PartitionRow | null, after: PartitionRow, name: string): void {
@@ -76,8 +83,28 @@ function checkStep(before: PartitionRow | null, after: PartitionRow, name: strin
   assert(!added.some((broker) => after.isr.includes(broker)), `${name}: who is new is not in sync yet`);
   const isLastGone = before.isr.length + before.elr.length > 0 && after.isr.length + after.elr.length === 0;
   assert(gone.length === 0 || !isLastGone, `${name}: the last who has everything does not go`);
+  if (after.damaged !== undefined) checkDamageStep(before, after, name);
   if (after.leader === before.leader) return;
   assert(after.leaderEpoch > before.leaderEpoch, `${name}: another leader leads in another epoch`);
+}
+
+/** Only steps are checked: an older controller ignores `damaged`, and may have left any row. */
+function checkDamageStep(before: PartitionRow, after: PartitionRow, name: string): void {
+  const isEligible = (broker: BrokerId): boolean => after.isr.includes(broker) || after.elr.includes(broker);
+  for (const broker of after.replicas.filter((replica) => hasFailed(after, replica))) {
+    assert(
+      before.isr.includes(broker) || !after.isr.includes(broker),
+      `${name}: a failed replica does not join the ISR`,
+    );
+    if (hasFailed(before, broker)) continue;
+    assert(!isEligible(broker), `${name}: a replica that fails leaves the ISR and the ELR`);
+    assert(after.leaderEpoch > before.leaderEpoch, `${name}: a failure ends the leader epoch`);
+  }
+  const isRemoving = before.replicas.some(
+    (broker) => !before.adding.includes(broker) && !after.replicas.includes(broker),
+  );
+  const isIntact = !after.replicas.some((broker) => isDamaged(after, broker));
+  assert(!isRemoving || isIntact, `${name}: no replica is removed while a remaining one is damaged`);
 }
 
 function checkBroker(before: BrokerRecord | null, after: BrokerRecord): void {

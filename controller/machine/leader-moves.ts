@@ -1,5 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { isDamaged } from "./damage.ts";
 import type { Move } from "./decision.ts";
 import { partitionsWhere, hasLeader, isAvailable, type State } from "./state.ts";
 
@@ -11,13 +12,26 @@ const moveOf = (row: PartitionRow, target: BrokerId): Move => ({
   target,
 });
 
+/** The in-sync replicas that can take over from the leader, in assignment order. */
+const successors = (state: State, row: PartitionRow): BrokerId[] =>
+  row.replicas.filter((replica) => replica !== row.leader && row.isr.includes(replica) && isAvailable(state, replica));
+
+export const hasDamagedLeader = (row: PartitionRow): boolean => isDamaged(row, row.leader);
+
+/** The alternative moves from a damaged leader to an intact replica, the best first. None if all are damaged. */
+export function movesFromDamaged(state: State, row: PartitionRow): Move[] {
+  if (!hasDamagedLeader(row)) return [];
+  return successors(state, row)
+    .filter((replica) => !isDamaged(row, replica))
+    .map((replica) => moveOf(row, replica));
+}
+
 /** Where everything goes that a broker leads and somebody else in the ISR can lead. */
 export function movesAwayFrom(state: State, broker: BrokerId): Move[] {
   const moves: Move[] = [];
   for (const { row } of partitionsWhere(state, ({ leader }) => leader === broker)) {
-    const target = row.replicas.find(
-      (replica) => replica !== broker && row.isr.includes(replica) && isAvailable(state, replica),
-    );
+    const targets = successors(state, row);
+    const target = targets.find((replica) => !isDamaged(row, replica)) ?? targets[0];
     if (target !== undefined) moves.push(moveOf(row, target));
   }
   return moves;
@@ -32,7 +46,8 @@ export type PreferredStanding =
 export function preferredStanding(state: State, row: PartitionRow): PreferredStanding {
   const preferred = row.replicas[0]!;
   if (row.leader === preferred) return { kind: "leads" };
-  const isPossible = hasLeader(row) && row.isr.includes(preferred) && isAvailable(state, preferred);
+  const isPossible =
+    hasLeader(row) && row.isr.includes(preferred) && isAvailable(state, preferred) && !isDamaged(row, preferred);
   return isPossible ? { kind: "couldLead", move: moveOf(row, preferred) } : { kind: "notAvailable" };
 }
 

@@ -1,5 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { hasFailed } from "./damage.ts";
 import { hasLeader, isAlive, type State } from "./state.ts";
 
 /** True when no replica is known to have every committed record: the replicas' logs must be compared. */
@@ -9,12 +10,15 @@ export const needsComparison = (row: PartitionRow): boolean =>
 /**
  * The brokers that an offline partition waits for. As long as ISR or ELR have members, one of these is enough.
  * Otherwise all replicas that lost their page cache must come back. When every member came back with an empty disk, all
- * replicas must, and the longest log leads.
+ * replicas must, and the longest log leads. A failed replica is back when its broker has reopened it.
  */
 export function waitsFor(state: State, row: PartitionRow): BrokerId[] {
   if (hasLeader(row)) return [];
   const eligible = [...row.isr, ...row.elr];
   if (eligible.length > 0) return eligible.filter((broker) => !isAlive(state, broker));
   const needed = row.lost.length > 0 ? row.lost : row.replicas;
-  return needed.filter((broker) => !isAlive(state, broker));
+  return needed.filter((broker) => !canReportEnd(state, row, broker));
 }
+
+export const canReportEnd = (state: State, row: PartitionRow, broker: BrokerId): boolean =>
+  isAlive(state, broker) && !hasFailed(row, broker);

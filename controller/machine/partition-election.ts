@@ -1,6 +1,7 @@
 import { type BrokerId, type LeaderEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
 import { compactRow, isSameList } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { damageOfReplicas, hasFailed, isDamaged } from "./damage.ts";
 import { type Membership, settleMembership } from "./elr.ts";
 
 /** What an election has to know of the brokers. */
@@ -16,15 +17,14 @@ export const nextLeaderEpoch = (row: PartitionRow): LeaderEpoch => leaderEpoch(r
 
 /** The changed row under its next partition epoch, or the very same row when nothing differs. */
 export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "partitionEpoch">>): PartitionRow {
-  const next: PartitionRow = { ...row, ...changed };
-  // Rows of healthy partitions share one shape.
-  if ("damaged" in next && next.damaged === undefined) Reflect.deleteProperty(next, "damaged");
+  const next = tidied({ ...row, ...changed });
   const isSame =
     next.leader === row.leader &&
     next.leaderEpoch === row.leaderEpoch &&
     next.minIsr === row.minIsr &&
     next.synced === row.synced &&
     next.damaged === row.damaged &&
+    next.lossyEpoch === row.lossyEpoch &&
     isSameList(next.replicas, row.replicas) &&
     isSameList(next.adding, row.adding) &&
     isSameList(next.removing, row.removing) &&
@@ -35,27 +35,39 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
   return isSame ? row : compactRow({ ...next, partitionEpoch: partitionEpoch(row.partitionEpoch + 1) });
 }
 
+/** Omits the optional fields that say nothing, so that the rows of healthy partitions share one shape. */
+function tidied(row: PartitionRow): PartitionRow {
+  if (!("damaged" in row || "lossyEpoch" in row)) return row;
+  const { damaged: _, lossyEpoch, ...rest } = row;
+  const damaged = damageOfReplicas(row);
+  return {
+    ...rest,
+    ...(damaged === undefined ? {} : { damaged }),
+    ...(lossyEpoch === undefined ? {} : { lossyEpoch }),
+  };
+}
+
 /**
  * The one arithmetic of a partition: what follows for its row from a new membership and from who is alive. The leader
  * stays when it can. Otherwise the first replica in assignment order that is alive and in the ISR leads; if the ISR is
  * empty one of the eligible ones, alone in sync; if there is none, and only where unclean elections are allowed, any
- * that is alive; else nobody, and the partition waits.
+ * that is alive; else nobody, and the partition waits. In each group an intact replica comes before a damaged one.
  *
  * @returns the row to commit; the very same object when nothing changes.
  */
 export function elect(row: PartitionRow, membership: Membership, circumstances: Circumstances): PartitionRow {
   const { isr, elr, lost } = membership;
   if (isr.includes(row.leader) && circumstances.isAlive(row.leader)) return revised(row, { isr, elr, lost });
-  const fromIsr = firstAlive(row.replicas, isr, circumstances);
+  const fromIsr = firstAlive(row, isr, circumstances);
   if (fromIsr !== null) return ledBy(row, fromIsr, membership);
   if (isr.length === 0) {
-    const fromElr = firstAlive(row.replicas, elr, circumstances);
+    const fromElr = firstAlive(row, elr, circumstances);
     if (fromElr !== null) {
       return ledBy(row, fromElr, settleMembership({ ...row, isr, elr, lost }, { isr: [fromElr] }));
     }
     // A replica that is only being added may be empty. Only a person may elect it.
     const originals = row.replicas.filter((broker) => !row.adding.includes(broker));
-    const fromAll = circumstances.isUncleanAllowed ? firstAlive(originals, originals, circumstances) : null;
+    const fromAll = circumstances.isUncleanAllowed ? firstAlive(row, originals, circumstances) : null;
     if (fromAll !== null) return ledAlone(row, fromAll);
   }
   // A new epoch, so that followers and clients refuse the old leader.
@@ -67,14 +79,26 @@ const ledBy = (row: PartitionRow, leader: BrokerId, { isr, elr, lost }: Membersh
   revised(row, { leader, leaderEpoch: nextLeaderEpoch(row), isr, elr, lost });
 
 /** Makes a replica the leader that may lack acknowledged records. Its log is the partition's log from then on. */
-export const ledAlone = (row: PartitionRow, leader: BrokerId): PartitionRow =>
-  revised(row, { leader, leaderEpoch: nextLeaderEpoch(row), isr: [leader], elr: [], lost: [], synced: false });
+export function ledAlone(row: PartitionRow, leader: BrokerId): PartitionRow {
+  const epoch = nextLeaderEpoch(row);
+  return revised(row, {
+    leader,
+    leaderEpoch: epoch,
+    lossyEpoch: epoch,
+    isr: [leader],
+    elr: [],
+    lost: [],
+    synced: false,
+  });
+}
 
 function firstAlive(
-  replicas: readonly BrokerId[],
+  row: PartitionRow,
   members: readonly BrokerId[],
   { isAlive, isLeaving }: Circumstances,
 ): BrokerId | null {
-  const candidates = replicas.filter((broker) => members.includes(broker) && isAlive(broker));
-  return candidates.find((broker) => !isLeaving(broker)) ?? candidates[0] ?? null;
+  const alive = row.replicas.filter((broker) => members.includes(broker) && isAlive(broker) && !hasFailed(row, broker));
+  const staying = alive.filter((broker) => !isLeaving(broker));
+  const candidates = staying.length > 0 ? staying : alive;
+  return candidates.find((broker) => !isDamaged(row, broker)) ?? candidates[0] ?? null;
 }

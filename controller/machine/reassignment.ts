@@ -1,5 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
+import { withoutRange } from "#base/offset-ranges.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { damagedOnAll, damageOf, isDamaged } from "./damage.ts";
 import { settleMembership } from "./elr.ts";
 import { minIsrOf, withMinIsr } from "./min-isr.ts";
 import { needsComparison } from "./offline-partitions.ts";
@@ -43,7 +45,9 @@ export type RetargetProblem =
   /** The leader would leave at once. It has to hand over first. */
   | "leaderWouldGo"
   /** No replica that is known to have every record would be left. */
-  | "nobodyWouldBeLeft";
+  | "nobodyWouldBeLeft"
+  /** A replica that would leave at once may have the only intact copy of some records. */
+  | "repairPending";
 
 /**
  * The row under another target: what it lacks is added, what it has no use for leaves once the target is in sync.
@@ -62,6 +66,7 @@ export function retargeted(
   const dropped = row.adding.filter((broker) => !target.includes(broker));
   if (dropped.includes(row.leader)) return "leaderWouldGo";
   if (dropped.length > 0 && !canSpare(row, dropped)) return "nobodyWouldBeLeft";
+  if (dropped.length > 0 && mayHoldOnlyCopy(row, dropped)) return "repairPending";
   const adding = target.filter((broker) => !original.includes(broker));
   const removing = original.filter((broker) => !target.includes(broker));
   const base = withoutReplicas(row, dropped);
@@ -78,6 +83,19 @@ function canSpare(row: PartitionRow, out: readonly BrokerId[]): boolean {
   return eligible.some((broker) => !out.includes(broker));
 }
 
+/**
+ * Whether repair may still need replicas that were being added. One that waits behind a range which no replica could
+ * supply is not needed, so its reassignment can be cancelled.
+ */
+function mayHoldOnlyCopy(row: PartitionRow, out: readonly BrokerId[]): boolean {
+  const staying = (row.isr.length > 0 ? row.isr : row.elr).filter((broker) => !out.includes(broker));
+  const unavailable = staying.flatMap((broker) => damageOf(row, broker).unavailable ?? []);
+  const atRisk = damagedOnAll(row, staying);
+  const isIntactMember = (broker: BrokerId): boolean =>
+    (row.isr.includes(broker) || row.elr.includes(broker)) && !isDamaged(row, broker);
+  return (out.some(isIntactMember) ? atRisk : unavailable.reduce(withoutRange, atRisk)).length > 0;
+}
+
 /** Membership in assignment order, as `settleMembership` gives it. */
 function inOrder(before: PartitionRow, after: PartitionRow): PartitionRow {
   const members = { ...before, replicas: after.replicas };
@@ -89,9 +107,14 @@ function sized(row: PartitionRow, minInsyncReplicas: number): PartitionRow {
   return minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
 }
 
-/** Every replica of the target is in sync. Only a hand-over may be left to do. */
+/**
+ * Every replica of the target is in sync. Only a hand-over may be left to do. While a replica of the target is damaged,
+ * no replica is removed: the repair may need it.
+ */
 export const isTargetInSync = (row: PartitionRow): boolean =>
-  isReassigning(row) && hasLeader(row) && targetOf(row).every((broker) => row.isr.includes(broker));
+  isReassigning(row) &&
+  hasLeader(row) &&
+  targetOf(row).every((broker) => row.isr.includes(broker) && (row.removing.length === 0 || !isDamaged(row, broker)));
 
 /**
  * The row after the last step of its reassignment, if that can be made: the whole target is in sync and one of it

@@ -54,6 +54,10 @@ export class HandOvers {
     );
   }
 
+  isPending(partition: PartitionName): boolean {
+    return this.#pending.has(partitionKey(partition));
+  }
+
   onReady(broker: BrokerId, message: HandOverReady): void {
     const pending = this.#pending.get(partitionKey(message));
     const isItsAnswer =

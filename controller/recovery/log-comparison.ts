@@ -1,11 +1,12 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
-import { type BrokerId, partitionKey } from "#base/ids.ts";
+import { type BrokerId, type Offset, partitionKey } from "#base/ids.ts";
 import type { LogEnds, PartitionName, QueryLogEnds } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
+import { hasFailed } from "../machine/damage.ts";
 import type { Event, PartitionEnds, ReplicaEnd } from "../machine/events.ts";
-import { needsComparison, waitsFor } from "../machine/offline-partitions.ts";
-import { clusterConfigOf, isAlive, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
+import { canReportEnd, needsComparison, waitsFor } from "../machine/offline-partitions.ts";
+import { clusterConfigOf, partitionOf, partitionsWhere, type State } from "../machine/state.ts";
 import type { SessionHolder } from "../sessions/session.ts";
 
 const TICK_MS = 250;
@@ -43,6 +44,8 @@ export class LogComparison {
   #turn = this.#open.values();
   #ticker: Timer | null = null;
   #query = 0;
+  /** Callers of `askEnd`, by query. */
+  readonly #askers = new Map<number, (logEnd: Offset | null) => void>();
 
   constructor(ports: { clock: Clock }, links: ComparisonLinks) {
     this.#clock = ports.clock;
@@ -64,6 +67,19 @@ export class LogComparison {
     return [...this.#open.values()].map(({ name, ends }) => ({ ...name, ends }));
   }
 
+  /** Asks one replica for its log end, outside any comparison. Resolves to null without an answer. */
+  async askEnd(broker: BrokerId, partition: PartitionName): Promise<Offset | null> {
+    const { promise, resolve } = Promise.withResolvers<Offset | null>();
+    const query = this.#query + 1;
+    this.#askers.set(query, resolve);
+    const timer = this.#clock.after(ASK_AGAIN_MS, () => resolve(null));
+    this.#ask(broker, [partition]);
+    const logEnd = await promise;
+    timer.cancel();
+    this.#askers.delete(query);
+    return logEnd;
+  }
+
   onCommitted(changes: readonly Change[]): void {
     for (const change of changes) if (change.kind === "partition") this.#look(change.row);
   }
@@ -77,10 +93,12 @@ export class LogComparison {
   }
 
   onLogEnds({ broker, epoch: brokerEpoch }: SessionHolder, message: LogEnds): void {
+    this.#askers.get(message.query)?.(message.ends[0]?.logEnd ?? null);
     const answered: Comparison[] = [];
     for (const { topicId, partition, lastEpoch, logEnd } of message.ends) {
       const comparison = this.#open.get(partitionKey({ topicId, partition }));
-      if (comparison === undefined) continue;
+      const row = partitionOf(this.#links.state(), { topicId, partition });
+      if (comparison === undefined || row === null || hasFailed(row, broker)) continue;
       const others = comparison.ends.filter((end) => end.broker !== broker);
       comparison.ends = others.concat({ broker, brokerEpoch, lastEpoch, logEnd });
       answered.push(comparison);
@@ -105,7 +123,13 @@ export class LogComparison {
       this.#open.delete(key);
       return;
     }
-    if (this.#open.has(key)) return;
+    const open = this.#open.get(key);
+    if (open !== undefined) {
+      // A failed replica may reopen with a shorter log, and is asked again then.
+      open.ends = open.ends.filter(({ broker }) => !hasFailed(row, broker));
+      open.askedAtMs = null;
+      return;
+    }
     const name: PartitionName = { topicId: row.topicId, partition: row.partition };
     const sinceMs = this.#clock.monotonic();
     this.#open.set(key, { name, sinceMs, ends: [], askedAtMs: null, isSubmitted: false });
@@ -138,7 +162,7 @@ export class LogComparison {
   /** Live replicas whose current process has not answered yet. */
   #missing(state: State, row: PartitionRow, { ends }: Comparison): BrokerId[] {
     return row.replicas.filter((broker) => {
-      if (!isAlive(state, broker)) return false;
+      if (!canReportEnd(state, row, broker)) return false;
       return ends.find((end) => end.broker === broker)?.brokerEpoch !== state.brokers.get(broker)?.epoch;
     });
   }

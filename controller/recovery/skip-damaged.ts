@@ -1,17 +1,18 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { BrokerId } from "#base/ids.ts";
-import { commonRanges, type OffsetRanges, withoutRange } from "#base/offset-ranges.ts";
-import type { AdminRequest, AdminResponse } from "#contract/control.ts";
+import { type BrokerId, type Offset, offset } from "#base/ids.ts";
+import { commonRanges, type OffsetRanges, withRange } from "#base/offset-ranges.ts";
+import type { AdminRequest, AdminResponse, PartitionName } from "#contract/control.ts";
 import { REPORTED_RANGES_MAX, type SkipDamaged } from "#contract/damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { damagedOnAll, damageOf } from "../machine/damage.ts";
-import { type State, topicByName } from "../machine/state.ts";
+import { damageOf, hasFailed } from "../machine/damage.ts";
+import { partitionOf, type State, topicByName } from "../machine/state.ts";
 
 type Response = Extract<AdminResponse, { kind: "skipDamaged" }>;
 
 export interface SkipLinks {
   state(): State;
   hasSession(broker: BrokerId): boolean;
+  askEnd(broker: BrokerId, partition: PartitionName): Promise<Offset | null>;
   send(broker: BrokerId, message: SkipDamaged): boolean;
 }
 
@@ -22,51 +23,60 @@ const rejected = (errorCode: number, errorMessage: string): Response => ({
   ranges: [],
 });
 
+const NO_PARTITION = rejected(kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, "No such partition.");
+
 /** Tells every replica to skip the offsets that no replica can read. Nothing is stored: the request can be repeated. */
-export function skipDamaged(request: Extract<AdminRequest, { kind: "skipDamaged" }>, links: SkipLinks): Response {
-  const state = links.state();
-  const topic = topicByName(state, request.topic);
-  const row = topic === null ? undefined : state.partitions.get(topic.topicId)?.[request.partition];
-  if (row === undefined) {
-    const name = `${request.topic}-${request.partition}`;
-    return rejected(kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, `There is no partition '${name}'.`);
-  }
-  const absent = row.replicas.find((broker) => !links.hasSession(broker));
+export async function skipDamaged(
+  request: Extract<AdminRequest, { kind: "skipDamaged" }>,
+  links: SkipLinks,
+): Promise<Response> {
+  const topic = topicByName(links.state(), request.topic);
+  const asked = topic === null ? undefined : links.state().partitions.get(topic.topicId)?.[request.partition];
+  if (asked === undefined) return NO_PARTITION;
+  const name = { topicId: asked.topicId, partition: asked.partition };
+  // A replica that waits behind a damaged range does not report it. Its log end shows that it lacks the records too.
+  const ends = new Map<BrokerId, Offset | null>();
+  await Promise.all(
+    asked.replicas
+      .filter((broker) => links.hasSession(broker))
+      .map(async (broker) => ends.set(broker, await links.askEnd(broker, name))),
+  );
+  const row = partitionOf(links.state(), name);
+  if (row === null) return NO_PARTITION;
+  if (row.damaged === undefined)
+    return rejected(kafkaErrors.INVALID_REQUEST, "No replica of the partition reports damage.");
+  const absent = row.replicas.find((broker) => !links.hasSession(broker) || ends.get(broker) === null);
   if (absent !== undefined) {
-    const problem = `Broker ${absent} is unavailable and may have an intact copy. Start it, or replace its disk, and retry.`;
-    return rejected(kafkaErrors.BROKER_NOT_AVAILABLE, problem);
+    const problem = `Broker ${absent} is unavailable and may have an intact copy.`;
+    return rejected(
+      kafkaErrors.BROKER_NOT_AVAILABLE,
+      `${problem} Start it, with an empty disk if its disk is lost, and retry.`,
+    );
   }
-  const failed = row.replicas.find((broker) => damageOf(row, broker).failure !== undefined);
+  const failed = row.replicas.find((broker) => hasFailed(row, broker));
   if (failed !== undefined) {
-    const problem = `The replica on broker ${failed} has failed and may have an intact copy. Repair or replace its disk, and retry.`;
-    return rejected(kafkaErrors.KAFKA_STORAGE_ERROR, problem);
+    const problem = `The replica on broker ${failed} has failed and may have an intact copy.`;
+    return rejected(kafkaErrors.KAFKA_STORAGE_ERROR, `${problem} Repair or replace its disk, and retry.`);
   }
-  const ranges = unreadableRanges(row);
+  const ranges = unreadableRanges(row, ends);
   if (ranges.length === 0) {
-    const problem =
-      row.damaged === undefined
-        ? "No replica of the partition reports damage."
-        : "No offset is damaged on every replica. The replicas repair each other automatically.";
+    const problem = "No offset is damaged on every replica. The replicas repair each other automatically.";
     return rejected(kafkaErrors.INVALID_REQUEST, problem);
   }
-  const message: SkipDamaged = { type: "skipDamaged", topicId: row.topicId, partition: row.partition, ranges };
+  const message: SkipDamaged = { type: "skipDamaged", ...name, ranges };
   if (!request.validateOnly) for (const broker of row.replicas) links.send(broker, message);
   return { kind: "skipDamaged", errorCode: kafkaErrors.NONE, errorMessage: null, ranges };
 }
 
-/**
- * The offsets that every replica reports as damaged. An intact replica outside the ISR may be waiting behind the damage
- * without the records: it counts as lacking the offsets that repair has requested from it in vain.
- */
-function unreadableRanges(row: PartitionRow): OffsetRanges {
-  const holders = row.replicas.filter((broker) => row.isr.includes(broker) || damageOf(row, broker).ranges.length > 0);
-  if (holders.length === 0) return [];
-  let ranges = damagedOnAll(row, holders);
-  for (const broker of holders) {
-    const { ranges: own, unavailable = [] } = damageOf(row, broker);
-    // The last range of a full report may cover intact records. A later request gets to it.
-    if (own.length >= REPORTED_RANGES_MAX) ranges = withoutRange(ranges, own.at(-1)!);
-    if (holders.length < row.replicas.length) ranges = commonRanges(ranges, unavailable);
-  }
-  return ranges;
+/** The offsets that some replica reports as damaged, and that every other replica reports too or does not have yet. */
+function unreadableRanges(row: PartitionRow, ends: ReadonlyMap<BrokerId, Offset | null>): OffsetRanges {
+  const reported = (row.damaged ?? []).flatMap(({ ranges }) => ranges).reduce(withRange, []);
+  return row.replicas
+    .map((broker): OffsetRanges => {
+      // The last range of a full report may cover intact records. A later request gets to it.
+      const damaged = damageOf(row, broker).ranges.slice(0, REPORTED_RANGES_MAX - 1);
+      const from = ends.get(broker) ?? null;
+      return from === null ? damaged : withRange(damaged, { from, to: offset(Number.MAX_SAFE_INTEGER) });
+    })
+    .reduce(commonRanges, reported);
 }

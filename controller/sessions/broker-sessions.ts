@@ -16,10 +16,11 @@ import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
 import type { Change } from "../machine/changes.ts";
+import { isDamaged } from "../machine/damage.ts";
 import type { Answer } from "../machine/decision.ts";
 import { isForeign } from "../machine/history.ts";
 import { movesAwayFrom } from "../machine/leader-moves.ts";
-import type { BrokerRecord } from "../machine/state.ts";
+import { type BrokerRecord, partitionsWhere } from "../machine/state.ts";
 import type { HandOvers } from "../moves/hand-overs.ts";
 import type { LogComparison } from "../recovery/log-comparison.ts";
 import type { FailureDetector } from "./failure-detector.ts";
@@ -244,7 +245,8 @@ export class BrokerSessions {
       return this.#refuse(session, { code: "NOT_READY", reason: "its session ended while it registered" });
     }
     this.end(broker, "it registered on another stream");
-    session.holder = { broker, incarnation, epoch: answer.brokerEpoch };
+    const holder = { broker, incarnation, epoch: answer.brokerEpoch };
+    session.holder = holder;
     this.#sessions.set(broker, session);
     detector.connected({ broker, incarnation, http });
     const { state } = queue;
@@ -259,6 +261,16 @@ export class BrokerSessions {
     feed.welcome(session, registered, { state, told: registration });
     this.#logger.info("broker registered", { broker, incarnation, brokerEpoch: answer.brokerEpoch });
     comparison.onRegistered(broker);
+    if (!session.reportsDamage) this.#forgetDamage(holder);
+  }
+
+  /** A broker that was rolled back to an older version would never withdraw its reports. */
+  #forgetDamage({ broker, epoch: brokerEpoch }: SessionHolder): void {
+    const { queue } = this.#options;
+    for (const { row } of partitionsWhere(queue.state, (one) => isDamaged(one, broker))) {
+      const report = { type: "replicaDamage", topicId: row.topicId, partition: row.partition, ranges: [] } as const;
+      queue.submit({ kind: "damageReported", broker, brokerEpoch, report });
+    }
   }
 
   #refuse(session: Session, { code, reason }: { code: Refused["code"]; reason: string }): void {

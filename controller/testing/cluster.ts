@@ -16,6 +16,7 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
+import { FEATURES } from "#contract/features.ts";
 import { PieceJoiner } from "#contract/row-pieces.ts";
 import type { MetadataVersion, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network, ProbeResult } from "#ports/network.ts";
@@ -45,6 +46,9 @@ export class FakeBroker {
   /** What it was told before, sent when it is asked for. */
   kept: KeptMetadata | null = null;
   announced = 0;
+  features = FEATURES;
+  /** Its answer about every log, with records of leader epoch 0. Null: it does not answer. */
+  logEnd: number | null = null;
   #isRegistered = false;
   #stream: ByteStream | null = null;
 
@@ -69,6 +73,7 @@ export class FakeBroker {
 
   #accept(): ByteStream {
     const [near, far] = streamPair();
+    Object.assign(far, { features: new Set(this.features) });
     const decoder = new LineDecoder(1e9);
     const joiner = new PieceJoiner();
     near.onData = (chunk) => {
@@ -128,6 +133,10 @@ export class FakeBroker {
     if (message.type === "registered") this.#isRegistered = true;
     if (message.type === "queryMetadata" && this.kept !== null) this.say({ type: "metadataReport", ...this.kept });
     if (message.type === "handOver" && this.isObliging) this.#oblige(message);
+    if (message.type === "queryLogEnds" && this.logEnd !== null) {
+      const ends = message.partitions.map((name) => ({ ...name, lastEpoch: 0, logEnd: this.logEnd }));
+      this.say({ type: "logEnds", query: message.query, ends });
+    }
   }
 
   #oblige({ topicId, partition, leaderEpoch, target, attempt }: HandOver): void {

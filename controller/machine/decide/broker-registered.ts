@@ -3,6 +3,7 @@ import { CONTRACT_VERSION, type Registration } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
+import { damageOf, INTACT, withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
@@ -85,10 +86,26 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
 function consequencesOf(state: State, known: BrokerRecord, registration: Registration): Change[] {
   const changes: Change[] = [];
   for (const { topic, row } of partitionsWhere(state, ({ replicas }) => replicas.includes(known.id))) {
-    const next = rowAfterRestart({ row, known, registration }, circumstancesOf(state, topic));
-    if (next !== row) changes.push({ kind: "partition", row: next });
+    const damaged = damageAfterRestart(row, known, registration);
+    const base = damaged === row.damaged ? row : { ...row, damaged };
+    const next = rowAfterRestart({ row: base, known, registration }, circumstancesOf(state, topic));
+    if (next !== row) changes.push({ kind: "partition", row: revised(row, { ...next, damaged }) });
   }
   return changes;
+}
+
+/**
+ * A new process has recovered its logs, so a failure is over. Damaged ranges stay until the broker reports otherwise,
+ * unless its disk is empty.
+ */
+function damageAfterRestart(
+  row: PartitionRow,
+  known: BrokerRecord,
+  registration: Registration,
+): PartitionRow["damaged"] {
+  if (row.damaged === undefined) return undefined;
+  const { failure: _, ...ranges } = damageOf(row, known.id);
+  return withDamage(row, known.id, remainderOf(known, registration, row) === "gone" ? INTACT : ranges);
 }
 
 function rowAfterRestart(

@@ -2,6 +2,7 @@ import { isCoordinatorTopic, withFixedConfig } from "#contract/internal-topics.t
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
+import { listsFormerReplicas } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
 import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "../min-isr.ts";
@@ -53,7 +54,7 @@ function repairedTopic(topic: TopicRow): TopicRow {
 
 /** True of nearly every row, and much cheaper than to find out that `fitted` changes nothing. */
 function isAtRest(row: PartitionRow, circumstances: Circumstances): boolean {
-  if (isReassigning(row) || row.removed.length > 0) return false;
+  if (isReassigning(row) || row.removed.length > 0 || listsFormerReplicas(row)) return false;
   if (needsComparison(row)) return !circumstances.isUncleanAllowed;
   for (const broker of row.isr) if (!circumstances.isAlive(broker)) return false;
   return row.isr.includes(row.leader);

@@ -1,16 +1,42 @@
-import { withDamage } from "../damage.ts";
+import type { BrokerId } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import { circumstancesOf } from "../circumstances.ts";
+import { damageOf, withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
+import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
-import { revised } from "../partition-election.ts";
-import { partitionOf, type State } from "../state.ts";
+import { minInsyncReplicasOf } from "../min-isr.ts";
+import { type Circumstances, elect, nextLeaderEpoch, revised } from "../partition-election.ts";
+import { completed } from "../reassignment.ts";
+import { hasLeader, partitionOf, type State } from "../state.ts";
 
-/** A broker reports the current state of one of its replicas. */
+/**
+ * A broker reports the current state of one of its replicas. Damaged ranges are only stored: the replica still has
+ * every new record, and `DamagedLeaders` moves the leadership. A repair may let an election or a reassignment proceed.
+ */
 export function decideDamageReported(state: State, event: Extract<Event, { kind: "damageReported" }>): Decision {
   const { broker, brokerEpoch, report } = event;
   const row = partitionOf(state, report);
   const topic = state.topics.get(report.topicId);
   if (row === null || topic === undefined || !row.replicas.includes(broker)) return decided([]);
   if (state.brokers.get(broker)?.epoch !== brokerEpoch) return decided([]);
-  const next = revised(row, { damaged: withDamage(row, broker, report) });
-  return decided(next === row ? [] : [{ kind: "partition", row: next }]);
+  const damaged = withDamage(row, broker, report);
+  if (damaged === row.damaged) return decided([]);
+  const circumstances = circumstancesOf(state, topic);
+  let next: PartitionRow = { ...row, damaged };
+  if (report.failure !== undefined && report.failure !== damageOf(row, broker).failure) {
+    next = afterFailure(next, broker, circumstances);
+  } else if (!hasLeader(row)) next = elect(next, next, circumstances);
+  next = completed(row, next, minInsyncReplicasOf(state, topic));
+  // `next` has no `damaged` field if the last entry was removed.
+  return decided([{ kind: "partition", row: revised(row, { ...next, damaged: next.damaged }) }]);
+}
+
+/**
+ * The replica may lack records that it has acknowledged. Its broker epoch stays the same, so only a new leader epoch
+ * invalidates those acknowledgements and the ISR proposals that rely on them.
+ */
+function afterFailure(row: PartitionRow, broker: BrokerId, circumstances: Circumstances): PartitionRow {
+  const elected = elect(row, settleMembership(row, { isr: row.isr, notWhole: [broker] }), circumstances);
+  return { ...elected, leaderEpoch: nextLeaderEpoch(row) };
 }

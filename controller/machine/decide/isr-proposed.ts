@@ -1,6 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { IsrProposal } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { hasFailed } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";
@@ -26,7 +27,9 @@ export function decideIsrProposed(state: State, event: Extract<Event, { kind: "i
   const problem = memberProblem(state, row, proposal);
   if (problem !== null) return refuse(problem);
   const isr = proposal.isr.map((member) => member.broker);
-  const settled = { ...row, ...settleMembership(row, { isr }) };
+  // Once all replicas are in sync, none has records that the lossy election gave up.
+  const isComplete = row.lossyEpoch !== undefined && row.replicas.every((replica) => isr.includes(replica));
+  const settled = { ...row, ...settleMembership(row, { isr }), ...(isComplete ? { lossyEpoch: undefined } : {}) };
   const next = revised(row, completed(row, settled, minInsyncReplicasOf(state, topic)));
   if (next === row) return refuse("the ISR is that already");
   return decided([{ kind: "partition", row: next }]);
@@ -44,6 +47,7 @@ function memberProblem(state: State, row: PartitionRow, proposal: IsrProposal): 
       return `broker ${broker} registered anew`;
     }
     if (record.isShuttingDown && !row.isr.includes(broker)) return `broker ${broker} is shutting down`;
+    if (hasFailed(row, broker) && !row.isr.includes(broker)) return `the replica on broker ${broker} has failed`;
   }
   return seen.has(row.leader) ? null : "the leader is not part of it";
 }

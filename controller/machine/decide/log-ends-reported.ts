@@ -1,9 +1,10 @@
 import type { PartitionRow } from "#contract/rows.ts";
+import { hasFailed, isDamaged } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event, ReplicaEnd } from "../events.ts";
-import { needsComparison, waitsFor } from "../offline-partitions.ts";
+import { canReportEnd, needsComparison, waitsFor } from "../offline-partitions.ts";
 import { ledAlone } from "../partition-election.ts";
-import { isAlive, partitionOf, type State } from "../state.ts";
+import { partitionOf, type State } from "../state.ts";
 
 /**
  * Nobody is left who surely has everything, and the replicas said what they have. Once all who count are back, and
@@ -16,17 +17,18 @@ export function decideLogEndsReported(state: State, event: Extract<Event, { kind
   if (!event.isTimedOut) {
     if (waitsFor(state, row).length > 0) return decided([]);
     const hasAnswered = new Set(ends.map((end) => end.broker));
-    if (row.replicas.some((broker) => isAlive(state, broker) && !hasAnswered.has(broker))) return decided([]);
+    if (row.replicas.some((broker) => canReportEnd(state, row, broker) && !hasAnswered.has(broker))) return decided([]);
   }
   const best = greatestEnd(row, ends);
   if (best === null) return decided([]);
   return decided([{ kind: "partition", row: ledAlone(row, best.broker) }]);
 }
 
-/** Answers of the processes that are registered now; what an earlier process said is void. */
+/** Answers of the processes that are registered now; what an earlier process or a failed replica said is void. */
 export const currentEnds = (state: State, row: PartitionRow, ends: readonly ReplicaEnd[]): ReplicaEnd[] =>
   ends.filter(({ broker, brokerEpoch }) => {
     const record = state.brokers.get(broker);
+    if (hasFailed(row, broker)) return false;
     return row.replicas.includes(broker) && record?.isFenced === false && record.epoch === brokerEpoch;
   });
 
@@ -47,15 +49,19 @@ export function greatestEnd(row: PartitionRow, ends: readonly ReplicaEnd[]): Rep
   );
 }
 
-/** By last epoch, then log end; between equals the first in assignment order. */
+/** By last epoch, then log end; between equals an intact replica, then the first in assignment order. */
 function greatestOf(row: PartitionRow, ends: readonly ReplicaEnd[]): ReplicaEnd | null {
   let best: ReplicaEnd | null = null;
   for (const replica of row.replicas) {
     const end = ends.find(({ broker }) => broker === replica);
     if (end === undefined) continue;
-    const isGreater =
-      best === null || end.lastEpoch > best.lastEpoch || (end.lastEpoch === best.lastEpoch && end.logEnd > best.logEnd);
-    if (isGreater) best = end;
+    if (best === null || isBetter(row, { end, best })) best = end;
   }
   return best;
+}
+
+function isBetter(row: PartitionRow, { end, best }: { end: ReplicaEnd; best: ReplicaEnd }): boolean {
+  if (end.lastEpoch !== best.lastEpoch) return end.lastEpoch > best.lastEpoch;
+  if (end.logEnd !== best.logEnd) return end.logEnd > best.logEnd;
+  return isDamaged(row, best.broker) && !isDamaged(row, end.broker);
 }

@@ -78,6 +78,11 @@ const refusals: Readonly<Record<RetargetProblem, Problem>> = {
     errorCode: kafkaErrors.REQUEST_TIMED_OUT,
     errorMessage: "The leader would go, and could not hand over in time; try again.",
   },
+  repairPending: {
+    errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT,
+    errorMessage:
+      "The remaining replicas are damaged and may need a replica that would be removed. Retry after the repair.",
+  },
   nobodyWouldBeLeft: {
     errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT,
     errorMessage: "Only replicas that would go have every record; wait until another one is in sync.",

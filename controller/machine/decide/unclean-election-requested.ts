@@ -6,6 +6,7 @@ import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event, ReplicaEnd } from "../events.ts";
+import { canReportEnd } from "../offline-partitions.ts";
 import { elect, ledAlone } from "../partition-election.ts";
 import { originalOf } from "../reassignment.ts";
 import { allPartitions, hasLeader, type State, topicByName } from "../state.ts";
@@ -73,6 +74,6 @@ function electUnclean(
   const best = greatestEnd(row, currentEnds(state, row, ends.get(nameOf(row)) ?? []));
   if (best !== null) return ledAlone(row, best.broker);
   // Replicas that are only being added come last, because they may be empty.
-  const any = [...originalOf(row), ...row.adding].find((broker) => circumstances.isAlive(broker));
+  const any = [...originalOf(row), ...row.adding].find((broker) => canReportEnd(state, row, broker));
   return any === undefined ? kafkaErrors.ELIGIBLE_LEADERS_NOT_AVAILABLE : ledAlone(row, any);
 }

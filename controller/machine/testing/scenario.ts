@@ -11,6 +11,7 @@ import {
   type StorageId,
   topicId,
 } from "#base/ids.ts";
+import { describeRanges } from "#base/offset-ranges.ts";
 import type { AdminRequest, PartitionName, Registration } from "#contract/control.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { apply } from "../apply.ts";
@@ -19,6 +20,7 @@ import { decide } from "../decide.ts";
 import type { Answer } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { checkInvariants } from "../invariants.ts";
+import { movesFromDamaged, preferredStanding } from "../leader-moves.ts";
 import { waitsFor } from "../offline-partitions.ts";
 import { allPartitions, EMPTY_STORED_STATE, partitionOf, type State, stateOf, topicByName } from "../state.ts";
 import { registrationOf } from "./registration.ts";
@@ -83,6 +85,7 @@ export class Scenario {
   run(line: string): string[] {
     const words = new Words(line);
     if (words.name === "show") return [...allPartitions(this.#state)].map(({ topic, row }) => this.#row(topic, row));
+    if (words.name === "moves") return this.#moves(this.#find(words.at(0)));
     const event = this.#eventOf(words);
     const { commits, answer } = decide(this.#state, event);
     const cut = words.value("commits");
@@ -133,12 +136,12 @@ export class Scenario {
     return (
       `${topic.name}-${row.partition} leader ${leader} epoch ${row.leaderEpoch}.${row.partitionEpoch} ` +
       `isr ${shown(row.isr)} elr ${shown(row.elr)} lost ${shown(row.lost)} min ${row.minIsr}` +
-      `${row.synced ? " synced" : ""}${waiting}${moving(row)}`
+      `${row.synced ? " synced" : ""}${waiting}${moving(row)}${faults(row)}`
     );
   }
 
   #eventOf(words: Words): Event {
-    const admin = this.#adminOf(words);
+    const admin = this.#adminOf(words) ?? this.#faultOf(words);
     if (admin !== null) return admin;
     switch (words.name) {
       case "register":
@@ -189,6 +192,36 @@ export class Scenario {
       default:
         throw new Error(`there is no command "${words.name}"`);
     }
+  }
+
+  /** The hand-overs that the controller would start by itself. */
+  #moves(row: PartitionRow): string[] {
+    const standing = preferredStanding(this.#state, row);
+    return [
+      ...movesFromDamaged(this.#state, row).map(({ target }) => `from damaged leader to ${target}`),
+      ...(standing.kind === "couldLead" ? [`to preferred leader ${standing.move.target}`] : []),
+    ];
+  }
+
+  #faultOf(words: Words): Event | null {
+    if (!["damage", "stuck"].includes(words.name)) return null;
+    const { topicId, partition, leader, leaderEpoch } = this.#find(words.at(0));
+    if (words.name === "stuck") {
+      const target = brokerId(Number(words.value("to")));
+      return { kind: "damagedLeaderStuck", move: { topicId, partition, leader, leaderEpoch, target } };
+    }
+    // `damage t-0 by=1 ranges=10-19,30-39 unavailable=10-19 failure=x`; with `by` alone the replica is intact.
+    const broker = brokerId(Number(words.value("by")));
+    const failure = words.value("failure");
+    const damage = { ranges: rangesOf(words.value("ranges")), unavailable: rangesOf(words.value("unavailable")) };
+    const report = {
+      type: "replicaDamage",
+      topicId,
+      partition,
+      ...damage,
+      ...(failure === undefined ? {} : { failure }),
+    } as const;
+    return { kind: "damageReported", broker, brokerEpoch: this.#state.brokers.get(broker)!.epoch, report };
   }
 
   #adminOf(words: Words): Event | null {
@@ -371,6 +404,19 @@ function moving({ replicas, adding, removing, removed }: PartitionRow): string {
   const gone = removed.length === 0 ? "" : ` removed ${shown(removed)}`;
   if (adding.length + removing.length === 0) return gone;
   return ` on ${shown(replicas)} adding ${shown(adding)} removing ${shown(removing)}${gone}`;
+}
+
+const rangesOf = (text: string | undefined) =>
+  (text?.split(",") ?? []).map((range) => {
+    const [first, last] = split(range, "-");
+    return { from: offset(Number(first)), to: offset(Number(last) + 1) };
+  });
+
+function faults({ damaged = [], lossyEpoch }: PartitionRow): string {
+  const entries = damaged.map(({ broker, ranges, failure }) =>
+    failure === undefined ? ` damaged ${broker} (${describeRanges(ranges)})` : ` failed ${broker} (${failure})`,
+  );
+  return `${lossyEpoch === undefined ? "" : ` lossy ${lossyEpoch}`}${entries.join("")}`;
 }
 
 /** Only what went wrong is worth a line. */

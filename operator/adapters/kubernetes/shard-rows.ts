@@ -101,9 +101,12 @@ function partitionIn(short: object, topicId: string, partition: number): Partiti
 
 /** About what a row takes in etcd, where a shard's text is a string within JSON. No election changes it. */
 export function sizeOfRow(key: string, row: object): number {
-  if (key.startsWith(PARTITION)) return 100 + 8 * (row as PartitionRow).replicas.length;
-  return Buffer.byteLength(JSON.stringify(JSON.stringify([key, row])));
+  if (!key.startsWith(PARTITION)) return storedBytes([key, row]);
+  const { replicas, damaged } = row as PartitionRow;
+  return 100 + 8 * replicas.length + (damaged === undefined ? 0 : storedBytes({ damaged }));
 }
+
+const storedBytes = (value: object): number => Buffer.byteLength(JSON.stringify(JSON.stringify(value)));
 
 const mapsOf = (state: State): Readonly<Record<string, Rows>> => ({
   [TOPIC]: state.topics,

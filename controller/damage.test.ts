@@ -1,0 +1,143 @@
+import { describe, expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { settle } from "#base/testing/fake-clock.ts";
+import { FakeBroker, TestCluster } from "./testing/cluster.ts";
+
+const range = (from: number, to: number) => ({ from, to });
+
+async function started(replicas = [1, 2, 3]): Promise<TestCluster> {
+  const cluster = new TestCluster();
+  await cluster.start(3);
+  await cluster.createTopic("t", [replicas]);
+  return cluster;
+}
+
+async function report(cluster: TestCluster, broker: number, damage: object): Promise<void> {
+  const { topicId, partition } = cluster.row();
+  cluster.broker(broker).say({ type: "replicaDamage", topicId, partition, ranges: [], ...damage });
+  await settle();
+}
+
+describe("a damaged leader", () => {
+  test("hands over at once, and stays in the ISR", async () => {
+    const cluster = await started();
+    await report(cluster, 1, { ranges: [range(10, 20)] });
+    await cluster.pass(50);
+    expect(cluster.row()).toMatchObject({ leader: 2, isr: [1, 2, 3] });
+  });
+
+  test("is replaced as in a failover when the hand-over fails", async () => {
+    const cluster = await started();
+    cluster.broker(1).isObliging = false;
+    await report(cluster, 1, { ranges: [range(10, 20)] });
+    await cluster.pass(2000);
+    expect(cluster.row()).toMatchObject({ leader: 2, isr: [2, 3] });
+  });
+
+  test("is not replaced by a broker that has fallen silent", async () => {
+    const cluster = await started([1, 2]);
+    cluster.broker(1).isObliging = false;
+    cluster.broker(2).process = "silent";
+    await report(cluster, 1, { ranges: [range(10, 20)] });
+    await cluster.pass(3000);
+    expect(cluster.row()).toMatchObject({ leader: 1, leaderEpoch: 0 });
+  });
+});
+
+describe("a damage report", () => {
+  test("is stored with a bounded number of ranges that cover all damage", async () => {
+    const cluster = await started();
+    await report(cluster, 2, { ranges: Array.from({ length: 100 }, (_, at) => range(10 * at, 10 * at + 1)) });
+    const ranges = cluster.row().damaged?.[0]?.ranges;
+    expect([ranges?.length, ranges?.at(-1)]).toEqual([16, range(150, 991)]);
+  });
+
+  test("is forgotten when the broker returns with a version that does not report damage", async () => {
+    const cluster = await started();
+    await report(cluster, 2, { ranges: [range(10, 20)] });
+    cluster.broker(2).cut();
+    const older = new FakeBroker(2);
+    older.features = [];
+    await cluster.join(older);
+    await cluster.pass(50);
+    expect(cluster.row()).not.toHaveProperty("damaged");
+  });
+
+  test("that the store rejected does not replace a later one", async () => {
+    const cluster = await started();
+    cluster.metadata.refuses = () => "exceeded quota";
+    await report(cluster, 2, { ranges: [range(10, 20)] });
+    await report(cluster, 2, {});
+    cluster.metadata.refuses = () => null;
+    await cluster.pass(2000);
+    expect(cluster.row()).not.toHaveProperty("damaged");
+    expect(cluster.controller.status().condition).toBe("active");
+  });
+});
+
+test("log comparison asks a replica again that failed after it had answered", async () => {
+  const cluster = await started([1, 2]);
+  await cluster.admin({
+    kind: "alterConfigs",
+    resources: [{ kind: "topic", name: "t", changes: [{ key: "min.insync.replicas", operation: "set", value: "2" }] }],
+    validateOnly: false,
+  });
+  await report(cluster, 1, { failure: "a" });
+  await report(cluster, 2, { failure: "b" });
+  cluster.broker(1).logEnd = 100;
+  await report(cluster, 1, {});
+  await cluster.pass(500);
+  await report(cluster, 1, { failure: "c" });
+  cluster.broker(1).logEnd = 80;
+  cluster.broker(2).logEnd = 90;
+  await report(cluster, 1, {});
+  await report(cluster, 2, {});
+  await cluster.pass(500);
+  expect(cluster.row().leader).toBe(2);
+});
+
+describe("skipping damaged offsets", () => {
+  async function damagedOnTwo(): Promise<TestCluster> {
+    const cluster = await started();
+    for (const broker of cluster.brokers) broker.logEnd = 100;
+    await report(cluster, 2, { ranges: [range(15, 30)] });
+    await report(cluster, 3, { ranges: [range(10, 20), range(50, 60)] });
+    return cluster;
+  }
+  const skip = (cluster: TestCluster, validateOnly = false) =>
+    cluster.admin({ kind: "skipDamaged", topic: "t", partition: 0, validateOnly });
+  const told = ({ brokers }: TestCluster) =>
+    brokers.flatMap(({ received }) => received.filter(({ type }) => type === "skipDamaged"));
+
+  test("is rejected while one replica is intact", async () => {
+    const cluster = await damagedOnTwo();
+    expect(await skip(cluster)).toMatchObject({ errorCode: kafkaErrors.INVALID_REQUEST, ranges: [] });
+  });
+
+  test("tells every replica the offsets that are damaged on all of them", async () => {
+    const cluster = await damagedOnTwo();
+    await report(cluster, 1, { ranges: [range(0, 18)] });
+    expect(await skip(cluster, true)).toMatchObject({ errorCode: 0, ranges: [range(15, 18)] });
+    await settle();
+    expect(told(cluster)).toEqual([]);
+    await skip(cluster);
+    await settle();
+    expect(told(cluster)).toMatchObject(Array.from({ length: 3 }, () => ({ ranges: [range(15, 18)] })));
+  });
+
+  test("is not blocked by a replica that waits behind the damage", async () => {
+    const cluster = await damagedOnTwo();
+    cluster.broker(1).logEnd = 16;
+    expect(await skip(cluster)).toMatchObject({ errorCode: 0, ranges: [range(16, 20)] });
+  });
+
+  test("names a broker that is down", async () => {
+    const cluster = await damagedOnTwo();
+    cluster.broker(1).die();
+    await cluster.pass(500);
+    expect(await skip(cluster)).toMatchObject({
+      errorCode: kafkaErrors.BROKER_NOT_AVAILABLE,
+      errorMessage: expect.stringContaining("Broker 1 is unavailable"),
+    });
+  });
+});

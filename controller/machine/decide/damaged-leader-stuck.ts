@@ -1,0 +1,25 @@
+import type { BrokerId } from "#base/ids.ts";
+import { circumstancesOf } from "../circumstances.ts";
+import { type Decision, decided } from "../decision.ts";
+import { settleMembership } from "../elr.ts";
+import type { Event } from "../events.ts";
+import { movesFromDamaged } from "../leader-moves.ts";
+import { elect } from "../partition-election.ts";
+import { partitionOf, type State } from "../state.ts";
+
+/**
+ * A damaged leader could not hand over, for example because the target needs records from the damaged range. The target
+ * is elected as in a failover: it has every committed record. The old leader leaves the ISR, and rejoins as a follower.
+ */
+export function decideDamagedLeaderStuck(
+  state: State,
+  { move }: Extract<Event, { kind: "damagedLeaderStuck" }>,
+): Decision {
+  const row = partitionOf(state, move);
+  const topic = state.topics.get(move.topicId);
+  if (row === null || topic === undefined || row.leaderEpoch !== move.leaderEpoch) return decided([]);
+  if (!movesFromDamaged(state, row).some(({ target }) => target === move.target)) return decided([]);
+  const membership = settleMembership(row, { isr: row.isr.filter((broker) => broker !== row.leader) });
+  const circumstances = { ...circumstancesOf(state, topic), isAlive: (broker: BrokerId) => broker === move.target };
+  return decided([{ kind: "partition", row: elect(row, membership, circumstances) }]);
+}
