@@ -5,17 +5,20 @@ import type { Place } from "./routes.ts";
 import { stableOffsets } from "./stable-offsets.ts";
 import { type Outcome, TransactionalProducer, type TransactionalOptions } from "./transactional-producer.ts";
 
+/** A transaction stages one offset, and a plain commit then stores another offset for the same partition. */
+export interface MarkOffsets {
+  readonly staged: number;
+  readonly plain: number;
+}
+
 export interface PositionObserver {
   /**
    * Called when somebody asks where a group goes on. To what is returned the answer is told; it comes only when no open
    * transaction might still change it.
    */
   positioning(group: string, partition: number): (offset: number) => void;
-  /**
-   * An offset beside the input is staged by a transaction and then committed without one. To what is returned the
-   * outcome is told: the offset that stands from now on, or null when nobody knows.
-   */
-  marking(group: string): (offset: number | null) => void;
+  /** Called before a mark is sent. The returned function receives whether the plain commit was confirmed. */
+  marking(group: string, offsets: MarkOffsets): (isConfirmed: boolean) => void;
   /** Called when somebody asks for that offset. To what is returned the answer is told. */
   askingMark(group: string): (offset: number) => void;
 }
@@ -129,17 +132,17 @@ export class AssignedCopier {
     const { random, process } = this.#client;
     if (!random.chance(MARKED_SHARE)) return "done";
     const { group, observer } = this.#options;
-    const told = observer.marking(group);
     const staged = Math.floor(process.clock.monotonic()) * 2;
+    const told = observer.marking(group, { staged, plain: staged + 1 });
     // Brought again within its transaction, it would stand behind the later one, and count.
     const options = { comesOnce: true };
     const marks = [{ ...this.#markName, offset: staged }];
     const outcome = await this.#producer.commitOffsets(this.#owner.identity, marks, options);
     if (outcome !== "done") {
-      told(null);
+      told(false);
       return outcome;
     }
-    told((await this.#commitPlainly(staged + 1)) ? staged + 1 : null);
+    told(await this.#commitPlainly(staged + 1));
     return "done";
   }
 

@@ -1,63 +1,72 @@
+import type { MarkOffsets } from "../clients/assigned-copier.ts";
 import type { CopiedTransactions } from "./copied-transactions.ts";
 import type { Facts } from "./facts.ts";
 
-/** No request is on its way for longer. */
-const ON_ITS_WAY_MS_MAX = 30_000;
+/** No request is in flight for longer. */
+const IN_FLIGHT_MS_MAX = 30_000;
+const NO_OFFSET = -1;
 
-interface Mark {
-  /** What must be told; null: nobody knows. */
-  stands: number | null;
-  /** When commits began of which nobody has heard how they ended. */
-  readonly open: Set<{ readonly sinceMs: number }>;
+interface Mark extends MarkOffsets {
+  readonly startMs: number;
+  /** When the plain commit was confirmed; infinite if it was not. */
+  confirmedMs: number;
+  /** The plain commit failed or had no response, and the transaction may commit the staged offset. */
+  mayCommitStaged: boolean;
 }
+
+/** Whether `mark` is certain to precede `last` in the coordinator's log, if it is in the log at all. */
+const precedes = (mark: Mark, last: Mark): boolean =>
+  mark.confirmedMs === Number.POSITIVE_INFINITY
+    ? mark.startMs < last.confirmedMs - IN_FLIGHT_MS_MAX
+    : mark.confirmedMs < last.startMs;
 
 /**
  * The committed offset of a partition is that of the last record, also when a transaction has staged an earlier one
- * whose marker came later; and so it is after the coordinator has read its log anew.
+ * whose marker came later; and so it is after the coordinator has reloaded its log.
  */
 export class CommittedOffsets {
-  readonly #facts: Facts;
-  readonly #transactions: CopiedTransactions;
-  readonly #marks = new Map<string, Mark>();
+  readonly #facts: Pick<Facts, "nowMs" | "counters" | "fail">;
+  readonly #transactions: Pick<CopiedTransactions, "isExcused">;
+  readonly #marks = new Map<string, Mark[]>();
 
-  constructor(facts: Facts, transactions: CopiedTransactions) {
+  constructor(facts: Pick<Facts, "nowMs" | "counters" | "fail">, transactions: Pick<CopiedTransactions, "isExcused">) {
     this.#facts = facts;
     this.#transactions = transactions;
   }
 
   /** See `PositionObserver`. */
-  marking(group: string): (offset: number | null) => void {
-    const mark = this.#mark(group);
-    const open = { sinceMs: this.#facts.nowMs };
-    mark.stands = null;
-    mark.open.add(open);
-    return (offset) => {
-      if (offset === null) return;
-      mark.open.delete(open);
-      for (const other of mark.open) {
-        if (other.sinceMs < this.#facts.nowMs - ON_ITS_WAY_MS_MAX) mark.open.delete(other);
-      }
-      if (mark.open.size === 0) mark.stands = offset;
+  marking(group: string, offsets: MarkOffsets): (isConfirmed: boolean) => void {
+    const startMs = this.#facts.nowMs;
+    const mark: Mark = { ...offsets, startMs, confirmedMs: Number.POSITIVE_INFINITY, mayCommitStaged: false };
+    this.#marksOf(group).push(mark);
+    return (isConfirmed) => {
+      if (isConfirmed) mark.confirmedMs = this.#facts.nowMs;
+      else mark.mayCommitStaged = true;
     };
   }
 
-  /** A client that stands still reads its answer long after it was given: a later mark says nothing about it. */
+  /**
+   * A paused client reads its response late. The response must be the last mark that was confirmed before the request,
+   * or a mark that may follow that mark in the log.
+   */
   askingMark(group: string): (offset: number) => void {
-    const mark = this.#mark(group);
-    const { stands } = mark;
+    const marks = this.#marksOf(group);
+    const last = marks.findLast(({ confirmedMs }) => confirmedMs < Number.POSITIVE_INFINITY);
     return (offset) => {
-      if (stands === null || mark.stands !== stands || this.#transactions.isExcused) return;
-      this.#facts.counters.markedOffsets++;
-      if (offset === stands) return;
-      this.#facts.fail(14, `group ${group} is told offset ${offset}; ${stands} was committed behind it`);
+      if (this.#transactions.isExcused) return;
+      if (last !== undefined) this.#facts.counters.markedOffsets++;
+      const allowed = marks
+        .filter((mark) => last === undefined || !precedes(mark, last))
+        .flatMap(({ staged, plain, mayCommitStaged }) => (mayCommitStaged ? [staged, plain] : [plain]));
+      if (last === undefined) allowed.push(NO_OFFSET);
+      if (allowed.includes(offset)) return;
+      this.#facts.fail(14, `group ${group} fetched offset ${offset}; the last record has one of ${allowed.join(", ")}`);
     };
   }
 
-  #mark(group: string): Mark {
-    const known = this.#marks.get(group);
-    if (known !== undefined) return known;
-    const fresh: Mark = { stands: null, open: new Set() };
-    this.#marks.set(group, fresh);
-    return fresh;
+  #marksOf(group: string): Mark[] {
+    let marks = this.#marks.get(group);
+    if (marks === undefined) this.#marks.set(group, (marks = []));
+    return marks;
   }
 }

@@ -1,5 +1,5 @@
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
-import type { PositionObserver } from "../clients/assigned-copier.ts";
+import type { MarkOffsets, PositionObserver } from "../clients/assigned-copier.ts";
 import type { CommittedReading } from "../clients/consumer.ts";
 import type { CopyObserver, Move } from "../clients/copier.ts";
 import type { Ack } from "../clients/producer.ts";
@@ -109,8 +109,8 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
     return this.#eleven.consumedTo(group, partition);
   }
 
-  marking(group: string): (offset: number | null) => void {
-    return this.#fourteen.marking(group);
+  marking(group: string, offsets: MarkOffsets): (isConfirmed: boolean) => void {
+    return this.#fourteen.marking(group, offsets);
   }
 
   askingMark(group: string): (offset: number) => void {
