@@ -1,12 +1,14 @@
 import { parseArgs } from "node:util";
+import { setFlagsFromString } from "node:v8";
 import { counterNames, noCounts } from "./oracle/facts.ts";
 import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
 
 /*
- * node test/simulation/main.ts --seed N [--seeds M] [--with copiers|members|sharers] [--plant NAME] [--trace]
+ * node test/simulation/main.ts --seed N [--seeds M] [--with copiers|members|sharers|damage] [--plant NAME] [--trace]
  * Runs M seeds from N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
- * `--with` skips the seeds that have no such clients.
+ * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form. It may be
+ * repeated. `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
 
 const { values } = parseArgs({
@@ -14,7 +16,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: "1" },
     seeds: { type: "string", default: "1" },
     plant: { type: "string" },
-    with: { type: "string" },
+    with: { type: "string", multiple: true },
     trace: { type: "boolean", default: false },
     quiet: { type: "boolean", default: false },
     json: { type: "boolean", default: false },
@@ -45,20 +47,25 @@ function verdict({ seed, violation, bugs, misbehaviours }: RunResult): string | 
 }
 
 async function main(): Promise<void> {
+  // Most objects die within a seed. A large young generation saves copying them.
+  setFlagsFromString("--semi-space-growth-factor=64");
   replaceModule("broker/transactions/transaction-state.ts", new URL("./world/worn-ids.ts", import.meta.url));
   const planted = values.plant === undefined ? null : (await import("./plants/hook.ts")).plant(values.plant);
-  const wanted = values.with ?? planted?.needs;
+  const needs = values.with ?? [planted?.needs ?? []].flat();
+  const isDense = needs.includes("damage");
+  const wanted = needs.filter((kind) => kind !== "damage");
   const { clientsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
   const first = Number(values.seed);
   const total = noCounts();
-  let failed = 0;
+  const failed: number[] = [];
   let count = 0;
   const startMs = performance.now();
   for (let seed = first; seed < first + Number(values.seeds); seed++) {
-    if (wanted !== undefined && !clientsOf(seed).some((kind) => kind === wanted)) continue;
+    if (!wanted.every((kind) => clientsOf(seed).some((one) => one === kind))) continue;
     const result = await runSeed(seed, {
       trace: values.trace ? print : null,
+      isDense,
       toleratesBugs: values.plant !== undefined,
     });
     count++;
@@ -67,7 +74,7 @@ async function main(): Promise<void> {
     else if (!values.quiet) print(describe(result));
     const problem = verdict(result);
     if (problem === null) continue;
-    failed++;
+    failed.push(seed);
     print(problem);
     // With a plant, a run that merely never heals is not yet the proof that is wanted.
     const isFound = (result.violation?.invariant ?? 0) > 0;
@@ -77,7 +84,9 @@ async function main(): Promise<void> {
   print(
     `${count} seeds in ${seconds.toFixed(1)} s: ${counterNames.map((name) => `${name} ${total[name]}`).join(", ")}`,
   );
-  if (failed > 0 || count === 0) process.exitCode = 1;
+  if (values["keep-going"])
+    print(`${failed.length} failing seeds${failed.length > 0 ? ":" : ""} ${failed.join(" ")}`.trim());
+  if (failed.length > 0 || count === 0) process.exitCode = 1;
 }
 
 await main();

@@ -28,6 +28,10 @@ export class Reassignments {
     this.#intervalMs = random.pick(INTERVALS_MS);
   }
 
+  get isActive(): boolean {
+    return this.#intervalMs !== null;
+  }
+
   start(): void {
     if (this.#intervalMs !== null) this.#next(this.#intervalMs);
   }

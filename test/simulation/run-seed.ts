@@ -1,13 +1,10 @@
-import { Run, type RunResult } from "./run.ts";
+import { Run, type RunOptions, type RunResult } from "./run.ts";
 
 /**
  * Runs one seed to its end, in one callback of the event loop: promise callbacks are drained by the scheduler, and
  * nothing else can come in between.
  */
-export function runSeed(
-  seed: number,
-  options: { trace: ((line: string) => void) | null; toleratesBugs: boolean },
-): Promise<RunResult> {
+export function runSeed(seed: number, options: RunOptions & { toleratesBugs: boolean }): Promise<RunResult> {
   return new Promise((resolve, reject) => {
     setImmediate(() => {
       const run = new Run(seed, options);

@@ -1,5 +1,6 @@
 import type { SimulatedConsumer } from "./clients/consumer.ts";
 import { SimulatedCopiers } from "./copiers.ts";
+import { DamageFaults } from "./damage/damage-faults.ts";
 import { Faults } from "./faults.ts";
 import { classicGroups, newGroups, SimulatedGroups } from "./groups.ts";
 import { type Counters, Facts, type Loss, type Violation } from "./oracle/facts.ts";
@@ -17,17 +18,25 @@ import { SeededRandom } from "./world/random.ts";
 import { Scheduler } from "./world/scheduler.ts";
 
 const FAULTS_FROM_MS = 3_000;
-const FAULTS_UNTIL_MS = 44_000;
-/** Faults go on until there were so many, though not for ever. */
-const FAULTS_MIN = 10;
+/** Faults go on until there were enough, though not for ever. */
 const FAULTS_UNTIL_MS_MAX = 90_000;
-/** A run is at least so long, and its producers have at least so many acked records. */
-const RUN_MS_MIN = 60_000;
-const ACKED_MIN = 2_000;
+
+/** The minimum of a run: simulated time, time with faults, faults, and acknowledged records. */
+const ORDINARY = { runMs: 60_000, faultsUntilMs: 44_000, faults: 10, acked: 2_000 };
+/** A dense run is short, and has a disk fault about every second. */
+const DENSE = { runMs: 0, faultsUntilMs: 16_000, faults: 0, acked: 0 };
+/** Producers continue for this long after the last fault. */
+const PRODUCE_AFTER_MS = 2_000;
 /** After the last fault everything must be whole again within this time. */
 const HEALED_WITHIN_MS = 40_000;
 /** What keeps a broken run from never ending. */
 const EVENTS_MAX = 1_500_000;
+
+export interface RunOptions {
+  readonly trace: ((line: string) => void) | null;
+  /** See `DENSE`. */
+  readonly isDense: boolean;
+}
 
 export interface RunResult {
   readonly seed: number;
@@ -56,13 +65,17 @@ export class Run {
   readonly #copiers: SimulatedCopiers;
   /** Null: there is no share group. */
   readonly #sharers: SimulatedSharers | null;
+  /** Null: no disk is damaged. */
+  readonly #damage: DamageFaults | null;
   readonly #plan: RunPlan;
+  readonly #least: typeof ORDINARY;
   #auditors: SimulatedConsumer[] = [];
 
-  constructor(seed: number, options: { trace: ((line: string) => void) | null }) {
+  constructor(seed: number, options: RunOptions) {
     this.#seed = seed;
     const random = new SeededRandom(seed, "run");
-    this.#plan = planOf(random.split("plan"));
+    this.#plan = planOf(random.split("plan"), options);
+    this.#least = options.isDense ? DENSE : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
     this.#scheduler = scheduler;
     this.#facts = new Facts(() => Math.round(scheduler.nowUs / 1000));
@@ -92,6 +105,9 @@ export class Run {
     const what = { client: this.#client, input: topic, plan };
     this.#copiers = new SimulatedCopiers(this.#cluster, what, random.split("copiers"));
     this.#faults = new Faults(this.#cluster, this.#client, random.split("faults"));
+    const { damage } = this.#plan;
+    const setting = { client: this.#client, hasReassignments: this.#reassignments.isActive };
+    this.#damage = damage && new DamageFaults(this.#cluster, { ...setting, plan: damage }, random.split("damage"));
   }
 
   get #nowMs(): number {
@@ -115,13 +131,14 @@ export class Run {
     this.#sharers?.start();
     this.#scheduler.after(FAULTS_FROM_MS * 1000, null, () => {
       this.#faults.start();
+      this.#damage?.start();
       this.#topicChanges.start();
       this.#reassignments.start();
     });
     const goOn = (): boolean => this.#isSound(options.toleratesBugs);
     const areEnough = (): boolean =>
-      this.#nowMs >= FAULTS_UNTIL_MS &&
-      (this.#facts.counters.faults >= FAULTS_MIN || this.#nowMs >= FAULTS_UNTIL_MS_MAX);
+      this.#nowMs >= this.#least.faultsUntilMs &&
+      (this.#facts.counters.faults >= this.#least.faults || this.#nowMs >= FAULTS_UNTIL_MS_MAX);
     this.#until(areEnough, goOn);
     if (goOn()) this.#finish(goOn);
     return this.#result();
@@ -152,6 +169,7 @@ export class Run {
 
   /** Everything is repaired: the cluster must become whole, and everything acked must be read. */
   #finish(goOn: () => boolean): void {
+    this.#damage?.stop();
     this.#faults.stop();
     this.#topicChanges.stop();
     this.#reassignments.stop();
@@ -160,7 +178,8 @@ export class Run {
     this.#sharers?.stopChanges();
     const healedMs = this.#nowMs;
     const isLongEnough = (): boolean =>
-      this.#nowMs >= RUN_MS_MIN - 5000 && this.#facts.counters.ackedRecords >= ACKED_MIN;
+      this.#nowMs >= Math.max(this.#least.runMs - 5000, healedMs + PRODUCE_AFTER_MS) &&
+      this.#facts.counters.ackedRecords >= this.#least.acked;
     this.#until(() => isLongEnough() || this.#nowMs > healedMs + HEALED_WITHIN_MS, goOn);
     this.#client.stopProducing();
     this.#untilIdle(healedMs, goOn);
@@ -178,7 +197,7 @@ export class Run {
       checkedMs = this.#nowMs;
       const clients = { unacked: this.#client.unacked, auditors: this.#auditors };
       why = notHealed(this.#facts, clients) ?? this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
-      return why === null && this.#nowMs >= RUN_MS_MIN;
+      return why === null && this.#nowMs >= this.#least.runMs;
     };
     const untilMs = Math.max(this.#nowMs, healedMs) + HEALED_WITHIN_MS;
     this.#until(() => isWhole() || this.#nowMs > untilMs, goOn);

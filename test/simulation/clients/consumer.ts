@@ -1,6 +1,7 @@
 import { fetch } from "../../../broker/wire/apis/01-fetch.ts";
 import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
 import { isRetriableCode, kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
+import { checkedRecords } from "./checked-records.ts";
 import type { ClusterClient, PartitionView } from "./cluster-client.ts";
 import type { AbortedTransaction } from "./committed-view.ts";
 import type { KafkaConnection } from "./connection.ts";
@@ -27,7 +28,13 @@ export interface CommittedReading extends Reading {
   readonly aborted: readonly AbortedTransaction[];
 }
 
+/** A response had a batch with an invalid CRC. */
+export interface CorruptFetch extends Pick<Reading, "reader" | "topicId" | "partition" | "broker"> {
+  readonly sentAtMs: number;
+}
+
 export interface ConsumerObserver {
+  corrupt(fetch: CorruptFetch): void;
   /** @returns the offset to read next. */
   read(reading: Reading): number;
   readCommitted(reading: CommittedReading): number;
@@ -139,16 +146,17 @@ export class SimulatedConsumer {
       forgottenTopicsData: [],
       rackId: this.#options.rack,
     } as unknown as Parameters<typeof fetch.writeRequest>[2];
+    const sentAtMs = Math.floor(this.#client.process.clock.monotonic());
     connection.send(fetch, { version: this.#version, body }, (response) => {
       this.#session?.answered(response);
       const answer = response?.responses[0]?.partitions[0];
-      if (response?.errorCode === 0 && answer === undefined && sessionEpoch > 0) return this.#nothingNew();
+      if (response?.errorCode === 0 && answer === undefined && sessionEpoch > 0) return this.#continue();
       if (answer === undefined) return this.#retry();
       if (answer.errorCode !== 0 && broker !== view.leader) return this.#retry();
       if (answer.errorCode !== 0) return this.#failed(connection, view, answer);
       if (answer.preferredReadReplica >= 0) return this.#readAt(answer.preferredReadReplica);
-      this.#isBusy = false;
       this.highWatermark = answer.highWatermark;
+      const { bytes, isCorrupt } = checkedRecords(answer.records);
       const reading: Reading = {
         reader: this.name,
         topicId: view.topicId,
@@ -158,19 +166,20 @@ export class SimulatedConsumer {
         leaderEpoch: view.leaderEpoch,
         fetchOffset: this.position,
         highWatermark: answer.highWatermark,
-        bytes: answer.records ?? new Uint8Array(0),
+        bytes,
       };
       const { observer, isCommitted } = this.#options;
       const { lastStableOffset, logStartOffset: logStart, abortedTransactions } = answer;
       this.position = isCommitted
         ? observer.readCommitted({ ...reading, lastStableOffset, logStart, aborted: abortedTransactions ?? [] })
         : observer.read(reading);
-      this.#next();
+      if (!isCorrupt) return this.#continue();
+      observer.corrupt({ ...reading, sentAtMs });
+      this.#retry();
     });
   }
 
-  /** In a session: no records, and the high watermark stands where it stood. */
-  #nothingNew(): void {
+  #continue(): void {
     this.#isBusy = false;
     this.#next();
   }

@@ -3,6 +3,7 @@ import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { batchPositions, lastOffsetOf } from "../../../broker/wire/record-batch.ts";
 import type { RecordDraft } from "../../../broker/wire/record-batch-builder.ts";
+import { checkedRecords } from "./checked-records.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { KafkaConnection } from "./connection.ts";
 import type { KeyPlan } from "./producer.ts";
@@ -132,7 +133,7 @@ export class Copier {
     const answer = response?.responses[0]?.partitions[0];
     if (answer?.errorCode === kafkaErrors.OFFSET_OUT_OF_RANGE) return this.#beginning(connection, partition);
     if (answer?.errorCode !== 0) this.#producer.routes.forget(place);
-    const bytes = answer?.records ?? new Uint8Array(0);
+    const { bytes } = checkedRecords(answer?.records);
     const last = [...batchPositions(bytes)].at(-1);
     return last === undefined ? null : lastOffsetOf(bytes, last) + 1;
   }

@@ -2,6 +2,7 @@ import type { SimulatedConsumer } from "../clients/consumer.ts";
 import { everWritten, holds, lastOfKeys, mayBeGone, placeOf } from "./compacted-records.ts";
 import { expectedFrom } from "./committed-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import { checkNoDroppedPages, notRepaired } from "./invariant-10-damage.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 
 const alive = (facts: Facts): PartitionFacts[] =>
@@ -12,11 +13,14 @@ export function notHealed(
   facts: Facts,
   clients: { unacked: number; auditors: readonly SimulatedConsumer[] },
 ): string | null {
-  for (const { name, row } of alive(facts)) {
+  for (const partition of alive(facts)) {
+    const { name, row } = partition;
     if (row === null) continue;
     if (row.leader < 0) return `${name} has no leader`;
     const moving = [...row.adding, ...row.removing, ...row.removed];
     if (moving.length > 0) return `${name} is on its way: ${moving.join()} of [${row.replicas.join()}]`;
+    const damage = notRepaired(partition, row);
+    if (damage !== null) return damage;
     if (row.isr.length < row.replicas.length) return `${name} has ISR [${row.isr.join()}] of [${row.replicas.join()}]`;
   }
   if (clients.unacked > 0) return `${clients.unacked} batches are not acked`;
@@ -55,6 +59,7 @@ export function checkAtEnd(facts: Facts): void {
         }
       }
     }
+    checkNoDroppedPages(facts, partition);
     if (partition.isCompacted) checkSameWritten(facts, partition);
   }
 }

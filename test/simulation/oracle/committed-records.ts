@@ -1,5 +1,6 @@
 import { holds } from "./compacted-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import { GONE } from "./record-names.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 
 /** Notes that `id` is the record at `offset`, for ever. */
@@ -22,29 +23,42 @@ export function commit(
     if (mirror.verifiedTo > offset && !holds(facts, partition, { mirror, offset, id })) mirror.verifiedTo = offset;
   }
   for (const broker of partition.members) {
-    if (facts.unsettled.has(broker)) continue;
-    const mirror = partition.mirrors.get(broker);
-    if (offset >= expectedFrom(partition, mirror) && !holds(facts, partition, { mirror, offset, id }))
+    if (facts.isUnsettled(partition, broker) || offset < expectedOn(partition, broker)) continue;
+    if (!holdsUnlessDamaged(facts, partition, { broker, offset, id }))
       return lacks(facts, partition, { broker, offset });
   }
 }
 
-/** First committed offset that the files of a replica do not hold; null when they hold all. */
-export function firstLacking(
+function holdsUnlessDamaged(
   facts: Facts,
   partition: PartitionFacts,
-  mirror: ReplicaMirror | undefined,
-): number | null {
+  { broker, offset, id }: { broker: number; offset: number; id: number },
+): boolean {
+  const mirror = partition.mirrors.get(broker);
+  if (holds(facts, partition, { mirror, offset, id })) return true;
+  const damage = partition.damage.get(broker);
+  if (damage === undefined) return false;
+  // The record that replaced a compacted one may be in a destroyed end of the log.
+  return damage.isMissing(offset) || (mirror?.idAt(offset) === GONE && damage.firstMissingFrom(mirror.end) !== null);
+}
+
+const expectedOn = (partition: PartitionFacts, broker: number): number =>
+  Math.max(expectedFrom(partition, partition.mirrors.get(broker)), partition.damage.get(broker)?.logStart ?? 0);
+
+/** First committed offset that the files of a replica do not hold, apart from injected damage; null if there is none. */
+export function firstLacking(facts: Facts, partition: PartitionFacts, broker: number): number | null {
   const { committed } = partition;
-  if (mirror === undefined) {
-    const first = committed.findIndex((id) => id !== undefined);
-    return first < 0 ? null : first;
-  }
-  for (let offset = Math.max(mirror.verifiedTo, expectedFrom(partition, mirror)); offset < committed.length; offset++) {
+  const mirror = partition.mirrors.get(broker);
+  for (
+    let offset = Math.max(mirror?.verifiedTo ?? 0, expectedOn(partition, broker));
+    offset < committed.length;
+    offset++
+  ) {
     const id = committed[offset];
-    if (id !== undefined && !holds(facts, partition, { mirror, offset, id })) return offset;
+    if (id !== undefined && !holdsUnlessDamaged(facts, partition, { broker, offset, id })) return offset;
   }
-  mirror.verifiedTo = committed.length;
+  // Damage excuses a record only until the replica overwrites it.
+  if (mirror !== undefined) mirror.verifiedTo = Math.min(committed.length, mirror.end);
   return null;
 }
 
@@ -73,8 +87,8 @@ export function checkMembers(facts: Facts, partition: PartitionFacts): void {
 }
 
 export function checkMember(facts: Facts, partition: PartitionFacts, broker: number): void {
-  if (facts.unsettled.has(broker) || partition.isDeleted) return;
-  const offset = firstLacking(facts, partition, partition.mirrors.get(broker));
+  if (facts.isUnsettled(partition, broker) || partition.isDeleted) return;
+  const offset = firstLacking(facts, partition, broker);
   if (offset !== null) lacks(facts, partition, { broker, offset });
 }
 

@@ -25,6 +25,7 @@ export function holds(
   const held = mirror?.idAt(offset);
   if (held === id) return true;
   if (mirror === undefined || held !== GONE) return false;
+  if (!partition.isCompacted) return partition.destroyed.has(offset);
   if (standingOf(partition, partition.goneIn[offset] ?? -1, offset) === "nothing") return true;
   const last = lastOfKeys(facts, partition, mirror).get(facts.contents.record(id)?.key ?? "");
   if (last === undefined) return false;
@@ -138,7 +139,9 @@ function nextOfKey(
 function committedEnd(facts: Facts, partition: PartitionFacts): number {
   if (partition.hasLost || partition.unclean !== null) return Number.POSITIVE_INFINITY;
   const members = partition.members.filter((id) => !facts.unsettled.has(id) && !partition.torn.has(id));
-  return Math.min(...members.map((id) => partition.mirrors.get(id)?.end ?? 0));
+  const endOf = (id: number): number =>
+    Math.max(partition.mirrors.get(id)?.end ?? 0, partition.damage.get(id)?.end ?? 0);
+  return Math.min(...members.map(endOf));
 }
 
 /** Null when a tombstone could go: a compaction had set it a time, `delete.retention.ms` ahead, and that has come. */

@@ -16,6 +16,7 @@ export function handOversLoseNothing(facts: Facts): Invariant {
   const check = ({ partition, before, after }: RowChange & { before: PartitionRow }): void => {
     const heir = partition.mirrors.get(after.leader);
     for (const [offset, id] of acked.get(partition) ?? []) {
+      if (partition.isMissing(after.leader, offset) || partition.destroyed.has(offset)) continue;
       const held = heir?.idAt(offset);
       if (held === id || offset < (heir?.start ?? 0) || (held !== undefined && partition.isCompacted)) continue;
       const what = `acked with acks=1, was lost by a hand-over from ${before.leader} to ${after.leader}`;
@@ -36,7 +37,7 @@ export function handOversLoseNothing(facts: Facts): Invariant {
     rowCommitted(change) {
       const { partition, before, after } = change;
       if (before === null || after.leaderEpoch === before.leaderEpoch) return;
-      const isSettled = !facts.unsettled.has(after.leader) && !partition.hasRetention;
+      const isSettled = !facts.isUnsettled(partition, after.leader) && !partition.hasRetention;
       if (isSettled && isHandOver(before, after)) check({ ...change, before });
       acked.delete(partition);
     },

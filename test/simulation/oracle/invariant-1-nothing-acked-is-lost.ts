@@ -3,6 +3,7 @@ import { checkGone, holds } from "./compacted-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
 import { GONE } from "./record-names.ts";
+import type { GoneRecord } from "./replica-mirror.ts";
 
 /**
  * A record acked with acks=all is never lost while a replica that had it keeps its files. Checked where it is decided:
@@ -17,9 +18,10 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
     const isAlone = after.isr.length === 1 && after.elr.length === 0 && after.lost.length === 0;
     const isUnclean = facts.allowsUnclean(partition.topicId) && isAlone;
     const elected = partition.mirrors.get(after.leader);
-    const offset = firstLacking(facts, partition, elected);
     // Also a member may be elected uncleanly: one that lost its page cache left the ISR in the very same commit.
     const wasMember = before.isr.includes(after.leader) || before.elr.includes(after.leader);
+    if (isUnclean || !wasMember) endWhereRecovered(partition, after.leader);
+    const offset = firstLacking(facts, partition, after.leader);
     if (wasMember && (!isUnclean || offset === null)) return;
     if (isUnclean) facts.counters.uncleanElections++;
     // What one elected from outside brings is the log from now on, also what an unclean election had given up.
@@ -53,7 +55,7 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
       for (let at = offset as number; at < of.committed.length; at++) {
         const id = of.committed[at];
         if (id === undefined || holds(facts, of, { mirror: elected, offset: at, id })) continue;
-        const broker = members.find((member) => of.mirrors.get(member)?.idAt(at) === id);
+        const broker = members.find((member) => of.mirrors.get(member)?.idAt(at) === id && !of.isMissing(member, at));
         if (broker !== undefined) return { broker, offset: at };
       }
       return null;
@@ -72,11 +74,31 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
       checkMembers(facts, change.partition);
     },
     mirrorCleaned(partition, mirror, records) {
-      for (const gone of records) checkGone(facts, partition, { mirror, gone });
+      for (const gone of records) {
+        if (!partition.isCompacted) noteSkipped(facts, partition, { broker: mirror.broker, gone });
+        // A repair copies what another replica has compacted, and that replica was checked.
+        else if (!partition.isMissing(mirror.broker, gone.offset)) checkGone(facts, partition, { mirror, gone });
+      }
       if (partition.members.includes(mirror.broker)) checkMember(facts, partition, mirror.broker);
     },
     mirrorChanged(partition, mirror) {
       if (partition.members.includes(mirror.broker)) checkMember(facts, partition, mirror.broker);
     },
   };
+}
+
+/** A replica that restarted after the end of its log was destroyed leads with the log that it has recovered. */
+function endWhereRecovered(partition: PartitionFacts, broker: number): void {
+  const damage = partition.damage.get(broker);
+  if (damage === undefined || damage.windowEndMs === Number.POSITIVE_INFINITY) return;
+  const reported = partition.row?.damaged?.find((one) => one.broker === broker)?.ranges.at(-1)?.to ?? 0;
+  damage.endAt(Math.max(partition.mirrors.get(broker)?.end ?? 0, reported));
+}
+
+function noteSkipped(facts: Facts, partition: PartitionFacts, what: { broker: number; gone: GoneRecord }): void {
+  const { offset, batch } = what.gone;
+  facts.counters.skippedRecords++;
+  partition.goneIn[offset] = batch.leaderEpoch;
+  if (partition.destroyed.has(offset)) return;
+  facts.fail(1, `${partition.name}: broker ${what.broker} skipped offset ${offset}, of which an intact copy existed`);
 }

@@ -8,14 +8,6 @@ import { GONE } from "./record-names.ts";
  * (leader epoch, offset) names one record for ever, and leader epochs never fall along a log.
  */
 export function oneRecordAnOffset(facts: Facts): Invariant {
-  const named = new Map<string, Map<number, number[]>>();
-  const namesOf = (partition: string, epoch: number): number[] => {
-    let epochs = named.get(partition);
-    if (epochs === undefined) named.set(partition, (epochs = new Map()));
-    let ids = epochs.get(epoch);
-    if (ids === undefined) epochs.set(epoch, (ids = []));
-    return ids;
-  };
   return {
     mirrorGrew(partition, mirror, fromOffset) {
       for (let at = mirror.batches.length - 1; at >= 0; at--) {
@@ -26,19 +18,19 @@ export function oneRecordAnOffset(facts: Facts): Invariant {
           const what = `epoch ${batch.leaderEpoch} follows ${before.leaderEpoch} at offset ${batch.baseOffset}`;
           facts.fail(2, `${partition.name} on broker ${mirror.broker}: ${what}`);
         }
-        const names = namesOf(`${partition.topicId}/${partition.partition}`, batch.leaderEpoch);
+        let names = partition.names.get(batch.leaderEpoch);
+        if (names === undefined) partition.names.set(batch.leaderEpoch, (names = []));
         for (let place = 0; place < batch.count; place++) {
           const offset = batch.baseOffset + place;
           const id = mirror.idAt(offset) as number;
           const known = names[offset];
+          if (known === id) continue;
           const name = `(epoch ${batch.leaderEpoch}, offset ${offset})`;
           if (id === GONE) {
             if (known !== undefined) continue;
             facts.fail(2, `${partition.name} on broker ${mirror.broker}: ${name} is kept for what nobody wrote`);
           } else if (known === undefined) names[offset] = id;
-          else if (known !== id) {
-            facts.fail(2, `${partition.name} on broker ${mirror.broker}: ${name} is another record than elsewhere`);
-          }
+          else facts.fail(2, `${partition.name} on broker ${mirror.broker}: ${name} is another record than elsewhere`);
         }
       }
     },

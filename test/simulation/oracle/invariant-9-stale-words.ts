@@ -45,6 +45,9 @@ export function staleWords(facts: Facts): Invariant {
         facts.fail(9, `${partition.name}: ${who} joined the ISR by a word that is stale, or nobody's`);
       }
     },
+    stateDamaged(broker) {
+      kept.delete(broker);
+    },
     metadataKept(broker, version) {
       const before = kept.get(broker);
       kept.set(broker, version);

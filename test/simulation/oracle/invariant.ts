@@ -40,5 +40,7 @@ export interface Invariant {
   brokerSaid?(broker: number, message: ToController): void;
   /** A broker's own checkpoint names this high watermark. */
   highWatermarkKept?(partition: PartitionFacts, broker: number, highWatermark: number): void;
+  /** A fault has hit a file outside the partition directories. */
+  stateDamaged?(broker: number): void;
   metadataKept?(broker: number, version: { controllerEpoch: number; sequence: number }): void;
 }

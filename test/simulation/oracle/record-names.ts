@@ -1,4 +1,10 @@
-import { baseOffsetOf, crcOf, lastOffsetDeltaOf } from "../../../broker/wire/record-batch.ts";
+import {
+  baseOffsetOf,
+  crcOf,
+  lastOffsetDeltaOf,
+  recordsCountOf,
+  sizeBytesOf,
+} from "../../../broker/wire/record-batch.ts";
 import { type OpenedRecord, recordsOf } from "../../../broker/wire/record-batch-records.ts";
 
 /** Stands where a replica keeps the place of an offset whose record compaction has taken out. No record's name. */
@@ -40,20 +46,33 @@ const textOf = (bytes: Uint8Array | null): string | null =>
   bytes === null ? null : Buffer.from(bytes).toString("latin1");
 
 /** The names of the records of the batch at `at`, by their place in it. */
-export type NamesOf = (bytes: Uint8Array, at: number) => number[];
+export type NamesOf = (bytes: Uint8Array, at: number) => readonly number[];
 
 /** Of a topic whose batches stay as their producers made them. */
 export const namesInBatch: NamesOf = (bytes, at) => {
   const crc = crcOf(bytes, at);
-  return Array.from({ length: lastOffsetDeltaOf(bytes, at) + 1 }, (_, place) => nameInBatch(crc, place));
+  const isPlaceholder = recordsCountOf(bytes, at) === 0;
+  const names: number[] = [];
+  for (let place = 0, last = lastOffsetDeltaOf(bytes, at); place <= last; place++) {
+    names.push(isPlaceholder ? GONE : nameInBatch(crc, place));
+  }
+  return names;
 };
 
-/** Of a compacted topic: `GONE` where a record was. */
+/** The bytes that the CRC covers start here. */
+const CHECKED_FROM = 21;
+
+/** Of a compacted topic: `GONE` where a record was. Every replica and reader sees a batch, so it is decoded once. */
 export function namesByContent(contents: ContentNames): NamesOf {
+  const decoded = new Map<number, { readonly checked: Buffer; readonly names: readonly number[] }>();
   return (bytes, at) => {
+    const checked = bytes.subarray(at + CHECKED_FROM, at + sizeBytesOf(bytes, at));
+    const known = decoded.get(crcOf(bytes, at));
+    if (known?.checked.equals(checked) === true) return known.names;
     const names = new Array<number>(lastOffsetDeltaOf(bytes, at) + 1).fill(GONE);
     const baseOffset = baseOffsetOf(bytes, at);
     for (const record of recordsOf(bytes, at)) names[record.offset - baseOffset] = contents.nameOf(record);
+    decoded.set(crcOf(bytes, at), { checked: Buffer.from(checked), names });
     return names;
   };
 }

@@ -1,22 +1,21 @@
 import {
   baseOffsetOf,
   baseSequenceOf,
-  batchEnd,
   crcOf,
   deleteHorizonOf,
-  hasValidCrc,
   isControl,
   isTransactional,
   lastOffsetDeltaOf,
   leaderEpochOf,
-  MAGIC_V2,
-  magicOf,
   producerEpochOf,
   producerIdOf,
   recordsCountOf,
+  sizeBytesOf,
 } from "../../../broker/wire/record-batch.ts";
 import { commitOfMarker } from "../clients/committed-view.ts";
 import { FileNode, type FolderNode } from "../world/disk-nodes.ts";
+import type { DamagedRecords } from "./damaged-records.ts";
+import { FileMirror } from "./file-mirror.ts";
 import { GONE, type NamesOf } from "./record-names.ts";
 
 export interface MirroredBatch {
@@ -37,6 +36,9 @@ export interface MirroredBatch {
   readonly deleteHorizonMs: number | null;
   /** Where it begins in what it was read from. */
   readonly at: number;
+  readonly sizeBytes: number;
+  /** False if a fault has destroyed the batch, and only the oracle remembers it. */
+  readonly isIntact: boolean;
 }
 
 export const mirroredBatch = (bytes: Uint8Array, at: number): MirroredBatch => ({
@@ -52,6 +54,8 @@ export const mirroredBatch = (bytes: Uint8Array, at: number): MirroredBatch => (
   crc: crcOf(bytes, at),
   deleteHorizonMs: deleteHorizonOf(bytes, at),
   at,
+  sizeBytes: sizeBytesOf(bytes, at),
+  isIntact: true,
 });
 
 /** A record that was there, and whose place alone is left. */
@@ -73,58 +77,9 @@ export const isLog = (name: string): boolean => name.endsWith(".log");
 /** From its renaming on it stands for every segment that begins within it, whatever of them is still there. */
 export const isSwap = (name: string): boolean => name.endsWith(".log.swap");
 
-/** The whole, right batches of one file that follow one another, up to the first that is not. */
-class FileMirror {
-  readonly file: FileNode;
-  readonly start: number;
-  readonly batches: MirroredBatch[] = [];
-  readonly ids: number[] = [];
-  parsedBytes = 0;
-  #seenChanges = -1;
-
-  constructor(file: FileNode) {
-    this.file = file;
-    this.start = Number(file.name.slice(0, 20));
-  }
-
-  get end(): number {
-    return this.start + this.ids.length;
-  }
-
-  /** Nothing but appends happened to the file since it was parsed, as far as anybody has said. */
-  get isCurrent(): boolean {
-    return this.#seenChanges === this.file.changeCount;
-  }
-
-  parse(namesOf: NamesOf): void {
-    const bytes = this.file.content;
-    this.#seenChanges = this.file.changeCount;
-    for (;;) {
-      const at = this.parsedBytes;
-      const end = batchEnd(bytes, at, bytes.length);
-      if (end < 0 || magicOf(bytes, at) !== MAGIC_V2 || !hasValidCrc(bytes, at)) return;
-      const batch = mirroredBatch(bytes, at);
-      if (batch.baseOffset !== this.end) return;
-      this.batches.push(batch);
-      for (const id of namesOf(bytes, at)) this.ids.push(id);
-      this.parsedBytes = end;
-    }
-  }
-
-  /** Forgets the batches from number `count` on, until it is parsed anew. */
-  trim(count: number): void {
-    const first = this.batches[count];
-    if (first === undefined) return;
-    this.batches.length = count;
-    this.ids.length = first.baseOffset - this.start;
-    this.parsedBytes = first.at;
-    this.#seenChanges = -1;
-  }
-}
-
 /**
  * What the files of one replica hold, read from the simulated disk without asking any broker: whole, right batches
- * that follow one another, up to the first that is not.
+ * that follow one another, up to the first that is not. Gaps that injected damage has left are filled from memory.
  */
 export class ReplicaMirror {
   readonly broker: number;
@@ -140,17 +95,28 @@ export class ReplicaMirror {
   verifiedTo = 0;
   /** Another one after each change. */
   version = 0;
+  /** The segment files that the batches were read from. */
+  files: FileMirror[] = [];
   readonly #namesOf: NamesOf;
+  readonly #damage: () => DamagedRecords | null;
   /** The file that the log ends in; null when what stands behind its end is no log. */
   #last: FileMirror | null = null;
   readonly #parsed = new WeakMap<FileNode, FileMirror>();
 
-  constructor(options: { broker: number; folder: FolderNode; topicId: string; partition: number; namesOf: NamesOf }) {
+  constructor(options: {
+    broker: number;
+    folder: FolderNode;
+    topicId: string;
+    partition: number;
+    namesOf: NamesOf;
+    damage: () => DamagedRecords | null;
+  }) {
     this.broker = options.broker;
     this.folder = options.folder;
     this.topicId = options.topicId;
     this.partition = options.partition;
     this.#namesOf = options.namesOf;
+    this.#damage = options.damage;
   }
 
   get end(): number {
@@ -160,6 +126,17 @@ export class ReplicaMirror {
   /** Undefined where the files hold nothing, `GONE` where they hold a place only. */
   idAt(offset: number): number | undefined {
     return this.ids[offset - this.start];
+  }
+
+  idsOf({ baseOffset, count }: MirroredBatch): number[] {
+    return this.ids.slice(baseOffset - this.start, baseOffset - this.start + count);
+  }
+
+  /** Whether the segment files hold anything but the intact batches of the log. */
+  get hasOtherBytes(): boolean {
+    const logs = [...this.folder.entries.values()].filter((node) => node instanceof FileNode && isLog(node.name));
+    const fileBytes = logs.reduce((sum, file) => sum + (file as FileNode).sizeBytes, 0);
+    return fileBytes !== this.batches.reduce((sum, batch) => sum + (batch.isIntact ? batch.sizeBytes : 0), 0);
   }
 
   /** Which batch holds `offset`; the number of all when it lies behind them. */
@@ -173,7 +150,7 @@ export class ReplicaMirror {
     if (last?.file !== file || position < last.parsedBytes) return false;
     this.version++;
     const count = last.batches.length;
-    last.parse(this.#namesOf);
+    last.parse(this.#namesOf, this.#damage());
     this.#take(last, count, last.batches.length);
     return true;
   }
@@ -206,11 +183,15 @@ export class ReplicaMirror {
     this.batches = [];
     this.ids = [];
     this.start = files[0]?.start ?? 0;
+    this.files = [];
+    const damage = this.#damage();
     for (const one of files) {
+      if (damage !== null && damage.knownTo(this.end) >= one.start) damage.fill(this, this.end, one.start);
       if (one.start !== this.end) return;
+      this.files.push(one);
       this.#takeUntilFall(one);
       if (one === files.at(-1)) this.#last = one;
-      if (one.parsedBytes < one.file.sizeBytes) return;
+      if (one.parsedBytes < one.file.sizeBytes && damage === null) return;
     }
   }
 
@@ -245,7 +226,7 @@ export class ReplicaMirror {
     const known = this.#parsed.get(file);
     if (known?.isCurrent === true) return known;
     const fresh = new FileMirror(file);
-    fresh.parse(this.#namesOf);
+    fresh.parse(this.#namesOf, this.#damage());
     this.#parsed.set(file, fresh);
     return fresh;
   }

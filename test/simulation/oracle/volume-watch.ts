@@ -22,7 +22,7 @@ const METADATA = "metadata.json";
 /** The topic id in a partition folder's `partition.metadata`, as 32 hexadecimal digits. */
 function topicIdOf(folder: FolderNode): string | null {
   const file = folder.entries.get("partition.metadata");
-  if (file === undefined || file instanceof FolderNode) return null;
+  if (file === undefined || file instanceof FolderNode || file.isDamaged) return null;
   const [, id] = /topic_id: ([\w-]{22})/.exec(new TextDecoder().decode(file.content)) ?? [];
   return id === undefined ? null : Buffer.from(id, "base64url").toString("hex");
 }
@@ -34,6 +34,8 @@ export class VolumeWatch implements VolumeListener {
   readonly #volume: Volume;
   readonly #events: VolumeEvents;
   readonly #mirrors = new Map<FolderNode, ReplicaMirror>();
+  /** A directory belongs to its topic even after a fault has destroyed its `partition.metadata`. */
+  readonly #topicIds = new WeakMap<FolderNode, string>();
 
   constructor(facts: Facts, what: { broker: number; volume: Volume }, events: VolumeEvents) {
     this.#facts = facts;
@@ -43,17 +45,18 @@ export class VolumeWatch implements VolumeListener {
   }
 
   written(file: FileNode, position: number, _length: number): void {
-    if (!isLog(file.name) || file.parent === null) return;
+    if (!isLog(file.name) || file.parent === null || file.isLost) return;
     const known = this.#mirrors.get(file.parent);
     const mirror = known ?? this.#mirrorOf(file.parent);
     if (mirror === null) return;
     const before = known === undefined ? mirror.start : mirror.end;
-    if (mirror.append(file, position)) this.#grew(mirror, before);
-    else this.#rebuild(mirror, false);
+    if (!mirror.append(file, position)) return this.#rebuild(mirror, false);
+    this.#compareDamage(mirror, before);
+    this.#grew(mirror, before);
   }
 
   truncated(file: FileNode): void {
-    if (!isLog(file.name) || file.parent === null) return;
+    if (!isLog(file.name) || file.parent === null || file.isLost) return;
     const mirror = this.#mirrors.get(file.parent);
     if (mirror !== undefined) this.#rebuild(mirror, false);
   }
@@ -65,7 +68,7 @@ export class VolumeWatch implements VolumeListener {
     } else if (folder.parent === null) this.#rootNameChanged(folder, name);
   }
 
-  lostPower(): void {
+  changedOutside(): void {
     const before = new Map(this.#mirrors);
     this.#mirrors.clear();
     for (const mirror of before.values()) this.#forget(mirror);
@@ -74,6 +77,7 @@ export class VolumeWatch implements VolumeListener {
       const mirror = this.#mirrorOf(node);
       if (mirror === null) continue;
       mirror.rebuild();
+      this.#compareDamage(mirror, mirror.start);
       const old = [...before.values()].find((one) => one.folder === node);
       if (old !== undefined && old.end > mirror.end) this.#events.changed(mirror, mirror.end, true);
       if (mirror.end > mirror.start) this.#events.grew(mirror, mirror.start);
@@ -115,13 +119,31 @@ export class VolumeWatch implements VolumeListener {
 
   #mirrorOf(folder: FolderNode): ReplicaMirror | null {
     const [, partition] = /^.+-(\d+)$/.exec(folder.name) ?? [];
-    const topicId = topicIdOf(folder);
+    const topicId = topicIdOf(folder) ?? this.#topicIdBeforeDamage(folder);
     if (partition === undefined || topicId === null || folder.parent !== this.#volume.root) return null;
     const place = { broker: this.#broker, folder, topicId, partition: Number(partition) };
-    const mirror = new ReplicaMirror({ ...place, namesOf: this.#facts.namesOf(topicId, place.partition) });
+    const { mirrors, damage } = this.#facts.partition(topicId, place.partition);
+    const namesOf = this.#facts.namesOf(topicId, place.partition);
+    const mirror = new ReplicaMirror({ ...place, namesOf, damage: () => damage.get(this.#broker) ?? null });
     this.#mirrors.set(folder, mirror);
-    this.#facts.partition(topicId, mirror.partition).mirrors.set(this.#broker, mirror);
+    this.#topicIds.set(folder, topicId);
+    mirrors.set(this.#broker, mirror);
     return mirror;
+  }
+
+  #topicIdBeforeDamage(folder: FolderNode): string | null {
+    const topicId = this.#topicIds.get(folder);
+    if (topicId === undefined) return null;
+    const partition = this.#facts.partition(topicId, Number(folder.name.slice(folder.name.lastIndexOf("-") + 1)));
+    return partition.damage.has(this.#broker) ? topicId : null;
+  }
+
+  /** Notes which damaged records are intact again, and which were replaced by other records. */
+  #compareDamage(mirror: ReplicaMirror, fromOffset: number): void {
+    const damage = this.#facts.partition(mirror.topicId, mirror.partition).damage.get(this.#broker);
+    if (damage === undefined || damage.end <= fromOffset) return;
+    const replacedFrom = damage.compare(mirror.batches.slice(mirror.batchIndexOf(fromOffset)));
+    if (replacedFrom !== null) this.#events.changed(mirror, replacedFrom, true);
   }
 
   #rebuild(mirror: ReplicaMirror, isPowerLoss: boolean): void {
@@ -129,6 +151,7 @@ export class VolumeWatch implements VolumeListener {
     const { same, gone } = mirror.rebuild();
     if (mirror.start > startBefore && same === endBefore) this.#facts.counters.retired++;
     if (gone.length > 0) this.#events.cleaned(mirror, gone);
+    this.#compareDamage(mirror, mirror.start);
     if (same < endBefore) this.#events.changed(mirror, same, isPowerLoss);
     if (same < mirror.end) this.#grew(mirror, same);
   }

@@ -6,8 +6,8 @@ export interface Plant {
   readonly replaces: string;
   /** What goes wrong with it, in a sentence. */
   readonly story: string;
-  /** Seeds without these clients cannot find it, and are skipped. */
-  readonly needs?: ClientKind;
+  /** Seeds without these clients cannot find it, and are skipped. With `damage` the seeds run in their dense form. */
+  readonly needs?: ClientKind | "damage" | readonly (ClientKind | "damage")[];
   /** Of a bug that few seeds bring out: where the search begins, since it was found soon after. */
   readonly rareFrom?: number;
   /** The simulation that is to find it, if not that of the whole cluster. */

@@ -1,6 +1,8 @@
+import { type ByteRange, touches, without } from "./byte-ranges.ts";
 import type { SeededRandom } from "./random.ts";
 
 export const SECTOR_BYTES = 512;
+export const PAGE_BYTES = 4096;
 
 /** What was written or cut since the platter last had it all. */
 type Change =
@@ -14,9 +16,13 @@ export interface Loss {
   readonly keptShare: number;
 }
 
+const NO_RANGES: readonly ByteRange[] = [];
+
 function grown(buffer: Uint8Array, sizeBytes: number): Uint8Array {
   if (sizeBytes <= buffer.length) return buffer;
-  const larger = new Uint8Array(Math.max(sizeBytes, buffer.length * 2, 4096));
+  // Most files are small, and Node's buffer pool serves those without an allocation each.
+  const pooled = Buffer.allocUnsafe(Math.max(sizeBytes, buffer.length * 2, 256)).fill(0, buffer.length);
+  const larger = new Uint8Array(pooled.buffer, pooled.byteOffset, pooled.length);
   larger.set(buffer);
   return larger;
 }
@@ -26,6 +32,17 @@ export class FileNode {
   parent: FolderNode | null;
   name: string;
   sizeBytes = 0;
+  /** Changes when the file is replaced by a copy, as its inode and change time do. */
+  generation = 0;
+  /** A fault has removed the file. Writes through open handles fail. */
+  isLost = false;
+  /** Bytes that a failed fsync has dropped: the page cache has them, and no later fsync writes them. */
+  dropped: readonly ByteRange[] = NO_RANGES;
+  /** The broker has survived that failed fsync, or has reported it. */
+  isDropKnown = false;
+  /** Bytes that a fault has changed, and that were not written since. */
+  #damaged: readonly ByteRange[] = NO_RANGES;
+  #unreadable: readonly ByteRange[] = NO_RANGES;
   #cache: Uint8Array = new Uint8Array(0);
   #platter: Uint8Array = new Uint8Array(0);
   #platterBytes = 0;
@@ -48,6 +65,64 @@ export class FileNode {
     return this.#syncedCount + this.#changes.length;
   }
 
+  get path(): string {
+    const above = this.parent?.path ?? "";
+    return above === "" ? this.name : `${above}/${this.name}`;
+  }
+
+  get isDamaged(): boolean {
+    return this.#damaged.length > 0 || this.#unreadable.length > 0;
+  }
+
+  /** The bytes that were written since the last fsync. */
+  get dirty(): ByteRange[] {
+    return this.#changes.flatMap((change) =>
+      change.kind === "write" ? [{ from: change.position, to: change.position + change.length }] : [],
+    );
+  }
+
+  isReadable(from: number, to: number): boolean {
+    return this.#unreadable.length === 0 || !touches(this.#unreadable, { from, to: Math.min(to, this.sizeBytes) });
+  }
+
+  /** A fault changes the content, in the page cache and on the platter. */
+  damage(content: Uint8Array, unreadablePage?: number): void {
+    const before = this.content;
+    const damaged = [...without(this.#damaged, { from: content.length, to: Number.POSITIVE_INFINITY })];
+    for (let at = 0; at < content.length; at++) {
+      if (content[at] === before[at]) continue;
+      if (at < this.#platterBytes) this.#platter[at] = content[at] as number;
+      const from = damaged.at(-1)?.to === at ? (damaged.pop() as ByteRange).from : at;
+      damaged.push({ from, to: at + 1 });
+    }
+    this.#damaged = damaged;
+    if (unreadablePage !== undefined) {
+      const page = { from: unreadablePage * PAGE_BYTES, to: (unreadablePage + 1) * PAGE_BYTES };
+      this.#unreadable = [...this.#unreadable, page];
+    }
+    if (content.length !== this.sizeBytes) this.generation++;
+    this.dropped = without(this.dropped, { from: content.length, to: Number.POSITIVE_INFINITY });
+    this.#cache = content.slice();
+    this.sizeBytes = content.length;
+    this.#platterBytes = Math.min(this.#platterBytes, content.length);
+    this.#syncedCount++;
+  }
+
+  /** A failed fsync, as on Linux: the dirty pages become clean, and reads see them until they are evicted. */
+  dropDirty(): void {
+    this.dropped = [...this.dropped, ...this.dirty];
+    this.isDropKnown = false;
+    this.loseUnnoticed();
+  }
+
+  #overwrite(from: number, to: number): void {
+    if (!this.isDamaged && this.dropped.length === 0) return;
+    this.dropped = without(this.dropped, { from, to });
+    this.#damaged = without(this.#damaged, { from, to });
+    // A disk remaps a bad page when it is written.
+    this.#unreadable = this.#unreadable.filter((page) => !touches([page], { from, to }));
+  }
+
   read(target: Uint8Array, position: number): number {
     const count = Math.max(0, Math.min(target.length, this.sizeBytes - position));
     target.set(this.#cache.subarray(position, position + count));
@@ -60,6 +135,7 @@ export class FileNode {
     if (position > this.sizeBytes) this.#cache.fill(0, this.sizeBytes, position);
     this.#cache.set(bytes, position);
     this.sizeBytes = Math.max(this.sizeBytes, end);
+    this.#overwrite(position, end);
     this.#changes.push({ kind: "write", position, length: bytes.length });
   }
 
@@ -67,6 +143,7 @@ export class FileNode {
     this.#cache = grown(this.#cache, sizeBytes);
     if (sizeBytes > this.sizeBytes) this.#cache.fill(0, this.sizeBytes, sizeBytes);
     this.sizeBytes = sizeBytes;
+    this.#overwrite(sizeBytes, Number.POSITIVE_INFINITY);
     this.#changes.push({ kind: "truncate", sizeBytes });
   }
 
@@ -97,6 +174,8 @@ export class FileNode {
     this.#changes = [];
     this.sizeBytes = this.#platterBytes;
     this.#cache = this.#platter.slice(0, this.#platterBytes);
+    this.dropped = NO_RANGES;
+    this.#overwrite(this.sizeBytes, Number.POSITIVE_INFINITY);
   }
 
   #toPlatter(change: Change, isKept: () => boolean): void {
@@ -134,6 +213,8 @@ export interface NameChange {
 export class FolderNode {
   parent: FolderNode | null;
   name: string;
+  /** See `FileNode.generation`. */
+  generation = 0;
   entries = new Map<string, Node>();
   /** What the platter has of the names. */
   platter = new Map<string, Node>();

@@ -21,6 +21,8 @@ export class BrokerSlot {
   readonly device: Device;
   life: BrokerLife | null = null;
   lives = 0;
+  /** How often the volume was mounted again. */
+  remounts = 0;
   /** Nothing starts it again before somebody says so. */
   isHeldDown = false;
 

@@ -228,8 +228,10 @@ export class StreamHalf implements ByteStream {
   }
 }
 
+/** The copy comes from Node's buffer pool: an ArrayBuffer for each message costs more than the copying. */
 function joinedCopy(chunks: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
+  const { buffer, byteOffset, length } = Buffer.allocUnsafe(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
+  const whole = new Uint8Array(buffer, byteOffset, length);
   let at = 0;
   for (const chunk of chunks) {
     whole.set(chunk, at);

@@ -1,3 +1,4 @@
+import type { Image } from "../damage/images.ts";
 import { FileNode, FolderNode, type Loss, type NameChange, type Node } from "./disk-nodes.ts";
 
 /** What the oracle wants to know of a volume. Called after the change. */
@@ -6,8 +7,8 @@ export interface VolumeListener {
   truncated(file: FileNode): void;
   /** A file was created, removed or renamed: `name` in `folder` is now another one, or none. */
   nameChanged(folder: FolderNode, name: string): void;
-  /** Anything may have changed: the power went. */
-  lostPower(): void;
+  /** Anything may have changed, and not through the broker: the power went, or a fault has damaged files. */
+  changedOutside(): void;
 }
 
 const parts = (path: string): string[] => path.split("/").filter((part) => part !== "");
@@ -17,6 +18,7 @@ export class Volume {
   root = new FolderNode(null, "");
   listener: VolumeListener | null = null;
   #nameChanges: NameChange[] = [];
+  #generation = 0;
 
   find(path: string): Node | null {
     let node: Node = this.root;
@@ -104,14 +106,66 @@ export class Volume {
     }
     this.#nameChanges = [];
     restore(this.root, loss);
-    this.listener?.lostPower();
+    this.listener?.changedOutside();
+  }
+
+  /** The kernel writes a directory's dirty pages and names back, as it may at any time. */
+  writeBack(folder: FolderNode): void {
+    const isOfFolder = (part: NameChange["parts"][number]): boolean =>
+      part.folder === folder || part.folder === this.root;
+    this.syncNames(this.#nameChanges.filter((change) => change.parts.some(isOfFolder)));
+    for (const node of folder.entries.values()) if (node instanceof FileNode) node.sync(node.changeCount);
+  }
+
+  /** A fault changes the content of a file. */
+  damage(file: FileNode, content: Uint8Array, unreadablePage?: number): void {
+    file.damage(content, unreadablePage);
+    this.listener?.changedOutside();
+  }
+
+  /** A fault removes a file or directory, or replaces a directory with a copy. */
+  replace(path: string, image: Image | null): void {
+    const old = this.find(path);
+    if (old === null) return;
+    markLost(old);
+    const { parent, name } = old;
+    const copy = image === null ? null : this.#restored(image, parent, name);
+    if (parent === null) {
+      this.root = copy ?? new FolderNode(null, "");
+      this.#nameChanges = [];
+    } else {
+      this.syncNames(this.pendingNames(parent));
+      setEntry(parent.entries, name, copy);
+      setEntry(parent.platter, name, copy);
+    }
+    this.listener?.changedOutside();
+  }
+
+  #restored(image: Image, parent: FolderNode | null, name: string): FolderNode {
+    const folder = new FolderNode(parent, name);
+    folder.generation = this.#nextGeneration();
+    for (const [entry, content] of image) {
+      if (content instanceof Uint8Array) {
+        const file = new FileNode(folder, entry);
+        file.generation = this.#nextGeneration();
+        file.write(content, 0);
+        file.sync(file.changeCount);
+        folder.entries.set(entry, file);
+      } else folder.entries.set(entry, this.#restored(content, folder, entry));
+    }
+    folder.platter = new Map(folder.entries);
+    return folder;
+  }
+
+  #nextGeneration(): number {
+    return ++this.#generation;
   }
 
   /** Everything is gone, as with a new disk. */
   wipe(): void {
     this.root = new FolderNode(null, "");
     this.#nameChanges = [];
-    this.listener?.lostPower();
+    this.listener?.changedOutside();
   }
 
   #place(path: string): { folder: FolderNode | null; name: string } {
@@ -131,6 +185,11 @@ export class Volume {
     }
     for (const { folder, name } of change.parts) this.listener?.nameChanged(folder, name);
   }
+}
+
+function markLost(node: Node): void {
+  if (node instanceof FileNode) node.isLost = true;
+  else for (const entry of node.entries.values()) markLost(entry);
 }
 
 function setEntry(entries: Map<string, Node>, name: string, node: Node | null): void {

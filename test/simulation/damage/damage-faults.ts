@@ -1,0 +1,288 @@
+import type { PartitionFacts } from "../oracle/facts.ts";
+import { isLog, type ReplicaMirror } from "../oracle/replica-mirror.ts";
+import type { SimulatedClient } from "../workload.ts";
+import type { SimulatedCluster } from "../world/cluster.ts";
+import type { Operation } from "../world/disk.ts";
+import { FileNode, type FolderNode } from "../world/disk-nodes.ts";
+import type { BrokerSlot } from "../world/hosts.ts";
+import type { SeededRandom } from "../world/random.ts";
+import type { DamagePlan } from "./damage-plan.ts";
+import { FaultModel, isPartOf } from "./fault-model.ts";
+import { type FileFault, type FileFaultName, fileFaults } from "./file-faults.ts";
+import { fileIn, folderIn, hasDamage, type Image, imageOf } from "./images.ts";
+
+/** Files that are about to be renamed. Damage to them is damage to the file that they become. */
+const TEMPORARY = /\.(tmp|cleaned|swap|deleted)$/;
+/** A broker refuses to start if this file names another cluster or broker, and a person has to look. */
+const IDENTITY = "meta.properties";
+const SKIP_RETRY_MS = 700;
+/** Producers retry no batch that is this far from the log end. */
+const SETTLED_BATCHES = 30;
+
+const filesIn = (folder: FolderNode): FileNode[] =>
+  [...folder.entries.values()]
+    .filter((node) => node instanceof FileNode)
+    .filter(({ name }) => !TEMPORARY.test(name) && name !== IDENTITY);
+
+/** Damages the brokers' disks, within the fault model. It has a random stream of its own. */
+export class DamageFaults {
+  readonly #cluster: SimulatedCluster;
+  readonly #client: SimulatedClient;
+  readonly #random: SeededRandom;
+  readonly #plan: DamagePlan;
+  readonly #model: FaultModel;
+  /** An older copy of each broker's data directory. */
+  readonly #images = new Map<BrokerSlot, Image>();
+  #isOver = false;
+
+  constructor(
+    cluster: SimulatedCluster,
+    what: { client: SimulatedClient; plan: DamagePlan; hasReassignments: boolean },
+    random: SeededRandom,
+  ) {
+    this.#cluster = cluster;
+    this.#client = what.client;
+    this.#plan = what.plan;
+    this.#random = random;
+    this.#model = new FaultModel(cluster.oracle.facts, cluster.brokers, what);
+  }
+
+  start(): void {
+    this.#next();
+    if (this.#plan.destroysAtMs !== null) this.#later(this.#plan.destroysAtMs, () => this.#destroyAllCopies());
+  }
+
+  /** No further faults. The brokers have to repair the damage. */
+  stop(): void {
+    this.#isOver = true;
+    for (const { device } of this.#cluster.brokers) device.errors.length = 0;
+  }
+
+  #later(delayMs: number, run: () => void): void {
+    this.#cluster.scheduler.after(delayMs * 1000, null, run);
+  }
+
+  #next(): void {
+    const random = this.#random;
+    this.#later(this.#plan.intervalMs * (0.1 - Math.log(1 - random.next() * 0.999)), () => {
+      if (this.#isOver) return;
+      if (random.chance(0.5)) this.#takeImage(random.pick(this.#cluster.brokers));
+      this[random.pick(this.#plan.kinds)](this.#leaderOften());
+      this.#next();
+    });
+  }
+
+  get #partitions(): PartitionFacts[] {
+    return [...this.#cluster.oracle.facts.partitions.values()].filter(({ isDeleted, row }) => !isDeleted && row);
+  }
+
+  #leaderOften(): BrokerSlot {
+    const { brokers } = this.#cluster;
+    const leaders = this.#partitions.flatMap(({ row }) => brokers[row?.leader ?? -1] ?? []);
+    return this.#random.pick(leaders.length > 0 && this.#random.chance(0.5) ? leaders : brokers);
+  }
+
+  #mirrorsOn({ id }: BrokerSlot): ReplicaMirror[] {
+    return [...this.#cluster.oracle.facts.partitions.values()].flatMap(({ mirrors }) => mirrors.get(id) ?? []);
+  }
+
+  #anyMirror(slot: BrokerSlot): ReplicaMirror | null {
+    const mirrors = this.#mirrorsOn(slot).filter(({ topicId, partition }) => {
+      return !this.#cluster.oracle.facts.partition(topicId, partition).isDeleted;
+    });
+    return mirrors.length === 0 ? null : this.#random.pick(mirrors);
+  }
+
+  #takeImage(slot: BrokerSlot): void {
+    const isIntact = this.#mirrorsOn(slot).every(({ batches }) => batches.every((batch) => batch.isIntact));
+    if (isIntact && !hasDamage(slot.volume.root)) this.#images.set(slot, imageOf(slot.volume.root));
+  }
+
+  #count(slot: BrokerSlot, what: string): void {
+    this.#cluster.oracle.facts.counters.diskFaults++;
+    this.#cluster.say(`fault damage on ${slot.isUp ? "running" : "stopped"} ${slot.name}: ${what}`);
+  }
+
+  /** Stops or kills the broker, calls `damage`, and starts the broker again. */
+  #whileStopped(slot: BrokerSlot, damage: () => void): void {
+    const cluster = this.#cluster;
+    const stopped = (): void => {
+      if (!this.#isOver && !slot.isUp) {
+        damage();
+        if (this.#random.chance(0.3)) this.#takeImage(slot);
+      }
+      this.#later(this.#random.pick([5, 50, 300, 2000]), () => cluster.startBroker(slot));
+    };
+    if (this.#random.chance(0.5)) return cluster.stopBroker(slot, stopped);
+    cluster.crashBroker(slot);
+    stopped();
+  }
+
+  /** Many files are read only when a broker starts. */
+  #runningOrStopped(slot: BrokerSlot, stoppedShare: number, damage: () => void): void {
+    if (this.#random.chance(stoppedShare)) this.#whileStopped(slot, damage);
+    else damage();
+  }
+
+  protected segment(slot: BrokerSlot): void {
+    this.#runningOrStopped(slot, 0.3, () => this.#damageAnyFile(slot, this.#anyMirror(slot), isLog));
+  }
+
+  protected partitionFile(slot: BrokerSlot): void {
+    this.#runningOrStopped(slot, 0.5, () => this.#damageAnyFile(slot, this.#anyMirror(slot), (name) => !isLog(name)));
+  }
+
+  protected abortedIndex(slot: BrokerSlot): void {
+    const isWanted = (name: string): boolean => name.endsWith(".txnindex");
+    this.#runningOrStopped(slot, 0.5, () => {
+      for (const mirror of this.#mirrorsOn(slot)) this.#damageAnyFile(slot, mirror, isWanted);
+    });
+  }
+
+  protected brokerFile(slot: BrokerSlot): void {
+    this.#runningOrStopped(slot, 0.8, () => {
+      const files = filesIn(slot.volume.root);
+      if (files.length > 0) this.#damageFile(slot, this.#random.pick(files), null);
+    });
+  }
+
+  #damageAnyFile(slot: BrokerSlot, mirror: ReplicaMirror | null, isWanted: (name: string) => boolean): void {
+    const files = mirror === null ? [] : filesIn(mirror.folder).filter(({ name }) => isWanted(name));
+    if (files.length === 0) return;
+    // Each kind of file is equally likely, however many segments there are.
+    const kindOf = ({ name }: FileNode): string => name.replace(/^\d+/, "");
+    const kind = this.#random.pick([...new Set(files.map(kindOf))]);
+    this.#damageFile(slot, this.#random.pick(files.filter((file) => kindOf(file) === kind)), mirror);
+  }
+
+  #damageFile(slot: BrokerSlot, file: FileNode, mirror: ReplicaMirror | null): void {
+    const random = this.#random;
+    const name: FileFaultName = file.sizeBytes === 0 ? "lose" : random.pick(this.#plan.fileFaults);
+    const image = this.#images.get(slot) ?? null;
+    const olderCopy = fileIn(mirror === null ? image : folderIn(image, mirror.folder.name), file.name);
+    const isOwn = olderCopy === null || mirror === null || isPartOf(new Map([[file.name, olderCopy]]), mirror);
+    const others = filesIn(this.#anyMirror(slot)?.folder ?? slot.volume.root);
+    const fault = fileFaults[name]({
+      random,
+      file,
+      batches: mirror?.files.find((one) => one.file === file)?.batches.filter(({ isIntact }) => isIntact) ?? [],
+      other: random.pick([file, ...others.filter((other) => isLog(other.name) && other.sizeBytes > 0)]),
+      olderCopy: isOwn ? olderCopy : null,
+    });
+    const contentAfter = (one: FileNode): Uint8Array | null => (one === file ? fault.content : one.content);
+    if (mirror === null) this.#cluster.oracle.stateDamaged(slot.id);
+    else if (!this.#model.admit([{ mirror, contentAfter }])) return;
+    this.#apply(slot, file, fault);
+  }
+
+  #apply(slot: BrokerSlot, file: FileNode, { description, content, unreadablePage }: FileFault): void {
+    this.#count(slot, `${file.path} ${description}`);
+    if (content === null) slot.volume.replace(file.path, null);
+    else slot.volume.damage(file, content, unreadablePage);
+  }
+
+  protected loseDirectory(slot: BrokerSlot): void {
+    this.#runningOrStopped(slot, 0.5, () => {
+      const mirror = this.#anyMirror(slot);
+      if (mirror === null || !this.#model.admit([{ mirror, contentAfter: () => null }])) return;
+      this.#count(slot, `${mirror.folder.name} lost`);
+      slot.volume.replace(mirror.folder.name, null);
+    });
+  }
+
+  protected revertDirectory(slot: BrokerSlot): void {
+    this.#whileStopped(slot, () => {
+      const mirror = this.#anyMirror(slot);
+      const image = folderIn(this.#images.get(slot) ?? null, mirror?.folder.name ?? "");
+      if (mirror === null || image === null || !isPartOf(image, mirror)) return;
+      if (!this.#model.admit([{ mirror, contentAfter: ({ name }) => fileIn(image, name) }])) return;
+      this.#count(slot, `${mirror.folder.name} reverted to an older copy`);
+      slot.volume.replace(mirror.folder.name, image);
+    });
+  }
+
+  protected revertVolume(slot: BrokerSlot): void {
+    this.#whileStopped(slot, () => {
+      const image = this.#images.get(slot);
+      if (image === undefined) return;
+      const copies = this.#mirrorsOn(slot).map((mirror) => ({ mirror, copy: folderIn(image, mirror.folder.name) }));
+      if (copies.some(({ mirror, copy }) => copy !== null && !isPartOf(copy, mirror))) return;
+      const faults = copies.map(({ mirror, copy }) => ({
+        mirror,
+        contentAfter: ({ name }: FileNode) => fileIn(copy, name),
+      }));
+      if (!this.#model.admit(faults)) return;
+      this.#cluster.oracle.stateDamaged(slot.id);
+      this.#count(slot, "the data directory reverted to an older copy");
+      slot.volume.replace("", image);
+    });
+  }
+
+  protected failRead(slot: BrokerSlot): void {
+    this.#fail(slot, "read");
+  }
+
+  protected failWrite(slot: BrokerSlot): void {
+    this.#fail(slot, "write");
+  }
+
+  protected failSync(slot: BrokerSlot): void {
+    this.#fail(slot, "sync");
+  }
+
+  /** Segment files are synced rarely, so most errors wait for one. */
+  #fail(slot: BrokerSlot, operation: Operation): void {
+    const isOfSegment = this.#random.chance(0.7);
+    this.#count(slot, `the next ${operation} of ${isOfSegment ? "a segment" : "any file"} fails`);
+    const matches = ({ name }: FileNode): boolean => !isOfSegment || isLog(name);
+    for (let left = this.#random.pick([1, 1, 3]); left > 0; left--) slot.device.errors.push({ operation, matches });
+  }
+
+  /** The volume is detached and mounted again on a machine that keeps running: its dirty pages are lost. */
+  protected remount(slot: BrokerSlot): void {
+    this.#count(slot, "remounted");
+    this.#cluster.remount(slot, { random: this.#random, keptShare: this.#random.pick([0, 0.3]) });
+    this.#later(this.#random.pick([5, 300, 2000]), () => this.#cluster.startBroker(slot));
+  }
+
+  /** Outside the fault model: one batch is destroyed on every replica, and an administrator skips it. */
+  #destroyAllCopies(): void {
+    if (this.#isOver) return;
+    const { facts } = this.#cluster.oracle;
+    const candidates = this.#partitions.filter(({ topicId }) => facts.nameOf(topicId) === this.#plan.topic);
+    const partition = candidates.length === 0 ? null : this.#random.pick(candidates);
+    const leader = partition?.mirrors.get(partition.row?.leader ?? -1);
+    const settled = leader?.batches.slice(0, -SETTLED_BATCHES) ?? [];
+    const batch = settled.length === 0 ? null : this.#random.pick(settled);
+    const copies = [...(partition?.mirrors.values() ?? [])].map((mirror) => {
+      const isCopy = (one: typeof batch): boolean => one?.crc === batch?.crc && one?.isIntact === true;
+      const segment = mirror.files.find(({ batches }) => batches.some(isCopy));
+      return { mirror, file: segment?.file, copy: segment?.batches.find(isCopy) };
+    });
+    if (!partition || !leader || batch === null || copies.some(({ copy }) => copy === undefined)) {
+      return this.#later(1000, () => this.#destroyAllCopies());
+    }
+    partition.written.note(leader, leader.start);
+    for (let place = 0; place < batch.count; place++) partition.destroyed.add(batch.baseOffset + place);
+    for (const { mirror, file, copy } of copies) {
+      if (file === undefined || copy === undefined) continue;
+      const content = file.content.slice();
+      const last = copy.at + copy.sizeBytes - 1;
+      content[last] = (content[last] as number) ^ 1;
+      const slot = this.#cluster.brokers[mirror.broker] as BrokerSlot;
+      slot.volume.writeBack(mirror.folder);
+      this.#model.record({ mirror, contentAfter: (one) => (one === file ? content : one.content) });
+      this.#apply(slot, file, { description: `loses offset ${batch.baseOffset}, as all replicas do`, content });
+    }
+    this.#skipWhenReported(partition);
+  }
+
+  #skipWhenReported(partition: PartitionFacts): void {
+    const { damaged = [] } = partition.row ?? {};
+    if (damaged.some(({ unavailable = [] }) => unavailable.length > 0)) {
+      const request = { topic: this.#plan.topic, partition: partition.partition as never, validateOnly: false };
+      this.#client.admin({ kind: "skipDamaged", ...request });
+    }
+    this.#later(SKIP_RETRY_MS, () => this.#skipWhenReported(partition));
+  }
+}

@@ -1,0 +1,128 @@
+import { batchPositions } from "../../../broker/wire/record-batch.ts";
+import { headerOf } from "../oracle/damaged-records.ts";
+import type { Facts, PartitionFacts } from "../oracle/facts.ts";
+import { batchCandidates, validBatchAt } from "../oracle/file-mirror.ts";
+import { isLog, isSwap, type MirroredBatch, type ReplicaMirror } from "../oracle/replica-mirror.ts";
+import type { FileNode } from "../world/disk-nodes.ts";
+import type { BrokerSlot } from "../world/hosts.ts";
+import type { Image } from "./images.ts";
+
+/** The content that a file of a partition directory has after a fault; null if it is missing then. */
+export type ContentAfter = (file: FileNode) => Uint8Array | null;
+
+/** What a fault does to the segment files of one replica. */
+export interface ReplicaFault {
+  readonly mirror: ReplicaMirror;
+  readonly contentAfter: ContentAfter;
+}
+
+const sameBytes = (one: Uint8Array, other: Uint8Array, { at, sizeBytes }: MirroredBatch): boolean =>
+  Buffer.compare(one.subarray(at, at + sizeBytes), other.subarray(at, at + sizeBytes)) === 0;
+
+/** The intact batches that a fault would destroy. */
+function destroyedBy({ mirror, contentAfter }: ReplicaFault): MirroredBatch[] {
+  return mirror.files.flatMap(({ file, batches }) => {
+    const after = contentAfter(file);
+    return batches.filter((batch) => batch.isIntact && (after === null || !sameBytes(file.content, after, batch)));
+  });
+}
+
+/** Whether an older copy of a partition directory holds only batches that the log holds too, or has deleted. */
+export function isPartOf(image: Image, mirror: ReplicaMirror): boolean {
+  for (const [name, content] of image) {
+    if (isSwap(name)) return false;
+    if (!isLog(name) || !(content instanceof Uint8Array)) continue;
+    for (const at of batchPositions(content)) {
+      const old = validBatchAt(content, at);
+      if (old === null) return false;
+      const now = mirror.batches[mirror.batchIndexOf(old.baseOffset)];
+      if (old.baseOffset >= mirror.start && (now === undefined || headerOf(now) !== headerOf(old))) return false;
+    }
+  }
+  return true;
+}
+
+/**
+ * The fault model: an intact copy of every record remains. A fault is admitted only if an in-sync or eligible leader
+ * replica holds each record that the fault destroys. The kernel then happens to write that replica's dirty pages back,
+ * so that a later power loss does not take the last copy.
+ */
+export class FaultModel {
+  readonly #facts: Facts;
+  readonly #brokers: readonly BrokerSlot[];
+  /** How many replicas may lack one record. A reassignment can reduce a partition to two replicas at any time. */
+  readonly #damagedCopiesMax: number;
+
+  constructor(facts: Facts, brokers: readonly BrokerSlot[], { hasReassignments }: { hasReassignments: boolean }) {
+    this.#facts = facts;
+    this.#brokers = brokers;
+    this.#damagedCopiesMax = hasReassignments ? 1 : 2;
+  }
+
+  /** If the faults are within the model, tells the oracle what they destroy and returns true. */
+  admit(faults: readonly ReplicaFault[]): boolean {
+    const keepers = new Set<ReplicaMirror>();
+    for (const fault of faults) {
+      const { mirror } = fault;
+      if ([...mirror.folder.entries.keys()].some(isSwap)) return false;
+      if (this.#facts.isVolatile(mirror.topicId) || this.#partitionOf(mirror).isDeleted) continue;
+      for (const { baseOffset, count, leaderEpoch } of destroyedBy(fault)) {
+        for (let offset = baseOffset; offset < baseOffset + count; offset++) {
+          const keeper = this.#keeperOf(mirror, { offset, leaderEpoch });
+          if (keeper === undefined) return false;
+          keepers.add(keeper);
+        }
+      }
+    }
+    for (const { broker, folder } of keepers) this.#brokers[broker]?.volume.writeBack(folder);
+    for (const fault of faults) this.record(fault);
+    return true;
+  }
+
+  /** Tells the oracle what a fault destroys, whether or not a copy remains. */
+  record(fault: ReplicaFault): void {
+    const { mirror, contentAfter } = fault;
+    const partition = this.#partitionOf(mirror);
+    const damage = partition.damageOf(mirror.broker);
+    damage.logStart = Math.max(damage.logStart, mirror.start);
+    const destroyed = destroyedBy(fault);
+    if (destroyed.length === 0) return;
+    if (this.#brokers[mirror.broker]?.isUp === true) damage.windowEndMs = Number.POSITIVE_INFINITY;
+    this.#facts.counters.damagedBatches += destroyed.length;
+    for (const batch of destroyed) damage.add(batch, mirror.idsOf(batch), { isMissing: true });
+    const genuine = new Set(mirror.batches.map(headerOf));
+    for (const { file } of mirror.files) {
+      const after = contentAfter(file);
+      if (after === null || Buffer.compare(after, file.content) === 0) continue;
+      for (const at of batchCandidates(after, 0)) {
+        const batch = validBatchAt(after, at);
+        if (batch === null || genuine.has(headerOf(batch))) continue;
+        damage.forged.add(headerOf(batch));
+        if (destroyed.some(({ crc }) => crc === batch.crc)) partition.alteredHeaders.add(headerOf(batch));
+      }
+    }
+  }
+
+  #partitionOf({ topicId, partition }: ReplicaMirror): PartitionFacts {
+    return this.#facts.partition(topicId, partition);
+  }
+
+  #keeperOf(damaged: ReplicaMirror, record: { offset: number; leaderEpoch: number }): ReplicaMirror | undefined {
+    const { offset, leaderEpoch } = record;
+    const partition = this.#partitionOf(damaged);
+    const others = (partition.row?.replicas ?? []).filter((broker) => broker !== damaged.broker);
+    const intact = others.filter((broker) => !partition.isMissing(broker, offset));
+    if (others.length - intact.length >= this.#damagedCopiesMax) return undefined;
+    for (const broker of intact) {
+      const mirror = partition.mirrors.get(broker);
+      if (mirror === undefined || !partition.members.includes(broker) || hasDroppedPages(mirror)) continue;
+      if (offset < Math.min(mirror.start, partition.goneTo)) return mirror;
+      if (offset >= mirror.start && mirror.batches[mirror.batchIndexOf(offset)]?.leaderEpoch === leaderEpoch) {
+        return mirror;
+      }
+    }
+    return undefined;
+  }
+}
+
+const hasDroppedPages = ({ files }: ReplicaMirror): boolean => files.some(({ file }) => file.dropped.length > 0);

@@ -1,0 +1,101 @@
+import type { MirroredBatch } from "./replica-mirror.ts";
+
+interface DamagedRecord {
+  readonly batch: MirroredBatch;
+  readonly id: number;
+  /** False while the replica's files hold the record. A power loss can undo a repair, so the record stays known. */
+  isMissing: boolean;
+}
+
+/** Batches and the names of their records. */
+export interface Records {
+  readonly batches: MirroredBatch[];
+  readonly ids: number[];
+}
+
+/** Identifies a batch whose CRC is valid by the fields that the CRC does not cover. */
+export const headerOf = ({ baseOffset, leaderEpoch, crc }: MirroredBatch): string =>
+  `${baseOffset}/${leaderEpoch}/${crc}`;
+
+/**
+ * The records that injected faults have destroyed on one replica. They are the only committed records that an in-sync
+ * replica may lack.
+ */
+export class DamagedRecords {
+  /** See `headerOf`: batches that a fault has produced or misplaced. */
+  readonly forged = new Set<string>();
+  /** The log started here when it was damaged. An older copy starts earlier. */
+  logStart = 0;
+  /** The process that was running during a fault may serve damaged record bytes (ADR 20) until this time. */
+  windowEndMs = -1;
+  readonly #records = new Map<number, DamagedRecord>();
+  #end = 0;
+
+  /** No known record has this offset or a higher one. */
+  get end(): number {
+    return this.#end;
+  }
+
+  add(batch: MirroredBatch, ids: readonly number[], { isMissing }: { isMissing: boolean }): void {
+    for (const [place, id] of ids.entries()) {
+      const offset = batch.baseOffset + place;
+      this.#records.set(offset, { batch, id, isMissing: isMissing || this.isMissing(offset) });
+    }
+    this.#end = Math.max(this.#end, batch.baseOffset + batch.count);
+  }
+
+  isMissing(offset: number): boolean {
+    return this.#records.get(offset)?.isMissing === true;
+  }
+
+  /** The first missing record at or above `offset`; null if there is none. */
+  firstMissingFrom(offset: number): number | null {
+    for (let at = offset; at < this.#end; at++) if (this.isMissing(at)) return at;
+    return null;
+  }
+
+  /** The end of the known records that follow `offset` without a gap. */
+  knownTo(offset: number): number {
+    let end = offset;
+    while (this.#records.has(end)) end++;
+    return end;
+  }
+
+  /** Appends the known records of a range that the files lack. */
+  fill(into: Records, from: number, to: number): void {
+    for (let offset = from; offset < to; ) {
+      const { batch } = this.#records.get(offset) as DamagedRecord;
+      const baseOffset = offset;
+      for (; offset < to; offset++) {
+        const record = this.#records.get(offset) as DamagedRecord;
+        if (record.batch !== batch) break;
+        into.ids.push(record.id);
+      }
+      into.batches.push({ ...batch, baseOffset, count: offset - baseOffset, isIntact: false });
+    }
+  }
+
+  /**
+   * Compares the known records with the batches of the log. A batch of another leader epoch ends the known records.
+   * @returns the offset from which they were replaced; null if none were.
+   */
+  compare(batches: readonly MirroredBatch[]): number | null {
+    for (const { baseOffset, count, leaderEpoch, isIntact } of batches) {
+      for (let offset = baseOffset; offset < Math.min(baseOffset + count, this.#end); offset++) {
+        const record = this.#records.get(offset);
+        if (record === undefined) continue;
+        record.isMissing = !isIntact;
+        if (record.batch.leaderEpoch === leaderEpoch) continue;
+        for (const known of this.#records.keys()) if (known >= offset) this.#records.delete(known);
+        this.#end = offset;
+        return offset;
+      }
+    }
+    return null;
+  }
+
+  /** The log ends at `offset`, and the replica knows it: the records that follow are lost like any unsynced records. */
+  endAt(offset: number): void {
+    for (const [at, record] of this.#records) if (at >= offset) record.isMissing = false;
+  }
+}

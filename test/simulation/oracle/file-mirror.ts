@@ -1,0 +1,86 @@
+import { baseOffsetOf, batchEnd, hasValidCrc, MAGIC_V2, magicOf } from "../../../broker/wire/record-batch.ts";
+import type { FileNode } from "../world/disk-nodes.ts";
+import { type DamagedRecords, headerOf } from "./damaged-records.ts";
+import type { NamesOf } from "./record-names.ts";
+import { type MirroredBatch, mirroredBatch } from "./replica-mirror.ts";
+
+const MAGIC_AT = 16;
+
+/** The batch at `at` if it is complete and its CRC is valid; otherwise null. */
+export function validBatchAt(bytes: Uint8Array, at: number): MirroredBatch | null {
+  const isValid = batchEnd(bytes, at, bytes.length) > 0 && magicOf(bytes, at) === MAGIC_V2 && hasValidCrc(bytes, at);
+  return isValid ? mirroredBatch(bytes, at) : null;
+}
+
+/** Every position from `from` on at which a complete batch could start. */
+export function* batchCandidates(bytes: Uint8Array, from: number): Generator<number> {
+  for (let magic = bytes.indexOf(MAGIC_V2, from + MAGIC_AT); magic >= 0; magic = bytes.indexOf(MAGIC_V2, magic + 1)) {
+    if (batchEnd(bytes, magic - MAGIC_AT, bytes.length) > 0) yield magic - MAGIC_AT;
+  }
+}
+
+/**
+ * The valid, consecutive batches of one segment file. Only injected damage is skipped: the oracle remembers which
+ * records it has destroyed.
+ */
+export class FileMirror {
+  readonly file: FileNode;
+  readonly start: number;
+  readonly batches: MirroredBatch[] = [];
+  readonly ids: number[] = [];
+  parsedBytes = 0;
+  #seenChanges = -1;
+
+  constructor(file: FileNode) {
+    this.file = file;
+    this.start = Number(file.name.slice(0, 20));
+  }
+
+  get end(): number {
+    return this.start + this.ids.length;
+  }
+
+  /** The file has not changed since it was parsed. */
+  get isCurrent(): boolean {
+    return this.#seenChanges === this.file.changeCount;
+  }
+
+  parse(namesOf: NamesOf, damage: DamagedRecords | null): void {
+    const bytes = this.file.content;
+    this.#seenChanges = this.file.changeCount;
+    while (this.parsedBytes < bytes.length) {
+      let batch = validBatchAt(bytes, this.parsedBytes);
+      if (batch?.baseOffset !== this.end || damage?.forged.has(headerOf(batch)) === true) {
+        batch = damage === null ? null : this.#resume(bytes, damage);
+        if (batch === null) return;
+      }
+      this.batches.push(batch);
+      for (const id of namesOf(bytes, batch.at)) this.ids.push(id);
+      this.parsedBytes = batch.at + batch.sizeBytes;
+    }
+  }
+
+  /** Finds the first batch after injected damage, and fills the gap before it. */
+  #resume(bytes: Uint8Array, damage: DamagedRecords): MirroredBatch | null {
+    const knownTo = damage.knownTo(this.end);
+    if (knownTo === this.end) return null;
+    for (const at of batchCandidates(bytes, this.parsedBytes)) {
+      const baseOffset = baseOffsetOf(bytes, at);
+      const batch = baseOffset >= this.end && baseOffset <= knownTo ? validBatchAt(bytes, at) : null;
+      if (batch === null || damage.forged.has(headerOf(batch))) continue;
+      damage.fill(this, this.end, baseOffset);
+      return batch;
+    }
+    return null;
+  }
+
+  /** Forgets the batches from number `count` on, until the file is parsed again. */
+  trim(count: number): void {
+    const first = this.batches[count];
+    if (first === undefined) return;
+    this.batches.length = count;
+    this.ids.length = first.baseOffset - this.start;
+    this.parsedBytes = first.at;
+    this.#seenChanges = -1;
+  }
+}

@@ -1,0 +1,97 @@
+import type { PartitionRow } from "#contract/rows.ts";
+import { FileNode } from "../world/disk-nodes.ts";
+import { headerOf } from "./damaged-records.ts";
+import type { Facts, PartitionFacts } from "./facts.ts";
+import type { Invariant, ReadBatch } from "./invariant.ts";
+import { GONE } from "./record-names.ts";
+import { isLog, type ReplicaMirror } from "./replica-mirror.ts";
+
+/** The files that the scrub verifies, or that a broker rewrites when it finds them damaged. */
+const SCRUBBED = /\.(log|index|timeindex|txnindex)$/;
+
+/**
+ * Damage is contained: no client receives an offset or a leader epoch that no leader wrote, no replica copies a damaged
+ * header, and only damaged replicas report damage. Invariants 1, 2 and 6 cover record contents, and deleted and aborted
+ * records. A client that receives an invalid CRC calls `checkCorruptFetch`.
+ */
+export function damageIsContained(facts: Facts): Invariant {
+  return {
+    read(partition, { reader, broker }, batches) {
+      const wrong = batches.find((batch) => !wasWritten(partition, batch));
+      if (wrong === undefined) return;
+      const what = `a batch with offset ${wrong.baseOffset} and leader epoch ${wrong.leaderEpoch}`;
+      facts.fail(10, `${partition.name}: broker ${broker} served ${reader} ${what}, which no leader wrote`);
+    },
+    mirrorGrew(partition, mirror, fromOffset) {
+      if (partition.alteredHeaders.size === 0) return;
+      const copied = mirror.batches
+        .slice(mirror.batchIndexOf(fromOffset))
+        .find((batch) => partition.alteredHeaders.has(headerOf(batch)));
+      if (copied === undefined) return;
+      facts.fail(10, `${partition.name}: broker ${mirror.broker} copied a damaged batch at ${copied.baseOffset}`);
+    },
+    brokerSaid(broker, message) {
+      if (message.type !== "replicaDamage" || (message.ranges.length === 0 && message.failure === undefined)) return;
+      const partition = facts.partition(message.topicId, message.partition);
+      if (partition.damage.has(broker) || facts.damagedBrokers.has(broker)) return;
+      facts.fail(10, `${partition.name}: broker ${broker} is not damaged, but reports ${JSON.stringify(message)}`);
+    },
+    rowCommitted({ partition, after }) {
+      for (const { broker, failure } of after.damaged ?? []) {
+        if (failure !== undefined) noteFailureKnown(partition.mirrors.get(broker));
+      }
+    },
+  };
+}
+
+const wasWritten = ({ names }: PartitionFacts, { leaderEpoch, baseOffset, ids }: ReadBatch): boolean => {
+  const written = names.get(leaderEpoch);
+  return ids.every((id, place) => {
+    const known = written?.[baseOffset + place];
+    return known === id || (id === GONE && known !== undefined);
+  });
+};
+
+/** ADR 20: only a process that verified the bytes before they were damaged may serve them, and only in a fetch. */
+export function checkCorruptFetch(
+  facts: Facts,
+  partition: PartitionFacts,
+  { reader, broker, sentAtMs }: { reader: string; broker: number; sentAtMs: number },
+): void {
+  facts.counters.corruptFetches++;
+  if (sentAtMs <= (partition.damage.get(broker)?.windowEndMs ?? -1)) return;
+  facts.fail(10, `${partition.name}: broker ${broker} served ${reader} an invalid batch that it had never verified`);
+}
+
+const filesOf = (mirror: ReplicaMirror | undefined): FileNode[] =>
+  [...(mirror?.folder.entries.values() ?? [])].filter((node) => node instanceof FileNode);
+
+function noteFailureKnown(mirror: ReplicaMirror | undefined): void {
+  for (const file of filesOf(mirror)) file.isDropKnown ||= file.dropped.length > 0;
+}
+
+/** Describes the damage that remains in a partition; null if every replica is intact. */
+export function notRepaired(partition: PartitionFacts, row: PartitionRow): string | null {
+  if ((row.damaged?.length ?? 0) > 0) return `${partition.name} lists damage: ${JSON.stringify(row.damaged)}`;
+  for (const broker of row.replicas.filter((id) => partition.damage.has(id))) {
+    const mirror = partition.mirrors.get(broker);
+    const gap = mirror?.batches.find(({ isIntact }) => !isIntact);
+    if (gap !== undefined) return `${partition.name} lacks offset ${gap.baseOffset} on broker ${broker}`;
+    const file = filesOf(mirror).find(({ name, isDamaged }) => isDamaged && SCRUBBED.test(name));
+    if (file !== undefined) return `${partition.name} has a damaged ${file.name} on broker ${broker}`;
+    if (mirror?.hasOtherBytes === true) return `${partition.name} has bytes outside batches on broker ${broker}`;
+  }
+  return null;
+}
+
+/** A broker that knows of a failed fsync rewrites or discards the dropped pages: a later fsync does not write them. */
+export function checkNoDroppedPages(facts: Facts, partition: PartitionFacts): void {
+  for (const mirror of partition.mirrors.values()) {
+    const file = filesOf(mirror).find(({ name, dropped, isDropKnown }) => {
+      return isLog(name) && dropped.length > 0 && isDropKnown;
+    });
+    if (file === undefined) continue;
+    const what = `bytes of ${file.name} that a failed fsync dropped exist only in the page cache`;
+    facts.fail(10, `${partition.name} on broker ${mirror.broker}: ${what}`);
+  }
+}
