@@ -1,4 +1,4 @@
-import type { MirroredBatch } from "../oracle/replica-mirror.ts";
+import type { MirroredBatch } from "../oracle/mirrored-batch.ts";
 import { type FileNode, PAGE_BYTES, SECTOR_BYTES } from "../world/disk-nodes.ts";
 import type { SeededRandom } from "../world/random.ts";
 

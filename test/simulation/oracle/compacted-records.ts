@@ -2,7 +2,8 @@ import { SKEW_MS_MAX, WALL_START_MS } from "../world/process.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { standingOf } from "./outcomes.ts";
 import { GONE, type KeyedRecord } from "./record-names.ts";
-import type { GoneRecord, MirroredBatch, ReplicaMirror } from "./replica-mirror.ts";
+import type { MirroredBatch } from "./mirrored-batch.ts";
+import type { GoneRecord, ReplicaMirror } from "./replica-mirror.ts";
 
 /*
  * What compaction may take: a record whose key has a later one in the log, committed by then, and a tombstone whose

@@ -1,4 +1,4 @@
-import type { MirroredBatch } from "./replica-mirror.ts";
+import type { MirroredBatch } from "./mirrored-batch.ts";
 
 interface DamagedRecord {
   readonly batch: MirroredBatch;

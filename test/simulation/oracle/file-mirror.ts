@@ -2,7 +2,7 @@ import { baseOffsetOf, batchEnd, hasValidCrc, MAGIC_V2, magicOf } from "../../..
 import type { FileNode } from "../world/disk-nodes.ts";
 import { type DamagedRecords, headerOf } from "./damaged-records.ts";
 import type { NamesOf } from "./record-names.ts";
-import { type MirroredBatch, mirroredBatch } from "./replica-mirror.ts";
+import { type MirroredBatch, mirroredBatch } from "./mirrored-batch.ts";
 
 const MAGIC_AT = 16;
 

@@ -1,6 +1,6 @@
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant } from "./invariant.ts";
-import type { MirroredBatch } from "./replica-mirror.ts";
+import type { MirroredBatch } from "./mirrored-batch.ts";
 
 interface Progress {
   /** Everything below was looked at. */

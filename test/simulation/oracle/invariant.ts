@@ -4,7 +4,8 @@ import type { BrokerRecord } from "../../../controller/machine/state.ts";
 import type { Ack } from "../clients/producer.ts";
 import type { Reading } from "../clients/consumer.ts";
 import type { PartitionFacts } from "./facts.ts";
-import type { GoneRecord, MirroredBatch, ReplicaMirror } from "./replica-mirror.ts";
+import type { MirroredBatch } from "./mirrored-batch.ts";
+import type { GoneRecord, ReplicaMirror } from "./replica-mirror.ts";
 
 /** A batch as a reader was given it, and the names of its records. */
 export interface ReadBatch extends MirroredBatch {

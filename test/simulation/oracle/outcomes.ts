@@ -1,5 +1,6 @@
 import type { PartitionFacts } from "./facts.ts";
-import type { MirroredBatch, ReplicaMirror } from "./replica-mirror.ts";
+import type { MirroredBatch } from "./mirrored-batch.ts";
+import type { ReplicaMirror } from "./replica-mirror.ts";
 
 /** What a record stands for: its key; nothing, since it is a marker or was aborted; or nobody knows yet. */
 export type Standing = "counts" | "nothing" | "open";

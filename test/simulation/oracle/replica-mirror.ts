@@ -1,62 +1,8 @@
-import {
-  baseOffsetOf,
-  baseSequenceOf,
-  crcOf,
-  deleteHorizonOf,
-  isControl,
-  isTransactional,
-  lastOffsetDeltaOf,
-  leaderEpochOf,
-  producerEpochOf,
-  producerIdOf,
-  recordsCountOf,
-  sizeBytesOf,
-} from "../../../broker/wire/record-batch.ts";
-import { commitOfMarker } from "../clients/committed-view.ts";
 import { FileNode, type FolderNode } from "../world/disk-nodes.ts";
 import type { DamagedRecords } from "./damaged-records.ts";
 import { FileMirror } from "./file-mirror.ts";
+import type { MirroredBatch } from "./mirrored-batch.ts";
 import { GONE, type NamesOf } from "./record-names.ts";
-
-export interface MirroredBatch {
-  readonly baseOffset: number;
-  readonly count: number;
-  readonly leaderEpoch: number;
-  readonly producerId: number;
-  readonly producerEpoch: number;
-  /** It has records of a transaction. One that compaction has emptied belongs to none any more. */
-  readonly isTransactional: boolean;
-  /** It says how a transaction has ended. */
-  readonly isControl: boolean;
-  /** Of one that says so: whether it was committed. Otherwise null. */
-  readonly isCommit: boolean | null;
-  readonly baseSequence: number;
-  readonly crc: number;
-  /** From then on its tombstones may go: milliseconds since 1970; null when it has no such time yet. */
-  readonly deleteHorizonMs: number | null;
-  /** Where it begins in what it was read from. */
-  readonly at: number;
-  readonly sizeBytes: number;
-  /** False if a fault has destroyed the batch, and only the oracle remembers it. */
-  readonly isIntact: boolean;
-}
-
-export const mirroredBatch = (bytes: Uint8Array, at: number): MirroredBatch => ({
-  baseOffset: baseOffsetOf(bytes, at),
-  count: lastOffsetDeltaOf(bytes, at) + 1,
-  leaderEpoch: leaderEpochOf(bytes, at),
-  producerId: producerIdOf(bytes, at),
-  producerEpoch: producerEpochOf(bytes, at),
-  isTransactional: isTransactional(bytes, at) && recordsCountOf(bytes, at) > 0,
-  isControl: isControl(bytes, at),
-  isCommit: commitOfMarker(bytes, at),
-  baseSequence: baseSequenceOf(bytes, at),
-  crc: crcOf(bytes, at),
-  deleteHorizonMs: deleteHorizonOf(bytes, at),
-  at,
-  sizeBytes: sizeBytesOf(bytes, at),
-  isIntact: true,
-});
 
 /** A record that was there, and whose place alone is left. */
 export interface GoneRecord {

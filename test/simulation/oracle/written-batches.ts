@@ -1,5 +1,6 @@
 import { GONE } from "./record-names.ts";
-import type { MirroredBatch, ReplicaMirror } from "./replica-mirror.ts";
+import type { MirroredBatch } from "./mirrored-batch.ts";
+import type { ReplicaMirror } from "./replica-mirror.ts";
 
 /** A batch with all its records, as a leader wrote it. */
 export interface WrittenBatch extends MirroredBatch {

@@ -110,3 +110,33 @@ test("the operations of a process that ended never complete", async () => {
   while (one.scheduler.step()) await new Promise((resolve) => setImmediate(resolve));
   expect(isDone).toBe(false);
 });
+
+test("a failed fsync drops the dirty pages: reads still see them, and a retry succeeds without writing them", async () => {
+  const one = world();
+  const file = await create(one, "a.log");
+  await one.settle(one.disk.syncFolder(""));
+  await one.settle(file.write([bytes("gone")], 0));
+  one.device.errors.push({ operation: "sync", matches: () => true });
+  await expect(one.settle(file.sync())).rejects.toThrow("input/output error");
+  await one.settle(file.write([bytes("safe")], 4));
+  await one.settle(file.sync());
+  expect(text(one.volume.file("a.log")?.content)).toBe("gonesafe");
+  one.volume.losePower({ random: one.random, keptShare: 1 });
+  expect(text(one.volume.file("a.log")?.content)).toBe("\0\0\0\0safe");
+});
+
+test("damage survives a power loss, and an unreadable page fails reads until it is written", async () => {
+  const one = world();
+  const file = await create(one, "a.log");
+  await one.settle(file.write([bytes("safe")], 0));
+  one.volume.writeBack(one.volume.root);
+  const node = one.volume.file("a.log")!;
+  one.volume.damage(node, bytes("sane"), 0);
+  one.volume.losePower({ random: one.random, keptShare: 0 });
+  await expect(one.settle(one.disk.readFile("a.log"))).rejects.toThrow("input/output error");
+  await one.settle(file.write([bytes("c")], 0));
+  expect(text((await one.settle(one.disk.readFile("a.log")))!)).toBe("cane");
+  expect(node.isDamaged).toBe(true);
+  await one.settle(file.write([bytes("f")], 2));
+  expect(node.isDamaged).toBe(false);
+});
