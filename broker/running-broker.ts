@@ -17,6 +17,7 @@ import { EffectiveConfig } from "./handlers/effective-config.ts";
 import { addFetchSessionMetrics } from "./handlers/fetch-sessions.ts";
 import { addShareMetrics } from "./shares/share-counts.ts";
 import { addCleanerMetrics } from "./http/cleaner-metrics.ts";
+import { addDamageMetrics } from "./http/damage-metrics.ts";
 import { addGroupMetrics } from "./http/group-metrics.ts";
 import { addReplicaMetrics } from "./http/replica-metrics.ts";
 import { addStandstillMetrics } from "./http/standstill-metrics.ts";
@@ -104,6 +105,7 @@ export class RunningBroker {
     const replicas = this.#replicaManager();
     this.replicas = replicas;
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
+    addDamageMetrics(metrics, replicas);
     addStandstillMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
     this.context = new BrokerContext({
       brokerId: setup.brokerId,

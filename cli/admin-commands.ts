@@ -78,8 +78,17 @@ function topicsCommand(): Command {
         .argument(topic, about)
         .option("--if-exists", "succeed if the topic does not exist")
         .action(async (name: string, options) => (await load()).deleteTopic(name, options)),
-    );
+    )
+    .addCommand(skipDamagedCommand());
 }
+
+const skipDamagedCommand = (): Command =>
+  command("skip-damaged", "give up the records of a partition that are damaged on every replica")
+    .argument("<topic>", "name of the topic")
+    .requiredOption("--partition <n>", "number of the partition", wholeNumber(0, 2 ** 31 - 1))
+    .option("--offsets <ranges>", "confirm the offsets that are lost, as --dry-run prints them: 10-19,25")
+    .option("--dry-run", "print the offsets, and skip nothing")
+    .action(async (name: string, options) => (await import("./damage/skip-damaged.ts")).skipDamaged(name, options));
 
 function configsCommand(): Command {
   const load = () => import("./configs.ts");

@@ -35,8 +35,8 @@ function upCommand(): Command {
     )
     .option(
       "--recover",
-      "go on although the controller's metadata was lost or set back: from the newest that brokers kept; every " +
-        "partition then waits for all its replicas",
+      "rebuild the controller's lost, damaged or outdated metadata from the brokers, also while the cluster runs; " +
+        "every partition then waits for all its replicas",
     )
     .option(
       "--secure",

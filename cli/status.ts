@@ -1,7 +1,9 @@
 import { TidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
+import { partitionDamageOf } from "#contract/partition-damage.ts";
 import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
 import { topicHealth } from "./client/topic-health.ts";
+import { type DamagedPartition, damageLines } from "./damage/damage-report.ts";
 import type { ClusterFile } from "./local/cluster-file.ts";
 import {
   type BrokerStatus,
@@ -31,8 +33,20 @@ export async function status(options: StatusOptions): Promise<void> {
     const says = `the controller at ${running.controller.url} does not answer; brokers serve on without it`;
     throw new TidemarkError("PEER_UNREACHABLE", `${says}; is \`tidemark up\` running?`);
   }
-  const text = options.output === "json" ? `${jsonText(answer)}\n` : report(running, answer, options.data);
+  const damaged = damagedIn(answer);
+  const json = damaged.length === 0 ? answer : { ...answer, damaged };
+  const text = options.output === "json" ? `${jsonText(json)}\n` : report(running, answer, { ...options, damaged });
   process.stdout.write(text);
+}
+
+function damagedIn({ topics, partitions }: ControllerStatus): DamagedPartition[] {
+  const names = new Map(topics.map((topic) => [topic.topicId, topic.name]));
+  return partitions.flatMap((row) => {
+    const damage = partitionDamageOf(row);
+    return damage === null
+      ? []
+      : [{ topic: names.get(row.topicId) ?? row.topicId, partition: row.partition, ...damage }];
+  });
 }
 
 /** Of conditions that come without one. */
@@ -57,7 +71,11 @@ function brokerRows(running: ClusterFile, answer: ControllerStatus): string[][] 
   });
 }
 
-function report(running: ClusterFile, answer: ControllerStatus, data: string): string {
+function report(
+  running: ClusterFile,
+  answer: ControllerStatus,
+  { data, damaged }: { data: string; damaged: readonly DamagedPartition[] },
+): string {
   const lines = [
     `cluster ${answer.clusterId}  bootstrap ${running.bootstrap}  controller ${running.controller.url}`,
     ...(answer.condition === "active"
@@ -77,6 +95,7 @@ function report(running: ClusterFile, answer: ControllerStatus, data: string): s
   if (troubled.length > 0) {
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
+  lines.push(...damageLines(damaged, { data, isDataNamed: true }));
   return `${lines.map(printable).join("\n")}\n`;
 }
 
@@ -90,7 +109,11 @@ function topicRows(answer: ControllerStatus): string[][] {
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((topic) => {
       const partitions = byTopic.get(topic.topicId) ?? [];
-      return [topic.name, String(topic.partitionCount), String(replicaCount(partitions[0])), topicHealth(partitions)];
+      const health = topicHealth(
+        partitions,
+        partitions.flatMap((row) => partitionDamageOf(row) ?? []),
+      );
+      return [topic.name, String(topic.partitionCount), String(replicaCount(partitions[0])), health];
     });
 }
 

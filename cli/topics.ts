@@ -1,9 +1,12 @@
 import type { TidemarkError } from "#base/errors.ts";
+import { printable } from "#base/printable.ts";
 import { AdminClient, EARLIEST, LATEST, noSuchTopic } from "./client/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
 import { refusalIn } from "./client/client-errors.ts";
 import { topicHealth } from "./client/topic-health.ts";
 import { topicPartitionKey } from "./client/topic-partition.ts";
+import { damageLines } from "./damage/damage-report.ts";
+import { damagedPartitions } from "./damage/damage-requests.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { assignments } from "./terminal/key-values.ts";
 import { idCell, type Output, print } from "./terminal/table.ts";
@@ -24,12 +27,13 @@ export async function listTopics(options: TopicOptions): Promise<void> {
   endWithReader();
   await AdminClient.with(options, async (client) => {
     const found = await client.cluster(null);
+    const damaged = Map.groupBy(await damagedPartitions(client, null), ({ topic }) => topic);
     const topics = [...found.topics]
       .map(([name, partitions]) => ({
         name,
         partitions: partitions.length,
         replicationFactor: partitions[0]?.replicas.length ?? 0,
-        state: topicHealth(partitions),
+        state: topicHealth(partitions, damaged.get(name) ?? []),
       }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
     const rows = topics.map((one) => [one.name, `${one.partitions}`, `${one.replicationFactor}`, one.state]);
@@ -48,12 +52,20 @@ export async function showTopics(named: string | undefined, options: TopicOption
       rows.filter(({ leader }) => leader >= 0).map(({ partition }) => ({ topic, partition })),
     );
     const [beginnings, ends] = [await client.offsetsAt(places, EARLIEST), await client.offsetsAt(places, LATEST)];
+    const damaged = await damagedPartitions(client, named ?? null);
+    const damageAt = new Map(
+      damaged.map(({ replicas, noIntactCopy, ...at }) => [
+        topicPartitionKey(at),
+        { damage: { replicas, noIntactCopy } },
+      ]),
+    );
     const found = sorted.map(([topic, rows]) => ({
       topic,
       partitions: rows.map((row) => ({
         ...row,
         beginning: beginnings.get(topicPartitionKey({ topic, ...row }))?.toString() ?? null,
         end: ends.get(topicPartitionKey({ topic, ...row }))?.toString() ?? null,
+        ...damageAt.get(topicPartitionKey({ topic, ...row })),
       })),
     }));
     const cells = found.flatMap(({ topic, partitions }) =>
@@ -70,6 +82,8 @@ export async function showTopics(named: string | undefined, options: TopicOption
     const rows = [["TOPIC", "PARTITION", "LEADER", "ISR", "REPLICAS", "BEGINNING", "END"], ...cells];
     if (named === undefined) print(options.output, { json: found, rows });
     else print(options.output, { json: found[0], rows: rows.map((row) => row.slice(1)) });
+    if (options.output === "json") return;
+    for (const line of damageLines(damaged, options)) process.stdout.write(`${printable(line)}\n`);
   });
 }
 

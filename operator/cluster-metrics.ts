@@ -65,6 +65,7 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
     "Partitions whose replicas are being changed.",
     (one) => one.partitions.reassigning,
   );
+  addDamageGauges(gauge);
   gauge("tidemark_controller_deletions", "Topics that are gone and whose data is not yet.", (one) => one.deletionCount);
   metrics.countersOf(
     "tidemark_controller_unclean_elections_total",
@@ -72,6 +73,21 @@ export function addControllerMetrics(metrics: Metrics, clusters: () => Iterable<
     each(({ uncleanElections }) => uncleanElections),
   );
   addHostingMetrics(metrics, clusters);
+}
+
+function addDamageGauges(
+  gauge: (name: string, help: string, measure: (status: ClusterOverview) => number) => void,
+): void {
+  gauge(
+    "tidemark_controller_partitions_damaged",
+    "Partitions with a replica that has damaged offsets.",
+    (one) => one.partitions.damaged.count,
+  );
+  gauge(
+    "tidemark_controller_partitions_without_intact_copy",
+    "Partitions with offsets that no replica can read.",
+    (one) => one.partitions.noIntactCopy.count,
+  );
 }
 
 function addHostingMetrics(metrics: Metrics, clusters: () => Iterable<MeasuredCluster>): void {

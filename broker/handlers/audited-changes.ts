@@ -1,4 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import { describeRanges } from "#base/offset-ranges.ts";
 import type { AclRow } from "#contract/acls.ts";
 import type { Api } from "../wire/api.ts";
 import { createTopics } from "../wire/apis/19-create-topics.ts";
@@ -16,6 +17,7 @@ import { alterPartitionReassignments } from "../wire/apis/45-alter-partition-rea
 import { offsetDelete } from "../wire/apis/47-offset-delete.ts";
 import { alterClientQuotas } from "../wire/apis/49-alter-client-quotas.ts";
 import { alterUserScramCredentials } from "../wire/apis/51-alter-user-scram-credentials.ts";
+import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
 import type { Draft, Infer, Shape } from "../wire/schema.ts";
 import { rowOf } from "./acl-wire.ts";
 
@@ -114,6 +116,11 @@ const table: ReadonlyMap<number, Changes> = new Map([
         errorCode,
       })),
     ),
+  ),
+  of(skipDamaged, ({ topic, partition, validateOnly }, { ranges, errorCode }) =>
+    validateOnly
+      ? []
+      : [{ what: `damaged offsets skipped in ${topic}-${partition}: ${describeRanges(ranges)}`, errorCode }],
   ),
   of(alterPartitionReassignments, (_, { responses }) => inPartitions("replicas reassigned of", responses)),
   of(offsetDelete, ({ groupId }, { topics }) => inPartitions(`offsets of group ${groupId} deleted for`, topics)),

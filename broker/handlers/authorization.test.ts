@@ -26,6 +26,7 @@ import { alterConfigs } from "../wire/apis/33-alter-configs.ts";
 import { describeLogDirs } from "../wire/apis/35-describe-log-dirs.ts";
 import { createPartitions } from "../wire/apis/37-create-partitions.ts";
 import { deleteGroups } from "../wire/apis/42-delete-groups.ts";
+import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
 import { electLeaders } from "../wire/apis/43-elect-leaders.ts";
 import { listPartitionReassignments } from "../wire/apis/46-list-partition-reassignments.ts";
 import { describeUserScramCredentials } from "../wire/apis/50-describe-user-scram-credentials.ts";
@@ -213,8 +214,10 @@ test("what is asked of the cluster takes rights to the cluster", async () => {
     (await client.request(listPartitionReassignments, 0, { topics: null })).errorCode,
     (await client.request(electLeaders, 2, { electionType: 0, topicPartitions: null })).errorCode,
     (await client.request(describeUserScramCredentials, 0, { users: null })).errorCode,
+    (await client.request(skipDamaged, 0, { topic: "open", partition: P0, validateOnly: true, timeoutMs: 1 }))
+      .errorCode,
   ];
-  expect(errors).toEqual(Array.from({ length: 5 }, () => CLUSTER_DENIED));
+  expect(errors).toEqual(Array.from({ length: 6 }, () => CLUSTER_DENIED));
   const cluster = await client.request(describeCluster, 1, {
     includeClusterAuthorizedOperations: true,
     includeFencedBrokers: false,

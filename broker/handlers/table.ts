@@ -66,6 +66,8 @@ import { readShareGroupStateSummaryHandler } from "./87-read-share-group-state-s
 import { describeShareGroupOffsetsHandler } from "./90-describe-share-group-offsets.ts";
 import { alterShareGroupOffsetsHandler } from "./91-alter-share-group-offsets.ts";
 import { deleteShareGroupOffsetsHandler } from "./92-delete-share-group-offsets.ts";
+import { describeDamageHandler } from "./32000-describe-damage.ts";
+import { skipDamagedHandler } from "./32001-skip-damaged.ts";
 import type { Handler } from "./handler.ts";
 
 const withoutVersions: readonly Handler[] = [
@@ -136,6 +138,8 @@ const withoutVersions: readonly Handler[] = [
   describeShareGroupOffsetsHandler,
   alterShareGroupOffsetsHandler,
   deleteShareGroupOffsetsHandler,
+  describeDamageHandler,
+  skipDamagedHandler,
 ];
 
 /** The handlers of all API keys. ApiVersions lists them. */

@@ -28,6 +28,10 @@ export class DamageReports {
   readonly #host: ReportHost;
   /** Replicas whose last report is not in their row yet. */
   readonly #unconfirmed = new Set<ReportedReplica>();
+  /** Replicas that were damaged or failed when they last reported. */
+  readonly #damaged = new WeakSet<ReportedReplica>();
+  /** How often an intact replica was found damaged, or failed. */
+  foundCount = 0;
   #timer: Timer | null = null;
   #isStopped = false;
 
@@ -37,12 +41,14 @@ export class DamageReports {
 
   /** The replica's damage changed, or a new session began. */
   report(replica: ReportedReplica): void {
+    this.#count(replica);
     // An earlier report may still be on its way, so the row proves nothing until this report has followed it.
     if (this.#unconfirmed.has(replica) || !this.#isInRow(replica)) this.#send(replica);
   }
 
   /** The replica has a new row. */
   compare(replica: ReportedReplica): void {
+    this.#count(replica);
     if (this.#isInRow(replica)) this.#unconfirmed.delete(replica);
     else if (!this.#unconfirmed.has(replica)) this.#send(replica);
   }
@@ -50,6 +56,15 @@ export class DamageReports {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+  }
+
+  #count(replica: ReportedReplica): void {
+    const { ranges, failure } = replica.damageReport;
+    if (ranges.length === 0 && failure === undefined) this.#damaged.delete(replica);
+    else if (!this.#damaged.has(replica)) {
+      this.#damaged.add(replica);
+      this.foundCount++;
+    }
   }
 
   #isInRow({ topicId, partition, damageReport }: ReportedReplica): boolean {

@@ -254,6 +254,10 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.#options.onDamage?.(replica);
   }
 
+  get damageFoundCount(): number {
+    return this.#reports.foundCount;
+  }
+
   reportDamage(replica: Replica): void {
     if (this.#isHosted(replica)) this.#reports.report(replica);
   }

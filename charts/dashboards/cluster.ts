@@ -170,6 +170,26 @@ const replication = [
   }),
 ];
 
+const damage = [
+  graph({
+    title: "Damaged replicas",
+    description: "Repair normally takes seconds. Runbook: tidemark-replica-damaged.",
+    lines: [
+      { query: `sum by (pod) (tidemark_replicas_damaged${c})`, legend: "{{pod}} damaged" },
+      { query: `sum by (pod) (tidemark_replicas_failed${c})`, legend: "{{pod}} failed" },
+      { query: `sum by (pod) (increase(tidemark_damage_found_total${c}[$__rate_interval]))`, legend: "{{pod}} found" },
+    ],
+  }),
+  graph({
+    title: "Damaged offsets",
+    description: "Consumers stop at offsets without an intact copy. Runbook: tidemark-no-intact-copy.",
+    lines: [
+      { query: `sum by (pod) (tidemark_damaged_offsets${c})`, legend: "{{pod}}" },
+      { query: `sum by (pod) (tidemark_damaged_offsets_without_intact_copy${c})`, legend: "{{pod}} no intact copy" },
+    ],
+  }),
+];
+
 export const cluster = board(
   { uid: "tidemark-cluster", title: "Tidemark: cluster", description: "Is the log well, and what goes through it?" },
   clusterVariables,
@@ -177,6 +197,7 @@ export const cluster = board(
     { title: "Now", panels: now },
     { title: "Traffic", panels: traffic },
     { title: "Replication", panels: replication },
+    { title: "Damage and repair", panels: damage },
     { title: "Transactions", panels: transactions },
     { title: "Share groups", panels: shareGroups },
   ],

@@ -48,6 +48,8 @@ const cluster = [
       { query: `max(tidemark_controller_partitions_under_min_isr${c})`, legend: "under min ISR" },
       { query: `max(tidemark_controller_partitions_under_replicated${c})`, legend: "under-replicated" },
       { query: `max(tidemark_controller_partitions_moving${c})`, legend: "moving" },
+      { query: `max(tidemark_controller_partitions_damaged${c})`, legend: "damaged" },
+      { query: `max(tidemark_controller_partitions_without_intact_copy${c})`, legend: "no intact copy" },
     ],
   }),
   graph({

@@ -13,6 +13,7 @@ import { addShareMetrics, ShareCounts } from "../../broker/shares/share-counts.t
 import { handlers } from "../../broker/handlers/table.ts";
 import { ApiMetrics } from "../../broker/http/api/api-metrics.ts";
 import { addCleanerMetrics } from "../../broker/http/cleaner-metrics.ts";
+import { addDamageMetrics } from "../../broker/http/damage-metrics.ts";
 import { addGroupMetrics } from "../../broker/http/group-metrics.ts";
 import { addTransactionMetrics } from "../../broker/http/transaction-metrics.ts";
 import { addPageMetrics } from "../../broker/http/pages.ts";
@@ -58,6 +59,7 @@ function brokerMetrics(): Metrics {
   addFetchSessionMetrics(metrics, { size: 1, partitionCount: 1, evictions: 0 });
   addShareMetrics(metrics, { size: 1, table: { lockCount: 1, counts: new ShareCounts() } });
   addReplicaMetrics(metrics, { replicas: () => [replica], traffics: () => [["orders", new TopicTraffic()]] });
+  addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0 });
   addStandstillMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
   new ApiMetrics(metrics, { readers: () => 1 }).answered("GET", "/topics", 200);
   new StateMemory({ clock: nodeClock, logger: silent }, 1).addMetrics(metrics);

@@ -54,6 +54,33 @@ export const cases: readonly Case[] = [
     labels: managed,
   },
   {
+    alert: "TidemarkNoIntactCopy",
+    series: { [`tidemark_controller_partitions_without_intact_copy{${controller}}`]: "1x5 0x10" },
+    waitsAtMinute: 0,
+    firesAtMinute: 2,
+    clearAtMinute: 8,
+    labels: managed,
+  },
+  {
+    alert: "TidemarkReplicaDamaged",
+    series: {
+      [`tidemark_replicas_damaged{${broker}}`]: "1x15 0x10",
+      [`tidemark_replicas_failed{${broker}}`]: "0x25",
+    },
+    waitsAtMinute: 8,
+    firesAtMinute: 11,
+    clearAtMinute: 18,
+    labels: { ...cluster, pod: "log-broker-0" },
+  },
+  {
+    alert: "TidemarkReplicaDamaged",
+    series: { [`tidemark_damage_found_total{${broker}}`]: "0x4 4x80" },
+    waitsAtMinute: 10,
+    firesAtMinute: 20,
+    clearAtMinute: 75,
+    labels: { ...cluster, pod: "log-broker-0" },
+  },
+  {
     alert: "TidemarkConsumerFallsBehind",
     series: { [`tidemark_group_lag_records{${broker},group="shop",topic="orders"}`]: "0x10 500+500x40 0x40" },
     waitsAtMinute: 20,

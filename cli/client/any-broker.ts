@@ -1,6 +1,7 @@
 import {
   type Admin,
   type API,
+  apiVersionsV3,
   type Broker,
   type Callback,
   type Connection,
@@ -13,6 +14,7 @@ import {
   ResponseError,
   Writer,
 } from "@platformatic/kafka";
+import { VERSION } from "#adapters/version.ts";
 
 /*
  * What the client library can encode, but has no method for: asked of whichever broker answers, with the library's own
@@ -38,6 +40,16 @@ export const askAny = <A extends unknown[], R>(admin: Admin, name: string, args:
 /** The same for an API that the library does not know at all. */
 export const askAnyBy = <A extends unknown[], R>(admin: Admin, api: API<A, R>, args: A): Promise<R> =>
   retried(admin, `api ${api.key}`, (connection, done) => (api as Request<A, R>)(connection, ...args, done));
+
+/** Like `askAnyBy`; null if the broker does not list the API. Such a broker would close the connection instead. */
+export const askAnyIfSupported = <A extends unknown[], R>(admin: Admin, api: API<A, R>, args: A): Promise<R | null> =>
+  retried<R | null>(admin, `api ${api.key}`, (connection, done) =>
+    apiVersionsV3.api(connection, "tidemark", VERSION, (error, versions) => {
+      if (error) return done(error);
+      if (!versions!.apiKeys.some(({ apiKey }) => apiKey === api.key)) return done(null, null);
+      (api as Request<A, R>)(connection, ...args, done);
+    }),
+  );
 
 /** Like `askAny`, where an answer may say of each of its parts whether it was refused: that is an answer, too. */
 export const askAnyInParts = <A extends unknown[], R>(admin: Admin, name: string, args: A): Promise<R> =>

@@ -1,3 +1,5 @@
+import type { PartitionDamage } from "#contract/partition-damage.ts";
+
 interface PartitionState {
   /** −1 without one. */
   readonly leader: number;
@@ -6,9 +8,12 @@ interface PartitionState {
 }
 
 /** What of a topic's partitions is not as it should be, in a word or two. */
-export function topicHealth(partitions: readonly PartitionState[]): string {
+export function topicHealth(partitions: readonly PartitionState[], damaged: readonly PartitionDamage[]): string {
   const offline = partitions.filter(({ leader }) => leader < 0).length;
   if (offline > 0) return `${offline} offline`;
+  const lost = damaged.filter(({ noIntactCopy }) => noIntactCopy.length > 0).length;
+  if (lost > 0) return `${lost} with unreadable records`;
+  if (damaged.length > 0) return `${damaged.length} damaged`;
   const behind = partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length;
   return behind > 0 ? `${behind} under-replicated` : "healthy";
 }

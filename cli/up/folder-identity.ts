@@ -34,7 +34,8 @@ export function identityOf(start: Start): Identity | null {
       rebuilt === null
         ? `restore it, or move ${folder} away to start anew`
         : `to rebuild it, run \`${start.recoverCommand}\``;
-    throw new TidemarkError("BAD_INPUT", `${file} is ${identity ?? "missing"}; ${remedy}`);
+    const problem = identity === null ? `${file} is missing; ` : `${file} is unreadable; `;
+    throw new TidemarkError("BAD_INPUT", problem + remedy);
   }
   if (name !== undefined && name !== identity.name) {
     const says = `${folder} has the data of Cluster ${identity.name}, not of ${name}; give another --data`;

@@ -1,10 +1,10 @@
 import path from "node:path";
 import { type Clock, sleep } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
-import { controllerOf } from "../client/running.ts";
-import { CLUSTER_FILE, readClusterFile } from "../local/cluster-file.ts";
+import { CLUSTER_FILE, readClusterFile, TOKEN_FILE, tokenIn } from "../local/cluster-file.ts";
 import { controllerStanding, requestRecovery } from "../local/controller-client.ts";
 import { controllerStanding as processStanding } from "../local/process-standing.ts";
+import { credentialsIn } from "../local/tls-files.ts";
 
 const POLL_MS = 50;
 
@@ -19,7 +19,8 @@ export async function recoverRunning(
 ): Promise<boolean> {
   const running = readClusterFile(path.join(folder, CLUSTER_FILE));
   if (running === null || (await processStanding(folder, running)) !== "ours") return false;
-  const controller = controllerOf(folder);
+  const token = tokenIn(path.join(folder, TOKEN_FILE)) ?? "";
+  const controller = { url: running.controller.url, token, credentials: credentialsIn(folder) };
   if (!(await requestRecovery(controller))) return false;
   for (let said: string | null = null; ; ) {
     await sleep(ports.clock, POLL_MS);

@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import { rangesOnlyOn } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { RegisteredBroker } from "../../controller/status.ts";
 import type { ControllerView } from "../../controller/view.ts";
@@ -12,9 +13,12 @@ import {
 import type { Census } from "./census.ts";
 import {
   brokersIn,
+  damagedBrokers,
   dependsOn,
+  hasNoIntactCopy,
   isBrittle,
   isMissing,
+  isOnlyRepairSource,
   isUnderReplicated,
   isUnsettled,
   targetFactor,
@@ -42,10 +46,13 @@ export function overviewOf(view: ControllerView, census: Census): ClusterOvervie
       leads: census.leads.get(id) ?? 0,
       assigned: census.assigned.get(id) ?? 0,
       unconfirmed: census.unconfirmed.get(id) ?? 0,
-      underReplicated: tally(rows.filter(isUnderReplicated)),
+      underReplicated: tally(rows.filter((row) => isUnderReplicated(row) && !hasNoIntactCopy(row))),
       behind: tally(rows.filter((row) => isMissing(row, id))),
       dependent: tally(rows.filter((row) => dependsOn(row, id))),
       lastCopies: broker.isFenced ? tally(rows.filter(isLastCopy)) : NO_TALLY,
+      lastIntactCopies: tally(
+        rows.filter((row) => (broker.isFenced ? rangesOnlyOn(row, id).length > 0 : isOnlyRepairSource(row, id))),
+      ),
     };
   };
   return {
@@ -59,7 +66,10 @@ export function overviewOf(view: ControllerView, census: Census): ClusterOvervie
       ...troublesOf(unsettled, { view, tally }),
     },
     partitionsOutOfSync: unsettled.filter(({ isr, replicas }) => isr.length < replicas.length).length,
-    urgentlyMissed: brokersIn(unsettled.filter(isBrittle), (row) => row.replicas.filter((id) => isMissing(row, id))),
+    urgentlyMissed: brokersIn(unsettled, (row) => [
+      ...(isBrittle(row) ? row.replicas.filter((id) => isMissing(row, id)) : []),
+      ...(row.isr.some((id) => isOnlyRepairSource(row, id)) ? damagedBrokers(row) : []),
+    ]),
     stopLimits: census.stopLimits(),
     misplaced: tally(census.misplaced),
     crowded: tally(census.crowded),

@@ -1,4 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
+import { withoutRange } from "#base/offset-ranges.ts";
+import { rangesOnlyOn, unreadableRanges } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { ControllerView } from "../../controller/view.ts";
 import type { PartitionHealth, Tally } from "../ports/cluster-overview.ts";
@@ -17,7 +19,25 @@ const isReassigning = (row: PartitionRow): boolean => row.adding.length > 0 || r
 
 /** Only these partitions show in any tally of `PartitionHealth`. */
 export const isUnsettled = (row: PartitionRow): boolean =>
-  isOffline(row) || row.isr.length < row.replicas.length || isUnderMinIsr(row) || isReassigning(row);
+  isOffline(row) ||
+  row.isr.length < row.replicas.length ||
+  isUnderMinIsr(row) ||
+  isReassigning(row) ||
+  row.damaged !== undefined;
+
+export const hasNoIntactCopy = (row: PartitionRow): boolean => unreadableRanges(row).length > 0;
+
+export const damagedBrokers = (row: PartitionRow): BrokerId[] => (row.damaged ?? []).map(({ broker }) => broker);
+
+/**
+ * Whether repair needs this in-sync replica, because the others cannot read some of its offsets. Offsets that repair
+ * has requested in vain do not count: waiting for them would block rolls and drains indefinitely.
+ */
+export function isOnlyRepairSource(row: PartitionRow, broker: BrokerId): boolean {
+  if (row.damaged === undefined || !row.isr.includes(broker)) return false;
+  const unavailable = row.damaged.flatMap((entry) => entry.unavailable ?? []);
+  return unavailable.reduce(withoutRange, rangesOnlyOn(row, broker)).length > 0;
+}
 
 /**
  * Whether a partition could not lose one more broker that it has in sync: it is below what it needs already, or would
@@ -50,15 +70,34 @@ export function troublesOf(
 ): Omit<PartitionHealth, "count" | "factors"> {
   const offline = rows.filter(isOffline);
   const reassigning = rows.filter(isReassigning);
+  const damaged = rows.filter((row) => row.damaged !== undefined);
+  const lost = damaged.filter(hasNoIntactCopy);
   return {
     offline: tally(offline),
     waitingFor: brokersIn(offline, (row) => view.waitsFor(row)),
     underReplicated: tally(rows.filter(isUnderReplicated)),
     notWhole: tally(rows.filter((row) => isOffline(row) || isUnderReplicated(row))),
     underMinIsr: tally(rows.filter(isUnderMinIsr)),
+    damaged: tally(damaged.filter((row) => row.damaged?.some(({ ranges }) => ranges.length > 0))),
+    failed: tally(damaged.filter((row) => row.damaged?.some(({ failure }) => failure !== undefined))),
+    noIntactCopy: tally(lost),
+    damagedOn: brokersIn(damaged, damagedBrokers),
+    firstLoss: firstLossOf(lost, view),
     reassigning: reassigning.length,
     bytesLeft: reassigning.length === 0 ? null : bytesLeftOf(reassigning, view),
   };
+}
+
+/** In alphabetical order, so that a message does not change with the order of commits. */
+function firstLossOf(rows: readonly PartitionRow[], view: ControllerView): PartitionHealth["firstLoss"] {
+  let first: PartitionHealth["firstLoss"] = null;
+  for (const row of rows) {
+    const topic = view.topic(row.topicId)?.name ?? row.topicId;
+    const isEarlier: boolean =
+      first === null || (topic === first.topic ? row.partition < first.partition : topic < first.topic);
+    if (isEarlier) first = { topic, partition: row.partition, ranges: unreadableRanges(row) };
+  }
+  return first;
 }
 
 function bytesLeftOf(rows: readonly PartitionRow[], view: ControllerView): number | null {

@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { HeldUser } from "#contract/managed-user.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { TopicRow } from "#contract/rows.ts";
@@ -22,6 +23,16 @@ export interface PartitionHealth {
   /** Offline or under-replicated. */
   readonly notWhole: Tally;
   readonly underMinIsr: Tally;
+  /** A replica has offsets that it cannot read. */
+  readonly damaged: Tally;
+  /** A replica is offline because a write failed or its directory disappeared. */
+  readonly failed: Tally;
+  /** Some offsets are damaged on every replica. */
+  readonly noIntactCopy: Tally;
+  /** The brokers with damaged or failed replicas. */
+  readonly damagedOn: readonly BrokerId[];
+  /** The first partition of `noIntactCopy`; null if there is none. */
+  readonly firstLoss: { readonly topic: string; readonly partition: number; readonly ranges: OffsetRanges } | null;
   readonly reassigning: number;
   /** What copies under way still lack; null when no leader has told yet. */
   readonly bytesLeft: number | null;
@@ -30,7 +41,7 @@ export interface PartitionHealth {
 }
 
 export interface BrokerOverview extends BrokerStatus {
-  /** Under-replicated partitions that it hosts. */
+  /** Under-replicated partitions that it hosts, except those that cannot catch up past lost records. */
   readonly underReplicated: Tally;
   /** Partitions that it has yet to catch up with. */
   readonly behind: Tally;
@@ -38,6 +49,11 @@ export interface BrokerOverview extends BrokerStatus {
   readonly dependent: Tally;
   /** Partitions of which no other broker is known to have every record. Only of a fenced broker. */
   readonly lastCopies: Tally;
+  /**
+   * Partitions with offsets that are damaged on every other in-sync replica. For a broker with a session: only while
+   * repair can still fetch the offsets from it.
+   */
+  readonly lastIntactCopies: Tally;
 }
 
 /** Of these brokers, which share a node, only `spare` may stop together: some partition needs the others. */
@@ -54,7 +70,7 @@ export interface ClusterOverview extends Omit<ControllerStanding, "brokers"> {
   readonly partitions: PartitionHealth;
   /** Partitions with any replica outside the ISR, also one that is being added or removed. */
   readonly partitionsOutOfSync: number;
-  /** Brokers that are missing in partitions which cannot lose another one. */
+  /** Brokers that are missing or damaged in partitions which cannot lose another one. */
   readonly urgentlyMissed: readonly BrokerId[];
   readonly stopLimits: readonly StopLimit[];
   /** Partitions that could be on more nodes or racks. */
@@ -143,6 +159,11 @@ export const NO_PARTITIONS: PartitionHealth = {
   underReplicated: NO_TALLY,
   notWhole: NO_TALLY,
   underMinIsr: NO_TALLY,
+  damaged: NO_TALLY,
+  failed: NO_TALLY,
+  noIntactCopy: NO_TALLY,
+  damagedOn: [],
+  firstLoss: null,
   reassigning: 0,
   bytesLeft: null,
   factors: [],

@@ -71,6 +71,7 @@ export function changedConditions(before: readonly Condition[], after: readonly 
     if (was === undefined || NO_NEWS.has(reason) || SUMMARIES.has(type)) return false;
     if (ALWAYS_NEWS.has(type)) return was.status !== status || was.reason !== reason;
     if (was.reason === reason || status === "Unknown") return false;
+    if (type === "ReplicasIntact") return status === "False" || was.status === "False";
     return status === "False" || type === "Progressing";
   });
 }

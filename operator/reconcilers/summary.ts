@@ -23,6 +23,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "MetadataRolledBack",
   "NameNotAllowed",
   "NamespaceNotAllowed",
+  "NoIntactCopy",
   "NobodyLogsIn",
   "NodesNotReadable",
   "NodesWithoutRack",

@@ -11,6 +11,7 @@ export const CLUSTER_CONDITIONS = [
   "Progressing",
   "Degraded",
   "FullyReplicated",
+  "ReplicasIntact",
   "ConfigApplied",
   "StorageResized",
   "RacksKnown",
@@ -24,7 +25,13 @@ export const CLUSTER_CONDITIONS = [
 export type ClusterConditionType = (typeof CLUSTER_CONDITIONS)[number];
 
 /** Every condition of a Topic. */
-export const TOPIC_CONDITIONS = ["Ready", "FullyReplicated", "Reassigning", ...SUMMARY_CONDITIONS] as const;
+export const TOPIC_CONDITIONS = [
+  "Ready",
+  "FullyReplicated",
+  "ReplicasIntact",
+  "Reassigning",
+  ...SUMMARY_CONDITIONS,
+] as const;
 export type TopicConditionType = (typeof TOPIC_CONDITIONS)[number];
 
 /** Every condition of a User. */

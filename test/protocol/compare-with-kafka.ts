@@ -159,7 +159,8 @@ async function main(): Promise<number> {
     console.error(`Kafka's message definitions cannot be had: ${definitions.reason}`);
     return values["allow-missing"] === true ? 0 : 1;
   }
-  const apis = await declaredApis();
+  // Keys from 32000 on are Tidemark's own.
+  const apis = (await declaredApis()).filter(({ key }) => key < 32_000);
   const tally: Tally = { versions: 0, fields: 0, differences: [] };
   for (const api of apis) compareApi(api, definitions.messages, tally);
   for (const difference of tally.differences) console.error(difference);

@@ -239,6 +239,7 @@ const cli: readonly Room[] = [
   { path: "cli/consume", may: [...commands, "broker/wire"], door: commandDoor },
   // It reads the JSON that `consume` prints, and writes batches faster than the client library does.
   { path: "cli/produce", may: [...commands, "cli/consume/record-format", "broker/wire"], door: commandDoor },
+  { path: "cli/damage", may: commands, door: commandDoor },
   { path: "cli/groups", may: commands, door: commandDoor },
   { path: "cli/transactions", may: commands, door: commandDoor },
   { path: "cli/access", may: commands, door: commandDoor },

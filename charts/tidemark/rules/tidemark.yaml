@@ -42,6 +42,27 @@ groups:
           summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: acknowledged records may be gone'
           description: 'A replica that was not known to hold everything was made leader, because somebody allowed it.'
           runbook_url: RUNBOOKS/tidemark-unclean-election.md
+      - alert: TidemarkNoIntactCopy
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster) (tidemark_controller_partitions_without_intact_copy) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} partitions have records that no replica can read'
+          description: 'Consumers stop at the damaged offsets until an intact replica returns or an administrator skips them.'
+          runbook_url: RUNBOOKS/tidemark-no-intact-copy.md
+      - alert: TidemarkReplicaDamaged
+        expr: |-
+          max by (namespace, tidemark_cluster, pod) (tidemark_replicas_damaged + tidemark_replicas_failed) > 0
+          or max by (namespace, tidemark_cluster, pod) (increase(tidemark_damage_found_total[1h])) >= 3
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.pod }}: replicas are damaged'
+          description: 'Repair does not complete, or damage keeps appearing. The disk may be failing.'
+          runbook_url: RUNBOOKS/tidemark-replica-damaged.md
       - alert: TidemarkConsumerFallsBehind
         expr: |-
           max by (namespace, tidemark_cluster, group, topic) (tidemark_group_lag_records) > 1000

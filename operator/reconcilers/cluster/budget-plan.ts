@@ -115,6 +115,10 @@ function exemptPods(input: BudgetInput): string[] {
     if (!keepsMinIsr()) leaving.delete(id);
   }
   // An offline partition's last records may be in a pod that is not ready. Unscheduled pods need no exemption.
-  const isNeeded = (pod: BrokerPod): boolean => !pod.isReady && status.partitions.offline.count > 0;
+  const isNeeded = (pod: BrokerPod): boolean =>
+    (!pod.isReady && status.partitions.offline.count > 0) ||
+    status.brokers.some(
+      ({ id, isFenced, lastIntactCopies }) => id === pod.broker && !isFenced && lastIntactCopies.count > 0,
+    );
   return pods.filter((pod) => leaving.has(pod.broker) && !isNeeded(pod)).map(({ name }) => name);
 }

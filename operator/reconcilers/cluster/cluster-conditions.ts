@@ -12,6 +12,7 @@ import { RECOVER_ANNOTATION, selectorOf } from "../../specs/naming.ts";
 import { protectionOf } from "../../specs/protection.ts";
 import { isExternal } from "../../specs/services.ts";
 import { conditionOf, conditionsOf, type Finding, type Findings, found } from "../conditions.ts";
+import { intactOf } from "../damage-condition.ts";
 import type { Status } from "../status-writer.ts";
 import { isStuck, summaryOf } from "../summary.ts";
 import { CONFIG_KEY, RESIZE_KEY } from "./actions.ts";
@@ -180,6 +181,8 @@ function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, h
   if (health.offline.count > 0) return found("True", "PartitionsOffline", `No leader: ${nameThem(health.offline)}.`);
   const full = fullDisks(status, storage.finding);
   if (full !== null) return full;
+  const intact = replicasIntactOf(observed, health);
+  if (intact.status === "False") return { ...intact, status: "True" };
   if (health.underReplicated.count > 0) {
     return found(
       "True",
@@ -275,6 +278,13 @@ function replicatedOf(observed: ClusterObserved, { notWhole, count }: Health): F
   return found("True", "InSync", `Every replica of ${count} partitions is in sync.`);
 }
 
+function replicasIntactOf(observed: ClusterObserved, health: Health): Finding {
+  if (decidingStatus(observed) === null)
+    return found("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+  const { namespace = "", name } = observed.cluster.metadata;
+  return intactOf(health, { cluster: { namespace, name }, prefix: "" });
+}
+
 function configOf(observed: ClusterObserved, facts: ClusterFacts): Finding {
   const { finding: held } = observed.hold;
   if (held !== null) return found("False", held.reason, "The spec is not applied; see Progressing.");
@@ -304,6 +314,7 @@ export function clusterFindings(observed: ClusterObserved, facts: ClusterFacts):
     Progressing: progressingOf(observed, facts, health),
     Degraded: degradedOf(observed, facts, health),
     FullyReplicated: replicatedOf(observed, health),
+    ReplicasIntact: replicasIntactOf(observed, health),
     ConfigApplied: configOf(observed, facts),
     StorageResized: facts.storage.finding,
     RacksKnown: facts.rack.finding,
@@ -326,6 +337,7 @@ function openOf(findings: Readonly<Record<string, Finding>>): (Finding | null)[]
   };
   return [
     unless("Degraded", ({ status }) => status !== "True"),
+    unless("ReplicasIntact", ({ status }) => status !== "False"),
     // Clients may do without the check of names.
     unless("CertificatesValid", ({ status, reason }) => status === "True" || reason === "NamesMissing"),
     unless("Progressing", ({ reason }) => reason === "UpToDate"),

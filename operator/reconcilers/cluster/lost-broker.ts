@@ -9,7 +9,7 @@ export function nextStepsFor(broker: BrokerOverview, observed: ClusterObserved, 
   const pod = pods.find((one) => one.broker === broker.id);
   const claim = claims.find(({ name }) => name === namesOf(cluster.metadata.name).claim(broker.id));
   const value = `${broker.id}@${broker.storageId}`;
-  const isRequested = cluster.metadata.annotations?.[REPLACE_ANNOTATION] === value;
+  const isRequested = cluster.metadata.annotations?.[REPLACE_ANNOTATION]?.split(",")[0] === value;
   const isReplacing = isRequested && !isReplaceRefused;
   // The old pod holds the old PVC until it is gone. A pod on a node after that is the replacement.
   const isOnOldNode = pod !== undefined && pod.node !== "" && (!isReplacing || pod.isTerminating);

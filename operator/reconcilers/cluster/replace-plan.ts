@@ -34,7 +34,7 @@ export type ReplacePlan =
 export function planReplace({ cluster, status, claims, pods, noted }: ReplaceInput): ReplacePlan {
   const wish = cluster.metadata.annotations?.[REPLACE_ANNOTATION];
   if (wish === undefined || status === null) return { kind: "nothing" };
-  const [, digits, storageId] = /^(\d{1,9})@([0-9A-Za-z-]+)$/.exec(wish) ?? [];
+  const [, digits, storageId, acceptsLoss] = /^(\d{1,9})@([0-9A-Za-z-]+)(,accept-loss)?$/.exec(wish) ?? [];
   if (digits === undefined) return refused(`"${wish}" is not <broker id>@<storage id>`);
   const broker = status.brokers.find(({ id }) => id === Number(digits));
   if (broker === undefined) return refused(`there is no broker ${digits}`);
@@ -43,6 +43,10 @@ export function planReplace({ cluster, status, claims, pods, noted }: ReplaceInp
   if (!broker.isFenced) return refused(`broker ${digits} has a session, so its disk is there`);
   const last = broker.lastCopies;
   if (last.count > 0) return refused(`broker ${digits} may be the last with all records of ${nameThem(last)}`);
+  if (broker.lastIntactCopies.count > 0 && acceptsLoss === undefined) {
+    const copies = `broker ${digits} may have the only intact copy of records in ${nameThem(broker.lastIntactCopies)}`;
+    return refused(`${copies}; if its volume is lost, set the value to "${wish},accept-loss"`);
+  }
   const claim = claims.find(({ name }) => name === namesOf(cluster.metadata.name).claim(broker.id)) ?? null;
   const pod = pods.find((one) => one.broker === broker.id) ?? null;
   const [notedWish, notedUid] = (noted ?? "").split(" ");

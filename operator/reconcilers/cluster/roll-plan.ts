@@ -34,13 +34,15 @@ export interface RollInput {
   readonly nowMs: number;
 }
 
+type WaitReason = "WaitingForISR" | "WaitingForBroker" | "WaitingForRepair" | "Rolling";
+
 export type RollPlan =
   | { readonly kind: "upToDate" }
   /** Delete these pods: SIGTERM moves their leaders away. */
   | { readonly kind: "replace"; readonly pods: readonly BrokerPod[]; readonly message: string }
   | {
       readonly kind: "wait";
-      readonly reason: "WaitingForISR" | "WaitingForBroker" | "Rolling";
+      readonly reason: WaitReason;
       readonly message: string;
     }
   /** The first broker does not come back with this template: the one before must be put in force again. */
@@ -49,7 +51,7 @@ export type RollPlan =
 /** The last broker of a roll that is away for longer is lost, not restarting. */
 const RETURN_MS_MAX = 60_000;
 
-const wait = (reason: "WaitingForISR" | "WaitingForBroker" | "Rolling", message: string): RollPlan => ({
+const wait = (reason: WaitReason, message: string): RollPlan => ({
   kind: "wait",
   reason,
   message,
@@ -115,7 +117,10 @@ function replaceDown(input: RollInput, outdated: readonly BrokerPod[]): RollPlan
     return { kind: "replace", pods: idle, message };
   }
   const { status } = input;
-  const catchingUp = down.find((pod) => status !== null && tallyOf(status, pod, "dependent").count === 0);
+  const catchingUp = down.find(
+    (pod) =>
+      status !== null && tallyOf(status, pod, "dependent").count + tallyOf(status, pod, "lastIntactCopies").count === 0,
+  );
   if (catchingUp === undefined) return null;
   return {
     kind: "replace",
@@ -130,8 +135,11 @@ const listed = (pods: readonly BrokerPod[]): string =>
 const brokerOf = ({ brokers }: ClusterOverview, pod: BrokerPod): BrokerOverview | undefined =>
   brokers.find(({ id }) => id === pod.broker);
 
-const tallyOf = (status: ClusterOverview, pod: BrokerPod, which: "underReplicated" | "behind" | "dependent"): Tally =>
-  brokerOf(status, pod)?.[which] ?? NO_TALLY;
+const tallyOf = (
+  status: ClusterOverview,
+  pod: BrokerPod,
+  which: "underReplicated" | "behind" | "dependent" | "lastIntactCopies",
+): Tally => brokerOf(status, pod)?.[which] ?? NO_TALLY;
 
 function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   const { status } = input;
@@ -164,6 +172,13 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
       `Without broker ${next.broker} these were below min.insync.replicas: ${nameThem(short)}.`,
     );
   }
+  const sources = tallyOf(status, next, "lastIntactCopies");
+  if (sources.count > 0) {
+    return wait(
+      "WaitingForRepair",
+      `Broker ${next.broker} has the only intact copy of records in ${nameThem(sources)}.`,
+    );
+  }
   const recent = input.newAddresses.filter((broker) => broker !== next.broker);
   if (recent.length > 0) {
     return wait("Rolling", `Waiting for clients' DNS caches to drop the old address of broker ${recent.join(", ")}.`);
@@ -178,6 +193,8 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
 
 /** `first`, and those of its node's brokers that can be away with it while their partitions keep their min ISR. */
 function together(first: BrokerPod, mates: readonly BrokerPod[], status: ClusterOverview): BrokerPod[] {
+  // Stop limits assume that every in-sync replica is intact.
+  if (status.partitions.damaged.count > 0) return [first];
   const leaving = new Map([[first.broker, first]]);
   // The limits are for the nodes that the controller knows, and it may not have heard of a pod's move yet.
   const node = brokerOf(status, first)?.node;

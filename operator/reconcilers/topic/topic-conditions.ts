@@ -1,7 +1,9 @@
 import { nameThem } from "../../ports/cluster-overview.ts";
 import type { TopicConditionType } from "../../resources/conditions.ts";
 import { isPaused } from "../../specs/custom-resources.ts";
+import { clusterNameOf } from "../cluster-reference.ts";
 import { conditionsOf, type Finding, type Findings, found } from "../conditions.ts";
+import { intactOf } from "../damage-condition.ts";
 import { isSettling } from "../settling.ts";
 import type { Status } from "../status-writer.ts";
 import { summaryOf } from "../summary.ts";
@@ -80,6 +82,11 @@ function replicatedOf({ bar, row, partitions }: TopicPlan): Finding {
   return found("True", "InSync", "Every replica is in sync.");
 }
 
+function replicasIntactOf({ topic }: TopicObserved, { bar, row, partitions }: TopicPlan): Finding {
+  if (bar !== null || row === null) return found("Unknown", "NoTopic", "There is no topic yet; see Ready.");
+  return intactOf(partitions, { cluster: clusterNameOf(topic), prefix: "partition " });
+}
+
 function reassigningOf({ bar, row, partitions }: TopicPlan): Finding {
   if (bar !== null || row === null) return found("False", "NoTopic", "There is no topic yet; see Ready.");
   const { reassigning: moving, bytesLeft: bytes } = partitions;
@@ -103,6 +110,7 @@ export function topicStatus(observed: TopicObserved, plan: TopicPlan, now: strin
   const findings: Findings<TopicConditionType> = {
     Ready: ready,
     FullyReplicated: replicatedOf(plan),
+    ReplicasIntact: replicasIntactOf(observed, plan),
     Reassigning: reassigning,
     ...summaryOf(ready, [reassigning.status === "True" ? reassigning : null, pendingOf(observed, plan)], {
       isSettling: isSettling(ready, { resource: topic, cluster: observed.cluster, now }),

@@ -964,6 +964,14 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    log.scrub.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    log.scrub.io.max.bytes.per.second:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
                     log.segment.bytes:
                       x-kubernetes-int-or-string: true
                       maxLength: 20

@@ -1,0 +1,46 @@
+import type { Metrics } from "#base/metrics.ts";
+import { commonRanges, type OffsetRanges } from "#base/offset-ranges.ts";
+import { unreadableRanges } from "#contract/partition-damage.ts";
+import type { Replica } from "../replication/replica.ts";
+
+type MeasuredReplica = Pick<Replica, "damageReport" | "rowOrNull">;
+
+/** What the metrics use of a broker. */
+export interface MeasuredDamage {
+  replicas(): Iterable<MeasuredReplica>;
+  readonly damageFoundCount: number;
+}
+
+const offsetCount = (ranges: OffsetRanges): number => ranges.reduce((sum, { from, to }) => sum + to - from, 0);
+
+/** Metrics of damaged and failed replicas. They have no labels: `tidemark topics show` names the partitions. */
+export function addDamageMetrics(metrics: Metrics, measured: MeasuredDamage): void {
+  const sum = (name: string, help: string, measure: (replica: MeasuredReplica) => number): void =>
+    metrics.gauge(name, help, () => {
+      let value = 0;
+      for (const replica of measured.replicas()) value += measure(replica);
+      return [{ labels: {}, value }];
+    });
+  sum("tidemark_replicas_damaged", "Replicas on this broker with offsets that they cannot read.", ({ damageReport }) =>
+    Number(damageReport.ranges.length > 0),
+  );
+  sum(
+    "tidemark_replicas_failed",
+    "Replicas on this broker that are offline after a storage error.",
+    ({ damageReport }) => Number(damageReport.failure !== undefined),
+  );
+  sum("tidemark_damaged_offsets", "Offsets that replicas on this broker cannot read.", ({ damageReport }) =>
+    offsetCount(damageReport.ranges),
+  );
+  sum(
+    "tidemark_damaged_offsets_without_intact_copy",
+    "Damaged offsets on this broker that no other replica can read either.",
+    ({ damageReport, rowOrNull: row }) =>
+      row?.damaged === undefined ? 0 : offsetCount(commonRanges(damageReport.ranges, unreadableRanges(row))),
+  );
+  metrics.countersOf(
+    "tidemark_damage_found_total",
+    "Times that an intact replica was found damaged, or failed.",
+    () => [{ labels: {}, value: measured.damageFoundCount }],
+  );
+}

@@ -1,0 +1,72 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { TidemarkError } from "#base/errors.ts";
+import { commonRanges, describeRanges, type OffsetRanges } from "#base/offset-ranges.ts";
+import { offsetsArgument } from "#contract/partition-damage.ts";
+import { AdminClient } from "../client/admin-client.ts";
+import type { ClientOptions } from "../client/broker-access.ts";
+import { denialText } from "../client/client-errors.ts";
+import { Patience } from "../client/patience.ts";
+import type { TopicPartition } from "../client/topic-partition.ts";
+import { type Output, print } from "../terminal/table.ts";
+import { skipCommand } from "./damage-report.ts";
+import { damagedPartitions, requestSkip } from "./damage-requests.ts";
+
+export interface SkipOptions extends ClientOptions {
+  readonly output: Output;
+  readonly partition: number;
+  readonly offsets?: string;
+  readonly dryRun?: boolean;
+}
+
+/** How long the replicas may take to report that they have skipped the offsets. */
+const SKIP_MS_MAX = 30_000;
+
+/** `tidemark topics skip-damaged`: gives up the records that no replica can read. `--offsets` confirms which. */
+export async function skipDamaged(topic: string, options: SkipOptions): Promise<void> {
+  const at = { topic, partition: options.partition };
+  const name = `${topic}-${options.partition}`;
+  await AdminClient.with(options, async (client) => {
+    const lost = await rangesOf(client, at, { validateOnly: true });
+    const found = `${name} has no intact copy of offsets ${describeRanges(lost)}`;
+    const advice = `to give up these records, run \`${skipCommand({ ...at, noIntactCopy: lost }, options)}\``;
+    if (options.dryRun === true) {
+      return print(options.output, { json: { ...at, ranges: lost, skipped: false }, rows: [[`${found}; ${advice}`]] });
+    }
+    if (options.offsets?.replaceAll(" ", "") !== offsetsArgument(lost)) {
+      throw new TidemarkError("BAD_INPUT", `--offsets must name the lost offsets: ${found}; ${advice}`);
+    }
+    const ranges = await rangesOf(client, at, { validateOnly: false });
+    await untilSkipped(client, at, ranges);
+    const text = `${name}: skipped offsets ${describeRanges(ranges)}`;
+    print(options.output, { json: { ...at, ranges, skipped: true }, rows: [[text]] });
+  });
+}
+
+async function rangesOf(
+  client: AdminClient,
+  at: TopicPartition,
+  how: { validateOnly: boolean },
+): Promise<OffsetRanges> {
+  const response = await requestSkip(client, at, how);
+  if (response === null) {
+    throw new TidemarkError("REFUSED", "the broker does not support skipping damaged offsets; upgrade all brokers");
+  }
+  const { errorCode, errorMessage, ranges } = response;
+  if (errorCode === kafkaErrors.NONE) return ranges;
+  const isDenied = errorCode === kafkaErrors.CLUSTER_AUTHORIZATION_FAILED;
+  const why = isDenied ? denialText("CLUSTER_AUTHORIZATION_FAILED") : (errorMessage ?? `error code ${errorCode}`);
+  throw new TidemarkError("REFUSED", `${at.topic}-${at.partition}: ${why}`);
+}
+
+function untilSkipped(client: AdminClient, { topic, partition }: TopicPartition, skipped: OffsetRanges): Promise<void> {
+  const look = async (): Promise<void> => {
+    const damage = (await damagedPartitions(client, topic)).find((one) => one.partition === partition);
+    const left = damage?.replicas.find(({ ranges }) => commonRanges(ranges, skipped).length > 0);
+    if (left === undefined) return;
+    const says = `broker ${left.broker} has not skipped the offsets yet; see its log, and run the command again`;
+    throw new TidemarkError("PEER_UNREACHABLE", says);
+  };
+  return new Patience(SKIP_MS_MAX).with(look, (error, isOver) => {
+    if (isOver) throw error;
+  });
+}

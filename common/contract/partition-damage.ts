@@ -1,0 +1,68 @@
+import type { BrokerId } from "../base/ids.ts";
+import { commonRanges, describeRanges, type OffsetRanges, withoutRange } from "../base/offset-ranges.ts";
+import { REPORTED_RANGES_MAX } from "./damage.ts";
+import type { PartitionRow } from "./rows.ts";
+
+/* What the damage reports in a partition's row add up to. */
+
+type Row = Pick<PartitionRow, "replicas" | "isr" | "damaged">;
+
+const rangesOn = (row: Row, broker: BrokerId): OffsetRanges =>
+  row.damaged?.find((entry) => entry.broker === broker)?.ranges ?? [];
+
+/**
+ * The offsets that every replica reports as damaged. An intact replica outside the ISR may be waiting behind the damage
+ * without the records: it counts as lacking the offsets that repair has requested from it in vain.
+ */
+export function unreadableRanges(row: Row): OffsetRanges {
+  if (row.damaged === undefined) return [];
+  const holders = row.replicas.filter((broker) => row.isr.includes(broker) || rangesOn(row, broker).length > 0);
+  if (holders.length === 0) return [];
+  let ranges = holders.map((broker) => rangesOn(row, broker)).reduce(commonRanges);
+  for (const { broker, ranges: own, unavailable = [] } of row.damaged) {
+    if (!holders.includes(broker)) continue;
+    // The last range of a full report may cover intact records. A later request gets to it.
+    if (own.length >= REPORTED_RANGES_MAX) ranges = withoutRange(ranges, own.at(-1)!);
+    if (holders.length < row.replicas.length) ranges = commonRanges(ranges, unavailable);
+  }
+  return ranges;
+}
+
+/** The offsets that are damaged on every other in-sync replica, and that this replica does not report as damaged. */
+export function rangesOnlyOn(row: Row, broker: BrokerId): OffsetRanges {
+  const others = row.isr.filter((member) => member !== broker);
+  if (row.damaged === undefined || others.length === 0) return [];
+  const damaged = others.map((member) => rangesOn(row, member)).reduce(commonRanges);
+  return rangesOn(row, broker).reduce(withoutRange, damaged);
+}
+
+/** `waiting`: another replica may have the records, but the last repair attempt did not get them. */
+export const DAMAGE_STATES = ["repairing", "waiting", "noIntactCopy", "failed"] as const;
+export type DamageState = (typeof DAMAGE_STATES)[number];
+
+/** The damage of a partition, as `tidemark status` and `tidemark topics show` report it. */
+export interface PartitionDamage {
+  readonly replicas: readonly { readonly broker: number; readonly state: DamageState; readonly ranges: OffsetRanges }[];
+  readonly noIntactCopy: OffsetRanges;
+}
+
+/** Null if no replica reports damage. */
+export function partitionDamageOf(row: Row): PartitionDamage | null {
+  if (row.damaged === undefined) return null;
+  const noIntactCopy = unreadableRanges(row);
+  const replicas = row.damaged.map(({ broker, ranges, unavailable = [], failure }) => {
+    let state: DamageState = unavailable.length > 0 ? "waiting" : "repairing";
+    if (commonRanges(ranges, noIntactCopy).length > 0) state = "noIntactCopy";
+    return { broker, state: failure === undefined ? state : ("failed" as const), ranges };
+  });
+  return { replicas, noIntactCopy };
+}
+
+/** The value of `--offsets`: "10-19,25". */
+export const offsetsArgument = (ranges: OffsetRanges): string => describeRanges(ranges).replaceAll(" ", "");
+
+/** The arguments of the `tidemark` command that skips these offsets, without the options that select the cluster. */
+export const skipArguments = (at: { topic: string; partition: number }, ranges: OffsetRanges): string[] => [
+  ...["topics", "skip-damaged", at.topic],
+  ...["--partition", String(at.partition), "--offsets", offsetsArgument(ranges)],
+];

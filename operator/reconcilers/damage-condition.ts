@@ -1,0 +1,35 @@
+import { describeRanges } from "#base/offset-ranges.ts";
+import { skipArguments } from "#contract/partition-damage.ts";
+import { nameThem, type PartitionHealth, type Tally } from "../ports/cluster-overview.ts";
+import type { ObjectName } from "../ports/kubernetes.ts";
+import { type Finding, found } from "./conditions.ts";
+
+/**
+ * The condition `ReplicasIntact` of a Cluster or a Topic.
+ * @param options.prefix  precedes the names of partitions: those of a Topic are bare numbers.
+ */
+export function intactOf(health: PartitionHealth, options: { cluster: ObjectName; prefix: string }): Finding {
+  const { damaged, failed, noIntactCopy, firstLoss } = health;
+  const named = (tally: Tally): string => `${options.prefix}${nameThem(tally)}`;
+  const brokers = `broker ${health.damagedOn.join(", ")}`;
+  if (firstLoss !== null) {
+    const { namespace, name } = options.cluster;
+    const command = ["tidemark", ...skipArguments(firstLoss, firstLoss.ranges), "--cluster", `${namespace}/${name}`];
+    // The command comes before the other partitions, because a long message is truncated.
+    const offsets = describeRanges(firstLoss.ranges.slice(0, 3)) + (firstLoss.ranges.length > 3 ? ", …" : "");
+    const message =
+      `No replica can read offsets ${offsets} of ${firstLoss.topic}-${firstLoss.partition}. ` +
+      `To give up these records, run \`${command.join(" ")}\`.` +
+      (noIntactCopy.count > 1 ? ` Affected: ${named(noIntactCopy)}.` : "");
+    return found("False", "NoIntactCopy", message);
+  }
+  if (failed.count > 0) {
+    const message = `Replicas failed after a storage error: ${named(failed)}. Check the volume of ${brokers}.`;
+    return found("False", "ReplicaFailed", message);
+  }
+  if (damaged.count > 0) {
+    const message = `Damaged records on ${brokers} are being repaired from other replicas: ${named(damaged)}.`;
+    return found("False", "Repairing", message);
+  }
+  return found("True", "Intact", "No replica reports damage.");
+}
