@@ -7,7 +7,7 @@ import { Turnstile } from "../base/turnstile.ts";
 const ALIGN_BYTES = 4096;
 /** Smaller reads need the kernel to read ahead. */
 const READ_BYTES_MIN = 128 * 1024;
-const READ_BYTES_MAX = 1024 * 1024;
+export const DIRECT_BYTES_MAX = 1024 * 1024;
 /** One thread of Node's four stays free for syncs. */
 const READS_AT_ONCE = 3;
 /** Old records may fill this part of the memory in each period. Several readers of a small backlog thus share it. */
@@ -19,7 +19,7 @@ const memoryOfProcess = (): number => Math.min(totalmem(), process.constrainedMe
 
 /** V8 gives a resizable buffer pages of its own, so it is aligned. */
 function alignedBlock(): Uint8Array {
-  const sizeBytes = READ_BYTES_MAX + ALIGN_BYTES;
+  const sizeBytes = DIRECT_BYTES_MAX + ALIGN_BYTES;
   return new Uint8Array(new ArrayBuffer(sizeBytes, { maxByteLength: sizeBytes }));
 }
 
@@ -47,7 +47,7 @@ export class BacklogReads {
       this.#periodBytes = 0;
     }
     this.#periodBytes += sizeBytes;
-    const fits = sizeBytes >= READ_BYTES_MIN && sizeBytes <= READ_BYTES_MAX;
+    const fits = sizeBytes >= READ_BYTES_MIN && sizeBytes <= DIRECT_BYTES_MAX;
     return fits && this.#periodBytes > this.#memoryBytes / CACHED_PART;
   }
 

@@ -27,7 +27,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { isTidemarkError, TidemarkError } from "../base/errors.ts";
 import type { Disk, DiskFile } from "../ports/disk.ts";
-import { BacklogReads } from "./backlog-reads.ts";
+import { BacklogReads, DIRECT_BYTES_MAX } from "./backlog-reads.ts";
 import { BlockingCalls } from "./blocking-calls.ts";
 import { lockFolder } from "./folder-lock.ts";
 import { freeBlocksOf } from "./free-blocks.ts";
@@ -59,6 +59,8 @@ interface DiskOptions {
   readonly secretFiles?: readonly string[];
   /** What the page cache can grow to. Left out: the system is asked. */
   readonly memoryBytes?: number;
+  /** Opens files without write access, as a read-only volume requires. */
+  readonly isReadOnly?: boolean;
   /** See NodeDisk. */
   readonly onShortage?: (code: string) => void;
 }
@@ -86,8 +88,11 @@ export class NodeDisk implements Disk {
   readonly #root: string;
   readonly #onShortage: (code: string) => void;
   readonly #secretFiles: ReadonlySet<string>;
+  readonly #access: number;
 
-  constructor(root: string, { secretFiles = [], onShortage = () => undefined, memoryBytes }: DiskOptions = {}) {
+  constructor(root: string, options: DiskOptions = {}) {
+    const { secretFiles = [], onShortage = () => undefined, memoryBytes, isReadOnly = false } = options;
+    this.#access = isReadOnly ? constants.O_RDONLY : constants.O_RDWR;
     this.#backlog = new BacklogReads(memoryBytes);
     this.#root = root;
     this.#onShortage = onShortage;
@@ -118,7 +123,7 @@ export class NodeDisk implements Disk {
 
   async open(path: string, options: { create?: boolean } = {}): Promise<DiskFile | null> {
     const full = this.#full(path);
-    const flags = constants.O_RDWR | (options.create === true ? constants.O_CREAT : 0);
+    const flags = this.#access | (options.create === true ? constants.O_CREAT : 0);
     const mode = this.#secretFiles.has(path) ? OF_OWNER : 0o644;
     // A file that cannot even be created has lost its folder.
     const settled = options.create === true ? failing : unlessMissing;
@@ -250,8 +255,11 @@ class NodeFile implements DiskFile {
     { position, behindBytes }: { position: number; behindBytes: number },
   ): Promise<number> {
     const isDirect = this.#backlog.isDirect({ sizeBytes: target.length, behindBytes, nowMs: performance.now() });
-    if (!isDirect) return await this.read(target, position);
-    const filled = await this.#backlog.read(this.#descriptor, target, position);
+    return await (isDirect ? this.readUncached(target, position) : this.read(target, position));
+  }
+
+  async readUncached(target: Uint8Array, position: number): Promise<number> {
+    const filled = await this.#backlog.read(this.#descriptor, target.subarray(0, DIRECT_BYTES_MAX), position);
     return filled + (await this.read(target.subarray(filled), position + filled));
   }
 

@@ -14,6 +14,11 @@ export interface DiskFile {
    * that has this method keeps such reads from pushing the newest records out of the page cache.
    */
   readBacklog?(target: Uint8Array, at: { position: number; behindBytes: number }): Promise<number>;
+  /**
+   * Reads up to 1 MiB at a time from the device, past the page cache, which may hide damage and is not to be evicted.
+   * Disks without a page cache do not have this method.
+   */
+  readUncached?(target: Uint8Array, position: number): Promise<number>;
   /** Writes all of `chunks`, in order, from `position` on (one `writev`). */
   write(chunks: readonly Uint8Array[], position: number): Promise<void>;
   /**
