@@ -117,8 +117,16 @@ bench-limits: setup ## The largest requests of every API and route: how long do 
 	@$(NODE) bench/limits/main.ts
 
 .PHONY: bench-against
-bench-against: setup ## What produce costs here and at the commit BASE, in 20 alternating pairs (PAIRS=n); six minutes
+bench-against: setup ## What produce and fetch cost here and at the commit BASE, in 20 alternating pairs (PAIRS=n)
 	@$(NODE) test/compat/produce-cost.ts "$(BASE)" $(PAIRS)
+
+.PHONY: bench-start
+bench-start: setup ## A clean start with 10,000 partitions, here and at the commit BASE
+	@$(NODE) test/compat/start-cost.ts "$(BASE)"
+
+.PHONY: bench-damage
+bench-damage: setup ## How long a damaged batch delays consumers and takes to repair; produce latency during a scrub
+	@$(NODE) bench/damage/main.ts
 
 .PHONY: conformance
 conformance: setup ## Clients of others, feature by feature; writes docs/compatibility.md (ARGS=--secure: they log in over TLS)

@@ -1,10 +1,11 @@
 /*
  * node test/compat/produce-cost.ts COMMIT [PAIRS]
- * Compares what idempotent produce costs the brokers of this checkout and those of another commit, in alternating
- * pairs. Exit code 1 when this checkout is slower by more than the spread of the pairs.
+ * Compares what idempotent produce and fetch cost the brokers of this checkout and those of another commit, in
+ * alternating pairs. Exit code 1 when this checkout is slower by more than the spread of the pairs.
  */
 import { spawnSync } from "node:child_process";
 import path from "node:path";
+import { backlogCost } from "../../bench/backlog-cost.ts";
 import { say } from "../../bench/figures/context.ts";
 import { root } from "../../bench/jars.ts";
 import { holdMemory } from "../../bench/memory.ts";
@@ -15,9 +16,21 @@ import { killStartedAtExit, makeTopic, type Running, withConnection } from "../.
 import { tidemarkOf } from "../../bench/tidemark-system.ts";
 import { releasedCheckout } from "./checkout.ts";
 
-const LOADS = [
-  { name: "1 KB records in 128 KiB batches", batchBytes: 131_072, producers: 1 },
-  { name: "1 KB records unbatched", batchBytes: 0, producers: 2 },
+/** Resolves to records per broker CPU-second. */
+type Cost = (running: Running, topic: string, windowMs: number) => Promise<number>;
+
+const produceCost =
+  (load: { batchBytes: number; producers: number }): Cost =>
+  async (running, topic, windowMs) => {
+    const shape = { ...load, topic, recordBytes: 1024, lingerMs: 0, isIdempotent: true };
+    const { records, brokerCpuSeconds } = await nodeLoad(running, shape, { warmUpMs: 700, windowMs });
+    return records / brokerCpuSeconds;
+  };
+
+const LOADS: readonly { name: string; cost: Cost }[] = [
+  { name: "1 KB records in 128 KiB batches", cost: produceCost({ batchBytes: 131_072, producers: 1 }) },
+  { name: "1 KB records unbatched", cost: produceCost({ batchBytes: 0, producers: 2 }) },
+  { name: "fetches of a backlog in 16 KiB batches", cost: backlogCost },
 ];
 const WINDOW_MS = 2000;
 const WARM_UP_MS = 5000;
@@ -37,10 +50,9 @@ let topics = 0;
 async function measure(running: Running, load: (typeof LOADS)[number], windowMs: number): Promise<number> {
   const [topic, broker] = [`load-${++topics}`, running.brokers[0]!];
   await makeTopic(broker, { name: topic, partitions: 6 });
-  const shape = { ...load, topic, recordBytes: 1024, lingerMs: 0, isIdempotent: true };
-  const { records, brokerCpuSeconds } = await nodeLoad(running, shape, { warmUpMs: 700, windowMs });
+  const cost = await load.cost(running, topic, windowMs);
   await withConnection(broker, (connection) => deleteTopic(connection, topic));
-  return records / brokerCpuSeconds;
+  return cost;
 }
 
 /** The pairs with numbers from `first` up to `end`, on brokers that are started for them. */

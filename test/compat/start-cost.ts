@@ -1,0 +1,68 @@
+/*
+ * node test/compat/start-cost.ts COMMIT
+ * Compares a clean start of one broker with 10,000 partitions in this checkout and at another commit.
+ */
+import { spawnSync } from "node:child_process";
+import { rmSync } from "node:fs";
+import path from "node:path";
+import { untilEachEnds, writeToEach } from "../../bench/every-partition.ts";
+import { say } from "../../bench/figures/context.ts";
+import { root } from "../../bench/jars.ts";
+import { nowMs } from "../../bench/machine.ts";
+import { summarise } from "../../bench/statistics.ts";
+import { end, killStartedAtExit, makeTopic, type Running } from "../../bench/system.ts";
+import { tidemarkOf } from "../../bench/tidemark-system.ts";
+import { releasedCheckout } from "./checkout.ts";
+
+const TOPICS = Array.from({ length: 10 }, (_, index) => `topic-${index}`);
+const PARTITIONS = 1000;
+const PAIRS = 5;
+const FOLDER = path.join(root, ".cache", "bench", "start");
+
+const start = (checkout: string, name: string): Promise<Running> =>
+  tidemarkOf(checkout).start(path.join(FOLDER, name), { brokers: 1, keepsData: true, restartsBrokers: false });
+
+/** The first stop syncs every log, which takes longer than `Running.stop` waits. */
+async function stopCleanly(running: Running): Promise<void> {
+  await end([running.brokers[0]!.pid], 300_000);
+  await running.stop({ keepsData: true });
+}
+
+async function fill(running: Running): Promise<void> {
+  for (const name of TOPICS) {
+    await makeTopic(running.brokers[0]!, { name, partitions: PARTITIONS, replicas: 1 });
+    await writeToEach(running, name);
+  }
+  await stopCleanly(running);
+}
+
+async function startMs(checkout: string, name: string): Promise<number> {
+  const beganMs = nowMs();
+  const running = await start(checkout, name);
+  await untilEachEnds(running.brokers[0]!, { topics: TOPICS, partitions: PARTITIONS, end: 1 });
+  const tookMs = nowMs() - beganMs;
+  await stopCleanly(running);
+  return tookMs;
+}
+
+async function main(commit: string): Promise<void> {
+  const base = releasedCheckout(commit);
+  await fill(await start(base, "base"));
+  await fill(await start(root, "here"));
+  const pairs: { baseMs: number; hereMs: number }[] = [];
+  while (pairs.length < PAIRS) pairs.push({ baseMs: await startMs(base, "base"), hereMs: await startMs(root, "here") });
+  const medianOf = (side: "baseMs" | "hereMs"): number => Math.round(summarise(pairs.map((pair) => pair[side])).median);
+  const { median, least, greatest } = summarise(pairs.map(({ baseMs, hereMs }) => hereMs / baseMs));
+  say(`clean start with 10,000 partitions: ${medianOf("baseMs")} ms there, ${medianOf("hereMs")} ms here`);
+  say(`  ${median.toFixed(2)} × (${PAIRS} pairs: ${least.toFixed(2)} … ${greatest.toFixed(2)})`);
+}
+
+const [, , revision = ""] = process.argv;
+const commit = spawnSync("git", ["rev-parse", "--verify", `${revision}^{commit}`], { cwd: root, encoding: "utf8" });
+if (commit.status !== 0) {
+  process.stderr.write("name a commit of this clone, as in: make bench-start BASE=main\n");
+  process.exit(2);
+}
+killStartedAtExit();
+rmSync(FOLDER, { recursive: true, force: true });
+await main(commit.stdout.trim()).finally(() => rmSync(FOLDER, { recursive: true, force: true }));
