@@ -40,6 +40,8 @@ export interface BrokerSetup {
   readonly http: Address;
   readonly rack: string | null;
   readonly host: HostIdentity;
+  /** The path of the data directory, for messages. */
+  readonly dataFolder?: string;
   /** The cluster's static configuration. */
   readonly config: Readonly<Record<string, string>>;
   /** Who may use it, and what for. Left out: everybody may do everything. */

@@ -2,6 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { brokerId, type LeaderEpoch, type TopicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { settle } from "#base/testing/fake-clock.ts";
+import { replaceFile } from "#ports/disk.ts";
 import type { Broker } from "./broker.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import { DataFolder } from "./storage/data-folder.ts";
@@ -46,7 +47,9 @@ test("a broker deletes no old record before it was told how long its topic keeps
   const checkpoint = { recoveryPoint, logStart, highWatermark: log.logEnd, cleanedEnd: logStart };
   const random = { next: () => 0, id: () => "0".repeat(32) };
   const folder = await DataFolder.open({ disk: world.disk, random, clusterId: "c1", brokerId: brokerId(1) });
-  await folder.writeCheckpoints(new Map([["orders-0", checkpoint]]));
+  await folder.writeCheckpoints([
+    ["orders-0", { ...checkpoint, topicId: TOPIC, isVerified: true, isStartConfirmed: true }],
+  ]);
   await world.start();
   for (let minute = 0; minute < 6; minute++) await world.clock.advance(60_000);
   expect(await world.disk.list("orders-0")).toContain("00000000000000000000.log");
@@ -196,13 +199,41 @@ test("a broker that stops without a controller serves on until the next one has 
   expect(broker.isServing).toBe(false);
 });
 
-test("a broker whose kept metadata is not what it wrote says so and does not start", async () => {
+describe("a broker whose stored metadata is damaged", () => {
+  async function damaged(rows: MetadataRows): Promise<PlayedController> {
+    const world = new PlayedController();
+    await stopped(world, await serving(world, rows));
+    world.disk.corrupt("metadata.json", 30);
+    return world;
+  }
+
+  test("starts, asks for a snapshot, and still reports a missing partition", async () => {
+    const world = await damaged(oneTopic());
+    await world.disk.remove("orders-0");
+    await world.start();
+    expect(world.registration).toMatchObject({ metadataVersion: null, damaged: [{ topicId: TOPIC, partition: 0 }] });
+    expect(world.registration.unverifiedMetadataVersion).toBeUndefined();
+  });
+
+  test.each([
+    ["SSL", false],
+    ["PLAINTEXT", true],
+  ])("remembers security.inter.broker.protocol=%s", async (protocol, allowsPlaintext) => {
+    const config = { "security.inter.broker.protocol": protocol };
+    const world = await damaged({ ...EMPTY, brokerConfigs: [{ broker: "", config }] });
+    expect((await world.start()).allowsPlaintext).toBe(allowsPlaintext);
+  });
+});
+
+test("the version of an older broker's metadata is reported as unverified", async () => {
   const world = new PlayedController();
-  await stopped(world, await serving(world, EMPTY));
-  await world.disk.remove("metadata.json");
-  const file = await world.disk.open("metadata.json", { create: true });
-  await file?.write([new TextEncoder().encode("{}")], 0);
-  await expect(world.start()).rejects.toMatchObject({ code: "LOG_CORRUPT" });
+  const version = { controllerEpoch: 5, sequence: 1 };
+  await replaceFile(world.disk, "metadata.json", Buffer.from(JSON.stringify({ version, rows: EMPTY })));
+  await world.start();
+  expect(world.registration).toMatchObject({ metadataVersion: null, unverifiedMetadataVersion: version });
+  world.say({ type: "queryMetadata" });
+  await settle();
+  expect(world.heard.at(-1)).toEqual({ type: "metadataReport", version, rows: EMPTY });
 });
 
 async function serving(world: PlayedController, snapshot: MetadataRows): Promise<Broker> {

@@ -145,6 +145,7 @@ export class Broker {
     const running = await RunningBroker.recover({
       ports: this.#ports,
       setup: this.#setup,
+      incarnation: this.incarnation,
       image: this.image,
       metadata: this.#metadata,
       session: this.#session,
@@ -200,6 +201,10 @@ export class Broker {
     assert(this.#running !== null, "registration comes after recovery");
     const { folder, damaged } = this.#running;
     const { brokerId, clusterId, endpoints, http, rack, host, heapLimitBytes } = this.#setup;
+    const { version } = this.#metadata.newest;
+    // An older version drops fields of rows that it does not know. Without a writer, the controller sends a snapshot.
+    const isOfOlderVersion = this.image.version === null && folder.predecessors.some((one) => !("hasPageCache" in one));
+    const writer = isOfOlderVersion ? undefined : this.#metadata.newest.writer;
     return {
       type: "register",
       contractVersion: CONTRACT_VERSION,
@@ -210,12 +215,16 @@ export class Broker {
       endpoints,
       http,
       rack,
-      ...host,
+      bootId: host.bootId,
+      device: host.device,
+      mountId: host.mountId,
       cleanStopOf: folder.cleanStopOf,
+      predecessors: folder.predecessors,
       hasIoErrorMark: folder.hasIoErrorMark,
       damaged,
-      metadataVersion: this.#metadata.newest.version,
-      metadataWriter: this.#metadata.newest.writer,
+      ...(this.#metadata.isVerified || version === null
+        ? { metadataVersion: version, metadataWriter: writer }
+        : { metadataVersion: null, unverifiedMetadataVersion: version }),
       abilities: ABILITIES,
       ...(heapLimitBytes === undefined ? {} : { heapLimitBytes }),
       ...(this.#lacksOauthKeys ? { lacksOauthKeys: true } : {}),
@@ -233,6 +242,7 @@ export class Broker {
     // At every change: the broker may be caught up for a moment only, between two questions of a readiness probe.
     this.#noteIfCaughtUp();
     this.#metadata.save(update).catch((error: unknown) => this.#fail(error));
+    this.#running?.folder.notePlaintextRefused(!this.allowsPlaintext).catch((error: unknown) => this.#fail(error));
   }
 
   /**

@@ -1,21 +1,38 @@
-import { DAMAGE_NAME } from "./storage/file-names.ts";
-import { LogFolder } from "./storage/log-folder.ts";
 import type { Clock } from "#base/clock.ts";
-import { concernsOneFolder, isRefusal, isTidemarkError } from "#base/errors.ts";
+import { isRefusal, isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { TimeSlices } from "#base/time-slices.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
-import type { CheckpointSource, LogStore, StoredName, StoredPartition } from "./replication/log-store.ts";
+import type {
+  CheckpointSource,
+  LogStore,
+  ReopenOptions,
+  StoredName,
+  StoredPartition,
+} from "./replication/log-store.ts";
 import { type DataFolder, folderOf, type PartitionFolder } from "./storage/data-folder.ts";
+import type { PartitionCheckpoint } from "./storage/directory/checkpoint-format.ts";
+import {
+  checkpointAfterRecovery,
+  checkpointForRecovery,
+  hasImpossibleStart,
+} from "./storage/directory/opened-checkpoint.ts";
+import { readOrDamaged } from "./storage/directory/stored-file.ts";
+import { isDamagedCopy } from "./storage/directory/topic-id.ts";
+import { DAMAGE_NAME, METADATA_NAME } from "./storage/file-names.ts";
 import type { LogConfig } from "./storage/log-config.ts";
+import { LogFolder } from "./storage/log-folder.ts";
 import type { OpenOptions } from "./storage/open-options.ts";
 import { PartitionLog } from "./storage/partition-log.ts";
+import { decodePartitionMetadata } from "./storage/partition-metadata.ts";
 import { SharedStorage } from "./storage/shared-storage.ts";
 
 /** Logs that are opened at the same time: enough to keep the disk busy, few enough to bound memory. */
 const OPENED_AT_ONCE = 8;
+/** An I/O error that lasts longer is taken to be permanent. */
+const TRANSIENT_MS_MAX = 10_000;
 
 export interface LogFoldersPorts {
   readonly disk: Disk;
@@ -24,7 +41,7 @@ export interface LogFoldersPorts {
   readonly logger: Logger;
 }
 
-type Opening = Pick<OpenOptions, "config" | "isCleanStart" | "isIdKnown" | "summary" | "hasFailed">;
+type Opening = Pick<OpenOptions, "config" | "isCleanStart" | "hasPageCache" | "hasFailed" | "isIdKnown" | "summary">;
 
 /** The partitions of one data folder, for replication to open, remove and checkpoint. */
 export class LogFolders implements LogStore {
@@ -32,6 +49,8 @@ export class LogFolders implements LogStore {
   readonly #folder: DataFolder;
   readonly #shared: SharedStorage;
   readonly #mayLeaveOut: boolean;
+  /** Since when I/O errors have kept each of these directories from being opened. */
+  readonly #failedSinceMs = new Map<string, number>();
 
   constructor(
     ports: LogFoldersPorts,
@@ -41,8 +60,8 @@ export class LogFolders implements LogStore {
       onFailure = () => undefined,
     }: {
       /**
-       * Recovery may leave out a partition that cannot be opened: the caller notices that it is missing, and tells the
-       * controller.
+       * Recovery may leave out a directory whose topic id cannot be read: the caller notices that the partition is
+       * missing, and tells the controller.
        */
       mayLeaveOut?: boolean;
       /** The disk failed to keep records of a log that nobody was using at that moment. */
@@ -68,21 +87,32 @@ export class LogFolders implements LogStore {
     return stored;
   }
 
-  /** Null for a folder that cannot be opened. It stays as it is, and this broker does not serve its partition. */
+  /** Null for a directory that cannot be opened. It stays as it is, and its partition is reported as incomplete. */
   async #recoverIfSound(found: PartitionFolder, config: LogConfig): Promise<StoredPartition | null> {
     try {
       if (found.refusal !== null) throw found.refusal;
       return await this.#recoverOne(found, config);
     } catch (error) {
-      if (!this.#mayLeaveOut || !concernsOneFolder(error)) throw error;
-      const { folder } = found;
-      this.#folder.noteOpened(folder, { isOpen: false });
+      if (!isTidemarkError(error) || error.code === "DISK_FULL") throw error;
+      const { folder, topicId, partition } = found;
+      // Without a topic id the partition cannot be named to the controller, unless the stored metadata names it.
+      if (topicId !== null) this.#folder.noteIncomplete([{ topicId, partition }]);
+      else if (!this.#mayLeaveOut) throw error;
+      await this.#leaveOut(folder, error);
       this.#ports.logger.error("a partition's folder cannot be opened; the others are served", {
         folder,
         why: error.message,
       });
       return null;
     }
+  }
+
+  async #leaveOut(folder: string, error: TidemarkError): Promise<void> {
+    this.#folder.noteOpened(folder, { isOpen: false });
+    if (error.code === "DISK_FAILED" && !this.#failedSinceMs.has(folder)) {
+      this.#failedSinceMs.set(folder, this.#ports.clock.monotonic());
+    }
+    await this.#shared.files.forgetFolder(folder);
   }
 
   /** Null for a folder without a topic id: no record was ever written there. It is set aside. */
@@ -94,46 +124,95 @@ export class LogFolders implements LogStore {
       return null;
     }
     const isCleanStart = this.#folder.wasCleanlyClosed(folder);
-    const stored = await this.#open({ topic, topicId, partition }, { config, isCleanStart, isIdKnown: true, summary });
-    if (stored.isDamaged) this.#folder.noteDamage(folder);
-    return stored;
+    const { hasPageCache, hasLostCheckpoints } = this.#folder;
+    const isUnchecked = hasLostCheckpoints && this.#folder.checkpointOf(folder)?.isVerified !== true;
+    const opening = { config, isCleanStart: isCleanStart && !isUnchecked, hasPageCache, isIdKnown: true, summary };
+    const stored = await this.#open({ topic, topicId, partition }, opening);
+    if (!stored.isDamaged && !isUnchecked) return stored;
+    this.#folder.noteDamage(folder);
+    this.#folder.noteIncomplete([{ topicId, partition }]);
+    return { ...stored, isDamaged: true };
   }
 
-  /** Opens a new folder, or one that this process closed before. Neither needs a scan. */
-  open(name: StoredName, config: LogConfig): Promise<StoredPartition> {
-    return this.#open(name, { config, isCleanStart: false });
+  async open(name: StoredName, config: LogConfig, options: ReopenOptions = {}): Promise<StoredPartition> {
+    const hasFailed = this.#failedSinceMs.has(folderOf(name.topic, name.partition));
+    try {
+      return await this.#openOrReplace(name, { config, isCleanStart: false, hasFailed }, options);
+    } catch (error) {
+      // A first I/O error stops the broker if the controller still counts on this replica.
+      const isHarmless = hasFailed || options.mayDiscard === true;
+      if (!isTidemarkError(error) || error.code !== "DISK_FAILED" || !isHarmless) throw error;
+      throw new TidemarkError("LOG_CORRUPT", error.message, { cause: error });
+    }
   }
 
-  async #open(
-    name: StoredName,
-    { config, isCleanStart, isIdKnown = false, summary, hasFailed = false }: Opening,
-  ): Promise<StoredPartition> {
+  async #openOrReplace(name: StoredName, opening: Opening, { mayDiscard }: ReopenOptions): Promise<StoredPartition> {
+    try {
+      return await this.#open(name, opening);
+    } catch (error) {
+      if (!isTidemarkError(error) || error.code === "DISK_FULL" || error.code === "FILE_REFUSED") throw error;
+      const folder = folderOf(name.topic, name.partition);
+      await this.#leaveOut(folder, error);
+      const failedMs = this.#ports.clock.monotonic() - (this.#failedSinceMs.get(folder) ?? 0);
+      if (mayDiscard !== true || (error.code === "DISK_FAILED" && failedMs < TRANSIENT_MS_MAX)) throw error;
+      return await this.#replace(name, { config: opening.config, why: error.message });
+    }
+  }
+
+  /** Replaces a directory that cannot be opened with an empty one. The quarantine keeps what fits of its files. */
+  async #replace(name: StoredName, { config, why }: { config: LogConfig; why: string }): Promise<StoredPartition> {
     const folder = folderOf(name.topic, name.partition);
-    const checkpoint = this.#folder.checkpointOf(folder);
+    this.#ports.logger.warn("a partition directory cannot be opened; replicating the partition again", { folder, why });
+    const content = await readOrDamaged(this.#ports.disk, `${folder}/${METADATA_NAME}`);
+    const topicId = content === null ? null : decodePartitionMetadata(content);
+    // The records of another topic may be their only copy.
+    if (!isDamagedCopy(topicId, { of: name.topicId }) && topicId !== name.topicId) {
+      await this.#folder.setAside(folder, topicId);
+    } else {
+      await this.#quarantine(folder);
+      await this.#folder.removePartition(folder, name.topicId);
+    }
+    return await this.#open(name, { config, isCleanStart: false });
+  }
+
+  async #quarantine(folder: string): Promise<void> {
+    const names = await this.#ports.disk.list(folder).catch((error: unknown) => {
+      if (!isTidemarkError(error)) throw error;
+      return [];
+    });
+    // In reverse order the small files come first, then the newest segments.
+    for (const name of names.toReversed()) await this.#shared.quarantine.keep(folder, { name });
+  }
+
+  async #open(name: StoredName, opening: Opening): Promise<StoredPartition> {
+    const { topic, topicId, partition } = name;
+    const folder = folderOf(topic, partition);
+    const known = this.#folder.checkpointOf(folder);
+    const stored = (known?.topicId ?? topicId) === topicId ? known : null;
+    const checkpoint = stored && checkpointForRecovery(stored);
     const { disk, clock, logger } = this.#ports;
+    const shared = this.#shared;
     const { log, recovery } = await PartitionLog.open({
       disk,
       clock,
       logger,
-      config,
-      isCleanStart,
-      isIdKnown,
-      summary,
-      hasFailed,
+      ...opening,
       folder,
-      topicId: name.topicId,
+      topicId,
       checkpoint,
-      shared: this.#shared,
+      shared,
     });
     this.#folder.noteOpened(folder, { isOpen: true });
-    const highWatermark = checkpoint?.highWatermark ?? FIRST_OFFSET;
-    const isDamaged = recovery.isDamaged || log.logEnd < highWatermark;
-    this.#folder.lowerMarks(folder, log.logEnd);
+    this.#failedSinceMs.delete(folder);
+    const promised = stored?.highWatermark ?? FIRST_OFFSET;
+    const isDamaged = recovery.isDamaged || log.logEnd < promised || (stored !== null && hasImpossibleStart(stored));
+    const opened = checkpointAfterRecovery(log, stored);
+    this.#folder.noteCheckpoint(folder, opened);
     if (recovery.cutBytes > 0 || isDamaged) {
-      this.#ports.logger.warn("a log was cut at recovery", { folder, ...recovery, logEnd: log.logEnd, highWatermark });
+      logger.warn("a log was cut at recovery", { folder, ...recovery, logEnd: log.logEnd, highWatermark: promised });
     }
-    const { topic, topicId, partition } = name;
-    return { topic, topicId, partition, log, highWatermark, isDamaged };
+    const { highWatermark, isStartConfirmed } = opened;
+    return { topic, topicId, partition, log, highWatermark, isDamaged, isStartConfirmed };
   }
 
   async markFailed(name: StoredName): Promise<void> {
@@ -142,11 +221,11 @@ export class LogFolders implements LogStore {
     await new LogFolder(this.#shared, { path: folder, topicId: name.topicId }).markDamaged();
   }
 
-  async reopen(name: StoredName, config: LogConfig): Promise<StoredPartition | null> {
+  async reopen(name: StoredName, config: LogConfig, options: ReopenOptions = {}): Promise<StoredPartition | null> {
     const folder = folderOf(name.topic, name.partition);
     let stored: StoredPartition | null = null;
     try {
-      stored = await this.#open(name, { config, isCleanStart: false, hasFailed: true });
+      stored = await this.#openOrReplace(name, { config, isCleanStart: false, hasFailed: true }, options);
       // Recovery may have lowered the checkpoint, which must be durable before other records take those offsets.
       await this.#folder.writeCheckpoints([]);
       await this.#ports.disk.remove(`${folder}/${DAMAGE_NAME}`);
@@ -186,9 +265,16 @@ export class LogFolders implements LogStore {
     // An fsync that succeeded beside the failed one may have moved the recovery point of a failed log.
     const healthy = partitions.values().filter(({ log }) => !log.hasFailed);
     const checkpoints = healthy.map(({ highWatermark, log, start }) => {
-      const { folder, recoveryPoint, compaction } = log;
-      const logStart = start?.toStore ?? log.keptStart;
-      return [folder, { recoveryPoint, logStart, highWatermark, cleanedEnd: compaction.cleanedEnd }] as const;
+      const checkpoint: PartitionCheckpoint = {
+        topicId: log.topicId,
+        recoveryPoint: log.recoveryPoint,
+        logStart: start?.toStore ?? log.keptStart,
+        highWatermark,
+        cleanedEnd: log.compaction.cleanedEnd,
+        isVerified: true,
+        isStartConfirmed: start?.isConfirmed ?? true,
+      };
+      return [log.folder, checkpoint] as const;
     });
     await this.#folder.writeCheckpoints(checkpoints);
   }

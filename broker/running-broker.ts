@@ -1,4 +1,5 @@
 import { every, type Timer } from "#base/clock.ts";
+import { type Incarnation, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Metrics } from "#base/metrics.ts";
 import { effectiveBrokerConfig, followerThrottledRate } from "#contract/config-values.ts";
@@ -34,6 +35,7 @@ import { addOauthMetrics } from "./security/oauth/token-issuers.ts";
 import { KafkaServer } from "./server/kafka-server.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
 import { DataFolder } from "./storage/data-folder.ts";
+import type { FileProblem } from "./storage/directory/directory-files.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -41,6 +43,7 @@ const MINUTE_MS = 60_000;
 export interface BrokerBase {
   readonly ports: BrokerPorts;
   readonly setup: BrokerSetup;
+  readonly incarnation: Incarnation;
   readonly image: MetadataImage;
   readonly metadata: MetadataFile;
   readonly session: ControlSession;
@@ -81,15 +84,18 @@ export class RunningBroker {
    */
   static async recover(base: BrokerBase): Promise<RunningBroker> {
     const { disk, random, logger } = base.ports;
-    const { clusterId, brokerId } = base.setup;
-    const folder = await DataFolder.open({ disk, random, logger, clusterId, brokerId });
+    const { clusterId, brokerId, host, dataFolder: path } = base.setup;
+    const folder = await DataFolder.open({ disk, random, logger, clusterId, brokerId, host, path });
     const earlier = await base.metadata.load(logger);
     const partitions = earlier?.partitions.filter(({ replicas }) => replicas.includes(brokerId)) ?? [];
     const broker = new RunningBroker(base, folder, earlier && { ...earlier, partitions });
     const damaged = await undisturbed(disk, () => broker.replicas.recover());
-    broker.damaged = [...damaged, ...broker.#missingPartitions()];
+    folder.noteIncomplete([...damaged, ...broker.#missingPartitions()]);
+    broker.damaged = folder.unreported;
+    // Without the stored configuration, any topic may have `flush.messages=1`.
+    if (base.metadata.wasDamaged) for (const { log } of broker.replicas.replicas()) await log.flush();
     await broker.authentication?.issuers.load();
-    await folder.begin();
+    await folder.begin(base.incarnation);
     return broker;
   }
 
@@ -146,13 +152,20 @@ export class RunningBroker {
 
   /**
    * The processes of the cluster may talk to each other without TLS (`security.inter.broker.protocol`). Before the
-   * controller has sent any metadata, the rows of an earlier process say so.
+   * controller has sent any metadata, what an earlier process stored says so. If that is damaged, plaintext is rejected.
    */
   get allowsPlaintext(): boolean {
-    const { image, setup } = this.#base;
+    const { image, setup, metadata } = this.#base;
     if (image.version !== null) return !this.#config.ofBroker().isPlaintextRefused;
+    const stored = this.folder.isPlaintextRefused;
+    if (stored === true || (stored === null && metadata.wasDamaged)) return false;
     const cluster = this.earlierRows?.brokerConfigs.find(({ broker }) => broker === "")?.config ?? {};
     return !effectiveBrokerConfig({ broker: {}, cluster, static: setup.config }).isPlaintextRefused;
+  }
+
+  /** For the scrub: checks the files at the top of the data directory, and rewrites those that have a problem. */
+  async repairFiles(): Promise<readonly FileProblem[]> {
+    return [...(await this.folder.repairFiles()), ...(await this.#base.metadata.repair())];
   }
 
   /** Starts everything that runs by timers. */
@@ -266,12 +279,13 @@ export class RunningBroker {
     });
   }
 
-  /** Partitions that an earlier process hosted and that have no log here: a person may have removed their folders. */
+  /** Partitions that the stored metadata or the checkpoints name, and that have no log here. */
   #missingPartitions(): PartitionName[] {
-    const missing = (this.earlierRows?.partitions ?? [])
+    const missing = [...(this.earlierRows?.partitions ?? []), ...this.folder.unreported]
       .filter(({ topicId, partition }) => this.replicas.get(topicId, partition) === undefined)
       .map(({ topicId, partition }) => ({ topicId, partition }));
-    if (missing.length > 0) this.#base.ports.logger.warn("partitions that were here are gone", { missing });
-    return missing;
+    const distinct = [...new Map(missing.map((name) => [partitionKey(name), name])).values()];
+    if (distinct.length > 0) this.#base.ports.logger.warn("partitions that were here are gone", { missing: distinct });
+    return distinct;
   }
 }

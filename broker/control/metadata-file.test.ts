@@ -5,7 +5,7 @@ import type { MetadataRows } from "#contract/rows.ts";
 import { replaceFile } from "#ports/disk.ts";
 import { rowWith } from "../../controller/machine/testing/rows.ts";
 import { MemoryDisk } from "../storage/testing/memory-disk.ts";
-import { MetadataFile } from "./metadata-file.ts";
+import { checkMetadataFiles, MetadataFile } from "./metadata-file.ts";
 import { type ImageUpdate, MetadataImage } from "./metadata-image.ts";
 
 const JOURNAL = "metadata.journal";
@@ -75,7 +75,7 @@ test("damage behind the snapshot is told, and the updates before it count", asyn
   const warnings: string[] = [];
   const next = new MetadataFile(disk, new MetadataImage());
   await next.load({ ...silent, warn: (line) => void warnings.push(line) });
-  expect([next.newest.version?.sequence, warnings]).toEqual([1, [expect.stringContaining("journal is damaged")]]);
+  expect([next.newest.version?.sequence, warnings]).toEqual([1, [expect.stringContaining("metadata is damaged")]]);
 });
 
 test("a clean stop leaves a journal without updates", async () => {
@@ -87,10 +87,12 @@ test("a clean stop leaves a journal without updates", async () => {
   expect(await nextProcess()).toEqual(image.asUpdate());
 });
 
-test("a journal whose snapshot is damaged is named, and one that was removed is begun anew", async () => {
+test("a journal whose snapshot is damaged is not used, and one that was removed is begun anew", async () => {
   const { disk, image, tell, nextProcess } = await brokerWith(600);
   disk.corrupt(JOURNAL, 100);
-  await expect(nextProcess()).rejects.toThrow("metadata.journal in the data folder is unreadable");
+  const next = new MetadataFile(disk, new MetadataImage());
+  expect([await next.load(), next.wasDamaged, next.newest.version]).toEqual([null, true, null]);
+  await next.close();
   await disk.remove(JOURNAL);
   await tell(updateOf("delta", { sequence: 1 }));
   expect(await nextProcess()).toEqual(image.asUpdate());
@@ -104,4 +106,38 @@ test("an earlier release finds the image after a clean stop, and what it stores 
   const { version, rows } = updateOf("snapshot", { sequence: 5, count: 700 });
   await replaceFile(disk, "metadata.json", Buffer.from(JSON.stringify({ version, rows })));
   expect(await nextProcess()).toEqual({ kind: "snapshot", version, rows, writer: undefined });
+});
+
+test("no flipped bit of metadata.json goes unnoticed, or passes for the file of an older version", async () => {
+  const { disk } = await brokerWith(1);
+  const content = disk.contentOf("metadata.json")!;
+  for (let at = 0; at < content.length; at++) {
+    content[at]! ^= 1 << (at % 8);
+    const next = new MetadataFile(disk, new MetadataImage());
+    expect([at, await next.load(), next.wasDamaged]).toEqual([at, null, true]);
+    content[at]! ^= 1 << (at % 8);
+  }
+  expect(await checkMetadataFiles(disk)).toEqual([]);
+});
+
+test("the file of an older version is unverified, and a clean stop does not give it a checksum", async () => {
+  const { disk } = await brokerWith(600);
+  const { version, rows } = updateOf("snapshot", { sequence: 5, count: 700 });
+  await replaceFile(disk, "metadata.json", Buffer.from(JSON.stringify({ version, rows })));
+  for (let start = 0; start < 2; start++) {
+    const next = new MetadataFile(disk, new MetadataImage());
+    await next.load();
+    expect([next.newest.version, next.isVerified, next.wasDamaged]).toEqual([version, false, false]);
+    await next.close();
+  }
+});
+
+test.each([
+  ["metadata.json", 10],
+  [JOURNAL, 600],
+])("a running broker rewrites a damaged %s", async (name, count) => {
+  const { disk, image, file, nextProcess } = await brokerWith(count);
+  disk.corrupt(name, 100);
+  expect(await file.repair()).toMatchObject([{ file: name }]);
+  expect([await file.repair(), await nextProcess()]).toEqual([[], image.asUpdate()]);
 });

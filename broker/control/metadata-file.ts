@@ -1,17 +1,16 @@
 import { isTidemarkError } from "#base/errors.ts";
-import { controllerEpoch } from "#base/ids.ts";
-import { jsonPieces } from "#base/json-pieces.ts";
+import type { ControllerEpoch } from "#base/ids.ts";
 import { type Logger, silent } from "#base/logging.ts";
-import { object, optional, text } from "#base/shape.ts";
 import { Turnstile } from "#base/turnstile.ts";
 import { compactRow } from "#contract/packed-partitions.ts";
-import { metadataRows, metadataVersion } from "#contract/row-shapes.ts";
-import { isNewer, type MetadataRows } from "#contract/rows.ts";
+import { isNewer, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
 import { type Disk, replaceFile } from "#ports/disk.ts";
+import type { FileProblem } from "../storage/directory/directory-files.ts";
+import { readOrDamaged } from "../storage/directory/stored-file.ts";
 import { type ImageUpdate, MetadataImage } from "./metadata-image.ts";
-import { JOURNAL_FILE, MetadataJournal, unreadable } from "./metadata-journal.ts";
+import { decodeMetadataJournal, JOURNAL_FILE, MetadataJournal } from "./metadata-journal.ts";
+import { decodeMetadataJson, encodeMetadataJson, JSON_FILE } from "./metadata-json.ts";
 
-const JSON_FILE = "metadata.json";
 /** They have the verifiers of passwords: only their owner may read them. */
 export const METADATA_FILES: readonly string[] = [JSON_FILE, JOURNAL_FILE];
 
@@ -21,7 +20,17 @@ const SMALL_ROWS_MAX = 500;
 const JSON_HEAD = /^{"version":{"controllerEpoch":(\d+),"sequence":(\d+)}/;
 const JSON_HEAD_BYTES = 100;
 
-const jsonShape = object({ version: metadataVersion, writer: optional(text), rows: metadataRows });
+const DAMAGED_JSON: FileProblem = { file: JSON_FILE, problem: "the file is damaged or unreadable" };
+
+/** The problems of a broker's copy of the metadata. Changes nothing. */
+export async function checkMetadataFiles(disk: Disk): Promise<FileProblem[]> {
+  const [json, journal] = [await readOrDamaged(disk, JSON_FILE), await readOrDamaged(disk, JOURNAL_FILE)];
+  const problem = journal === null ? null : decodeMetadataJournal(journal).problem;
+  return [
+    ...(json !== null && decodeMetadataJson(json) === null ? [DAMAGED_JSON] : []),
+    ...(problem === null ? [] : [{ file: JOURNAL_FILE, problem }]),
+  ];
+}
 
 /**
  * Keeps the newest metadata that this broker received on its own disk. With it, the controller notices when its own
@@ -36,6 +45,8 @@ export class MetadataFile {
   readonly #unsaved: ImageUpdate[] = [];
   /** What an earlier process stored, until this one has an image. */
   #earlier: MetadataImage | null = null;
+  #isEarlierVerified = true;
+  #wasDamaged = false;
   #hasJournal = false;
 
   constructor(disk: Disk, image: MetadataImage) {
@@ -49,15 +60,40 @@ export class MetadataFile {
     return this.#earlier ?? this.#image;
   }
 
-  /**
-   * Reads what an earlier process stored; null when there is nothing.
-   * @throws TidemarkError LOG_CORRUPT
-   */
+  /** False while `newest` comes from a file without a checksum. */
+  get isVerified(): boolean {
+    return this.#earlier === null || this.#isEarlierVerified;
+  }
+
+  /** `load` found damage: the earlier process may have had newer metadata than `newest`. */
+  get wasDamaged(): boolean {
+    return this.#wasDamaged;
+  }
+
+  /** Reads what an earlier process stored; null if nothing of it is intact. The controller sends what is missing. */
   async load(logger: Logger = silent): Promise<MetadataRows | null> {
-    const journaled = await this.#journal.read(logger);
-    this.#hasJournal = journaled !== null;
-    this.#earlier = journaled === null || (await this.#isJsonNewer(journaled)) ? await this.#readJson() : journaled;
+    const report = (problem: FileProblem): void => {
+      this.#wasDamaged = true;
+      logger.warn("the stored metadata is damaged; fetching it from the controller", { ...problem });
+    };
+    const content = await readOrDamaged(this.#disk, JOURNAL_FILE);
+    this.#hasJournal = content !== null;
+    const { image = null, problem = null } = content === null ? {} : decodeMetadataJournal(content);
+    if (problem !== null) report({ file: JOURNAL_FILE, problem });
+    this.#earlier = image;
+    if (image === null || (await this.#mayJsonBeNewer(image.version!))) await this.#loadJson(report);
     return this.#earlier?.snapshot() ?? null;
+  }
+
+  /** For the scrub: checks the files, and rewrites them from memory if one has a problem. */
+  repair(): Promise<readonly FileProblem[]> {
+    return this.#turn.pass(async () => {
+      const problems = await checkMetadataFiles(this.#disk);
+      // Updates that are about to be appended must not be in the snapshot too.
+      if (problems.length === 0 || this.#image.version === null || this.#unsaved.length > 0) return [];
+      await this.#writeWhole(this.#image.asUpdate());
+      return problems;
+    });
   }
 
   /** Stores an update that the image has applied. Those that come during a write share the next one. */
@@ -70,10 +106,9 @@ export class MetadataFile {
   close(): Promise<void> {
     return this.#turn.pass(async () => {
       try {
-        if (!this.#hasJournal) return;
-        const whole = this.newest.asUpdate();
-        await this.#writeJson(whole);
-        await this.#journal.begin(whole);
+        // Unverified rows must not get a checksum.
+        if (this.#hasJournal && this.isVerified && this.newest.version !== null)
+          await this.#writeWhole(this.newest.asUpdate());
       } catch (error) {
         if (!isTidemarkError(error) || error.code !== "DISK_FULL") throw error;
         for (const file of METADATA_FILES) await this.#disk.remove(`${file}.tmp`);
@@ -94,49 +129,42 @@ export class MetadataFile {
     this.#hasJournal = isLarge;
   }
 
-  #writeJson({ version, writer, rows }: ImageUpdate): Promise<void> {
-    return replaceFile(this.#disk, JSON_FILE, encoded(jsonPieces({ version, writer, rows })));
+  async #writeWhole(whole: ImageUpdate): Promise<void> {
+    await this.#writeJson(whole);
+    if (this.#hasJournal) await this.#journal.begin(whole);
+  }
+
+  #writeJson(whole: ImageUpdate): Promise<void> {
+    return replaceFile(this.#disk, JSON_FILE, encodeMetadataJson(whole));
   }
 
   /** An earlier release may have run since the journal was written. Reads only the beginning of the file. */
-  async #isJsonNewer({ version }: MetadataImage): Promise<boolean> {
-    const file = await this.#disk.open(JSON_FILE);
-    if (file === null) return false;
+  async #mayJsonBeNewer(version: MetadataVersion): Promise<boolean> {
     const head = Buffer.alloc(JSON_HEAD_BYTES);
     try {
-      await file.read(head, 0);
-    } finally {
-      await file.close();
+      const file = await this.#disk.open(JSON_FILE);
+      if (file === null) return false;
+      await file.read(head, 0).finally(() => file.close());
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
     }
     const [, epoch, sequence] = JSON_HEAD.exec(head.toString()) ?? [];
-    if (epoch === undefined) throw unreadable(JSON_FILE);
-    return isNewer({ controllerEpoch: controllerEpoch(Number(epoch)), sequence: Number(sequence) }, version);
+    if (epoch === undefined) return true;
+    return isNewer({ controllerEpoch: Number(epoch) as ControllerEpoch, sequence: Number(sequence) }, version);
   }
 
-  async #readJson(): Promise<MetadataImage | null> {
-    const bytes = await this.#disk.readFile(JSON_FILE);
-    if (bytes === null) return null;
-    const stored = parseJson(bytes);
-    if (stored === null) throw unreadable(JSON_FILE);
-    const image = new MetadataImage();
-    const rows = { ...stored.rows, partitions: stored.rows.partitions.map(compactRow) };
-    image.apply({ ...stored, kind: "snapshot", rows });
-    return image;
+  async #loadJson(report: (problem: FileProblem) => void): Promise<void> {
+    const content = await readOrDamaged(this.#disk, JSON_FILE);
+    if (content === null) return;
+    const stored = decodeMetadataJson(content);
+    if (stored === null) return report(DAMAGED_JSON);
+    const { update, isVerified } = stored;
+    const rows = { ...update.rows, partitions: update.rows.partitions.map(compactRow) };
+    this.#earlier = new MetadataImage();
+    this.#earlier.apply({ ...update, kind: "snapshot", rows });
+    this.#isEarlierVerified = isVerified;
   }
 }
 
 const rowCountOf = ({ topics, partitions, security }: MetadataRows): number =>
   topics.length + partitions.length + (security === undefined ? 0 : security.users.length + security.acls.length);
-
-function* encoded(texts: Iterable<string>): Generator<Uint8Array> {
-  for (const one of texts) yield Buffer.from(one);
-}
-
-function parseJson(bytes: Uint8Array): Omit<ImageUpdate, "kind"> | null {
-  try {
-    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
-    return jsonShape(value) ? (value as Omit<ImageUpdate, "kind">) : null;
-  } catch {
-    return null;
-  }
-}

@@ -1,6 +1,5 @@
 import { encodeRecord, readRecord } from "#base/checked-record.ts";
-import { TidemarkError } from "#base/errors.ts";
-import type { Logger } from "#base/logging.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { object, oneOf, optional, text } from "#base/shape.ts";
 import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";
 import { metadataRows, metadataVersion } from "#contract/row-shapes.ts";
@@ -19,8 +18,36 @@ const updateShape = object({
   rows: metadataRows,
 });
 
-export const unreadable = (file: string): TidemarkError =>
-  new TidemarkError("LOG_CORRUPT", `${file} in the data folder is unreadable; restore or remove it`);
+export interface JournalContent {
+  /** As of the last intact update; null if the snapshot is damaged. */
+  readonly image: MetadataImage | null;
+  /** Null if the file is intact, or ends in an incomplete write. */
+  readonly problem: string | null;
+}
+
+/** Accepts any content. The updates before a damaged record lead to a version that the controller did send. */
+export function decodeMetadataJournal(file: Uint8Array): JournalContent {
+  const image = new MetadataImage();
+  const joiner = new PieceJoiner();
+  const ending = (problem: string | null): JournalContent =>
+    image.version === null ? { image: null, problem: problem ?? "the snapshot is incomplete" } : { image, problem };
+  let read = readRecord(file, 0);
+  try {
+    for (let number = 1; read.kind === "record"; number++, read = readRecord(file, read.end)) {
+      if (read.number !== number) return ending("a record is out of sequence");
+      for (const update of joiner.push([read.value], parseUpdate)) image.apply(update);
+    }
+  } catch (error) {
+    if (!isTidemarkError(error)) throw error;
+    return ending(error.message);
+  }
+  return ending(read.kind === "corrupt" ? read.reason : null);
+}
+
+function parseUpdate(value: unknown): ImageUpdate {
+  if (!updateShape(value)) throw new TidemarkError("LOG_CORRUPT", "a record is not an update");
+  return value as ImageUpdate;
+}
 
 /** A large image on disk: a snapshot, then the updates since. Each line of them is a record with a checksum. */
 export class MetadataJournal {
@@ -36,32 +63,6 @@ export class MetadataJournal {
   /** False until this process has begun the file: the end of an earlier one's may be torn. */
   get hasRoom(): boolean {
     return this.#sizeBytes < this.#sizeBytesMax;
-  }
-
-  /**
-   * The image as of the last update that is whole; null when there is no file. Damage behind the snapshot does not keep
-   * the broker from starting: a power cut can leave it, and the controller sends what is lacking.
-   * @throws TidemarkError LOG_CORRUPT
-   */
-  async read(logger: Logger): Promise<MetadataImage | null> {
-    const file = await this.#disk.readFile(JOURNAL_FILE);
-    if (file === null) return null;
-    const image = new MetadataImage();
-    const joiner = new PieceJoiner();
-    const parse = (value: unknown): ImageUpdate => {
-      if (!updateShape(value)) throw unreadable(JOURNAL_FILE);
-      return value as ImageUpdate;
-    };
-    let read = readRecord(file, 0);
-    for (; read.kind === "record"; read = readRecord(file, read.end)) {
-      for (const update of joiner.push([read.value], parse)) image.apply(update);
-    }
-    if (image.version === null) throw unreadable(JOURNAL_FILE);
-    if (read.kind === "corrupt") {
-      const fields = { why: read.reason, version: image.version };
-      logger.warn(`${JOURNAL_FILE} is damaged; the updates from there on are left to the controller`, fields);
-    }
-    return image;
   }
 
   async begin(snapshot: ImageUpdate): Promise<void> {

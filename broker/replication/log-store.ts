@@ -1,4 +1,5 @@
-import type { Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { BrokerId, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 
@@ -23,6 +24,17 @@ export interface StoredName {
   readonly partition: PartitionIndex;
 }
 
+export interface ReopenOptions {
+  /** Another replica has every committed record: a directory that cannot be opened is replaced with an empty one. */
+  readonly mayDiscard?: boolean;
+}
+
+/** Whether an intact leader has every committed record, and no election depends on the replica of `broker`. */
+export function isRedundant(row: PartitionRow | undefined, broker: BrokerId): boolean {
+  if (row === undefined || row.leader < 0 || row.isr.includes(broker) || row.elr.includes(broker)) return false;
+  return row.damaged?.some((replica) => replica.broker === row.leader) !== true;
+}
+
 /** The log start of a replica, as its checkpoint gets it. */
 export interface CheckpointedStart {
   readonly toStore: Offset;
@@ -45,11 +57,11 @@ export interface LogStore {
   /** Opens and recovers every partition that is there. Called once, before anything else. */
   recover(configOf: (topic: string) => LogConfig): Promise<StoredPartition[]>;
   /** Opens a partition's folder, made when missing. Rejects with LOG_CORRUPT or FILE_REFUSED for that folder alone. */
-  open(name: StoredName, config: LogConfig): Promise<StoredPartition>;
+  open(name: StoredName, config: LogConfig, options?: ReopenOptions): Promise<StoredPartition>;
   /** Stores that a write or fsync of this log failed, for the next process. */
   markFailed(name: StoredName): Promise<void>;
   /** Recovers a failed log that is closed, once the controller knows of the failure. Null while the disk still fails. */
-  reopen(name: StoredName, config: LogConfig): Promise<StoredPartition | null>;
+  reopen(name: StoredName, config: LogConfig, options?: ReopenOptions): Promise<StoredPartition | null>;
   /** Removes the folder of a log that was closed. */
   remove(name: StoredName): Promise<void>;
   /** Keeps the folder of a closed log under a name that no partition has. */

@@ -32,7 +32,7 @@ import type { Following } from "./following.ts";
 import { LinkToLeader, type LinkToLeaderHost } from "./link-to-leader.ts";
 import { LinkToFollower, type LinkToFollowerHost } from "./link-to-follower.ts";
 import { epochBefore } from "./leader-epochs.ts";
-import type { StoredName, StoredPartition } from "./log-store.ts";
+import { isRedundant, type StoredName, type StoredPartition } from "./log-store.ts";
 import { Replica } from "./replica.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaTable } from "./replica-table.ts";
@@ -279,7 +279,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const { promise, resolve } = Promise.withResolvers<boolean>();
     this.#inFolder(failed, async () => {
       if (this.#isStopped || !this.#isHosted(failed)) return resolve(true);
-      const stored = await this.#options.logs.reopen(failed, this.#options.logConfig(failed.topic));
+      const mayDiscard = isRedundant(this.#wantedRow(failed), this.me);
+      const stored = await this.#options.logs.reopen(failed, this.#options.logConfig(failed.topic), { mayDiscard });
       resolve(stored !== null);
       if (stored === null) return;
       if (this.#isStopped || !this.#isHosted(failed)) return await stored.log.close({ isDoomed: true });
@@ -383,7 +384,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   /** Null where that one folder cannot be opened now: its partition is not served from here, all others are. */
   async #openOrWait(name: StoredName): Promise<StoredPartition | null> {
     try {
-      return await this.#options.logs.open(name, this.#options.logConfig(name.topic));
+      const mayDiscard = isRedundant(this.#wantedRow(name), this.me);
+      return await this.#options.logs.open(name, this.#options.logConfig(name.topic), { mayDiscard });
     } catch (error) {
       if (!concernsOneFolder(error)) throw error;
       const { topic, partition } = name;

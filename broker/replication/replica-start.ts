@@ -32,6 +32,8 @@ export interface StartedReplica {
 export class ReplicaStart implements CheckpointedStart {
   readonly #replica: StartedReplica;
   readonly #saved: SavedStart;
+  /** The log start that recovery found. */
+  readonly #recovered: Offset;
   #confirmed: Offset;
   /** The offset at which the emptied log is about to restart; null at all other times. */
   #restartAt: Offset | null = null;
@@ -39,6 +41,7 @@ export class ReplicaStart implements CheckpointedStart {
   constructor(replica: StartedReplica, { isConfirmed }: { isConfirmed: boolean }) {
     this.#replica = replica;
     this.#saved = new SavedStart(replica.log);
+    this.#recovered = replica.log.logStart;
     this.#confirmed = isConfirmed ? replica.log.logStart : FIRST_OFFSET;
   }
 
@@ -86,6 +89,19 @@ export class ReplicaStart implements CheckpointedStart {
     if (isHigher) log.advanceLogStart(offset);
     this.#confirmed = higherOffset(this.#confirmed, lowerOffset(offset, log.logStart));
     return isHigher;
+  }
+
+  /** Takes the leader's log start. Returns whether the log start moved. */
+  follow(offset: Offset): boolean {
+    const { log } = this.#replica;
+    const isDoubtful = log.logStart === this.#recovered && this.#confirmed < log.logStart;
+    // A leader also sends 0 while its own log start is not confirmed.
+    const isCorrection = offset > FIRST_OFFSET && offset >= this.#confirmed && offset < log.logStart;
+    if (!isDoubtful || !isCorrection || log.logStart === log.copyStart) return this.advance(offset);
+    log.correctLogStart(offset);
+    this.#saved.cut();
+    this.#confirmed = offset;
+    return true;
   }
 
   /** See Replica.deleteRecords. */

@@ -488,7 +488,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
       isNews = true;
     }
     const logStart = marks.logStart < this.#highWatermark ? marks.logStart : this.#highWatermark;
-    if (this.start.advance(logStart) || isNews) this.notify();
+    if (this.start.follow(logStart) || isNews) this.notify();
   }
 
   cutLog(work: () => Promise<void>, done: () => void): void {

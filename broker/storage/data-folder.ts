@@ -1,24 +1,39 @@
-import { isRefusal, TidemarkError } from "#base/errors.ts";
+import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import {
   type BrokerId,
   type Incarnation,
-  type Offset,
   type PartitionIndex,
+  partitionKey,
   type StorageId,
   type TopicId,
 } from "#base/ids.ts";
 import { type Logger, silent } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import { SharedRun } from "#base/shared-run.ts";
+import type { PartitionName, Predecessor } from "#contract/control.ts";
 import { type Disk, replaceFile, undisturbed } from "#ports/disk.ts";
-import { Checkpoints, type PartitionCheckpoint } from "./checkpoints.ts";
+import type { HostIdentity } from "#ports/host-identity.ts";
 import { CLOSED_LOGS_NAME, ClosedLogs, type SummarizedLog } from "./closed-logs.ts";
+import type { PartitionCheckpoint } from "./directory/checkpoint-format.ts";
+import { Checkpoints } from "./directory/checkpoints.ts";
+import {
+  CANARY_NAME,
+  checkDirectoryFiles,
+  CLEAN_STOP_NAME,
+  type FileProblem,
+  judgeDirectory,
+  type Judgement,
+  readDirectoryFiles,
+} from "./directory/directory-files.ts";
+import { type DirectoryState, lastIncarnationOf, stateOnHost, withProcess } from "./directory/directory-state.ts";
+import { encodeMetaProperties, META_NAME } from "./directory/meta-properties.ts";
+import { checkOwner, ownerAtStart, stateAtStart } from "./directory/startup.ts";
+import { readOrDamaged, textOf } from "./directory/stored-file.ts";
+import { isDamagedCopy } from "./directory/topic-id.ts";
 import { DAMAGE_NAME, METADATA_NAME } from "./file-names.ts";
 import type { LogSummary } from "./log-summary.ts";
-import { decodePartitionMetadata } from "./partition-metadata.ts";
+import { decodePartitionMetadata, encodePartitionMetadata } from "./partition-metadata.ts";
 
-const META_NAME = "meta.properties";
-const CLEAN_STOP_NAME = "clean-stop";
 const IO_ERROR_NAME = "io-error";
 const DELETE_SUFFIX = "-delete";
 const STRAY_SUFFIX = ".stray";
@@ -26,6 +41,7 @@ const NOT_OPENED_NAME = "not-opened";
 const FOLDER = /^([a-zA-Z0-9._-]+)-(\d+)$/;
 /** What file systems take as one name. */
 const NAME_BYTES_MAX = 255;
+const DAMAGED_FILE = "a file of the data directory is damaged; rewriting it";
 
 /** A partition's folder, not opened yet. */
 export interface PartitionFolder {
@@ -34,13 +50,16 @@ export interface PartitionFolder {
   readonly partition: PartitionIndex;
   /** Null when the folder has no topic id: no record was ever written there. */
   readonly topicId: TopicId | null;
-  /** Why the system does not let this process look; null when it does. */
+  /** Why the topic id cannot be read or restored; null if it can. */
   readonly refusal: TidemarkError | null;
   /** What the last clean stop left of its log, where that still holds. */
   readonly summary: LogSummary | undefined;
 }
 
 export const folderOf = (topic: string, partition: number): string => `${topic}-${partition}`;
+
+const partitionOf = (folder: string): PartitionIndex =>
+  Number(folder.slice(folder.lastIndexOf("-") + 1)) as PartitionIndex;
 
 /**
  * A partition's folder under another name: `suffix` behind it. Where that is longer than a name can be, the end of the
@@ -52,72 +71,82 @@ function besideName(folder: string, suffix: string): string {
   return folder.slice(0, Math.min(dash, NAME_BYTES_MAX - rest.length)) + rest;
 }
 
+export interface DataFolderOptions {
+  readonly disk: Disk;
+  readonly random: Random;
+  /** "" accepts the directory of any cluster. */
+  readonly clusterId: string;
+  readonly brokerId: BrokerId;
+  /** Omitted: no page cache counts as survived. */
+  readonly host?: HostIdentity;
+  /** Of the directory, for messages. */
+  readonly path?: string | undefined;
+  readonly logger?: Logger;
+}
+
 /**
  * A broker's data folder: whose it is, how its last process ended, which partitions it holds and what their checkpoints
  * say. Nothing in it is ever deleted because it is unknown.
  */
 export class DataFolder {
+  /** The incarnation that left the folder with everything synced; null when the last one did not. */
+  readonly cleanStopOf: Incarnation | null;
+  /** The processes that ran in this directory before this one; see `Registration.predecessors`. */
+  readonly predecessors: readonly Predecessor[];
+  /** Both copies of the checkpoints are damaged: a partition without a verified checkpoint may be incomplete. */
+  readonly hasLostCheckpoints: boolean;
   readonly #disk: Disk;
   readonly #logger: Logger;
-  readonly #brokerId: BrokerId;
-  readonly #meta: { clusterId: string; storageId: StorageId };
   readonly #checkpoints: Checkpoints;
   readonly #sync = new SharedRun(() => this.#disk.syncFolder(""));
-  #cleanStopOf: Incarnation | null = null;
+  #isMetaCurrent: boolean;
   #hasIoErrorMark = false;
   #isIoErrorMarkThere = false;
   #damaged: string[] = [];
   /** Folders whose log neither this process nor the one before it opened: a clean stop says nothing about them. */
-  readonly #notOpened = new Set<string>();
+  readonly #notOpened: Set<string>;
 
   /**
-   * Opens the folder, which belongs to this process alone, or makes it. With `clusterId` "" it takes any cluster's.
-   * Throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER.
+   * Opens the folder, which belongs to this process alone, or makes it.
+   * @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER, LOG_CORRUPT
    */
-  static async open(options: {
-    disk: Disk;
-    random: Random;
-    clusterId: string;
-    brokerId: BrokerId;
-    logger?: Logger;
-  }): Promise<DataFolder> {
-    const { disk, brokerId, logger = silent } = options;
-    const found = await readMeta(disk);
-    if (found !== null) checkOwner(found, options);
-    const meta = {
-      clusterId: found !== null && found.clusterId !== "" ? found.clusterId : options.clusterId,
-      storageId: found?.storageId ?? (options.random.id() as StorageId),
-    };
-    const folder = new DataFolder({ disk, logger }, { brokerId, meta });
-    if (found === null || found.clusterId !== meta.clusterId) await folder.#writeMeta();
-    await folder.#load();
+  static async open(options: DataFolderOptions): Promise<DataFolder> {
+    const { disk, host, logger = silent } = options;
+    const found = judgeDirectory(await readDirectoryFiles(disk));
+    const names = await disk.list("");
+    const owner = ownerAtStart(found, { ...options, hasPartitions: names.some((name) => FOLDER.test(name)) });
+    const listed = textOf((await readOrDamaged(disk, NOT_OPENED_NAME)) ?? new Uint8Array()).split("\n");
+    const notOpened = listed.filter((name) => name !== "");
+    const isListDamaged = !notOpened.every((name) => FOLDER.test(name));
+    const left = stateAtStart(found, { owner, notOpened: isListDamaged ? names : notOpened });
+    const state = host === undefined ? left : stateOnHost(left, host, { isClean: found.cleanStopOf !== null });
+    for (const problem of found.problems) logger.warn(DAMAGED_FILE, { ...problem });
+    const folder = new DataFolder({ disk, logger }, found, state);
+    await folder.#load(names);
+    // A directory that names no owner gets one at once. Otherwise nothing is written until its logs are recovered.
+    if (found.owner?.clusterId !== owner.clusterId) await folder.#saveOwner();
     return folder;
   }
 
-  private constructor(
-    { disk, logger }: { disk: Disk; logger: Logger },
-    owner: { brokerId: BrokerId; meta: { clusterId: string; storageId: StorageId } },
-  ) {
+  private constructor({ disk, logger }: { disk: Disk; logger: Logger }, found: Judgement, state: DirectoryState) {
     this.#disk = disk;
     this.#logger = logger;
-    this.#brokerId = owner.brokerId;
-    this.#meta = owner.meta;
-    this.#checkpoints = new Checkpoints(disk);
+    this.cleanStopOf = found.cleanStopOf;
+    this.predecessors = state.processes;
+    this.hasLostCheckpoints = found.hasLostCheckpoints;
+    this.#isMetaCurrent = found.meta === "verified";
+    this.#notOpened = new Set(state.notOpened);
+    this.#checkpoints = new Checkpoints(disk, found, state);
   }
 
   /** "" until the folder belongs to a cluster. */
   get clusterId(): string {
-    return this.#meta.clusterId;
+    return this.#checkpoints.state.owner.clusterId;
   }
 
   /** Names this data folder. A broker that comes back with another one has lost its data. */
   get storageId(): StorageId {
-    return this.#meta.storageId;
-  }
-
-  /** The incarnation that left the folder with everything synced; null when the last one did not. */
-  get cleanStopOf(): Incarnation | null {
-    return this.#cleanStopOf;
+    return this.#checkpoints.state.owner.storageId;
   }
 
   /** An earlier process had a write or sync fail here, and no controller was told yet. */
@@ -125,28 +154,61 @@ export class DataFolder {
     return this.#hasIoErrorMark;
   }
 
-  async #load(): Promise<void> {
-    const marker = await this.#disk.readFile(CLEAN_STOP_NAME);
-    const named = marker === null ? "" : new TextDecoder().decode(marker).trim();
-    this.#cleanStopOf = named === "" ? null : (named as Incarnation);
-    this.#hasIoErrorMark = (await this.#disk.readFile(IO_ERROR_NAME)) !== null;
+  /** The unsynced writes of the previous process are known to have survived. */
+  get hasPageCache(): boolean {
+    return !this.#hasIoErrorMark && this.predecessors.at(-1)?.hasPageCache === true;
+  }
+
+  /** Partitions that may be incomplete, and that no controller has been told of yet. */
+  get unreported(): readonly PartitionName[] {
+    return this.#checkpoints.state.unreported;
+  }
+
+  /** Whether the cluster rejected plaintext between its processes when this broker last heard; null if unknown. */
+  get isPlaintextRefused(): boolean | null {
+    return this.#checkpoints.state.isPlaintextRefused;
+  }
+
+  async notePlaintextRefused(isPlaintextRefused: boolean): Promise<void> {
+    if (isPlaintextRefused === this.isPlaintextRefused) return;
+    this.#checkpoints.update({ isPlaintextRefused });
+    await this.#checkpoints.save();
+  }
+
+  async #load(names: readonly string[]): Promise<void> {
+    const present = new Set(names);
+    this.#hasIoErrorMark = present.has(IO_ERROR_NAME);
     this.#isIoErrorMarkThere = this.#hasIoErrorMark;
-    const notOpened = await this.#disk.readFile(NOT_OPENED_NAME);
-    for (const folder of linesOf(notOpened)) this.#notOpened.add(folder);
-    const names = await this.#disk.list("");
-    for (const name of names) if (name.endsWith(DELETE_SUFFIX)) await this.#removeDoomed(name);
-    await this.#checkpoints.load(new Set(names));
+    for (const name of names) if (name.endsWith(DELETE_SUFFIX) && name !== CANARY_NAME) await this.#removeDoomed(name);
+    for (const folder of this.#notOpened) if (!present.has(folder)) this.#notOpened.delete(folder);
+    const gone: PartitionName[] = [];
+    for (const [folder, { topicId }] of this.#checkpoints.entries()) {
+      if (present.has(folder)) continue;
+      this.#checkpoints.delete(folder);
+      if (topicId !== null) gone.push({ topicId, partition: partitionOf(folder) });
+    }
+    if (this.hasLostCheckpoints) this.#checkpoints.invalidate();
+    this.noteIncomplete(gone);
+    // A crash during recovery must not turn lost checkpoints into partitions that never had one.
+    this.#checkpoints.isHeld = this.hasLostCheckpoints;
   }
 
   /**
    * A new process is about to write for the first time: from now on the folder no longer counts as cleanly
    * stopped, and no checkpoint speaks of a folder that is gone (one of that name may be made again).
    */
-  async begin(): Promise<void> {
+  async begin(incarnation?: Incarnation): Promise<void> {
     await this.#disk.remove(CLEAN_STOP_NAME);
     await this.#disk.remove(CLOSED_LOGS_NAME);
     await this.#disk.syncFolder("");
-    await this.#checkpoints.save();
+    if (incarnation !== undefined) this.#noteProcess(incarnation);
+    this.#checkpoints.isHeld = false;
+    await (this.#isMetaCurrent ? this.#checkpoints.save() : this.#saveOwner());
+  }
+
+  #noteProcess(incarnation: Incarnation): void {
+    const { processes, pageCache } = this.#checkpoints.state;
+    this.#checkpoints.update({ processes: withProcess(processes, { incarnation, hasPageCache: pageCache !== null }) });
   }
 
   /**
@@ -154,12 +216,17 @@ export class DataFolder {
    * and damage, so their marks go.
    */
   async adopt(clusterId: string): Promise<void> {
-    checkOwner(this.#meta, { clusterId, brokerId: this.#brokerId });
-    await this.#forgetDamage();
-    if (this.#meta.clusterId === "") {
-      this.#meta.clusterId = clusterId;
-      await this.#writeMeta();
+    const { owner, processes, unreported } = this.#checkpoints.state;
+    checkOwner(owner, { clusterId, brokerId: owner.brokerId });
+    // The next periodic checkpoint is early enough for the list of processes.
+    if (processes.length > 1 || unreported.length > 0) {
+      this.#checkpoints.update({ processes: processes.slice(-1), unreported: [] });
     }
+    await this.#forgetDamage();
+    if (owner.clusterId === "") {
+      this.#checkpoints.update({ owner: { ...owner, clusterId } });
+      await this.#saveOwner();
+    } else if (unreported.length > 0) await this.#checkpoints.save();
     if (!this.#isIoErrorMarkThere) return;
     this.#isIoErrorMarkThere = false;
     await this.#disk.remove(IO_ERROR_NAME);
@@ -172,9 +239,28 @@ export class DataFolder {
     for (const folder of damaged) await this.#disk.remove(`${folder}/${DAMAGE_NAME}`);
   }
 
+  /** For the scrub: checks the files at the top of the directory, and rewrites them if one has a problem. */
+  async repairFiles(): Promise<readonly FileProblem[]> {
+    const { generation } = this.#checkpoints;
+    await this.#checkpoints.idle();
+    const problems = await checkDirectoryFiles(this.#disk);
+    // Files that were read during a write need not agree with each other.
+    if (problems.length === 0 || generation !== this.#checkpoints.generation) return [];
+    for (const problem of problems) this.#logger.warn(DAMAGED_FILE, { ...problem });
+    await this.#disk.remove(CLEAN_STOP_NAME);
+    this.#checkpoints.invalidate();
+    await this.#saveOwner();
+    return problems;
+  }
+
   /** Everything is synced, checkpoints included, and nothing will be written any more. `logs` are closed. */
   async markCleanStop(incarnation: Incarnation, logs: Iterable<SummarizedLog> = []): Promise<void> {
-    await this.#checkpoints.idle();
+    const { state } = this.#checkpoints;
+    if (lastIncarnationOf(state) !== incarnation) this.#noteProcess(incarnation);
+    if (state.notOpened.length + this.#notOpened.size > 0)
+      this.#checkpoints.update({ notOpened: [...this.#notOpened] });
+    await this.#checkpoints.save();
+    // Only older versions read this file.
     const notOpened = [...this.#notOpened].map((folder) => `${folder}\n`).join("");
     if (notOpened === "") await this.#disk.remove(NOT_OPENED_NAME);
     else await replaceFile(this.#disk, NOT_OPENED_NAME, new TextEncoder().encode(notOpened));
@@ -188,6 +274,7 @@ export class DataFolder {
 
   /** The disk failed: the page cache may hold records that the disk does not. */
   async markIoError(): Promise<void> {
+    [this.#hasIoErrorMark, this.#isIoErrorMarkThere] = [true, true];
     await replaceFile(this.#disk, IO_ERROR_NAME, new TextEncoder().encode("a write or sync failed here\n"));
   }
 
@@ -200,7 +287,7 @@ export class DataFolder {
   async partitions(): Promise<PartitionFolder[]> {
     const found: PartitionFolder[] = [];
     const closedLogs = new ClosedLogs(this.#disk);
-    if (this.#cleanStopOf !== null) await closedLogs.load(this.#cleanStopOf);
+    if (this.cleanStopOf !== null) await closedLogs.load(this.cleanStopOf);
     for (const folder of await this.#disk.list("")) {
       const [, topic, digits] = FOLDER.exec(folder) ?? [];
       if (topic === undefined || folder.endsWith(STRAY_SUFFIX)) continue;
@@ -222,19 +309,33 @@ export class DataFolder {
     return found;
   }
 
+  /** The topic id of a partition directory. A damaged `partition.metadata` is restored from the checkpoint. */
   async #ownerOf(folder: string): Promise<{ topicId: TopicId | null; refusal: TidemarkError | null }> {
+    const expected = this.#checkpoints.get(folder)?.topicId ?? null;
+    const path = `${folder}/${METADATA_NAME}`;
     try {
-      const content = await this.#disk.readFile(`${folder}/${METADATA_NAME}`);
-      return { topicId: content === null ? null : decodePartitionMetadata(content), refusal: null };
+      const content = await (expected === null ? this.#disk.readFile(path) : readOrDamaged(this.#disk, path));
+      const topicId = content === null ? null : decodePartitionMetadata(content);
+      if (expected === null || topicId === expected) return { topicId, refusal: null };
+      if (!isDamagedCopy(topicId, { of: expected })) {
+        this.#checkpoints.delete(folder);
+        this.noteIncomplete([{ topicId: expected, partition: partitionOf(folder) }]);
+        return { topicId, refusal: null };
+      }
+      // The file is synced only before the first record, so a power failure may leave an empty log without it.
+      const hasRecords = (await this.#disk.list(folder)).some((name) => name.endsWith(".log"));
+      if (hasRecords) this.#logger.warn(DAMAGED_FILE, { file: path, problem: "the topic id is damaged or missing" });
+      await replaceFile(this.#disk, path, encodePartitionMetadata(expected));
+      return { topicId: expected, refusal: null };
     } catch (error) {
-      if (!isRefusal(error)) throw error;
-      return { topicId: null, refusal: error };
+      if (!isTidemarkError(error) || error.code === "DISK_FULL") throw error;
+      return { topicId: expected, refusal: error };
     }
   }
 
   /** Whether the log in the folder was closed with everything synced by the process before this one. */
   wasCleanlyClosed(folder: string): boolean {
-    return this.#cleanStopOf !== null && !this.#notOpened.has(folder);
+    return this.cleanStopOf !== null && !this.#notOpened.has(folder);
   }
 
   /** The folder's log was opened; or it was not, and stays as it is. */
@@ -253,17 +354,16 @@ export class DataFolder {
     return this.#checkpoints.get(folder) ?? null;
   }
 
-  /**
-   * Recovery left fewer records than the checkpoint says. The checkpoint is lowered before anything is appended: after
-   * a crash, the old one would call new records committed that are not.
-   */
-  lowerMarks(folder: string, logEnd: Offset): void {
-    const known = this.#checkpoints.get(folder);
-    if (known === undefined || Math.max(known.highWatermark, known.logStart, known.cleanedEnd) <= logEnd) return;
-    const least = (mark: Offset): Offset => (mark < logEnd ? mark : logEnd);
-    const { highWatermark, logStart, cleanedEnd } = known;
-    const lowered = { highWatermark: least(highWatermark), logStart: least(logStart), cleanedEnd: least(cleanedEnd) };
-    this.#checkpoints.set(folder, { ...known, ...lowered });
+  /** The partitions may lack records that this broker has acknowledged. Stored until a registration has reported it. */
+  noteIncomplete(partitions: readonly PartitionName[]): void {
+    if (partitions.length === 0) return;
+    const all = new Map([...this.unreported, ...partitions].map((one) => [partitionKey(one), one]));
+    this.#checkpoints.update({ unreported: [...all.values()] });
+  }
+
+  /** The next write of the checkpoints stores it. */
+  noteCheckpoint(folder: string, checkpoint: PartitionCheckpoint): void {
+    this.#checkpoints.set(folder, checkpoint);
   }
 
   /** Writes the checkpoints of the partitions named; what was last said of others stays. */
@@ -284,7 +384,7 @@ export class DataFolder {
     try {
       await this.#disk.remove(folder);
     } catch (error) {
-      if (!isRefusal(error)) throw error;
+      if (!isTidemarkError(error)) throw error;
       this.#logger.warn("a folder that nobody needs cannot be removed", { folder, why: error.message });
     }
   }
@@ -313,56 +413,10 @@ export class DataFolder {
     await this.#checkpoints.save();
   }
 
-  async #writeMeta(): Promise<void> {
-    const { clusterId, storageId } = this.#meta;
-    const lines = [
-      "version=1",
-      `cluster.id=${clusterId}`,
-      `node.id=${this.#brokerId}`,
-      `directory.id=${storageId}`,
-      "",
-    ];
-    await replaceFile(this.#disk, META_NAME, new TextEncoder().encode(lines.join("\n")));
-  }
-}
-
-const linesOf = (content: Uint8Array | null): string[] =>
-  content === null
-    ? []
-    : new TextDecoder()
-        .decode(content)
-        .split("\n")
-        .filter((line) => line !== "");
-
-interface Owner {
-  readonly clusterId: string;
-  readonly brokerId: BrokerId;
-}
-
-async function readMeta(disk: Disk): Promise<(Owner & { storageId: StorageId }) | null> {
-  const content = await disk.readFile(META_NAME);
-  if (content === null) return null;
-  const lines = new TextDecoder().decode(content).split("\n");
-  const values = new Map(lines.map((line) => [line.slice(0, line.indexOf("=")), line.slice(line.indexOf("=") + 1)]));
-  const [clusterId, nodeId, storageId] = ["cluster.id", "node.id", "directory.id"].map((key) => values.get(key));
-  if (clusterId === undefined || nodeId === undefined || storageId === undefined || !/^\d+$/.test(nodeId)) {
-    throw new TidemarkError("LOG_CORRUPT", `${META_NAME} in the data folder is unreadable; restore it from a backup`);
-  }
-  return { clusterId, brokerId: Number(nodeId) as BrokerId, storageId: storageId as StorageId };
-}
-
-function checkOwner(found: { clusterId: string; brokerId?: BrokerId }, expected: Owner): void {
-  const isOtherCluster = found.clusterId !== "" && expected.clusterId !== "" && found.clusterId !== expected.clusterId;
-  if (isOtherCluster) {
-    throw new TidemarkError(
-      "FOLDER_OF_ANOTHER_CLUSTER",
-      `the data folder belongs to cluster ${found.clusterId}, not ${expected.clusterId}; give this broker another one`,
-    );
-  }
-  if (found.brokerId !== undefined && found.brokerId !== expected.brokerId) {
-    throw new TidemarkError(
-      "FOLDER_OF_ANOTHER_CLUSTER",
-      `the data folder belongs to broker ${found.brokerId}, not ${expected.brokerId}; give this broker another one`,
-    );
+  /** The checkpoints come first: a `meta.properties` with a checksum says that they exist. */
+  async #saveOwner(): Promise<void> {
+    await this.#checkpoints.save();
+    await replaceFile(this.#disk, META_NAME, encodeMetaProperties(this.#checkpoints.state.owner));
+    this.#isMetaCurrent = true;
   }
 }

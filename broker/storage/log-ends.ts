@@ -87,8 +87,15 @@ export class LogEnds {
 
   /** Everything that was appended before the log start moved to `start` is synced. */
   keepStart(start: Offset): void {
-    assert(start <= this.#logStart, "a log start is kept only once it is in force");
-    if (start > this.#keptStart) this.#keptStart = start;
+    // `showFrom` may have lowered the log start since.
+    this.#keptStart = Math.max(this.#keptStart, Math.min(start, this.#logStart)) as Offset;
+  }
+
+  /** The log start was too high, because its checkpoint was damaged. */
+  showFrom(start: Offset): void {
+    assert(start <= this.#logStart, "a log start is corrected downwards only");
+    this.#logStart = start;
+    this.#keptStart = Math.min(this.#keptStart, start) as Offset;
   }
 
   /** The records at and above `end` are gone. No write was under way. */

@@ -116,6 +116,12 @@ export class OpenFiles {
     if (entry.users === 0) await this.#close(entry);
   }
 
+  /** Closes the files of a directory whose log could not be opened. */
+  async forgetFolder(folder: string): Promise<void> {
+    const paths = [...this.#open.keys(), ...this.#closing.keys(), ...this.#failures.keys()];
+    for (const path of paths) if (path.startsWith(`${folder}/`)) await this.forget(path);
+  }
+
   /** Closes the file if it is open and has nothing to sync. */
   async putAway(path: string): Promise<void> {
     if (this.#open.get(path)?.file?.isUnsynced === false) await this.forget(path);

@@ -398,6 +398,11 @@ export class PartitionLog {
     this.#ends.hideBelow(offset);
   }
 
+  /** Lowers a log start that came from a damaged checkpoint, but not below the first segment. */
+  correctLogStart(offset: Offset): void {
+    this.#ends.showFrom(offset < this.copyStart ? this.copyStart : offset);
+  }
+
   /** The first record whose timestamp is at least `timestampMs`; null when there is none. Throws LOG_CORRUPT. */
   async offsetForTimestamp(timestampMs: TimestampMs): Promise<FoundOffset | null> {
     await this.#core.whenWritten(this.#ends.logEnd);

@@ -7,11 +7,14 @@ export const CONSUMER_GROUPS = "consumer-groups";
 /** A broker serves share groups (KIP-932), and keeps their records when it rewrites its log. */
 export const SHARE_GROUPS = "share-groups";
 
+/** A broker records its incarnation in its data directory before it registers. */
+export const RECORDS_INCARNATION = "records-incarnation";
+
 /**
  * What a broker of this version can do beyond those of the first release, as far as it takes the whole cluster: clients
  * are told of it only once every broker can.
  */
-export const ABILITIES: readonly string[] = [TRANSACTIONS, CONSUMER_GROUPS, SHARE_GROUPS];
+export const ABILITIES: readonly string[] = [TRANSACTIONS, CONSUMER_GROUPS, SHARE_GROUPS, RECORDS_INCARNATION];
 
 /** Absent in what a broker of an earlier version says of itself, and in what an earlier controller says of any. */
 export interface Able {

@@ -43,6 +43,14 @@ export interface PartitionName {
   readonly partition: PartitionIndex;
 }
 
+/** An earlier process of a broker, as its data directory knows it. */
+export interface Predecessor {
+  /** Null for a process of version 0.1.0 that did not stop cleanly: it leaves no record of its incarnation. */
+  readonly incarnation: Incarnation | null;
+  /** Whether its unsynced writes have survived. Absent for a process of version 0.1.0. */
+  readonly hasPageCache?: boolean;
+}
+
 /** The first message of a broker on a new control stream. */
 export interface Registration extends Able {
   readonly type: "register";
@@ -64,6 +72,11 @@ export interface Registration extends Able {
   readonly mountId: string;
   /** The process that has stopped cleanly, by the marker in the data folder; null without a marker. */
   readonly cleanStopOf: Incarnation | null;
+  /**
+   * The processes that ran in the data directory, from the last one that is known to have registered. A directory that
+   * does not name the registered process is an older copy. Absent from brokers of version 0.1.0.
+   */
+  readonly predecessors?: readonly Predecessor[];
   /** An earlier process could not write or sync to this folder. */
   readonly hasIoErrorMark: boolean;
   /**
@@ -74,11 +87,17 @@ export interface Registration extends Able {
   readonly metadataVersion: MetadataVersion | null;
   /** `Registered.writer` of that metadata. Absent: the broker needs a snapshot. */
   readonly metadataWriter?: string | undefined;
+  /** In place of `metadataVersion`, for a copy without a checksum. A controller uses it only if nothing else is left. */
+  readonly unverifiedMetadataVersion?: MetadataVersion;
   /** See `Heartbeat`. */
   readonly lacksOauthKeys?: boolean;
   /** V8's heap limit, which limits new partitions. Absent: this broker sets no limit. */
   readonly heapLimitBytes?: number | undefined;
 }
+
+/** The version of the metadata that a broker can report to a controller that has lost its own. */
+export const keptVersionOf = (registration: Registration): MetadataVersion | null =>
+  registration.metadataVersion ?? registration.unverifiedMetadataVersion ?? null;
 
 /** Keeps the broker's session alive. `applied` is the version of its metadata. */
 export interface Heartbeat {

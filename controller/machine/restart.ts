@@ -1,5 +1,6 @@
 import type { BrokerEpoch, LeaderEpoch } from "#base/ids.ts";
-import type { Registration } from "#contract/control.ts";
+import { can, RECORDS_INCARNATION } from "#contract/abilities.ts";
+import type { Predecessor, Registration } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "./changes.ts";
 import { nextLeaderEpoch } from "./partition-election.ts";
@@ -16,7 +17,8 @@ export type Remainder = "whole" | "notWhole" | "gone";
 /**
  * Judges one partition of a broker that registers with a new incarnation. It is whole after a clean stop, and when the
  * page cache survived: same kernel, same mount, no failed write. A `synced` partition survives the loss of the page
- * cache as well. A log that recovery found damaged is never whole.
+ * cache as well. A log that recovery found damaged is never whole, nor is any log in a directory that does not name the
+ * registered process: that directory is an older copy.
  */
 export function remainderOf(record: BrokerRecord, registration: Registration, row: PartitionRow): Remainder {
   const hasKnownStorage = record.storageId !== UNKNOWN_STORAGE;
@@ -27,13 +29,16 @@ export function remainderOf(record: BrokerRecord, registration: Registration, ro
   if (isDamaged) return "notWhole";
   if (registration.cleanStopOf === record.incarnation) return "whole";
   if (registration.hasIoErrorMark) return "notWhole";
-  return hasPageCache(record, registration) || row.synced ? "whole" : "notWhole";
+  const { predecessors } = registration;
+  const predecessor = predecessors?.find((one) => isProcessOf(record, one));
+  if (predecessors !== undefined && predecessor === undefined) return "notWhole";
+  const isSameHost = registration.bootId === record.bootId && registration.device === record.device;
+  const isSameMount = predecessor?.hasPageCache ?? registration.mountId === record.mountId;
+  return (isSameHost && isSameMount) || row.synced ? "whole" : "notWhole";
 }
 
-const hasPageCache = (record: BrokerRecord, registration: Registration): boolean =>
-  registration.bootId === record.bootId &&
-  registration.device === record.device &&
-  registration.mountId === record.mountId;
+const isProcessOf = (record: BrokerRecord, { incarnation }: Predecessor): boolean =>
+  incarnation === null ? !can(record, RECORDS_INCARNATION) : incarnation === record.incarnation;
 
 /**
  * The epoch in which a restarted leader goes on. It is a new one: the earlier process may have appended records that no

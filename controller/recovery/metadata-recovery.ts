@@ -3,6 +3,7 @@ import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import {
   CONTRACT_VERSION,
+  keptVersionOf,
   type KeptMetadata,
   type Refused,
   type Registration,
@@ -105,7 +106,7 @@ export class MetadataRecovery {
       return session.close();
     }
     if (this.#clusterId === "") this.#clusterId = registration.clusterId;
-    const told = registration.metadataVersion;
+    const told = keptVersionOf(registration);
     if (told !== null) this.#toldEpochMax = Math.max(this.#toldEpochMax, told.controllerEpoch);
     this.#waiting.set(session, registration);
     this.#goOn(null);
@@ -123,7 +124,7 @@ export class MetadataRecovery {
     }
     for (const [session, registration] of this.#waiting) {
       if (this.#isOver) return;
-      if (!this.#isNews(registration.metadataVersion)) {
+      if (!this.#isNews(keptVersionOf(registration))) {
         this.#waiting.delete(session);
         this.#onHeard(registration);
       } else if (this.#asked === null) {

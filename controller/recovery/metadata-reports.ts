@@ -1,3 +1,4 @@
+import { keptVersionOf } from "#contract/control.ts";
 import { isNewer, type MetadataVersion } from "#contract/rows.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { Session } from "../sessions/session.ts";
@@ -32,7 +33,8 @@ export class MetadataReports {
     const session = new Session(stream, {
       onMessage: (from, message) => {
         if (message.type === "register") this.#hasHeardBroker = true;
-        if (message.type === "register" && message.metadataVersion !== null) this.#hear(message.metadataVersion);
+        const kept = message.type === "register" ? keptVersionOf(message) : null;
+        if (kept !== null) this.#hear(kept);
         from.send({ type: "refused", code: "NOT_READY", reason: this.#reason(), controller: null });
         from.close();
       },

@@ -1,16 +1,17 @@
 import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import type {
-  AdminRequest,
-  AdminResponse,
-  CopyProgress,
-  Delta,
-  IsrProposal,
-  Refused,
-  Registration,
-  ToBroker,
-  ToController,
+import {
+  keptVersionOf,
+  type AdminRequest,
+  type AdminResponse,
+  type CopyProgress,
+  type Delta,
+  type IsrProposal,
+  type Refused,
+  type Registration,
+  type ToBroker,
+  type ToController,
 } from "#contract/control.ts";
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
 import type { ByteStream } from "#ports/network.ts";
@@ -52,6 +53,7 @@ export class BrokerSessions {
   readonly #options: BrokerSessionsOptions;
   readonly #open = new Set<Session>();
   /** Registered ones, by broker. */
+  readonly #unverifiedAhead = new Set<BrokerId>();
   readonly #sessions = new Map<BrokerId, Session>();
   readonly #leaving = new Set<Session>();
 
@@ -279,9 +281,16 @@ export class BrokerSessions {
   }
 
   /** A broker that was told more than this controller's store knows: deciding now could undo what was committed. */
-  #aheadRefusal({ brokerId, metadataVersion }: Registration): { code: Refused["code"]; reason: string } | null {
+  #aheadRefusal(registration: Registration): { code: Refused["code"]; reason: string } | null {
     const { state } = this.#options.queue;
+    const { brokerId } = registration;
+    const metadataVersion = keptVersionOf(registration);
     if (metadataVersion === null || !isForeign(metadataVersion, state)) return null;
+    if (registration.metadataVersion === null) {
+      // One copy without a checksum may be damaged. It counts if a second one is ahead too, or the store is empty.
+      this.#unverifiedAhead.add(brokerId);
+      if (this.#unverifiedAhead.size === 1 && state.brokers.size > 0) return null;
+    }
     const { version } = state;
     const { controllerEpoch, sequence } = metadataVersion;
     const told = `broker ${brokerId} was told version ${controllerEpoch}.${sequence} of the metadata`;

@@ -229,6 +229,10 @@ export class MemoryLog {
     this.#start = offset;
   }
 
+  correctLogStart(offset: Offset): void {
+    this.#start = offset;
+  }
+
   /** What retention does: everything below is gone. */
   removeBelow(offset: number): void {
     this.#start = Math.max(this.#start, offset);

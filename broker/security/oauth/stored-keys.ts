@@ -5,6 +5,9 @@ import { textMap } from "#base/shape.ts";
 /** In the broker's data directory. */
 export const OAUTH_KEYS_FILE = "oauth-keys.json";
 
+/** The SHA-256 of all other entries. Older versions ignore it, and write the file without it. */
+const CHECKSUM_KEY = "checksum";
+
 /** `write` replaces it atomically. */
 export interface KeysFile {
   read(): Promise<Uint8Array | null>;
@@ -36,8 +39,10 @@ export class StoredKeys {
       const content = await this.#file.read();
       const stored: unknown = content === null ? {} : JSON.parse(Buffer.from(content).toString("utf8"));
       if (!textMap(stored)) throw new Error("the file has an unknown format");
+      const { [CHECKSUM_KEY]: checksum, ...documents } = stored as Record<string, string>;
+      if (checksum !== undefined && checksum !== idOf(documents)) throw new Error("the file has a wrong checksum");
       for (const id of sources.map(idOf)) {
-        const document = (stored as Record<string, string>)[id];
+        const document = documents[id];
         if (document !== undefined) this.#documents.set(id, document);
       }
     } catch (error) {
@@ -63,7 +68,8 @@ export class StoredKeys {
 
   async #write(): Promise<void> {
     try {
-      await this.#file.write(Buffer.from(JSON.stringify(Object.fromEntries(this.#documents))));
+      const documents = Object.fromEntries(this.#documents);
+      await this.#file.write(Buffer.from(JSON.stringify({ ...documents, [CHECKSUM_KEY]: idOf(documents) })));
       this.#isStale = false;
     } catch (error) {
       this.#isStale = true;

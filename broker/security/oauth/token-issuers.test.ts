@@ -55,6 +55,14 @@ async function verdict(issuers: TokenIssuers, { signer = maker, aud = "orders", 
   return "kind" in outcome ? outcome.kind : outcome.user;
 }
 
+test("stored keys with a wrong checksum are ignored", async () => {
+  await started();
+  published = null;
+  file = Buffer.from(Buffer.from(file!).toString().replace("kty", "ktx"));
+  expect((await started()).lacksKeys).toBe(true);
+  expect(warnings).toContain("stored OAuth keys cannot be read; ignoring them");
+});
+
 test("a broker that restarts while the issuer is down uses the keys that it fetched last", async () => {
   await started();
   published = null;

@@ -1,0 +1,82 @@
+import { afterEach, expect, jest, test } from "@jest/globals";
+import { offset } from "#base/ids.ts";
+import { MemoryStore } from "./testing/memory-store.ts";
+import { TestCluster } from "./testing/test-cluster.ts";
+
+const IDS = [1, 2, 3];
+const RETENTION = { nowMs: 0, producerIdExpirationMs: 1 };
+let cluster: TestCluster;
+afterEach(() => expect(cluster.failures).toEqual([]));
+
+/** Finds log starts that have no checksum. */
+class UnverifiedStore extends MemoryStore {
+  override async recover() {
+    return (await super.recover()).map((stored) => ({ ...stored, isStartConfirmed: stored.log.logStart === 0 }));
+  }
+}
+
+async function withRecords(): Promise<void> {
+  cluster = new TestCluster(IDS, { minIsr: 1, newStore: () => new UnverifiedStore() });
+  await cluster.start();
+  await cluster.clock.advance(50);
+  for (const text of "abcde") cluster.produce(1, text);
+  await cluster.clock.advance(6000);
+}
+
+async function restartWith(starts: readonly number[]): Promise<void> {
+  await withRecords();
+  for (const id of IDS) await cluster.kill(id);
+  for (const [index, id] of IDS.entries()) cluster.log(id).advanceLogStart(offset(starts[index]!));
+  await cluster.start();
+  await cluster.elect(1, IDS);
+  await cluster.clock.advance(1000);
+  await produce();
+}
+
+async function produce(): Promise<void> {
+  cluster.produce(1, "later");
+  await cluster.clock.advance(100);
+}
+
+const starts = (): number[] => IDS.map((id) => cluster.log(id).logStart);
+
+test("a leader does not propagate a log start that has no checksum", async () => {
+  await restartWith([4, 0, 0]);
+  expect([starts(), cluster.replica(1).start.isConfirmed]).toEqual([[4, 0, 0], false]);
+});
+
+test("a log start that a follower has too is confirmed and propagated", async () => {
+  await restartWith([2, 2, 0]);
+  expect([starts(), cluster.replica(1).start.isConfirmed]).toEqual([[2, 2, 2], true]);
+});
+
+test("a follower corrects an unconfirmed log start that is above the leader's", async () => {
+  await restartWith([2, 2, 4]);
+  expect(starts()).toEqual([2, 2, 2]);
+});
+
+test("retention stores the log start before it removes a segment or a follower hears of it", async () => {
+  await withRecords();
+  const stored = Promise.withResolvers<void>();
+  jest.spyOn(cluster.stores.get(1)!, "checkpoint").mockReturnValue(stored.promise);
+  cluster.log(1).retentionStart = 3;
+  const round = cluster.applyRetention(1, RETENTION);
+  await cluster.clock.advance(1);
+  await produce();
+  expect([starts(), cluster.log(1).copyStart]).toEqual([[3, 0, 0], 0]);
+  stored.resolve();
+  await round;
+  await produce();
+  expect([starts(), cluster.log(1).copyStart]).toEqual([[3, 3, 3], 3]);
+});
+
+test("a log that restarts at a higher offset stores that offset while it is still empty", async () => {
+  await withRecords();
+  const { start, log } = cluster.replica(2);
+  const seen: number[][] = [];
+  jest.spyOn(cluster.stores.get(2)!, "checkpoint").mockImplementation(async () => {
+    seen.push([start.toStore, log.copyStart, log.logEnd]);
+  });
+  await start.resetLog(offset(9));
+  expect([seen, log.logStart]).toEqual([[[9, 0, 0]], 9]);
+});

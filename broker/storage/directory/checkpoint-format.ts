@@ -1,0 +1,133 @@
+import { crc32c } from "#base/crc32c.ts";
+import type { Offset, TopicId } from "#base/ids.ts";
+import { type Check, list, nullable, object, text, whole } from "#base/shape.ts";
+import { type DirectoryState, directoryStateShape } from "./directory-state.ts";
+import { type Mark, MARKS } from "./kafka-checkpoint.ts";
+import { textOf } from "./stored-file.ts";
+
+/*
+ * The two checksummed files at the top of a data directory (docs/adr/0008). Each line is its CRC-32C in eight
+ * hexadecimal digits, a space, and the text that the CRC covers. The first line of each file is JSON.
+ */
+
+/** The authoritative checkpoint: a header, then one line for each partition. */
+export const CHECKPOINTS_NAME = "checkpoints";
+/** The checksums of Kafka's checkpoint files, which make these a second copy. One line. */
+export const CHECKSUMS_NAME = "checkpoints.crc";
+
+const FORMAT = 1;
+const CRC_DIGITS = 8;
+const TEXT_AT = CRC_DIGITS + 1;
+const NEWLINE = 10;
+const HEX = Buffer.from("0123456789abcdef");
+const ENTRY = /^\S{8} (\S+) ([0-9a-f]{32}|-) (\d+) (\d+) (\d+) (\d+) ([v-])([c-])$/;
+
+/** What is checkpointed of one partition. */
+export interface PartitionCheckpoint {
+  /** Null if unknown. */
+  readonly topicId: TopicId | null;
+  readonly recoveryPoint: Offset;
+  readonly logStart: Offset;
+  readonly highWatermark: Offset;
+  /** Below, the log is compacted. */
+  readonly cleanedEnd: Offset;
+  /** False for offsets that had no valid checksum, until the log has been opened. */
+  readonly isVerified: boolean;
+  /** See ReplicaStart. */
+  readonly isStartConfirmed: boolean;
+}
+
+interface Header {
+  /** Grows with every write. Of two files, the one with the lower generation is an older copy. */
+  readonly generation: number;
+  readonly state: DirectoryState;
+}
+
+export interface CheckpointsFile {
+  /** Null if the first line is damaged. */
+  readonly header: Header | null;
+  /** Of the lines whose checksum is valid. */
+  readonly entries: Map<string, PartitionCheckpoint>;
+  readonly isIntact: boolean;
+}
+
+export interface ChecksumsFile extends Header {
+  /** Of each of Kafka's files; null for one that does not exist. */
+  readonly crcs: Readonly<Record<Mark, number | null>>;
+  /** The partition directories whose `isVerified` is false, and those whose `isStartConfirmed` is false. */
+  readonly unverified: readonly string[];
+  readonly unconfirmed: readonly string[];
+}
+
+const header = { format: (value: unknown) => value === FORMAT, generation: whole(0), state: directoryStateShape };
+const checkpointsHeader = object({ ...header, bodyCrc: whole(0) });
+const checksumsHeader = object({
+  ...header,
+  crcs: object(Object.fromEntries(MARKS.map((mark) => [mark, nullable(whole(0))]))),
+  unverified: list(text),
+  unconfirmed: list(text),
+});
+
+export function encodeCheckpoints(head: Header, entries: ReadonlyMap<string, PartitionCheckpoint>): Uint8Array[] {
+  const body = checkedLines(
+    Array.from(entries, ([folder, one]) => {
+      const offsets = `${one.recoveryPoint} ${one.logStart} ${one.highWatermark} ${one.cleanedEnd}`;
+      return `${folder} ${one.topicId ?? "-"} ${offsets} ${one.isVerified ? "v" : "-"}${one.isStartConfirmed ? "c" : "-"}`;
+    }),
+  );
+  return [checkedLines([JSON.stringify({ format: FORMAT, ...head, bodyCrc: crc32c(body) })]), body];
+}
+
+/** Accepts any content. A damaged line costs only its own partition. */
+export function decodeCheckpoints(content: Uint8Array): CheckpointsFile {
+  const bodyAt = content.indexOf(NEWLINE) + 1;
+  const head = headerOf<Header & { bodyCrc: number }>(content.subarray(0, bodyAt), checkpointsHeader);
+  const body = content.subarray(bodyAt);
+  const isIntact = head?.bodyCrc === crc32c(body);
+  const entries = new Map<string, PartitionCheckpoint>();
+  for (const line of textOf(body).split("\n")) {
+    const fields = ENTRY.exec(line);
+    if (fields === null || !(isIntact || hasValidCrc(Buffer.from(line)))) continue;
+    // A substring would keep the text of the whole file in memory.
+    entries.set(Buffer.from(fields[1]!).toString(), {
+      topicId: fields[2] === "-" ? null : (Buffer.from(fields[2]!).toString() as TopicId),
+      recoveryPoint: Number(fields[3]) as Offset,
+      logStart: Number(fields[4]) as Offset,
+      highWatermark: Number(fields[5]) as Offset,
+      cleanedEnd: Number(fields[6]) as Offset,
+      isVerified: fields[7] === "v",
+      isStartConfirmed: fields[8] === "c",
+    });
+  }
+  return { header: head, entries, isIntact };
+}
+
+export const encodeChecksums = (file: ChecksumsFile): Uint8Array =>
+  checkedLines([JSON.stringify({ format: FORMAT, ...file })]);
+
+/** Null if the content is damaged. */
+export const decodeChecksums = (content: Uint8Array): ChecksumsFile | null => headerOf(content, checksumsHeader);
+
+function headerOf<T>(line: Uint8Array, shape: Check): T | null {
+  if (line.at(-1) !== NEWLINE || !hasValidCrc(line.subarray(0, -1))) return null;
+  try {
+    const value: unknown = JSON.parse(textOf(line.subarray(TEXT_AT)));
+    return shape(value) ? (value as T) : null;
+  } catch {
+    return null;
+  }
+}
+
+const hasValidCrc = (line: Uint8Array): boolean =>
+  textOf(line.subarray(0, TEXT_AT)) === `${crc32c(line.subarray(TEXT_AT)).toString(16).padStart(CRC_DIGITS, "0")} `;
+
+function checkedLines(lines: readonly string[]): Uint8Array {
+  const bytes = Buffer.from(lines.map((line) => `00000000 ${line}\n`).join(""));
+  for (let at = 0; at < bytes.length; ) {
+    const end = bytes.indexOf(NEWLINE, at);
+    const crc = crc32c(bytes.subarray(at + TEXT_AT, end));
+    for (let digit = 0; digit < CRC_DIGITS; digit++) bytes[at + digit] = HEX[(crc >>> (28 - 4 * digit)) & 15]!;
+    at = end + 1;
+  }
+  return bytes;
+}

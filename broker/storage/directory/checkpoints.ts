@@ -1,0 +1,153 @@
+import { crc32c } from "#base/crc32c.ts";
+import { SharedRun } from "#base/shared-run.ts";
+import { type Disk, swapFile } from "#ports/disk.ts";
+import {
+  CHECKPOINTS_NAME,
+  CHECKSUMS_NAME,
+  encodeCheckpoints,
+  encodeChecksums,
+  type PartitionCheckpoint,
+} from "./checkpoint-format.ts";
+import { CANARY_NAME, type Judgement } from "./directory-files.ts";
+import type { DirectoryState } from "./directory-state.ts";
+import { encodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "./kafka-checkpoint.ts";
+
+const isSame = (one: PartitionCheckpoint, other: PartitionCheckpoint): boolean =>
+  one.recoveryPoint === other.recoveryPoint &&
+  one.logStart === other.logStart &&
+  one.highWatermark === other.highWatermark &&
+  one.cleanedEnd === other.cleanedEnd &&
+  one.topicId === other.topicId &&
+  one.isVerified === other.isVerified &&
+  one.isStartConfirmed === other.isStartConfirmed;
+
+/**
+ * Writes the checkpoints of all partitions of a broker, and the state of its data directory. Nothing is written unless
+ * something has changed, and of Kafka's files only those whose offsets have.
+ */
+export class Checkpoints {
+  /** While this is true, a save writes nothing. */
+  isHeld = false;
+  readonly #disk: Disk;
+  readonly #known: Map<string, PartitionCheckpoint>;
+  /** Of Kafka's files that are up to date; null for one that need not exist. */
+  readonly #crcs: Map<Mark, number | null>;
+  readonly #saves = new SharedRun(() => this.#write());
+  #state: DirectoryState;
+  #generation: number;
+  #isChanged = true;
+  #hasCanary = false;
+
+  constructor(disk: Disk, found: Pick<Judgement, "checkpoints" | "crcs" | "generation">, state: DirectoryState) {
+    this.#disk = disk;
+    this.#known = found.checkpoints;
+    this.#crcs = new Map(found.crcs);
+    this.#generation = found.generation;
+    this.#state = state;
+  }
+
+  get state(): DirectoryState {
+    return this.#state;
+  }
+
+  /** Grows when a write begins. */
+  get generation(): number {
+    return this.#generation;
+  }
+
+  /** The next save stores it. */
+  update(change: Partial<DirectoryState>): void {
+    this.#state = { ...this.#state, ...change };
+    this.#isChanged = true;
+  }
+
+  entries(): Iterable<readonly [folder: string, PartitionCheckpoint]> {
+    return this.#known;
+  }
+
+  get(folder: string): PartitionCheckpoint | undefined {
+    return this.#known.get(folder);
+  }
+
+  set(folder: string, checkpoint: PartitionCheckpoint): void {
+    const before = this.#known.get(folder);
+    if (before !== undefined && isSame(before, checkpoint)) return;
+    this.#known.set(folder, checkpoint);
+    this.#isChanged = true;
+    for (const mark of MARKS) if (before?.[mark] !== checkpoint[mark]) this.#crcs.delete(mark);
+  }
+
+  delete(folder: string): void {
+    if (!this.#known.delete(folder)) return;
+    this.#isChanged = true;
+    this.#crcs.clear();
+  }
+
+  /** The next save writes every file. */
+  invalidate(): void {
+    this.#isChanged = true;
+    this.#hasCanary = false;
+    this.#crcs.clear();
+  }
+
+  /** Resolves when the files say what is known now. */
+  save(): Promise<void> {
+    return this.#saves.run();
+  }
+
+  /** Resolves when nothing is being written. */
+  idle(): Promise<void> {
+    return this.#saves.idle();
+  }
+
+  async #write(): Promise<void> {
+    if (!this.#isChanged || this.isHeld) return;
+    this.#isChanged = false;
+    const disk = this.#disk;
+    try {
+      // Encoded in one step, so that the files agree with each other.
+      const head = { generation: ++this.#generation, state: this.#state };
+      const checkpoints = encodeCheckpoints(head, this.#known);
+      const outdated = this.#encodeOutdated();
+      const checksums = encodeChecksums({ ...head, ...this.#summary() });
+      await swapFile(disk, CHECKPOINTS_NAME, checkpoints);
+      for (const [name, content] of outdated)
+        await (content === null ? disk.remove(name) : swapFile(disk, name, content));
+      await disk.syncFolder("");
+      await swapFile(disk, CHECKSUMS_NAME, checksums);
+      await disk.syncFolder("");
+      if (!this.#hasCanary) await this.#writeCanary();
+    } catch (error) {
+      this.invalidate();
+      throw error;
+    }
+  }
+
+  /** Kafka's files that have to be written, or removed (null). */
+  #encodeOutdated(): [name: string, content: Uint8Array | null][] {
+    return MARKS.filter((mark) => !this.#crcs.has(mark)).map((mark) => {
+      const all = Array.from(this.#known, ([folder, checkpoint]) => [folder, checkpoint[mark]] as const);
+      // As in Kafka, the cleaner's file names only partitions that were compacted.
+      const offsets = mark === "cleanedEnd" ? all.filter(([, end]) => end > 0) : all;
+      const content = mark === "cleanedEnd" && offsets.length === 0 ? null : encodeKafkaCheckpoint(offsets);
+      this.#crcs.set(mark, content === null ? null : crc32c(content));
+      return [KAFKA_CHECKPOINT_NAMES[mark], content];
+    });
+  }
+
+  #summary() {
+    const [unverified, unconfirmed]: [string[], string[]] = [[], []];
+    for (const [folder, { isVerified, isStartConfirmed }] of this.#known) {
+      if (!isVerified) unverified.push(folder);
+      if (!isStartConfirmed) unconfirmed.push(folder);
+    }
+    return { crcs: Object.fromEntries(this.#crcs) as Record<Mark, number | null>, unverified, unconfirmed };
+  }
+
+  async #writeCanary(): Promise<void> {
+    this.#hasCanary = true;
+    const file = await this.#disk.open(CANARY_NAME, { create: true });
+    await file?.close();
+    await this.#disk.syncFolder("");
+  }
+}

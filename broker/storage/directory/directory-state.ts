@@ -1,0 +1,78 @@
+import type { BrokerId, Incarnation, StorageId } from "#base/ids.ts";
+import { flag, list, nullable, object, optional, text, whole } from "#base/shape.ts";
+import type { PartitionName, Predecessor } from "#contract/control.ts";
+import { partitionName } from "#contract/row-shapes.ts";
+import type { HostIdentity } from "#ports/host-identity.ts";
+
+/** Processes that start and never register make the list grow. The oldest entry and the newest ones are kept. */
+const PROCESSES_MAX = 16;
+
+/** Whose a data directory is. */
+export interface Owner {
+  /** "" until the directory belongs to a cluster. */
+  readonly clusterId: string;
+  readonly brokerId: BrokerId;
+  readonly storageId: StorageId;
+}
+
+/** What is stored about a data directory as a whole, in both checksummed checkpoint files. */
+export interface DirectoryState {
+  readonly owner: Owner;
+  /** The processes that ran here, oldest first, from the last one that is known to have registered. */
+  readonly processes: readonly Predecessor[];
+  /** Identifies the page cache of the last process; see `pageCacheOf`. */
+  readonly pageCache: string | null;
+  /** See HostIdentity. */
+  readonly directoryId: string | null;
+  /** Partition directories that the last process did not open: its clean stop says nothing about them. */
+  readonly notOpened: readonly string[];
+  /** Partitions that may be incomplete, and that no controller has been told of yet. */
+  readonly unreported: readonly PartitionName[];
+  /** A second copy of that setting from the cluster's metadata; null if unknown. */
+  readonly isPlaintextRefused: boolean | null;
+}
+
+export const directoryStateShape = object({
+  owner: object({ clusterId: text, brokerId: whole(0), storageId: text }),
+  processes: list(object({ incarnation: nullable(text), hasPageCache: optional(flag) })),
+  pageCache: nullable(text),
+  directoryId: nullable(text),
+  notOpened: list(text),
+  unreported: list(object(partitionName)),
+  isPlaintextRefused: nullable(flag),
+});
+
+export const newState = (owner: Owner): DirectoryState => ({
+  owner,
+  processes: [],
+  pageCache: null,
+  directoryId: null,
+  notOpened: [],
+  unreported: [],
+  isPlaintextRefused: null,
+});
+
+/** Equal for two processes if the unsynced writes of the first are still there for the second. */
+export const pageCacheOf = ({ bootId, device, mountId, superblockId }: HostIdentity): string =>
+  `${bootId} ${device} ${superblockId ?? mountId}`;
+
+export function withProcess(processes: readonly Predecessor[], next: Predecessor): readonly Predecessor[] {
+  const all = [...processes.filter(({ incarnation }) => incarnation !== next.incarnation), next];
+  return all.length > PROCESSES_MAX ? all.toSpliced(1, 1) : all;
+}
+
+export const lastIncarnationOf = (state: DirectoryState | null): Incarnation | null =>
+  state?.processes.at(-1)?.incarnation ?? null;
+
+/** The stored state, as it is true for a process that starts on `host`. */
+export function stateOnHost(state: DirectoryState, host: HostIdentity, { isClean }: { isClean: boolean }) {
+  const [pageCache, directoryId] = [pageCacheOf(host), host.directoryId ?? null];
+  const isCopy = state.directoryId !== null && directoryId !== null && state.directoryId !== directoryId;
+  const isSameCache = state.pageCache === pageCache && !isCopy;
+  // A copy that was taken while a process ran may lack any of its writes, synced or not.
+  const kept = isCopy && !isClean ? [] : state.processes;
+  const processes = kept.map((one) =>
+    one.hasPageCache === true && !isSameCache ? { ...one, hasPageCache: false } : one,
+  );
+  return { ...state, processes, pageCache, directoryId } satisfies DirectoryState;
+}

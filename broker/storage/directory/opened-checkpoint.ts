@@ -1,0 +1,44 @@
+import { FIRST_OFFSET, lowerOffset, type Offset } from "#base/ids.ts";
+import type { PartitionLog } from "../partition-log.ts";
+import type { PartitionCheckpoint } from "./checkpoint-format.ts";
+
+/** What recovery is given. An unverified offset is dropped if nothing in the log could show that it is wrong. */
+export function checkpointForRecovery(stored: PartitionCheckpoint): PartitionCheckpoint {
+  if (stored.isVerified) return stored;
+  return { ...stored, logStart: hasImpossibleStart(stored) ? FIRST_OFFSET : stored.logStart, cleanedEnd: FIRST_OFFSET };
+}
+
+/** A replica hides only committed records, and stores a log start only after a flush. */
+export const hasImpossibleStart = (stored: PartitionCheckpoint): boolean =>
+  !stored.isVerified &&
+  !stored.isStartConfirmed &&
+  stored.logStart > Math.max(stored.highWatermark, stored.recoveryPoint);
+
+/**
+ * The checkpoint of a log that has just been recovered. It is stored before anything is appended: after a crash, an
+ * older one could call new records committed that are not.
+ */
+export function checkpointAfterRecovery(log: PartitionLog, stored: PartitionCheckpoint | null): PartitionCheckpoint {
+  return {
+    topicId: log.topicId,
+    recoveryPoint: log.recoveryPoint,
+    logStart: log.logStart,
+    highWatermark: stored === null ? FIRST_OFFSET : highWatermarkOf(log, stored),
+    cleanedEnd: log.compaction.cleanedEnd,
+    isVerified: true,
+    isStartConfirmed: log.logStart === FIRST_OFFSET || (stored !== null && isStartConfirmed(log, stored)),
+  };
+}
+
+/** An unverified high watermark is used only if the log ends exactly there. Otherwise the leader supplies it again. */
+function highWatermarkOf({ logEnd }: PartitionLog, { highWatermark, isVerified }: PartitionCheckpoint): Offset {
+  if (isVerified) return lowerOffset(highWatermark, logEnd);
+  return highWatermark === logEnd ? logEnd : FIRST_OFFSET;
+}
+
+function isStartConfirmed(log: PartitionLog, stored: PartitionCheckpoint): boolean {
+  if (stored.isStartConfirmed) return log.logStart <= stored.logStart;
+  // A verified checkpoint may have copied its log start from the first segment, so the two are no independent sources.
+  if (stored.isVerified || stored.logStart !== log.logStart) return false;
+  return stored.logStart === (log.sizeBytes > 0 ? log.copyStart : stored.recoveryPoint);
+}
