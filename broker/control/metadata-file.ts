@@ -144,7 +144,11 @@ export class MetadataFile {
     try {
       const file = await this.#disk.open(JSON_FILE);
       if (file === null) return false;
-      await file.read(head, 0).finally(() => file.close());
+      try {
+        await file.read(head, 0);
+      } finally {
+        await file.close();
+      }
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
     }
