@@ -8,7 +8,7 @@ import { recordsCountOf } from "../wire/record-batch.ts";
 import type { BrokerContext } from "./context.ts";
 import type { FetchSession, SessionUser } from "./fetch-session.ts";
 import { FetchedPartition, isObstacle, type PartitionAnswer, type PartitionOwner } from "./fetched-partition.ts";
-import { type Call, handler } from "./handler.ts";
+import { type Call, handler, NO_LISTENER } from "./handler.ts";
 import {
   findReplica,
   LeaderHints,
@@ -226,6 +226,8 @@ class Fetching implements PartitionOwner, SessionUser {
       maxBytes: Math.max(1, room),
       diskBytesMax: DISK_BYTES_MAX,
       ofFollower: true,
+      // Brokers fetch for HTTP clients, which cannot check CRCs.
+      skipsRecentCrc: this.#call.listener !== NO_LISTENER,
       upTo: this.#readsCommitted ? "stable" : "highWatermark",
     });
     const limits = { room, isFirst };

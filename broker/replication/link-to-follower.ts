@@ -428,7 +428,9 @@ export class LinkToFollower {
     channel.isReading = true;
     this.#diskReads++;
     try {
-      const chunks = await log.read(channel.pushedEnd, { endOffset: log.logEnd, maxBytes: DISK_READ_BYTES });
+      // The follower would reject a damaged batch, but this broker has to notice it too.
+      const limits = { endOffset: log.logEnd, maxBytes: DISK_READ_BYTES, verify: true };
+      const chunks = await log.read(channel.pushedEnd, limits);
       channel.isReading = false;
       if (channel.isLive && !this.#isClosed) this.#send(channel, chunks);
     } catch (error) {

@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
-import { beginsEmpty, readRecords } from "../storage/record-read.ts";
+import { beginsEmpty, hasTransactional, readRecords } from "../storage/record-read.ts";
 import { offsetAfter } from "./batch-walk.ts";
 import type { AbortedTransaction, ReadOptions, ReadResult } from "./replica-answers.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
@@ -20,6 +20,7 @@ interface ReadReplica {
 interface Bounds {
   readonly endOffset: Offset;
   readonly maxBytes: number;
+  readonly verify?: boolean | undefined;
 }
 
 const NONE: readonly AbortedTransaction[] = [];
@@ -76,7 +77,7 @@ export class ReplicaReads {
     const last = isStable ? chunks?.at(-1) : undefined;
     const aborted = last === undefined ? NONE : log.aborted.inMemory(from, () => offsetAfter(last));
     if (chunks === null || aborted === null || beginsEmpty(chunks)) {
-      return this.#readDisk(from, { endOffset, maxBytes }, { isStable });
+      return this.#readDisk(from, { endOffset, maxBytes, verify: options.skipsRecentCrc !== true }, { isStable });
     }
     return this.#records(isLeading ? chunks : copied(chunks), aborted);
   }
@@ -99,7 +100,8 @@ export class ReplicaReads {
       for (;;) {
         const { version } = aborted;
         const chunks = await readRecords(this.#replica.isLeading ? this.#replica.log : this.#copies, from, bounds);
-        const last = isStable ? chunks.at(-1) : undefined;
+        // Other records do not depend on `.txnindex`, which may have to be rebuilt first.
+        const last = isStable && hasTransactional(chunks) ? chunks.at(-1) : undefined;
         const found =
           last === undefined ? NONE : await aborted.between(from, lowerOffset(offsetAfter(last), endOffset));
         // The log was closed or cut during the read: the client looks for the leader again.
@@ -110,7 +112,8 @@ export class ReplicaReads {
     } catch (error) {
       if (term !== this.#term) return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
       if (!isTidemarkError(error)) throw error;
-      this.#replica.reportUnreadable(error);
+      // The log has reported its damage once, and clients retry many times.
+      if (error.code !== "LOG_CORRUPT") this.#replica.reportUnreadable(error);
       return this.#refused(kafkaErrors.KAFKA_STORAGE_ERROR);
     }
   }

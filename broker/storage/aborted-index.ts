@@ -1,6 +1,6 @@
 import { type Offset, plusRecords } from "#base/ids.ts";
 import { replaceFile } from "#ports/disk.ts";
-import { IndexFile } from "./index-file.ts";
+import { crcOfEntries, IndexFile } from "./index-file.ts";
 import { readUint32, writeUint32 } from "./offset-index.ts";
 import type { AbortedTransaction } from "./producers/producer-state.ts";
 import type { SharedStorage } from "./shared-storage.ts";
@@ -46,39 +46,29 @@ export class AbortedIndex {
 
   /**
    * Adds to `found` the transactions that begin below `to` and have their marker at or above `from`. False when none of
-   * a later segment can be among them.
+   * a later segment can be among them; null when the file turns out to be damaged.
    */
-  async find({ from, to }: { from: Offset; to: Offset }, found: AbortedTransaction[]): Promise<boolean> {
-    // What is written to the file meanwhile is in one of the two, or in both.
-    const pending = this.file.pending.slice(0, this.file.pendingCount * ENTRY_BYTES);
-    const content = await this.file.load();
-    const last = content.length === 0 ? -1 : readInt64(content, content.length - ENTRY_BYTES + LAST_OFFSET_AT);
-    const next = Math.max(from, last + 1) as Offset;
-    return findIn(content, { from, to }, found) && findIn(pending, { from: next, to }, found);
+  async find(range: { from: Offset; to: Offset }, found: AbortedTransaction[]): Promise<boolean | null> {
+    const { file } = this;
+    return await file.read((persisted, pending) =>
+      file.isDamaged ? null : findIn(persisted, range, found) && findIn(pending, range, found),
+    );
   }
 
   /** Whether the file's entries can be those of a segment that begins at `baseOffset`. */
   async isSane(baseOffset: Offset): Promise<boolean> {
-    const content = await this.file.load();
-    let next = baseOffset;
-    for (let at = 0; at < content.length; at += ENTRY_BYTES) {
-      const { firstOffset, lastOffset, stableEnd } = entryAt(content, at);
-      const isVersionKnown = content[at] === 0 && content[at + 1] === 0;
-      if (!isVersionKnown || lastOffset < next || firstOffset >= lastOffset || stableEnd > lastOffset + 1) return false;
-      next = plusRecords(lastOffset, 1);
-    }
-    return true;
+    return areAbortedPlausible(await this.file.load(), baseOffset);
   }
 
   /** Puts other entries in the place of all, so that a crash leaves the old or the new ones. */
   async replaceBy(entries: readonly AbortedTransaction[]): Promise<void> {
-    const content = new Uint8Array(entries.length * ENTRY_BYTES);
-    entries.forEach((entry, index) => writeEntry(content, index * ENTRY_BYTES, entry));
+    const content = encodeAborted(entries);
     const { path } = this.file;
     await this.#shared.files.forget(path);
     await replaceFile(this.#shared.disk, path, content);
     this.#shared.indexes.forget(this.file);
     this.file = new IndexFile(this.#shared, path, { entryBytes: ENTRY_BYTES, isNew: false });
+    this.file.found(entries.length, crcOfEntries(content));
   }
 
   /** Drops the entries of markers at or above `end`. */
@@ -87,8 +77,27 @@ export class AbortedIndex {
     const { pending, pendingCount } = this.file;
     const kept = positionOf(content, end);
     const keptPending = positionOf(pending.subarray(0, pendingCount * ENTRY_BYTES), end);
-    this.file.truncate((kept + (kept === content.length ? keptPending : 0)) / ENTRY_BYTES);
+    this.file.truncate((kept + (kept === content.length ? keptPending : 0)) / ENTRY_BYTES, content);
   }
+}
+
+/** The content of a `.txnindex`. */
+export function encodeAborted(entries: readonly AbortedTransaction[]): Uint8Array {
+  const content = new Uint8Array(entries.length * ENTRY_BYTES);
+  entries.forEach((entry, index) => writeEntry(content, index * ENTRY_BYTES, entry));
+  return content;
+}
+
+/** Whether `content` can be the entries of markers at or above `from`. */
+export function areAbortedPlausible(content: Uint8Array, from: Offset): boolean {
+  let next = from;
+  for (let at = 0; at < content.length; at += ENTRY_BYTES) {
+    const { firstOffset, lastOffset, stableEnd } = entryAt(content, at);
+    const isVersionKnown = content[at] === 0 && content[at + 1] === 0;
+    if (!isVersionKnown || lastOffset < next || firstOffset >= lastOffset || stableEnd > lastOffset + 1) return false;
+    next = plusRecords(lastOffset, 1);
+  }
+  return true;
 }
 
 const entryAt = (content: Uint8Array, at: number): AbortedTransaction => ({

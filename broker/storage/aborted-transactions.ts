@@ -1,18 +1,31 @@
 import type { Offset } from "#base/ids.ts";
-import type { LogPersistence } from "./log-persistence.ts";
+import { scanAborted } from "./indexes/aborted-scan.ts";
+import { isAbortedVerified, type SegmentIndexes } from "./indexes/segment-indexes.ts";
+import type { LogFolder } from "./log-folder.ts";
+import type { LogReader } from "./log-reader.ts";
 import type { LogTurns } from "./log-turns.ts";
 import type { AbortedTransaction } from "./producers/producer-state.ts";
-import type { Segment } from "./segment.ts";
+import { type Segment, segmentHolding } from "./segment.ts";
 
 const NONE: readonly AbortedTransaction[] = [];
 
+/** Small enough not to take a block of the pool. */
+const SCAN_BYTES = 128 * 1024;
+
 interface AbortedLog {
+  readonly folder: LogFolder;
   readonly turns: LogTurns;
-  readonly persistence: LogPersistence;
+  readonly persistence: { readonly snapshots: readonly Offset[] };
+  readonly indexes: SegmentIndexes;
+  readonly reader: LogReader;
   /** As they are now, oldest first. */
   readonly segments: readonly Segment[];
+  readonly ends: { readonly logEnd: Offset };
   /** Where the records begin that are in memory; null when none are. */
   readonly tail: { readonly startOffset: Offset | null };
+  /** Aborts with a marker at or above this offset may be unknown. */
+  readonly abortedEnd: number;
+  whenWritten(offset: Offset): Promise<void>;
 }
 
 /**
@@ -61,7 +74,7 @@ export class AbortedTransactions {
    * aborted behind `from`.
    */
   inMemory(from: Offset, end: () => Offset): readonly AbortedTransaction[] | null {
-    if (from < this.#recentStart) return null;
+    if (from < this.#recentStart || this.#log.abortedEnd < this.#log.ends.logEnd) return null;
     const recent = this.#recent;
     let at = this.#firstEndingAt(from);
     if (at === recent.length) return NONE;
@@ -90,7 +103,7 @@ export class AbortedTransactions {
 
   /**
    * The aborted transactions that begin below `to` and have their marker at or above `from`, by rising first offset.
-   * `to` is at most the last stable offset.
+   * `to` is at most the last stable offset. Throws LOG_CORRUPT if a damaged range hides the end of a transaction.
    */
   async between(from: Offset, to: Offset): Promise<readonly AbortedTransaction[]> {
     return this.inMemory(from, () => to) ?? (await this.#log.turns.stable(() => this.#search(from, to)));
@@ -98,20 +111,42 @@ export class AbortedTransactions {
 
   async #search(from: Offset, to: Offset): Promise<readonly AbortedTransaction[]> {
     const found: AbortedTransaction[] = [];
-    const segments = [...this.#log.segments];
-    for (const [index, segment] of segments.entries()) {
-      if (segment.aborted === null || segment.endOffset <= from) continue;
-      await this.whenChecked(segments.slice(0, index + 1));
-      if (!(await segment.aborted.find({ from, to }, found))) break;
+    const { indexes } = this.#log;
+    for (const segment of this.#log.segments.filter(({ endOffset }) => endOffset > from)) {
+      await indexes.check(segment);
+      const isVerified = isAbortedVerified(segment) && segment.endOffset <= this.#log.abortedEnd;
+      // Otherwise one read could cause a rebuild of every later segment.
+      if (!isVerified && segment.baseOffset >= to && (await this.#haveEnded(to, segment))) break;
+      const mayContinue = (await indexes.verifyAborted(segment)) ? await findIn(segment, { from, to }, found) : null;
+      if (mayContinue === null) return byStart(await this.#scan(from, to));
+      if (!mayContinue) break;
     }
     return byStart(found);
   }
 
-  /** Resolves once the index of the last of `segments`, which are the log's from the first on, can be relied on. */
-  async whenChecked(segments: readonly Segment[]): Promise<void> {
-    await segments.at(-1)!.aborted?.whenChecked(() => this.#log.persistence.checkAborted(segments));
+  /** Whether all transactions that began below `to` are known to have ended before `segment`. */
+  async #haveEnded(to: Offset, { baseOffset }: Segment): Promise<boolean> {
+    const { folder, persistence } = this.#log;
+    const states = persistence.snapshots.includes(baseOffset) ? await folder.readSnapshot(baseOffset, 0) : null;
+    return states !== null && (!states.hasOpenTransaction || states.firstOpen >= to);
+  }
+
+  async #scan(from: Offset, to: Offset): Promise<AbortedTransaction[]> {
+    const log = this.#log;
+    const endOffset = log.ends.logEnd;
+    await log.whenWritten(endOffset);
+    const read = async (at: Offset): Promise<Uint8Array[]> => {
+      const segment = at < endOffset ? segmentHolding(log.segments, at) : undefined;
+      if (segment === undefined) return [];
+      return await log.reader.read(segment, at, { endOffset, maxBytes: SCAN_BYTES, verify: true });
+    };
+    return await scanAborted(read, { from, to });
   }
 }
+
+/** See AbortedIndex.find. */
+const findIn = async ({ aborted }: Segment, range: { from: Offset; to: Offset }, found: AbortedTransaction[]) =>
+  aborted === null ? true : await aborted.find(range, found);
 
 const byStart = (found: AbortedTransaction[]): readonly AbortedTransaction[] =>
   found.length === 0 ? NONE : found.sort((one, other) => one.firstOffset - other.firstOffset);

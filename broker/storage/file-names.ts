@@ -30,6 +30,8 @@ export const CUT_NAME = "cut-checkpoint";
 export const DAMAGE_NAME = "damaged";
 /** Lists the offsets that cannot be read, until they are repaired. */
 export const DAMAGED_RANGES_NAME = "damaged-ranges";
+/** The checksums of the indexes of all segments. */
+export const INDEX_CHECKSUMS_NAME = "index-checksums";
 /** Says below which offset records stand that took the place of others, which compaction has removed. */
 export const SUPERSEDED_NAME = "superseded-checkpoint";
 /** A rewritten segment that does not count yet. */

@@ -4,6 +4,8 @@ import type { Logger } from "#base/logging.ts";
 import { AbortedTransactions } from "./aborted-transactions.ts";
 import type { CompactedLog } from "./compaction/log-compaction.ts";
 import { LogDamage } from "./damage/log-damage.ts";
+import { verifySegment } from "./damage/segment-verification.ts";
+import { SegmentIndexes } from "./indexes/segment-indexes.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "./log-config.ts";
 import { LogEnds } from "./log-ends.ts";
@@ -47,6 +49,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   readonly ends: LogEnds;
   readonly persistence: LogPersistence;
   readonly aborted: AbortedTransactions;
+  readonly indexes: SegmentIndexes;
   readonly turns: LogTurns = new LogTurns(this);
   readonly reader: LogReader = new LogReader(this);
   readonly writer: LogWriter = new LogWriter(this);
@@ -80,11 +83,17 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     });
     this.persistence = new LogPersistence(folder, loaded);
     this.tail = new Tail(folder.shared.tails, options.tailBytesMax ?? TAIL_BYTES_MAX);
+    this.indexes = new SegmentIndexes(this, loaded);
     this.aborted = new AbortedTransactions(this, this.ends.logEnd);
   }
 
   get active(): Segment {
     return this.segments.at(-1)!;
+  }
+
+  /** Aborts with a marker at or above this offset may be missing from `.txnindex`: producer state has a gap. */
+  get abortedEnd(): number {
+    return this.producers.gap?.abortedEnd ?? Number.POSITIVE_INFINITY;
   }
 
   configure(config: LogConfig): void {
@@ -156,6 +165,10 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.aborted.forgetBelow(next.endOffset);
   }
 
+  verify(segment: Segment): Promise<unknown> {
+    return verifySegment(this, segment, { foundBy: "compaction" });
+  }
+
   /** Resolves when everything below `offset` is in the page cache. Rejects when the disk failed. */
   async whenWritten(offset: Offset): Promise<void> {
     if (this.failure !== null) throw this.failure;
@@ -196,9 +209,11 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
       // The producer state was rebuilt while this flush waited: take a new snapshot of the producers.
       if (producers !== this.producers) return await this.#flushOfNow()();
       await this.whenWritten(target);
+      const changed = this.segments.filter((one) => one.endOffset > this.persistence.recoveryPoint);
       await this.persistence.flushTo(target, { segments: [...this.segments], snapshot });
       this.onSynced(target);
       this.ends.keepStart(logStart);
+      await this.indexes.afterSync(changed);
     };
   }
 
@@ -220,6 +235,10 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   async #saveAll(): Promise<void> {
     this.active.seal();
     await this.flush();
-    await this.turns.run(() => this.active.syncIndexes());
+    await this.turns.run(async () => {
+      if (!this.active.areIndexesUnsynced) return;
+      await this.active.syncIndexes();
+      await this.indexes.afterSync([this.active]);
+    });
   }
 }

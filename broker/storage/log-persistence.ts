@@ -1,6 +1,5 @@
 import { type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
-import { checkAborted } from "./aborted-check.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogFolder } from "./log-folder.ts";
 import { syncSegment } from "./log-syncer.ts";
@@ -146,11 +145,6 @@ export class LogPersistence {
     });
     known.states.noteAbortedEnd(abortedEnd);
     return { states: known.states, skipped };
-  }
-
-  /** See {@link checkAborted}. */
-  async checkAborted(segments: readonly Segment[]): Promise<void> {
-    await checkAborted(this.#folder, { segments, snapshots: this.#snapshots, end: segments.at(-1)!.endOffset });
   }
 
   async dropSnapshotsAbove(end: Offset): Promise<void> {

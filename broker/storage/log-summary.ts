@@ -1,5 +1,5 @@
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset, type TimestampMs } from "#base/ids.ts";
-import { EPOCHS_NAME, METADATA_NAME, SUPERSEDED_NAME } from "./file-names.ts";
+import { EPOCHS_NAME, INDEX_CHECKSUMS_NAME, METADATA_NAME, SUPERSEDED_NAME } from "./file-names.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogFolder } from "./log-folder.ts";
 import type { LoadedLog, Recovery, RecoveryOptions } from "./log-recovery.ts";
@@ -26,7 +26,8 @@ export interface LogSummary {
 }
 
 const isPlainName = (name: string): boolean =>
-  /\.(log|index|timeindex|snapshot)$/.test(name) || [EPOCHS_NAME, METADATA_NAME, SUPERSEDED_NAME].includes(name);
+  /\.(log|index|timeindex|snapshot)$/.test(name) ||
+  [EPOCHS_NAME, INDEX_CHECKSUMS_NAME, METADATA_NAME, SUPERSEDED_NAME].includes(name);
 
 type ClosedLog = Pick<LoadedLog, "segments" | "epochs" | "producers" | "snapshots" | "supersededEnd">;
 

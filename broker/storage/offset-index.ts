@@ -77,7 +77,7 @@ export class OffsetIndex {
       if (inMemory > 0) last = this.#entryAt(this.file.pending, inMemory - 1);
       keep += inMemory;
     }
-    this.file.truncate(keep);
+    this.file.truncate(keep, content);
     return last;
   }
 }

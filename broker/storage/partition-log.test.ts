@@ -321,7 +321,8 @@ describe("what is corrupt on disk", () => {
     await fixture.clock.advance(VERIFIED_MS_MAX - 1);
     expect(await read()).toHaveLength(1);
     await fixture.clock.advance(1);
-    await expect(read()).rejects.toMatchObject({ code: "LOG_CORRUPT" });
+    expect(valuesOf(await read())).toEqual(numbered(2));
+    expect(log.damage.ranges).toEqual([{ from: 2, to: 3 }]);
   });
 });
 
@@ -402,8 +403,8 @@ test("a batch whose length is damaged is reported, not looked for again and agai
   // The first batch reaches into the second: what is left is less than a header.
   length.writeInt32BE(fixture.disk.contentOf(path)!.length - 12 - 48);
   await file!.write([length], 8);
-  const reading = log.read(offset(1), { endOffset: log.logEnd, maxBytes: 1 });
-  await expect(reading).rejects.toMatchObject({ code: "LOG_CORRUPT" });
+  expect(await fixture.values(offset(1))).toEqual(["v1"]);
+  expect(log.damage.ranges).toEqual([{ from: 0, to: 1 }]);
 });
 
 describe("idle partitions", () => {

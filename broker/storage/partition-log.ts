@@ -19,6 +19,7 @@ import {
   stampPosition,
 } from "../wire/record-batch.ts";
 import type { AbortedTransactions } from "./aborted-transactions.ts";
+import { type VerifiedSegment, type VerifyHooks, verifySegment } from "./damage/segment-verification.ts";
 import { faultOfRun, type FollowerAppend, type Run, splitRuns } from "./follower-run.ts";
 import type { EpochEnd } from "./leader-epoch-cache.ts";
 import { LogCompaction } from "./compaction/log-compaction.ts";
@@ -26,17 +27,25 @@ import { type LogConfig, mustSync } from "./log-config.ts";
 import { LogFolder } from "./log-folder.ts";
 import { LogCore, type LogListener } from "./log-core.ts";
 import type { LogEnds } from "./log-ends.ts";
-import type { FoundOffset } from "./log-reader.ts";
+import type { ReadLimits } from "./log-reader.ts";
 import { type LoadedLog, type Recovery, recoverLog } from "./log-recovery.ts";
 import { type LogSummary, restoreLog, summaryOf } from "./log-summary.ts";
+import {
+  type FoundOffset,
+  firstTimestampOf,
+  offsetForTimestamp,
+  offsetOfMaxTimestamp,
+  truncateSegment,
+} from "./log-times.ts";
 import type { AppendedBatch } from "./log-writer.ts";
 import type { OpenOptions } from "./open-options.ts";
 import type { AbortedTransaction, ProducerStates } from "./producers/producer-state.ts";
 import { closeStateGap, rebuildAborted } from "./producers/state-rebuild.ts";
 import { beginningAt } from "./record-read.ts";
 import { type ExpiryOptions, retentionLimits } from "./retention.ts";
-import { segmentHolding } from "./segment.ts";
-import { countDeletable, SegmentRemover } from "./segment-remover.ts";
+import { countDeletable } from "./retention-check.ts";
+import { type Segment, segmentHolding } from "./segment.ts";
+import { SegmentRemover } from "./segment-remover.ts";
 import { SharedStorage } from "./shared-storage.ts";
 
 /**
@@ -181,6 +190,20 @@ export class PartitionLog {
     return this.#core.tail.unwrittenBytes;
   }
 
+  /** Oldest first; the last is the active one. */
+  get segments(): readonly Segment[] {
+    return this.#core.segments;
+  }
+
+  /**
+   * Verifies every written batch of a segment, adds its gaps to `damage`, removes the ranges that are readable again,
+   * and rebuilds its indexes if necessary. Safe beside all other operations. Null if the segment was truncated, replaced
+   * or removed meanwhile, or the log has closed or failed.
+   */
+  async verifySegment(segment: Segment, hooks: VerifyHooks = {}): Promise<VerifiedSegment | null> {
+    return await verifySegment(this.#core, segment, hooks);
+  }
+
   get segmentCount(): number {
     return this.#core.segments.length;
   }
@@ -262,7 +285,10 @@ export class PartitionLog {
     );
     if (this.#isFirstTimestampKnown) return;
     this.#isFirstTimestampKnown = true;
-    this.#core.reader.learnFirstTimestamp(this.#core.active).catch((error: unknown) => this.#core.fail(error));
+    const { active } = this.#core;
+    firstTimestampOf(this.#core, active)
+      .then((timestampMs) => (active.firstTimestampMs ??= timestampMs))
+      .catch((error: unknown) => this.#core.fail(error));
   }
 
   #moveEnd(end: Offset): void {
@@ -310,10 +336,10 @@ export class PartitionLog {
   }
 
   /**
-   * As `readTail`, from disk if need be: then of one segment and up to 1 MiB.
-   * @throws TidemarkError LOG_CORRUPT where a checksum is wrong
+   * As `readTail`, from disk if need be: then of one segment and up to 1 MiB, and not beyond a damaged batch.
+   * @throws TidemarkError LOG_CORRUPT if `from` is damaged; `damage` then has the range
    */
-  async read(from: Offset, options: { endOffset: Offset; maxBytes: number }): Promise<Uint8Array[]> {
+  async read(from: Offset, options: ReadLimits): Promise<Uint8Array[]> {
     const inMemory = this.readTail(from, options);
     if (inMemory !== null) return inMemory;
     return await this.#core.turns.stable(async () => {
@@ -338,9 +364,13 @@ export class PartitionLog {
       const end = await this.#core.reader.positionOf(segment, offset);
       await this.#core.persistence.announceCut(end.offset, this.logStart);
       await this.#removeFrom(index + 1);
-      await this.aborted.whenChecked(this.#core.segments);
-      if (segment.isOnDisk) await this.#core.reader.cutSegment(segment, end);
+      if (segment.isOnDisk) await truncateSegment(this.#core, segment, end);
       await this.#cutState(end.offset);
+      if (!end.isInGap) return;
+      // No batch confirms the log end, so the name of a new segment must.
+      this.#core.roll();
+      await this.#core.folder.prepare(this.#core.active);
+      await this.#core.folder.syncEntries();
     });
   }
 
@@ -407,16 +437,14 @@ export class PartitionLog {
   async offsetForTimestamp(timestampMs: TimestampMs): Promise<FoundOffset | null> {
     await this.#core.whenWritten(this.#ends.logEnd);
     return await this.#core.turns.stable(() =>
-      this.#core.reader.offsetForTimestamp([...this.#core.segments], timestampMs, { from: this.logStart }),
+      offsetForTimestamp(this.#core, { target: timestampMs, from: this.logStart }),
     );
   }
 
   /** The first record with the greatest timestamp of all; null when the log is empty. Throws LOG_CORRUPT. */
   async offsetOfMaxTimestamp(): Promise<FoundOffset | null> {
     await this.#core.whenWritten(this.#ends.logEnd);
-    return await this.#core.turns.stable(() =>
-      this.#core.reader.offsetOfMaxTimestamp([...this.#core.segments], { from: this.logStart }),
-    );
+    return await this.#core.turns.stable(() => offsetOfMaxTimestamp(this.#core, { from: this.logStart }));
   }
 
   /**
@@ -435,7 +463,7 @@ export class PartitionLog {
   async #expire({ highWatermark, nowMs, deletedEnd = this.logStart }: ExpiryOptions): Promise<Offset | null> {
     const { logEnd } = this;
     const limits = retentionLimits(this.#core.config, { logStart: deletedEnd, highWatermark, nowMs });
-    const old = await countDeletable(this.#core.reader, [...this.#core.segments], limits);
+    const old = await countDeletable(this.#core, limits);
     // Records may have been appended to the last one meanwhile: then it is not old.
     const count = old > 0 && this.#core.segments[old - 1]!.endOffset > logEnd ? old - 1 : old;
     if (count === 0 || this.#core.turns.isCutting || this.#core.isClosed) return null;

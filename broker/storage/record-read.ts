@@ -5,14 +5,17 @@ import {
   batchPositions,
   emptyBatch,
   isPlaceholder,
+  isTransactional,
   lastOffsetOf,
   leaderEpochOf,
   recordsCountOf,
+  sizeBytesOf,
 } from "../wire/record-batch.ts";
 
 interface Bounds {
   readonly endOffset: Offset;
   readonly maxBytes: number;
+  readonly verify?: boolean | undefined;
 }
 
 /**
@@ -26,6 +29,14 @@ export function beginningAt(views: Uint8Array[], from: Offset): Uint8Array[] {
   const head = emptyBatch({ baseOffset: from, lastOffset: lastOffsetOf(first, 0), leaderEpoch });
   const rest = first.subarray(BATCH_HEADER_BYTES);
   return rest.length === 0 ? [head, ...others] : [head, rest, ...others];
+}
+
+/** Whether a batch of `views` belongs to a transaction. */
+export function hasTransactional(views: readonly Uint8Array[]): boolean {
+  for (const view of views) {
+    for (let at = 0; at < view.length; at += sizeBytesOf(view, at)) if (isTransactional(view, at)) return true;
+  }
+  return false;
 }
 
 /** Whether the first batch of `views` has no record. */

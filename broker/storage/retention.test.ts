@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { type LeaderEpoch, type Offset, offset, type TimestampMs } from "#base/ids.ts";
 import { stampMaxTimestamp } from "../wire/record-batch.ts";
-import type { FoundOffset } from "./log-reader.ts";
+import type { FoundOffset } from "./log-times.ts";
 import { deletableSegments, type RetentionLimits } from "./retention.ts";
 import { batchOf, FOLDER, LogFixture } from "./testing/log-fixture.ts";
 import { applyRetention } from "./testing/retention.ts";
@@ -223,7 +223,7 @@ test("a record that comes while retention looks at old ones stays", async () => 
     return file;
   };
   const log = await fixture.open();
-  fixture.append(["old"], { timestamp: 1000 });
+  fixture.append(["old"], { timestamp: -1 });
   await fixture.written();
   await applyRetention(log, { highWatermark: log.logEnd, nowMs: 100_000 });
   expect(await fixture.values()).toEqual(["old", "young"]);

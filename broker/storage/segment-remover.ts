@@ -1,47 +1,9 @@
 import type { Clock, Timer } from "#base/clock.ts";
 import type { LogFolder } from "./log-folder.ts";
-import type { LogReader } from "./log-reader.ts";
-import { deletableSegments, type RetentionLimits } from "./retention.ts";
 import type { Segment } from "./segment.ts";
 
 /** Longer than any timer can run. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
-
-/**
- * Records written so long after their timestamps are looked at before they go: the index may not know all timestamps.
- */
-const DOUBTFUL_MS = 600_000;
-
-/** How many of the oldest segments may go. */
-export async function countDeletable(
-  reader: LogReader,
-  segments: readonly Segment[],
-  limits: RetentionLimits,
-): Promise<number> {
-  const summaries = [];
-  for (const segment of segments) {
-    const { sizeBytes, endOffset } = segment;
-    const times = limits.retentionMs < 0 ? { maxTimestampMs: -1 } : await timesOf(reader, segment, limits);
-    summaries.push({ sizeBytes, endOffset, ...times });
-  }
-  return deletableSegments(summaries, limits);
-}
-
-/** The file is looked at only where its records seem old enough to go. */
-async function timesOf(
-  reader: LogReader,
-  segment: Segment,
-  { nowMs, retentionMs }: RetentionLimits,
-): Promise<{ maxTimestampMs: number; modifiedMs: number | null }> {
-  const { timestampMs } = await reader.maxTimestamp(segment);
-  if (segment.isEmpty || nowMs - timestampMs <= retentionMs) return { maxTimestampMs: timestampMs, modifiedMs: null };
-  const modifiedMs = await reader.modifiedMs(segment);
-  const isDoubtful = timestampMs >= 0 && modifiedMs - timestampMs > DOUBTFUL_MS && nowMs - modifiedMs <= retentionMs;
-  if (!isDoubtful || segment.areTimesSure) return { maxTimestampMs: timestampMs, modifiedMs };
-  const newest = await reader.maxTimestampAnew(segment);
-  segment.areTimesSure = true;
-  return { maxTimestampMs: newest.timestampMs, modifiedMs };
-}
 
 interface ShortenedLog {
   readonly folder: LogFolder;

@@ -1,6 +1,8 @@
 import { type Offset, type TimestampMs, plusRecords } from "#base/ids.ts";
 import { murmur2 } from "#base/murmur2.ts";
+import { NO_ITEMS } from "#base/nothing.ts";
 import { AbortedIndex } from "./aborted-index.ts";
+import type { Place } from "./damage/segment-survey.ts";
 import { abortedIndexName, logName, segmentPaths } from "./file-names.ts";
 import type { IndexFile } from "./index-file.ts";
 import { OffsetIndex, OFFSET_ENTRY_BYTES } from "./offset-index.ts";
@@ -19,6 +21,12 @@ export interface BatchPlace {
   readonly maxTimestampMs: TimestampMs;
   readonly sizeBytes: number;
 }
+
+/**
+ * `unchecked`: not yet compared with the stored checksums. `unverified`: the checksums are absent or do not match.
+ * `incomplete`: rebuilding met a damaged range.
+ */
+export type IndexState = "unchecked" | "verified" | "unverified" | "incomplete";
 
 /** When to roll, out of a LogConfig. */
 export interface RollLimits {
@@ -48,8 +56,6 @@ export class Segment {
   isOnDisk: boolean;
   /** Greatest timestamp of the records and the last offset of its batch; −1 when none. Null: not looked up yet. */
   maxTimestamp: TimeEntry | null;
-  /** Every batch was looked at for `maxTimestamp`. */
-  areTimesSure = false;
   /** Greatest timestamp of the first batch; −1 when it has none, null when there is no batch or it was not read. */
   firstTimestampMs: number | null = null;
   readonly #createdMs: number;
@@ -57,8 +63,17 @@ export class Segment {
   /** What was checked before it was written, and what was checked when it was read; null: nothing. */
   verifiedAtWrite: VerifiedRange | null = null;
   verifiedAtRead: VerifiedRange | null = null;
-  /** Verification of a closed segment's indexes, begun at their first use. */
-  checking: Promise<void> | null = null;
+  /** Of `.index` and `.timeindex` together, and of `.txnindex` or its absence. See SegmentIndexes. */
+  indexState: IndexState;
+  abortedState: IndexState;
+  /** Where intact batches resume after the gaps that were located, in order. */
+  resumes: readonly Place[] = NO_ITEMS;
+  /** The bytes of the file after its last batch; null until they were determined. */
+  surplusBytes: number | null;
+  /** Incremented by every truncation. */
+  truncations = 0;
+  /** Collects what is appended while the indexes are being rebuilt. */
+  appended: { readonly batches: BatchPlace[]; readonly aborted: AbortedTransaction[] } | null = null;
   readonly #shared: SharedStorage;
   #bytesSinceEntry = 0;
 
@@ -86,6 +101,9 @@ export class Segment {
     this.timeIndex = new TimeIndex(shared, paths.timeIndex, { baseOffset, isNew });
     if (options.hasAborted === true) this.aborted = this.#abortedIndex({ isNew: false });
     this.isOnDisk = !isNew;
+    this.indexState = isNew ? "verified" : "unchecked";
+    this.abortedState = this.indexState;
+    this.surplusBytes = isNew ? 0 : null;
     this.maxTimestamp = isNew ? noTimestamp(baseOffset) : null;
     this.#createdMs = options.nowMs;
   }
@@ -145,6 +163,7 @@ export class Segment {
   note(batch: BatchPlace, indexIntervalBytes: number): void {
     if (this.sizeBytes === 0) this.firstTimestampMs = batch.maxTimestampMs;
     this.index(batch, { position: this.sizeBytes, indexIntervalBytes });
+    this.appended?.batches.push(batch);
     this.sizeBytes += batch.sizeBytes;
     this.endOffset = plusRecords(batch.lastOffset, 1);
   }
@@ -171,6 +190,13 @@ export class Segment {
   noteAborted(aborted: AbortedTransaction): void {
     this.aborted ??= this.#abortedIndex({ isNew: true });
     this.aborted.append(aborted);
+    this.appended?.aborted.push(aborted);
+  }
+
+  /** Replaces the entries of `.txnindex`. */
+  replaceAborted(entries: Uint8Array): void {
+    if (entries.length > 0) this.aborted ??= this.#abortedIndex({ isNew: true });
+    this.aborted?.file.replace(entries);
   }
 
   /** Empties the indexes of offsets and times, to be rebuilt. */
@@ -189,6 +215,8 @@ export class Segment {
     this.syncedBytes = Math.min(this.syncedBytes, to.sizeBytes - 1);
     this.verifiedAtWrite?.cutTo(to.sizeBytes);
     this.verifiedAtRead?.cutTo(to.sizeBytes);
+    this.truncations++;
+    if (this.resumes.length > 0) this.resumes = this.resumes.filter(({ offset }) => offset <= to.endOffset);
     this.endOffset = to.endOffset;
     this.#bytesSinceEntry = 0;
     if (to.sizeBytes === 0) this.firstTimestampMs = null;

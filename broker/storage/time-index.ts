@@ -31,9 +31,7 @@ export class TimeIndex {
   maybeAppend(entry: TimeEntry): void {
     if (entry.timestampMs <= this.#lastMs) return;
     const at = this.file.grow();
-    writeUint32(this.file.pending, at, Math.floor(entry.timestampMs / TWO_32));
-    writeUint32(this.file.pending, at + 4, entry.timestampMs % TWO_32);
-    writeUint32(this.file.pending, at + 8, entry.offset - this.#baseOffset);
+    writeTimeEntry(this.file.pending, at, { entry, baseOffset: this.#baseOffset });
     this.#lastMs = entry.timestampMs;
   }
 
@@ -68,13 +66,19 @@ export class TimeIndex {
     this.#lastMs = -1;
   }
 
+  /** See IndexFile.replace. */
+  replace(entries: Uint8Array): void {
+    this.file.replace(entries);
+    this.#lastMs = entries.length === 0 ? -1 : timestampAt(entries, entries.length / TIME_ENTRY_BYTES - 1);
+  }
+
   /** Drops entries at or above `end`. Resolves to the last one kept, null when none. */
   async truncateTo(end: Offset): Promise<TimeEntry | null> {
     await this.file.persist();
     const content = await this.file.load();
     let keep = content.length / TIME_ENTRY_BYTES;
     while (keep > 0 && this.#entryAt(content, keep - 1).offset >= end) keep--;
-    this.file.truncate(keep);
+    this.file.truncate(keep, content);
     const last = keep > 0 ? this.#entryAt(content, keep - 1) : null;
     this.#lastMs = last === null ? -1 : last.timestampMs;
     return last;
@@ -95,10 +99,19 @@ export class TimeIndex {
   }
 
   #entryAt(content: Uint8Array, index: number): TimeEntry {
-    const at = index * TIME_ENTRY_BYTES;
-    const offset = plusRecords(this.#baseOffset, readUint32(content, at + 8));
-    return { timestampMs: timestampAt(content, index), offset };
+    return readTimeEntry(content, index * TIME_ENTRY_BYTES, { baseOffset: this.#baseOffset });
   }
+}
+
+export const readTimeEntry = (content: Uint8Array, at: number, { baseOffset }: { baseOffset: Offset }): TimeEntry => ({
+  timestampMs: timestampAt(content, at / TIME_ENTRY_BYTES),
+  offset: plusRecords(baseOffset, readUint32(content, at + 8)),
+});
+
+export function writeTimeEntry(content: Uint8Array, at: number, of: { entry: TimeEntry; baseOffset: Offset }): void {
+  writeUint32(content, at, Math.floor(of.entry.timestampMs / TWO_32));
+  writeUint32(content, at + 4, of.entry.timestampMs % TWO_32);
+  writeUint32(content, at + 8, of.entry.offset - of.baseOffset);
 }
 
 const timestampAt = (content: Uint8Array, index: number): TimestampMs => {

@@ -96,7 +96,7 @@ const onLinux = process.platform === "linux" ? test : test.skip;
 onLinux("the thread stands behind all others of its process when they want a core", async () => {
   const compactor = new ThreadCompactor(PROGRAM, folder);
   const before = threadPriorities();
-  const sources = [{ baseOffset: offset(0), endOffset: offset(0), sizeBytes: 0 }];
+  const sources = [{ baseOffset: offset(0), endOffset: offset(0), sizeBytes: 0, epochs: [] }];
   await compactor.findKeys(jobOver(sources));
   const changed = [...threadPriorities()].filter(([thread, steps]) => steps !== (before.get(thread) ?? getPriority()));
   compactor.release();
@@ -105,7 +105,7 @@ onLinux("the thread stands behind all others of its process when they want a cor
 
 test("what the thread cannot do is told, and the next job finds another thread", async () => {
   const compactor = new ThreadCompactor(PROGRAM, folder);
-  const sources = [{ baseOffset: offset(777), endOffset: offset(778), sizeBytes: 100 }];
+  const sources = [{ baseOffset: offset(777), endOffset: offset(778), sizeBytes: 100, epochs: [] }];
   const asked = compactor.findKeys(jobOver(sources));
   await expect(asked).rejects.toMatchObject({ code: "DISK_FAILED" });
   compactor.release();

@@ -1,4 +1,4 @@
-import type { Offset, TimestampMs } from "../base/ids.ts";
+import type { LeaderEpoch, Offset, TimestampMs } from "../base/ids.ts";
 import type { SipKey } from "../base/sip-hash.ts";
 
 /** The part of a closed segment's file that is to be read. */
@@ -6,7 +6,12 @@ export interface SourceSegment {
   readonly baseOffset: Offset;
   readonly endOffset: Offset;
   readonly sizeBytes: number;
+  /** The leader epochs that its batches must have, by rising start offset. */
+  readonly epochs: readonly (readonly [epoch: LeaderEpoch, start: Offset])[];
 }
+
+/** The number of entries in an index, and their CRC. */
+export type IndexSummary = readonly [count: number, crc: number];
 
 /** The records among which the newest of each key is to be found. */
 export interface KeyJob {
@@ -63,6 +68,8 @@ export type RewriteResult =
       readonly sizeBytes: number;
       /** Greatest timestamp and the last offset of its batch. */
       readonly maxTimestamp: { readonly timestampMs: TimestampMs; readonly offset: Offset };
+      readonly offsetIndex: IndexSummary;
+      readonly timeIndex: IndexSummary;
     };
 
 /**

@@ -1,4 +1,5 @@
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import type { IndexSummary } from "#ports/compactor.ts";
 import {
   baseOffsetOf,
   emptyBatch,
@@ -8,6 +9,7 @@ import {
   newestTimestampOf,
 } from "../../wire/record-batch.ts";
 import { CLEANED_SUFFIX, segmentNames } from "../file-names.ts";
+import type { IndexFile } from "../index-file.ts";
 import { noTimestamp, Segment } from "../segment.ts";
 import type { SharedStorage } from "../shared-storage.ts";
 import type { TimeEntry } from "../time-index.ts";
@@ -21,7 +23,11 @@ const UNSYNCED_BYTES_MAX = 16 * 1024 * 1024;
 export interface CleanedSegment {
   readonly sizeBytes: number;
   readonly maxTimestamp: TimeEntry;
+  readonly offsetIndex: IndexSummary;
+  readonly timeIndex: IndexSummary;
 }
+
+const summaryOf = ({ file }: { file: IndexFile }): IndexSummary => [file.count, file.checksum![1]];
 
 /**
  * Writes the `.cleaned` files of one segment with its indexes: batches come one behind the other without a gap, and
@@ -137,7 +143,12 @@ export class CleanedWriter {
     for (const { file } of [segment.offsetIndex, segment.timeIndex]) {
       await this.#shared.files.use(file.path, { create: true }, async () => undefined);
     }
-    return { sizeBytes: segment.sizeBytes, maxTimestamp: segment.maxTimestamp ?? noTimestamp(segment.baseOffset) };
+    return {
+      sizeBytes: segment.sizeBytes,
+      maxTimestamp: segment.maxTimestamp ?? noTimestamp(segment.baseOffset),
+      offsetIndex: summaryOf(segment.offsetIndex),
+      timeIndex: summaryOf(segment.timeIndex),
+    };
   }
 
   /** Removes the files. */

@@ -226,7 +226,7 @@ test("a segment that is cut between two batches while its keys are looked for is
   const fixture = await opened();
   fixture.appendKeyed([["a", "1"]]);
   await fixture.log.flush();
-  const sources = [{ baseOffset: offset(0), endOffset: offset(2), sizeBytes: fixture.log.sizeBytes + 100 }];
+  const sources = [{ baseOffset: offset(0), endOffset: offset(3), sizeBytes: fixture.log.sizeBytes + 100, epochs: [] }];
   const job = {
     folder: fixture.log.folder,
     sources,
@@ -391,7 +391,8 @@ test("a damaged segment is not compacted: the log stays as it is", async () => {
   const path = "orders-0/00000000000000000000.log";
   const before = fixture.disk.contentOf(path)!.length;
   fixture.disk.corrupt(path, 100);
-  await expect(fixture.compact()).rejects.toMatchObject({ code: "LOG_CORRUPT" });
+  expect(await fixture.compact()).toMatchObject({ outcome: "overtaken" });
+  expect(fixture.log.damage.ranges).toEqual([{ from: 1, to: 2 }]);
   expect(fixture.disk.contentOf(path)).toHaveLength(before);
   expect((await fixture.disk.list("orders-0")).filter((name) => name.endsWith(".cleaned"))).toEqual([]);
   expect(fixture.failures).toEqual([]);

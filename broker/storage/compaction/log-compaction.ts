@@ -1,35 +1,28 @@
-import { TidemarkError } from "#base/errors.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { type Offset, FIRST_OFFSET } from "#base/ids.ts";
 import type { SipKey } from "#base/sip-hash.ts";
 import type { Compactor, RewriteResult, SourceSegment } from "#ports/compactor.ts";
 import { cleanableCount, dirtyRatio, groupSegments, type PlannedSegment } from "./compaction-plan.ts";
 import type { AbortedTransactions } from "../aborted-transactions.ts";
 import type { LogConfig } from "../log-config.ts";
-import type { LogFolder } from "../log-folder.ts";
-import type { LogReader } from "../log-reader.ts";
+import { firstTimestampOf, maxTimestampOf, type TimedLog } from "../log-times.ts";
 import type { LogTurns } from "../log-turns.ts";
 import type { ProducerStates } from "../producers/producer-state.ts";
 import { packAborted } from "./run-transactions.ts";
 import { Segment } from "../segment.ts";
 
 /** What compaction asks of the log that it works on. */
-export interface CompactedLog {
-  readonly folder: LogFolder;
-  readonly reader: LogReader;
+export interface CompactedLog extends TimedLog {
   readonly turns: LogTurns;
   readonly config: LogConfig;
-  /** As they are now, the active one last. */
-  readonly segments: readonly Segment[];
-  /** Nothing more may be done to it. */
-  readonly isClosed: boolean;
   readonly producers: ProducerStates;
   readonly aborted: AbortedTransactions;
   /** Syncs everything appended by now. */
   flush(): Promise<void>;
   /** `next` is in the place of `sources` now. */
   replaced(sources: readonly Segment[], next: Segment): void;
-  /** Files are in an unknown state: the process must end. */
-  fail(error: unknown): void;
+  /** Records the damaged ranges of a segment. */
+  verify(segment: Segment): Promise<unknown>;
 }
 
 /** How much a log is in need of compaction. */
@@ -49,7 +42,7 @@ export interface CompactionRequest {
   readonly bytesPerSecond: number;
 }
 
-/** What a run did. `overtaken`: the log was cut, closed or lost segments meanwhile, and the rest was dropped. */
+/** What a run did. `overtaken`: the log was cut, closed, found damaged or lost segments meanwhile, and the rest was dropped. */
 export interface CompactionRun {
   readonly outcome: "done" | "overtaken";
   readonly readBytes: number;
@@ -117,7 +110,9 @@ export class LogCompaction {
   /** Null when nothing that could be compacted is dirty. Throws LOG_CORRUPT. */
   async dirtiness(now: { lastStableOffset: Offset; nowMs: number }): Promise<Dirtiness | null> {
     // In its turn: segments that are looked at stay where they are.
-    return await this.#log.turns.run(async () => (this.#log.isClosed ? null : await this.#dirtinessNow(now)));
+    return await this.#log.turns.run(async () =>
+      this.#log.isClosed || isDamaged(this.#log) ? null : await this.#dirtinessNow(now),
+    );
   }
 
   async #dirtinessNow(now: { lastStableOffset: Offset; nowMs: number }): Promise<Dirtiness | null> {
@@ -133,8 +128,8 @@ export class LogCompaction {
 
   /** That of the first batch; where it has none, as one that was emptied, of the newest. −1: of no batch. */
   async #oldestTimestamp(segment: Segment): Promise<number> {
-    const firstMs = (await this.#log.reader.firstTimestamp(segment)) ?? -1;
-    return firstMs >= 0 ? firstMs : (await this.#log.reader.maxTimestamp(segment)).timestampMs;
+    const firstMs = (await firstTimestampOf(this.#log, segment)) ?? -1;
+    return firstMs >= 0 ? firstMs : (await maxTimestampOf(this.#log, segment)).timestampMs;
   }
 
   /** The closed segments that may be compacted now. */
@@ -143,7 +138,7 @@ export class LogCompaction {
     const closed: Planned[] = [];
     if (this.#log.isClosed) return closed;
     for (const segment of this.#log.segments.slice(0, -1)) {
-      const maxTimestampMs = minLagMs === 0 ? -1 : (await this.#log.reader.maxTimestamp(segment)).timestampMs;
+      const maxTimestampMs = minLagMs === 0 ? -1 : (await maxTimestampOf(this.#log, segment)).timestampMs;
       const { baseOffset, endOffset, sizeBytes } = segment;
       closed.push({ baseOffset, endOffset, sizeBytes, maxTimestampMs, segment });
     }
@@ -151,8 +146,8 @@ export class LogCompaction {
   }
 
   /**
-   * Compacts what may be compacted. Throws LOG_CORRUPT, DISK_FULL or DISK_FAILED when files cannot be read or written
-   * anew, BAD_INPUT when there is no memory for the keys of one batch; the log is then as it was, or some segments are
+   * Compacts what may be compacted. Damage is recorded in the log, and ends the run. Throws DISK_FULL or DISK_FAILED
+   * when files cannot be written, BAD_INPUT when there is no memory for the keys of one batch; the log is then as it was, or some segments are
    * clean already.
    */
   async run(compactor: Compactor, request: CompactionRequest): Promise<CompactionRun> {
@@ -168,6 +163,8 @@ export class LogCompaction {
       }
       if (!run.isOvertaken()) this.#cleanedEnd = keysEnd;
     } catch (error) {
+      if (isTidemarkError(error) && (error.code === "LOG_CORRUPT" || error.code === "DISK_FAILED"))
+        await run.findDamage();
       // Files that go while they are read are no failure when it is known why they went.
       if (!run.isOvertaken()) throw error;
     } finally {
@@ -178,7 +175,7 @@ export class LogCompaction {
 
   #overtaking(): () => boolean {
     const cuts = this.#cuts;
-    return () => cuts !== this.#cuts || this.#log.isClosed;
+    return () => cuts !== this.#cuts || this.#log.isClosed || isDamaged(this.#log);
   }
 
   async #announce(end: Offset): Promise<void> {
@@ -188,11 +185,20 @@ export class LogCompaction {
   }
 }
 
-const sourceOf = ({ baseOffset, endOffset, sizeBytes }: PlannedSegment): SourceSegment => ({
-  baseOffset,
-  endOffset,
-  sizeBytes,
-});
+/**
+ * No part of a damaged log is compacted: a tombstone could go whose record the repair then brings back, and a damaged
+ * range may hide the end of a transaction.
+ */
+const isDamaged = ({ damage, producers }: CompactedLog): boolean => damage.ranges.length > 0 || producers.gap !== null;
+
+function sourcesOf({ epochs }: CompactedLog, segments: readonly PlannedSegment[]): SourceSegment[] {
+  const all = epochs.entries();
+  return segments.map(({ baseOffset, endOffset, sizeBytes }) => {
+    const firstEpoch = epochs.epochAt(baseOffset);
+    const own = all.filter(([epoch, start]) => epoch >= firstEpoch && start < endOffset);
+    return { baseOffset, endOffset, sizeBytes, epochs: own };
+  });
+}
 
 /** One run over one log. */
 class Run {
@@ -202,6 +208,8 @@ class Run {
   readonly #isCut: () => boolean;
   /** Segments that are still to be looked at or rewritten: should one go meanwhile, the plan is no good any more. */
   readonly #left = new Set<Segment>();
+  /** The segments that the compactor was last asked to read. */
+  #reading: readonly Planned[] = [];
   #readBytes = 0;
   #bytesBefore = 0;
   #bytesAfter = 0;
@@ -224,6 +232,11 @@ class Run {
     return { outcome, readBytes: this.#readBytes, bytesBefore: this.#bytesBefore, bytesAfter: this.#bytesAfter };
   }
 
+  /** After the compactor has failed: it cannot tell which offsets are damaged. */
+  async findDamage(): Promise<void> {
+    for (const { segment } of this.#reading) if (!this.isOvertaken()) await this.#log.verify(segment);
+  }
+
   /** Resolves to the offset below which the newest record of each key is known. */
   async findKeys(cleanable: readonly Planned[], from: Offset): Promise<Offset> {
     const { keyBytesMax, hashKey, bytesPerSecond } = this.#request;
@@ -231,9 +244,11 @@ class Run {
     const dirty = cleanable.filter(({ endOffset }) => endOffset > from);
     const [first, last] = [cleanable[0], cleanable.at(-1)];
     const aborted = first === undefined ? [] : await this.#log.aborted.between(first.baseOffset, last!.endOffset);
+    if (this.isOvertaken()) return from;
+    this.#reading = dirty;
     const found = await this.#compactor.findKeys({
       folder: this.#log.folder.path,
-      sources: dirty.map(sourceOf),
+      sources: sourcesOf(this.#log, dirty),
       from,
       keyBytesMax,
       hashKey,
@@ -254,9 +269,10 @@ class Run {
   async rewrite(group: readonly Planned[], announce: () => Promise<void>): Promise<void> {
     if (this.isOvertaken()) return;
     const { deleteRetentionMs, indexIntervalBytes } = this.#log.config;
+    this.#reading = group;
     const result = await this.#compactor.rewrite({
       folder: this.#log.folder.path,
-      sources: group.map(sourceOf),
+      sources: sourcesOf(this.#log, group),
       nowMs: this.#request.nowMs,
       deleteRetentionMs,
       indexIntervalBytes,
@@ -274,6 +290,7 @@ class Run {
         throw error;
       });
       await this.#swap(sources, result);
+      await this.#log.indexes.store();
       this.#done(sources);
     });
   }
@@ -297,7 +314,7 @@ class Run {
     this.#bytesAfter += result.sizeBytes;
   }
 
-  #segmentOf(sources: readonly Segment[], { sizeBytes, maxTimestamp }: Extract<RewriteResult, { kind: "rewritten" }>) {
+  #segmentOf(sources: readonly Segment[], result: Extract<RewriteResult, { kind: "rewritten" }>) {
     const { shared, path } = this.#log.folder;
     const segment = new Segment(shared, {
       folder: path,
@@ -306,8 +323,14 @@ class Run {
       isNew: false,
       nowMs: this.#request.nowMs,
     });
-    segment.found(sizeBytes);
-    segment.maxTimestamp = maxTimestamp;
+    segment.found(result.sizeBytes);
+    segment.surplusBytes = 0;
+    segment.maxTimestamp = result.maxTimestamp;
+    segment.offsetIndex.file.found(...result.offsetIndex);
+    segment.timeIndex.file.found(...result.timeIndex);
+    segment.indexState = "verified";
+    // The records of aborted transactions are gone, so there is no `.txnindex`.
+    segment.abortedState = "verified";
     return segment;
   }
 }

@@ -3,7 +3,14 @@ import type { Clock } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { Compactor, KeyJob, KeyResult, RewriteJob, RewriteResult, SourceSegment } from "#ports/compactor.ts";
 import type { Disk } from "#ports/disk.ts";
-import { baseOffsetOf, hasValidCrc, isControl, lastOffsetOf, recordsCountOf } from "../../wire/record-batch.ts";
+import {
+  baseOffsetOf,
+  hasValidCrc,
+  isControl,
+  lastOffsetOf,
+  leaderEpochOf,
+  recordsCountOf,
+} from "../../wire/record-batch.ts";
 import { BatchRewrite, type FoundKeys, noteKeys } from "./batch-rewrite.ts";
 import { ScanBlock } from "../batch-scan.ts";
 import { CleanedWriter } from "./cleaned-writer.ts";
@@ -119,23 +126,31 @@ export class SegmentCleaner implements Compactor {
     const path = `${folder}/${logName(source.baseOffset)}`;
     let position = 0;
     let next = source.baseOffset;
+    let epochIndex = -1;
     const visit = (bytes: Uint8Array, at: number, place: { position: number; sizeBytes: number }): boolean => {
+      if (next === source.endOffset) return false;
       if (baseOffsetOf(bytes, at) !== next || !hasValidCrc(bytes, at)) throw damaged(path, place.position);
+      while ((source.epochs[epochIndex + 1]?.[1] ?? Number.POSITIVE_INFINITY) <= next) epochIndex++;
+      const epoch = source.epochs[epochIndex]?.[0] ?? leaderEpochOf(bytes, at);
+      if (epoch !== leaderEpochOf(bytes, at)) throw damaged(path, place.position);
       if (!steps.take(bytes, at, place.sizeBytes)) return false;
       next = (lastOffsetOf(bytes, at) + 1) as typeof next;
       return true;
     };
     try {
       await this.#shared.files.useExisting(path, async (file) => {
-        while (position < source.sizeBytes) {
+        while (position < source.sizeBytes && next < source.endOffset) {
           const end = await this.#block.scan(file, { from: position, to: source.sizeBytes }, visit);
           // Cut meanwhile between two batches, the file ends before it should: nothing more would ever come.
           const isCutOff = end.kind === "end" && end.position < source.sizeBytes;
-          if (end.kind === "bad" || end.kind === "short" || isCutOff) throw damaged(path, end.position);
+          // Bytes after the last batch hold no offsets.
+          const isBroken = end.kind === "bad" || end.kind === "short" || isCutOff;
+          if (isBroken && next !== source.endOffset) throw damaged(path, end.position);
           const readBytes = end.position - position;
           position = end.position;
           if (!(await steps.end(readBytes))) return;
         }
+        if (next !== source.endOffset) throw damaged(path, position);
       });
     } finally {
       await this.#shared.files.forget(path);

@@ -27,6 +27,7 @@ export class LogFixture {
   readonly config: LogConfig;
   log!: PartitionLog;
   recovery!: Recovery;
+  shared!: SharedStorage;
   failures: unknown[] = [];
   onAckable: () => void = () => undefined;
   #mounted: Disk = this.disk;
@@ -40,6 +41,7 @@ export class LogFixture {
   ): Promise<PartitionLog> {
     const disk = this.disk.mount();
     this.#mounted = disk;
+    this.shared = new SharedStorage(disk);
     const { log, recovery } = await PartitionLog.open({
       disk,
       folder: FOLDER,
@@ -50,7 +52,7 @@ export class LogFixture {
       checkpoint: options.checkpoint ?? null,
       isCleanStart: options.isCleanStart ?? false,
       summary: options.summary,
-      shared: new SharedStorage(disk),
+      shared: this.shared,
     });
     this.log = log;
     this.onAckable = () => undefined;

@@ -1,0 +1,114 @@
+import { type OffsetRanges, rangesWithin, withoutRange } from "#base/offset-ranges.ts";
+import { IndexRebuild } from "../indexes/index-rebuild.ts";
+import type { LogCore } from "../log-core.ts";
+import type { Segment } from "../segment.ts";
+import { fileOf, isDamageError, rangeOf } from "./segment-inspector.ts";
+import type { Gap, ReadableFile, SurveyHooks } from "./segment-survey.ts";
+
+export interface VerifyHooks extends Pick<SurveyHooks, "onBlock"> {
+  /** Names the caller in the log message about new damage. */
+  readonly foundBy?: string;
+}
+
+export interface VerifiedSegment {
+  /** In order. A gap at the end has no offsets if the file is merely too long. */
+  readonly gaps: readonly Gap[];
+  /** The suffixes of the index files that were wrong and are rebuilt. */
+  readonly wrongFiles: readonly string[];
+}
+
+/** Thrown to end a verification whose segment has changed. */
+const OVERTAKEN = new Error("the segment was truncated, replaced or removed");
+
+/** See PartitionLog.verifySegment. */
+export async function verifySegment(
+  log: LogCore,
+  segment: Segment,
+  hooks: VerifyHooks,
+): Promise<VerifiedSegment | null> {
+  const verification = new Verification(log, segment);
+  try {
+    return await verification.run(hooks);
+  } catch (error) {
+    // Retention removes files without waiting for reads.
+    if (error === OVERTAKEN || (isDamageError(error) && verification.isOvertaken)) return null;
+    throw error;
+  }
+}
+
+/** Blocks truncation and swaps only during single steps, never while it is throttled. */
+class Verification {
+  readonly #log: LogCore;
+  readonly #segment: Segment;
+  readonly #truncations: number;
+  /** The segment, and those before it that were replayed. */
+  readonly #read = new Set<Segment>();
+
+  constructor(log: LogCore, segment: Segment) {
+    this.#log = log;
+    this.#segment = segment;
+    this.#truncations = segment.truncations;
+    this.#read.add(segment);
+  }
+
+  get isOvertaken(): boolean {
+    const { isClosed, failure, segments } = this.#log;
+    if (isClosed || failure !== null || this.#segment.truncations !== this.#truncations) return true;
+    return [...this.#read].some((segment) => !segments.includes(segment));
+  }
+
+  async run({ onBlock, foundBy = "scrub" }: VerifyHooks): Promise<VerifiedSegment> {
+    const [log, segment] = [this.#log, this.#segment];
+    const known = log.damage.ranges;
+    const rebuild = await this.#step(async () => {
+      await this.#reopen();
+      await log.indexes.check(segment);
+      await segment.aborted?.file.load();
+      return await IndexRebuild.start(log, segment, { foundBy });
+    });
+    await rebuild.survey({ fileOf: (one) => this.#fileOf(one), ...(onBlock === undefined ? {} : { onBlock }) });
+    await this.#step(() =>
+      log.indexes.exclusively(segment, async () => {
+        this.#removeReadable(known, rebuild);
+        await log.indexes.finish(rebuild);
+      }),
+    );
+    for (const file of segment.indexFiles) if (!file.isGrowing) log.folder.shared.indexes.forget(file);
+    return { gaps: rebuild.gaps, wrongFiles: rebuild.wrongFiles };
+  }
+
+  /** Open files and cached indexes would hide what has happened in the directory. */
+  async #reopen(): Promise<void> {
+    const { files, indexes } = this.#log.folder.shared;
+    await files.putAway(this.#segment.path);
+    for (const file of this.#segment.indexFiles) {
+      indexes.forget(file);
+      await files.putAway(file.path);
+    }
+  }
+
+  /** Only ranges that were known before the survey: a read may have found newer damage behind it. */
+  #removeReadable(known: OffsetRanges, { gaps, end }: IndexRebuild): void {
+    let readable = rangesWithin(known, { from: this.#segment.baseOffset, to: end.offset });
+    for (const gap of gaps) readable = withoutRange(readable, rangeOf(gap));
+    for (const range of readable) this.#log.damage.remove(range);
+  }
+
+  #fileOf(segment: Segment): ReadableFile {
+    this.#read.add(segment);
+    const file = fileOf(this.#log, segment, { isBacklog: true });
+    return { read: (target, position) => this.#step(() => file.read(target, position)) };
+  }
+
+  /** Runs `work` once, while no files are swapped. */
+  async #step<T>(work: () => Promise<T>): Promise<T> {
+    let result: Promise<T> | null = null;
+    const value = await this.#log.turns.stable(async () => {
+      if (this.isOvertaken) throw OVERTAKEN;
+      result ??= work();
+      return await result;
+    });
+    if (this.isOvertaken) throw OVERTAKEN;
+    return value;
+  }
+}

@@ -1,0 +1,227 @@
+import { isTidemarkError } from "#base/errors.ts";
+import { lowerOffset, NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
+import { NO_BYTES, NO_ITEMS } from "#base/nothing.ts";
+import type { OffsetRanges } from "#base/offset-ranges.ts";
+import { noTimestamp, type Segment } from "../segment.ts";
+import {
+  EMPTY_CHECKSUM,
+  loadIndexChecksums,
+  matchesAborted,
+  matchesIndexes,
+  type SegmentChecksums,
+  storeIndexChecksums,
+} from "./index-checksums.ts";
+import { IndexRebuild, type RebuiltLog } from "./index-rebuild.ts";
+
+/** A segment of this size without an index entry has lost its `.index`. */
+const UNINDEXED_BYTES_MAX = 1024 * 1024;
+
+/** What a log needs once one of its indexes was checked. Most logs of a broker never get that far. */
+class Checks {
+  /** The content of the checksum file, by base offset. */
+  stored: Promise<Map<Offset, SegmentChecksums>> | null = null;
+  /** The end of the last queued write of the checksum file. */
+  storing: Promise<unknown> | null = null;
+  /** The end of the last queued check or rebuild of each segment. */
+  readonly busy = new Map<Segment, Promise<unknown>>();
+  /** The damaged ranges at the last incomplete rebuild: another one is pointless until they change. */
+  readonly triedWith = new WeakMap<Segment, OffsetRanges>();
+}
+
+export const areIndexesVerified = (segment: Segment): boolean =>
+  segment.indexState === "verified" && !segment.offsetIndex.file.isDamaged && !segment.timeIndex.file.isDamaged;
+
+export const isAbortedVerified = (segment: Segment): boolean =>
+  segment.abortedState === "verified" && segment.aborted?.file.isDamaged !== true;
+
+/**
+ * Decides whether the indexes of a log's segments can be used, and rebuilds them otherwise (docs/adr/0020). An index is
+ * verified if this process derived it from the log, or if it matches its stored checksum. Callers must keep the log's
+ * files from being swapped: they run in a turn of the log or in `stable`.
+ */
+export class SegmentIndexes {
+  readonly #log: RebuiltLog;
+  /** Index entries below this offset were written by an earlier process. */
+  readonly #inheritedEnd: Offset;
+  /** Recovery could not derive index entries from these ranges. */
+  readonly #damagedAtOpen: OffsetRanges;
+  #lazyChecks: Checks | null = null;
+
+  constructor(log: RebuiltLog, opened: { readonly recoveryPoint: Offset; readonly damaged?: OffsetRanges }) {
+    this.#log = log;
+    this.#inheritedEnd = opened.recoveryPoint;
+    this.#damagedAtOpen = opened.damaged ?? NO_ITEMS;
+  }
+
+  get #checks(): Checks {
+    this.#lazyChecks ??= new Checks();
+    return this.#lazyChecks;
+  }
+
+  /** Compares a segment's indexes with their stored checksums, once. Reads no records. */
+  async check(segment: Segment): Promise<void> {
+    if (segment.indexState !== "unchecked") return;
+    await this.exclusively(segment, async () => {
+      if (segment.indexState === "unchecked") await this.#check(segment);
+    });
+  }
+
+  async #check(segment: Segment): Promise<void> {
+    const stored = await this.#checksumsOf(segment);
+    const { offsetIndex, timeIndex } = segment;
+    const contents = { offsets: await offsetIndex.file.entries(), times: await timeIndex.file.entries() };
+    const isPlausible = (await offsetIndex.countSane(segment.sizeBytes)).isAll;
+    const lacksEntries = contents.offsets.length === 0 && segment.sizeBytes > UNINDEXED_BYTES_MAX;
+    const aborted = (await segment.aborted?.file.entries()) ?? NO_BYTES;
+    segment.abortedState = stored !== null && matchesAborted(stored, aborted) ? "verified" : "unverified";
+    const isWhole = stored?.endOffset === segment.endOffset;
+    const isSame = stored !== null && isPlausible && matchesIndexes(stored, contents);
+    const storedMax = stored?.indexes?.maxTimestamp;
+    if (isWhole) segment.surplusBytes ??= 0;
+    if (isSame && isWhole) segment.maxTimestamp = storedMax!;
+    const isVerified = isSame && (segment.maxTimestamp?.timestampMs ?? -2) >= storedMax!.timestampMs;
+    segment.indexState = isVerified ? "verified" : "unverified";
+    // Reads confirm every entry that they use, so only an offset index that is certainly wrong delays them.
+    const isWrong = !isPlausible || lacksEntries || (isWhole && storedMax !== undefined && !this.#isActive(segment));
+    if (!isVerified && isWrong) offsetIndex.file.isDamaged = true;
+  }
+
+  #isActive(segment: Segment): boolean {
+    return segment === this.#log.segments.at(-1);
+  }
+
+  /** Checksums that cover every entry which this process has not derived itself; null if there are none. */
+  async #checksumsOf(segment: Segment): Promise<SegmentChecksums | null> {
+    const { baseOffset } = segment;
+    const stored = (await this.#stored()).get(baseOffset);
+    if (stored !== undefined && this.#describes(stored, segment)) return stored;
+    const indexes = { offsets: EMPTY_CHECKSUM, times: EMPTY_CHECKSUM, maxTimestamp: noTimestamp(baseOffset) };
+    const empty = { baseOffset, endOffset: baseOffset, lastEpoch: NO_EPOCH, sizeBytes: 0 };
+    return this.#describes(empty, segment) ? { ...empty, indexes, aborted: EMPTY_CHECKSUM } : null;
+  }
+
+  #describes(stored: Omit<SegmentChecksums, "indexes" | "aborted">, segment: Segment): boolean {
+    const { endOffset, sizeBytes } = stored;
+    if (endOffset > segment.endOffset || endOffset < lowerOffset(this.#inheritedEnd, segment.endOffset)) return false;
+    if (endOffset > stored.baseOffset && stored.lastEpoch !== this.#lastEpoch(endOffset)) return false;
+    if (endOffset === segment.endOffset) return sizeBytes === segment.sizeBytes;
+    const wasSkipped = this.#damagedAtOpen.some(({ from, to }) => from < segment.endOffset && to > endOffset);
+    return sizeBytes < segment.sizeBytes && !wasSkipped;
+  }
+
+  #lastEpoch(endOffset: Offset) {
+    return this.#log.epochs.epochAt(plusRecords(endOffset, -1));
+  }
+
+  #stored(): Promise<Map<Offset, SegmentChecksums>> {
+    const { shared, path } = this.#log.folder;
+    this.#checks.stored ??= loadIndexChecksums(shared.disk, path).then(byBaseOffset);
+    return this.#checks.stored;
+  }
+
+  /** Prepares the offset index for lookups whose results the caller confirms against the log. */
+  async prepareOffsets(segment: Segment): Promise<void> {
+    await this.check(segment);
+    await this.#rebuildUnless(segment, () => !segment.offsetIndex.file.isDamaged);
+  }
+
+  /** False if the time index and `maxTimestamp` cover only the intact batches of a damaged segment. */
+  async verifyTimes(segment: Segment): Promise<boolean> {
+    await this.check(segment);
+    const isSettled = (): boolean => areIndexesVerified(segment) || this.#hasTried(segment, segment.indexState);
+    await this.#rebuildUnless(segment, isSettled);
+    return areIndexesVerified(segment);
+  }
+
+  /** False if `.txnindex` is not known to be complete, and a damaged range prevents its rebuild. */
+  async verifyAborted(segment: Segment): Promise<boolean> {
+    if (segment.endOffset > this.#log.abortedEnd) return false;
+    await this.check(segment);
+    const isSettled = (): boolean => isAbortedVerified(segment) || this.#hasTried(segment, segment.abortedState);
+    await this.#rebuildUnless(segment, isSettled);
+    return isAbortedVerified(segment);
+  }
+
+  #hasTried(segment: Segment, state: Segment["indexState"]): boolean {
+    return state === "incomplete" && this.#checks.triedWith.get(segment) === this.#log.damage.ranges;
+  }
+
+  async #rebuildUnless(segment: Segment, isSettled: () => boolean): Promise<void> {
+    if (isSettled()) return;
+    await this.exclusively(segment, async () => {
+      if (isSettled()) return;
+      const rebuild = await IndexRebuild.start(this.#log, segment, { foundBy: "index rebuild" });
+      await rebuild.survey();
+      await this.finish(rebuild);
+    });
+  }
+
+  /** Completes a rebuild whose survey is done. Must run `exclusively`. */
+  async finish(rebuild: IndexRebuild): Promise<void> {
+    const { segment } = rebuild;
+    const isInstalled = await rebuild.install();
+    if (!isInstalled) return;
+    this.#checks.triedWith.set(segment, this.#log.damage.ranges);
+    try {
+      await segment.syncIndexes();
+      this.#log.folder.entriesChanged();
+    } catch (error) {
+      // The entries are in memory, and the next flush writes them or fails the log.
+      if (!isTidemarkError(error)) throw error;
+    }
+    await this.store();
+  }
+
+  /** Runs `work` when no other check or rebuild of the segment does. */
+  async exclusively<T>(segment: Segment, work: () => Promise<T>): Promise<T> {
+    const { busy } = this.#checks;
+    const result = busy.get(segment)?.then(work) ?? work();
+    const done = result.catch(() => undefined); // the caller gets the error
+    busy.set(segment, done);
+    try {
+      return await result;
+    } finally {
+      if (busy.get(segment) === done) busy.delete(segment);
+    }
+  }
+
+  /** Stores the checksums after `changed` were synced. Those of unchecked segments stay as they are. */
+  async afterSync(changed: readonly Segment[]): Promise<void> {
+    for (const segment of changed) if (segment.isOnDisk) await this.check(segment);
+    await this.store();
+  }
+
+  async store(): Promise<void> {
+    const checks = this.#checks;
+    const turn = checks.storing?.then(() => this.#store()) ?? this.#store();
+    checks.storing = turn.catch(() => undefined); // the caller gets the error
+    await turn;
+  }
+
+  async #store(): Promise<void> {
+    const before = await this.#stored();
+    const all = this.#log.segments
+      .filter((segment) => segment.isOnDisk)
+      .flatMap((segment) => this.#checksumsNow(segment) ?? before.get(segment.baseOffset) ?? []);
+    if (JSON.stringify(all) === JSON.stringify([...before.values()])) return;
+    this.#checks.stored = Promise.resolve(byBaseOffset(all));
+    const { shared, path } = this.#log.folder;
+    await storeIndexChecksums(shared.disk, path, all);
+  }
+
+  /** Null if none of the indexes is verified. */
+  #checksumsNow(segment: Segment): SegmentChecksums | null {
+    const { baseOffset, endOffset, sizeBytes, maxTimestamp } = segment;
+    const offsets = areIndexesVerified(segment) ? segment.offsetIndex.file.checksum : null;
+    const times = offsets === null ? null : segment.timeIndex.file.checksum;
+    const indexes = offsets && times && maxTimestamp && { offsets, times, maxTimestamp };
+    const isComplete = isAbortedVerified(segment) && endOffset <= this.#log.abortedEnd;
+    const aborted = isComplete ? (segment.aborted === null ? EMPTY_CHECKSUM : segment.aborted.file.checksum) : null;
+    // A stored size counts as verified.
+    if ((indexes === null && aborted === null) || (segment.surplusBytes ?? 0) > 0) return null;
+    return { baseOffset, endOffset, lastEpoch: this.#lastEpoch(endOffset), sizeBytes, indexes, aborted };
+  }
+}
+
+const byBaseOffset = (all: readonly SegmentChecksums[]): Map<Offset, SegmentChecksums> =>
+  new Map(all.map((one) => [one.baseOffset, one]));
