@@ -6,6 +6,8 @@ BIN := node_modules/.bin
 NODE := $(BIN)/node
 SEED ?= 1
 SEEDS ?= 1
+# For programs that choose a random seed unless SEED is set.
+GIVEN_SEED := $(if $(filter file,$(origin SEED)),,--seed $(SEED))
 IMAGE ?= docker.io/local/tidemark:$(shell sed -n 's/^  "version": "\(.*\)",/\1/p' package.json)
 FROM ?= $(shell $(NODE) -p 'require("./test/compat/releases.ts").NEWEST_RELEASE')
 OUT ?= .cache/tidemark-image.tar
@@ -54,6 +56,10 @@ e2e: setup ## Kill, freeze and restart real processes while clients write; then 
 .PHONY: histories
 histories: setup ## Transactions while processes are killed and paused; looks for anomalies (MINUTES=10; needs Go)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/histories/main.ts $(MINUTES)
+
+.PHONY: chaos
+chaos: setup ## The same with damaged files and network partitions too (MINUTES=60, SEED=n; needs Go and Linux)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/main.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED)
 
 .PHONY: e2e-kubernetes
 e2e-kubernetes: setup ## On a real Kubernetes of three nodes: install, kill, lose, roll, scale (S="2 6": only these)

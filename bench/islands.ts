@@ -1,8 +1,10 @@
-import { spawnSync } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 
 /** Of the network that is meant for measuring (RFC 2544): nobody else has it. */
 const addressOf = (net: number, member: number): string => `198.18.${net}.${member}`;
 const HOST_MEMBER = 254;
+/** A locally administered MAC address that no interface has. */
+const UNUSED_MAC = "02:00:00:00:00:00";
 
 /** One call of `ip`. @throws Error with what it said */
 function ip(...args: string[]): void {
@@ -22,6 +24,7 @@ export class Islands {
   readonly #count: number;
   readonly #onExit = (): void => this.close();
   #isOpen = true;
+  #watchdog: ChildProcess | null = null;
 
   private constructor(count: number) {
     this.#count = count;
@@ -32,6 +35,7 @@ export class Islands {
     const islands = new Islands(count);
     process.once("exit", islands.#onExit);
     try {
+      islands.#startWatchdog();
       islands.#make();
     } catch (cause) {
       islands.close();
@@ -59,9 +63,9 @@ export class Islands {
     return addressOf(this.#net, island + 1);
   }
 
-  /** How to run a program there. */
+  /** How to run a program there. `ip netns exec` would change the mount ids too, which a broker takes for a remount. */
   command(island: number, program: string, args: readonly string[]): [string, string[]] {
-    return ["ip", ["netns", "exec", this.#island(island), program, ...args]];
+    return ["nsenter", [`--net=/var/run/netns/${this.#island(island)}`, program, ...args]];
   }
 
   cut(island: number): void {
@@ -72,15 +76,33 @@ export class Islands {
     ip("-n", this.#switch, "link", "set", `v${island}`, "master", "br0");
   }
 
+  /** Drops the packets from one island to another, in that direction only. Returns the function that restores them. */
+  cutLink({ from, to }: { from: number; to: number }): () => void {
+    const neighbour = (verb: string, ...args: string[]): void =>
+      ip("-n", this.#island(from), "neigh", verb, this.address(to), "dev", "eth0", ...args);
+    neighbour("replace", "lladdr", UNUSED_MAC, "nud", "permanent");
+    return () => neighbour("del");
+  }
+
   /** Removes them all; programs that still run there have no network any more. */
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     process.off("exit", this.#onExit);
-    const remove = (...args: string[]): void => void spawnSync("ip", args);
-    for (let island = 0; island < this.#count; island++) remove("netns", "del", this.#island(island));
-    remove("link", "del", this.#name);
-    remove("netns", "del", this.#switch);
+    for (const args of this.#removals) spawnSync("ip", args);
+    this.#watchdog?.kill("SIGKILL");
+  }
+
+  get #removals(): string[][] {
+    const islands = Array.from({ length: this.#count }, (_, island) => ["netns", "del", this.#island(island)]);
+    return [...islands, ["link", "del", this.#name], ["netns", "del", this.#switch]];
+  }
+
+  /** No handler runs after SIGKILL. The watchdog sees its input close then, and removes the namespaces. */
+  #startWatchdog(): void {
+    const script = ["read -r _", ...this.#removals.map((args) => `ip ${args.join(" ")}`)].join("; ");
+    this.#watchdog = spawn("sh", ["-c", script], { stdio: ["pipe", "ignore", "ignore"], detached: true });
+    this.#watchdog.on("error", () => {}).unref();
   }
 
   get #switch(): string {

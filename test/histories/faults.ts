@@ -1,65 +1,78 @@
-import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BROKERS, type Cluster } from "../conformance/cluster.ts";
+import type { SeededRandom } from "../simulation/world/random.ts";
 import type { Worker } from "./worker.ts";
 
-/** Whom a fault strikes. Each broker leads partitions, and coordinates transactions and groups. */
-interface Victims {
-  readonly cluster: Cluster;
-  readonly broker: number;
-  readonly worker: Worker;
-}
+/** Faults by name, of which one is in progress at a time. */
+export type Faults = Readonly<Record<string, (random: SeededRandom) => void | Promise<void>>>;
 
 /** Some pauses outlast a broker's session, and some of a client also its membership and its transaction. */
-const PAUSE_MS_MAX = { broker: 7000, client: 12_000 };
+export const PAUSE_MS_MAX = { broker: 7000, client: 12_000 };
 
-async function pause(signal: (name: NodeJS.Signals) => void, msMax: number): Promise<void> {
+export async function pause(signal: (name: NodeJS.Signals) => void, durationMs: number): Promise<void> {
   signal("SIGSTOP");
-  await sleep(randomInt(500, msMax));
+  await sleep(durationMs);
   signal("SIGCONT");
 }
 
-const faults: Readonly<Record<string, (victims: Victims) => void | Promise<void>>> = {
-  "broker killed": ({ cluster, broker }) => cluster.killBroker(broker),
-  "broker stopped": ({ cluster, broker }) => cluster.signal(broker, "SIGTERM"),
-  "broker paused": ({ cluster, broker }) => pause((name) => cluster.signal(broker, name), PAUSE_MS_MAX.broker),
-  "all brokers killed": ({ cluster }) => BROKERS.forEach((broker) => cluster.signal(broker, "SIGKILL")),
-  "controller and broker killed": ({ cluster, broker }) => {
+/** Each broker leads partitions, and coordinates transactions and groups. */
+export const processFaults = (cluster: Cluster): Faults => ({
+  "broker killed": (random) => cluster.killBroker(random.pick(BROKERS)),
+  "broker stopped": (random) => cluster.signal(random.pick(BROKERS), "SIGTERM"),
+  "broker paused": (random) => {
+    const broker = random.pick(BROKERS);
+    return pause((name) => cluster.signal(broker, name), random.between(500, PAUSE_MS_MAX.broker));
+  },
+  "all brokers killed": () => BROKERS.forEach((broker) => cluster.signal(broker, "SIGKILL")),
+  "controller and broker killed": (random) => {
     cluster.signal("controller", "SIGKILL");
-    cluster.signal(broker, "SIGKILL");
+    cluster.signal(random.pick(BROKERS), "SIGKILL");
   },
-  "client killed": ({ worker }) => worker.current.kill(),
-  "client paused": ({ worker: { current } }) => pause((name) => current.kill(name), PAUSE_MS_MAX.client),
-  "client paused and replaced": async ({ worker }) => {
-    const zombie = worker.current;
-    const paused = pause((name) => zombie.kill(name), PAUSE_MS_MAX.client);
-    worker.replace();
-    await paused;
-  },
-};
+});
 
-const anyOf = <T>(items: readonly T[]): T => items[randomInt(items.length)]!;
+export function clientFaults(workers: readonly Worker[]): Faults {
+  const pauseClient = ({ current }: Worker, random: SeededRandom): Promise<void> =>
+    pause((name) => current.kill(name), random.between(500, PAUSE_MS_MAX.client));
+  return {
+    "client killed": (random) => random.pick(workers).current.kill(),
+    "client paused": (random) => pauseClient(random.pick(workers), random),
+    "client paused and replaced": async (random) => {
+      const worker = random.pick(workers);
+      const paused = pauseClient(worker, random);
+      worker.replace();
+      await paused;
+    },
+  };
+}
+
+export interface Schedule {
+  readonly random: SeededRandom;
+  /** By the wall clock. */
+  readonly endMs: number;
+  /** Resolves when the cluster has recovered from a fault. */
+  readonly settle: () => Promise<void>;
+}
 
 /**
- * Strikes until `endMs` by the wall clock, and returns the names of the faults. Clients and the cluster are struck side
- * by side, each with every fault once before any comes again.
+ * Injects faults until `endMs`, and returns their names. The sets of faults run concurrently. Every fault of a set occurs
+ * once before any is repeated, and the first round is completed even after `endMs`.
  */
-export async function strike(cluster: Cluster, workers: readonly Worker[], endMs: number): Promise<string[]> {
+export async function strike(sets: readonly Faults[], schedule: Schedule): Promise<string[]> {
   const struck: string[] = [];
-  const inTurn = async (names: readonly string[]): Promise<void> => {
+  const inTurn = async (faults: Faults, random: SeededRandom): Promise<void> => {
+    const names = Object.keys(faults);
     const left: string[] = [];
-    while (Date.now() < endMs) {
+    for (let count = 0; count < names.length || Date.now() < schedule.endMs; count++) {
       if (left.length === 0) left.push(...names);
-      const [name = ""] = left.splice(randomInt(left.length), 1);
-      await faults[name]?.({ cluster, broker: anyOf(BROKERS), worker: anyOf(workers) });
+      const [name = ""] = left.splice(random.below(left.length), 1);
+      await faults[name]?.(random.split(String(count)));
       struck.push(name);
-      await sleep(randomInt(1000, 3000));
-      await cluster.untilInSync();
+      await sleep(random.between(1000, 3000));
+      await schedule.settle();
       // The next fault is to find transactions under way.
-      await sleep(randomInt(1000, 5000));
+      await sleep(random.between(1000, 5000));
     }
   };
-  const sides = Map.groupBy(Object.keys(faults), (name) => name.startsWith("client"));
-  await Promise.all([...sides.values()].map(inTurn));
+  await Promise.all(sets.map((faults, at) => inTurn(faults, schedule.random.split(String(at)))));
   return struck;
 }

@@ -1,8 +1,11 @@
 import { type Command, Program } from "../conformance/program.ts";
 import { type Transaction, transactionsIn } from "./history.ts";
 
-/** What the verb `history` of test/conformance/clients/franz-go/history.go is told. */
+/** The arguments of a client in test/conformance/clients/franz-go/history.go. */
 export interface Task {
+  readonly verb: "history" | "reread";
+  /** Added to each transaction, to limit the load. */
+  readonly pauseMs: number;
   readonly bootstrap: string;
   readonly topic: string;
   readonly partitions: number;
@@ -42,7 +45,7 @@ export class Worker {
   #start(): Program {
     const name = `${this.#task.transactionalId}-${this.#clients.size}`;
     const task = { ...this.#task, name, group: this.#task.protocol, count: TRANSACTIONS_MAX };
-    const client = new Program(this.#command, ["history", JSON.stringify(task)], LIFE_MS_MAX);
+    const client = new Program(this.#command, [task.verb, JSON.stringify(task)], LIFE_MS_MAX);
     this.#clients.set(name, client);
     const restart = (): void => {
       if (this.#current === client && !this.#isStopped) this.replace();

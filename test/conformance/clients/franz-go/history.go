@@ -80,6 +80,8 @@ func (h *historian) transact(ctx context.Context) error {
 	}
 	// Every transaction sends, because only its records tell how a commit without an answer has ended.
 	refusal = errors.Join(refusal, h.send(ctx))
+	// The pause is inside the transaction, so that faults find transactions open at any load.
+	time.Sleep(time.Duration(h.PauseMs) * time.Millisecond)
 	commits := refusal == nil && rand.IntN(10) > 0
 	if commits {
 		say(line{"kind": "outcome", "outcome": "unknown"})
@@ -113,10 +115,48 @@ func (h *historian) poll(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Millisecond)
 	defer cancel()
 	moves := h.moves.Load()
-	records := []line{}
-	h.session.PollRecords(ctx, 50).EachRecord(func(record *kgo.Record) {
-		records = append(records, line{"partition": record.Partition, "offset": record.Offset, "value": string(record.Value)})
-	})
+	records := placed(h.session.PollRecords(ctx, 50))
 	say(line{"kind": "poll", "records": records, "continues": h.moves.Load() == h.movesAtLastPoll})
 	h.movesAtLastPoll = moves
+}
+
+func placed(fetches kgo.Fetches) []line {
+	records := []line{}
+	fetches.EachRecord(func(record *kgo.Record) {
+		records = append(records, line{"partition": record.Partition, "offset": record.Offset, "value": string(record.Value)})
+	})
+	return records
+}
+
+// reread polls committed records from random offsets, so that brokers read closed segments too. It prints each poll as
+// a transaction that sends nothing. franz-go checks the CRC of every batch, and returns no record of a batch that fails.
+func reread(ctx context.Context, t task) error {
+	cl, err := kgo.NewClient(
+		kgo.SeedBrokers(strings.Split(t.Bootstrap, ",")...),
+		kgo.MetadataMinAge(200*time.Millisecond),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.FetchMaxWait(100*time.Millisecond),
+		kgo.FetchMaxPartitionBytes(32<<10),
+	)
+	if err != nil {
+		return err
+	}
+	ends := make([]int64, t.Partitions)
+	for range t.Count {
+		partition := rand.Int32N(t.Partitions)
+		cl.AddConsumePartitions(positions{t.Topic: {partition: kgo.NewOffset().At(rand.Int64N(ends[partition] + 1))}})
+		limited, cancel := context.WithTimeout(ctx, time.Second)
+		fetches := cl.PollRecords(limited, 40)
+		cancel()
+		cl.RemoveConsumePartitions(map[string][]int32{t.Topic: {partition}})
+		fetches.EachPartition(func(fetched kgo.FetchTopicPartition) {
+			if fetched.Err == nil {
+				ends[fetched.Partition] = max(ends[fetched.Partition], fetched.LastStableOffset-1)
+			}
+		})
+		say(line{"kind": "begin"})
+		say(line{"kind": "poll", "records": placed(fetches), "continues": false})
+		time.Sleep(time.Duration(t.PauseMs) * time.Millisecond)
+	}
+	return nil
 }

@@ -51,6 +51,7 @@ type task struct {
 	TransactionalID    string `json:"transactionalId"`
 	TransactionVersion int    `json:"transactionVersion"`
 	Partitions         int32  `json:"partitions"`
+	PauseMs            int    `json:"pauseMs"`
 
 	Config map[string]*string `json:"config"`
 	Pairs  [][2]*string       `json:"pairs"`
@@ -70,7 +71,7 @@ var (
 	}
 	verbs = map[string]func(context.Context, task) error{
 		"write": write, "read": read, "create": create, "put": put, "member": member, "stream": stream,
-		"share": share, "history": history,
+		"share": share, "history": history, "reread": reread,
 		"make": makeTopic, "drop": drop, "transact": transact, "copy": copyOnce,
 	}
 )

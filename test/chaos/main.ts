@@ -1,0 +1,66 @@
+/*
+ * node test/chaos/main.ts [--minutes N] [--seed N]
+ * The clients and the checker of test/histories, while files are damaged, processes are killed and paused, and the
+ * network is partitioned. Exit code 1 on a failure; data and logs stay in .cache/chaos/ then.
+ */
+import { spawnSync } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import path from "node:path";
+import { parseArgs } from "node:util";
+import { Islands } from "../../bench/islands.ts";
+import { franzGo } from "../conformance/installers.ts";
+import { killStarted, root } from "../conformance/program.ts";
+import { print } from "../histories/workload.ts";
+import { SeededRandom } from "../simulation/world/random.ts";
+import { ChaosCluster, ISLANDS } from "./cluster.ts";
+import { tiedToThisProcess } from "./member.ts";
+import { configOf, planOf, run } from "./run.ts";
+
+const SHOWN_MAX = 20;
+
+const messageOf = (error: unknown): string => (Error.isError(error) ? error.message : String(error));
+
+function openIslands(): Islands | null {
+  try {
+    return Islands.open(ISLANDS);
+  } catch {
+    print("chaos: running without network partitions: creating network namespaces requires root and iproute2");
+    return null;
+  }
+}
+
+async function main(): Promise<void> {
+  const { values } = parseArgs({ options: { minutes: { type: "string" }, seed: { type: "string" } } });
+  const [minutes, seed] = [Number(values.minutes ?? 2), Number(values.seed ?? randomInt(2 ** 31))];
+  if (!(minutes > 0 && Number.isFinite(minutes))) throw new Error("MINUTES must be a number above 0");
+  if (!Number.isSafeInteger(seed)) throw new Error("SEED must be an integer");
+  if (spawnSync("setpriv", ["--version"]).status !== 0) throw new Error("this test requires Linux with util-linux");
+  const client = await franzGo();
+  if (!client.ok) throw new Error(`the client needs Go: ${client.reason}`);
+
+  const runs = path.join(root, ".cache", "chaos");
+  mkdirSync(runs, { recursive: true });
+  const directory = mkdtempSync(path.join(runs, `seed-${seed}-`));
+  print(`chaos: seed ${seed}, ${minutes} minutes, in ${directory}`);
+  const plan = planOf(minutes);
+  const cluster = await ChaosCluster.create({ directory, islands: openIslands(), config: configOf(plan) });
+  const options = { plan, random: new SeededRandom(seed, "chaos"), client: tiedToThisProcess(client.command) };
+  const failures = await Promise.race([run(cluster, options), cluster.whenFailed]).catch((error: unknown) => [
+    messageOf(error),
+  ]);
+  for (const failure of failures.slice(0, SHOWN_MAX)) print(`FAILED: ${failure}`);
+  if (failures.length > 0) throw new Error(`seed ${seed} failed; data, logs and faults.log are in ${directory}`);
+  rmSync(directory, { recursive: true });
+  print(`chaos: seed ${seed}, ${minutes} minutes: no anomaly, no unexpected exit, all replicas in sync and intact`);
+}
+
+process.once("exit", killStarted);
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(1));
+try {
+  await main();
+  process.exit(0);
+} catch (error) {
+  print(`chaos: ${messageOf(error)}`);
+  process.exit(1);
+}

@@ -1,0 +1,100 @@
+import { writeFileSync } from "node:fs";
+import path from "node:path";
+import { makeTopic } from "../../bench/system.ts";
+import type { Command } from "../conformance/program.ts";
+import { clientFaults, strike } from "../histories/faults.ts";
+import type { Worker } from "../histories/worker.ts";
+import { CONFIG, judge, PARTITIONS, print, record, TOPIC, tally } from "../histories/workload.ts";
+import type { SeededRandom } from "../simulation/world/random.ts";
+import { CleanupLoad } from "./cleanup-load.ts";
+import type { ChaosCluster } from "./cluster.ts";
+import { Damage } from "./damage.ts";
+import { networkFaults, processFaults } from "./faults.ts";
+import type { Member } from "./member.ts";
+import { ResourceWatch } from "./resources.ts";
+import { storedReplicaFailures } from "./stored-replicas.ts";
+
+/** A run of this length has processes that live long enough to show a leak. */
+const LONG_MINUTES = 10;
+/** The first part of a long run, in which one broker and the controller are never restarted. */
+const SURVIVORS_SHARE = 0.7;
+
+export interface Plan {
+  readonly minutes: number;
+  readonly isLong: boolean;
+  /** Grows with the length of the run, so that no history has more than about 60,000 transactions. */
+  readonly pauseMs: number;
+  readonly scrubIntervalMs: number;
+  readonly segmentBytes: number;
+}
+
+export function planOf(minutes: number): Plan {
+  const isLong = minutes >= LONG_MINUTES;
+  const pauseMs = minutes <= 2 ? 0 : Math.round(5 * minutes);
+  return { minutes, isLong, pauseMs, scrubIntervalMs: isLong ? 6000 : 2000, segmentBytes: isLong ? 131_072 : 32_768 };
+}
+
+export const configOf = ({ scrubIntervalMs }: Plan): Record<string, string> => ({
+  ...CONFIG,
+  "default.replication.factor": "3",
+  "min.insync.replicas": "2",
+  "replica.lag.time.max.ms": "4000",
+  "log.cleaner.backoff.ms": "1000",
+  "log.retention.check.interval.ms": "1000",
+  "log.segment.delete.delay.ms": "1000",
+  "log.index.interval.bytes": "1024",
+  // Otherwise the state of replaced clients grows for a day, and looks like a leak.
+  "producer.id.expiration.ms": "300000",
+  "log.scrub.interval.ms": String(scrubIntervalMs),
+});
+
+export interface RunOptions {
+  readonly plan: Plan;
+  readonly random: SeededRandom;
+  readonly client: Command;
+}
+
+/** Starts the cluster, injects faults under load, stops the cluster, and returns the failures. */
+export async function run(cluster: ChaosCluster, { plan, random, client }: RunOptions): Promise<string[]> {
+  const { directory, islands } = cluster.options;
+  for (const member of cluster.members) member.start();
+  await cluster.untilHealthy();
+  const config = { "internal.segment.bytes": String(plan.segmentBytes) };
+  await makeTopic(cluster.addresses[0]!, { name: TOPIC, partitions: PARTITIONS, config });
+  const loads = [new CleanupLoad(cluster, "compacted"), new CleanupLoad(cluster, "retained")];
+  for (const load of loads) await load.start(random, 10 + plan.pauseMs / 3);
+
+  const damage = new Damage(cluster, plan.scrubIntervalMs);
+  const watch = new ResourceWatch(cluster.members, path.join(directory, "resources.csv"));
+  const longLived = plan.isLong ? [random.pick(cluster.brokers), cluster.controller] : [];
+  const network = islands === null ? {} : networkFaults(cluster, islands);
+  const strikeAll = async (workers: readonly Worker[]): Promise<string[]> => {
+    const startMs = Date.now();
+    const phase = (survivors: readonly Member[], share: number): Promise<string[]> =>
+      strike([{ ...processFaults(cluster, survivors), ...network }, damage.faults(survivors), clientFaults(workers)], {
+        random: random.split(`until ${share}`),
+        endMs: startMs + share * plan.minutes * 60_000,
+        settle: () => cluster.untilHealthy(),
+      });
+    const first = plan.isLong ? await phase(longLived, SURVIVORS_SHARE) : [];
+    return [...first, ...(await phase([], 1))];
+  };
+  const history = await record(cluster, { command: client, pauseMs: plan.pauseMs, rereads: true, strike: strikeAll });
+  const resources = watch.finish(longLived);
+  const cleanups = await Promise.all(loads.map((load) => load.finish()));
+
+  await cluster.untilHealthy();
+  await Promise.all(cluster.brokers.map((broker) => broker.stop("SIGTERM")));
+  await cluster.controller.stop("SIGTERM");
+  const failures = [
+    ...resources.failures,
+    ...cleanups.flatMap(({ anomalies }) => anomalies),
+    ...(await storedReplicaFailures(cluster.brokers)),
+  ];
+  print(`${damage.inflicted.length} bytes damaged: ${tally(damage.inflicted).join(", ")}`);
+  if (damage.harmless.length > 0) print(`of these, harmless and not rewritten: ${tally(damage.harmless).join(", ")}`);
+  for (const line of [...resources.lines, ...cleanups.map(({ summary }) => summary)]) print(line);
+  if (!judge(history)) failures.push("the history has anomalies, or proves nothing");
+  if (failures.length > 0) writeFileSync(path.join(directory, "history.json"), JSON.stringify(history));
+  return failures;
+}
