@@ -61,6 +61,10 @@ histories: setup ## Transactions while processes are killed and paused; looks fo
 chaos: setup ## The same with damaged files and network partitions too (MINUTES=60, SEED=n; needs Go and Linux)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/main.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED)
 
+.PHONY: fuzz
+fuzz: setup ## Coverage-guided fuzzing of all decoders and file readers with Jazzer.js (MINUTES=10, ONLY=group)
+	@$(NODE) test/fuzz/jazzer.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED) $(if $(ONLY),--only $(ONLY))
+
 .PHONY: e2e-kubernetes
 e2e-kubernetes: setup ## On a real Kubernetes of three nodes: install, kill, lose, roll, scale (S="2 6": only these)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/e2e/kubernetes/main.ts $(S)

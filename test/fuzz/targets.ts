@@ -1,0 +1,19 @@
+import type { Target } from "./target.ts";
+import { batchTargets } from "./targets/batches.ts";
+import { controlTargets } from "./targets/control.ts";
+import { httpTargets } from "./targets/http.ts";
+import { internalRecordTargets } from "./targets/internal-records.ts";
+import { replicationTargets } from "./targets/replication.ts";
+import { requestTargets } from "./targets/requests.ts";
+import { saslTargets } from "./targets/sasl.ts";
+
+/** Every decoder and file reader. `make fuzz` keeps one corpus for each group. */
+export const GROUPS: Readonly<Record<string, () => Target[] | Promise<Target[]>>> = {
+  requests: requestTargets,
+  batches: batchTargets,
+  replication: replicationTargets,
+  control: controlTargets,
+  http: httpTargets,
+  sasl: saslTargets,
+  "internal-records": internalRecordTargets,
+};
