@@ -4,32 +4,22 @@
  * in .cache/fuzz/ for the next run. Exit code 1 on a finding, or if a group's code is not instrumented.
  */
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { build } from "esbuild";
+import { installJazzer } from "./jazzer-install.ts";
 import { withSelector } from "./selector.ts";
 import { GROUPS } from "./targets.ts";
 
 const ROOT = path.resolve(import.meta.dirname, "..", "..");
 const CACHE = path.join(ROOT, ".cache", "fuzz");
-const TOOL = path.join(CACHE, "jazzer");
 const BUNDLE = path.join(CACHE, "bundle", "fuzzed.mjs");
 const INPUT_MS_MAX = 20_000;
 /** Lines of libFuzzer that report progress, and no finding. */
 const PROGRESS = /^(#\d+|INFO:|Done |stat::|#{6}|"|Dictionary:)/;
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
-
-/** Jazzer.js is native and has a hundred packages, so `make setup` does not install it. */
-function install(): void {
-  const source = path.join(import.meta.dirname, "jazzer");
-  const lockOf = (directory: string): string => readFileSync(path.join(directory, "package-lock.json"), "utf8");
-  if (existsSync(path.join(TOOL, "node_modules", ".package-lock.json")) && lockOf(TOOL) === lockOf(source)) return;
-  cpSync(source, TOOL, { recursive: true });
-  const { status } = spawnSync("npm", ["ci", "--ignore-scripts", "--silent"], { cwd: TOOL, stdio: "inherit" });
-  if (status !== 0) throw new Error("npm cannot install Jazzer.js");
-}
 
 /** Jazzer.js instruments JavaScript only. */
 async function bundle(): Promise<void> {
@@ -39,7 +29,10 @@ async function bundle(): Promise<void> {
 }
 
 /** Returns whether the group passed. */
-async function fuzz(group: string, options: { seconds: number; seed: number }): Promise<boolean> {
+async function fuzz(
+  group: string,
+  options: { jazzer: readonly string[]; seconds: number; seed: number },
+): Promise<boolean> {
   const corpus = path.join(CACHE, "corpus", group);
   mkdirSync(corpus, { recursive: true });
   const targets = await GROUPS[group]!();
@@ -48,10 +41,10 @@ async function fuzz(group: string, options: { seconds: number; seed: number }): 
       writeFileSync(path.join(corpus, `sample-${index}-${at}`), withSelector(index, bytes));
     }
   }
-  const jazzer = path.join(TOOL, "node_modules", "@jazzer.js", "core", "dist", "cli.js");
+  const [file = "", ...jazzer] = options.jazzer;
   const own = ["--includes", BUNDLE, "--timeout", String(INPUT_MS_MAX), "--disable_bug_detectors", ".*"];
   const engine = [`-max_total_time=${options.seconds}`, `-seed=${options.seed}`, `-artifact_prefix=${group}-`];
-  const { status, stdout, stderr } = spawnSync(process.execPath, [jazzer, BUNDLE, corpus, ...own, "--", ...engine], {
+  const { status, stdout, stderr } = spawnSync(file, [...jazzer, BUNDLE, corpus, ...own, "--", ...engine], {
     cwd: CACHE,
     env: { ...process.env, FUZZ_GROUP: group },
     encoding: "utf8",
@@ -78,11 +71,11 @@ async function main(): Promise<boolean> {
   if (!Number.isSafeInteger(seed)) throw new Error("SEED must be an integer");
   const groups = Object.keys(GROUPS).filter((group) => group === (values.only ?? group));
   if (groups.length === 0) throw new Error(`ONLY must be one of ${Object.keys(GROUPS).join(", ")}`);
-  install();
+  const jazzer = installJazzer(path.join(CACHE, "jazzer"));
   await bundle();
   const seconds = Math.ceil((minutes * 60) / groups.length);
   const failed: string[] = [];
-  for (const group of groups) if (!(await fuzz(group, { seconds, seed }))) failed.push(group);
+  for (const group of groups) if (!(await fuzz(group, { jazzer, seconds, seed }))) failed.push(group);
   const outcome = failed.length === 0 ? "no findings" : `${failed.join(", ")} failed; the inputs are in ${CACHE}`;
   print(`fuzz: ${groups.length} groups, ${seconds} s each: ${outcome}`);
   return failed.length === 0;

@@ -35,7 +35,7 @@ function bodyTargets(format: Format): Target[] {
     bytes: json({
       ...record,
       timestamp: 1000,
-      headers: [{ key: "name", value: format === "binary" ? "dGV4dA==" : "text" }],
+      headers: [{ key: "name", value: "text" }],
     }),
     value: { ...value, timestamp: 1000, headers: [{ key: Buffer.from("name"), value: Buffer.from("text") }] },
   };

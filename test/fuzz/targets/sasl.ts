@@ -40,7 +40,7 @@ function scramTargets(mechanism: ScramMechanism): Target[] {
 function oauthTargets(): Target[] {
   const issuer = new TokenMaker("EdDSA");
   const keys = keySetIn(issuer.jwks())!;
-  const claims = { iss: EXPECTED.issuer, aud: EXPECTED.audience, sub: USER.user, exp: 2000 };
+  const claims = { iss: EXPECTED.issuer, aud: EXPECTED.audience, sub: USER.user, iat: 900, exp: 2000 };
   const token = issuer.token(claims);
   const verify = async (given: string, keySet = keys): Promise<boolean> =>
     (await Jwt.parse(given)?.verify(keySet, EXPECTED))?.kind === "verified";
