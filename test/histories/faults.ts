@@ -54,8 +54,8 @@ export interface Schedule {
 }
 
 /**
- * Injects faults until `endMs`, and returns their names. The sets of faults run concurrently. Every fault of a set occurs
- * once before any is repeated, and the first round is completed even after `endMs`.
+ * Injects faults until `endMs`, and returns their names. The sets of faults run concurrently. Every fault of a set
+ * occurs once before any is repeated, and the first round is completed even after `endMs`.
  */
 export async function strike(sets: readonly Faults[], schedule: Schedule): Promise<string[]> {
   const struck: string[] = [];

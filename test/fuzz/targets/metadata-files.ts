@@ -6,7 +6,7 @@ import { silent } from "#base/logging.ts";
 import type { Disk } from "#ports/disk.ts";
 import { MetadataFile } from "../../../broker/control/metadata-file.ts";
 import { type ImageUpdate, MetadataImage } from "../../../broker/control/metadata-image.ts";
-import { MetadataJournal } from "../../../broker/control/metadata-journal.ts";
+import { decodeMetadataJournal, JOURNAL_FILE, MetadataJournal } from "../../../broker/control/metadata-journal.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../broker/storage/producers/producer-snapshot.ts";
 import { LogFixture } from "../../../broker/storage/testing/log-fixture.ts";
 import { MemoryDisk } from "../../../broker/storage/testing/memory-disk.ts";
@@ -71,8 +71,8 @@ async function brokerJournal(): Promise<Stored> {
     states.push(image.asUpdate());
   }
   const load = async (from: Disk): Promise<unknown> =>
-    (await new MetadataJournal(from).read(silent))?.asUpdate() ?? null;
-  return { owner: "broker", disk, states, load, errors: ["LOG_CORRUPT"] };
+    decodeMetadataJournal((await from.readFile(JOURNAL_FILE))!).image?.asUpdate() ?? null;
+  return { owner: "broker", disk, states, load };
 }
 
 async function controllerStore(): Promise<Stored> {

@@ -129,7 +129,7 @@ func placed(fetches kgo.Fetches) []line {
 }
 
 // reread polls committed records from random offsets, so that brokers read closed segments too. It prints each poll as
-// a transaction that sends nothing. franz-go checks the CRC of every batch, and returns no record of a batch that fails.
+// a transaction that sends nothing. franz-go checks the CRC of every batch, and skips no batch that fails.
 func reread(ctx context.Context, t task) error {
 	cl, err := kgo.NewClient(
 		kgo.SeedBrokers(strings.Split(t.Bootstrap, ",")...),
