@@ -48,7 +48,8 @@ const LEAST_OF_2000: Partial<Counters> = {
 };
 /** What each seed must have by itself. */
 const LEAST_A_SEED = { virtualMs: 60_000, ackedRecords: 2000, faults: 10 } as const;
-const SEEDS_A_CHILD = 25;
+/** Each child pays for optimizing the product's code again, which takes as long as about ten seeds. */
+const SEEDS_A_CHILD = 100;
 
 interface SeedLine {
   readonly seed: number;
@@ -103,18 +104,18 @@ class Tally {
 async function main(): Promise<void> {
   const [wanted = 2000, first = 1] = process.argv.slice(2).map(Number);
   const tally = new Tally();
-  const ranges: (readonly [number, number])[] = seeds.map(({ seed }) => [seed, 1]);
-  const end = first + wanted;
-  const gaps = leftOut.map(({ seed }) => seed).filter((seed) => seed >= first && seed < end);
-  let at = first;
-  for (const stop of [...gaps.sort((a, b) => a - b), end]) {
-    for (; at < stop; at += SEEDS_A_CHILD) ranges.push([at, Math.min(SEEDS_A_CHILD, stop - at)]);
-    at = stop + 1;
-  }
-  const jobs = ranges.map(([seed, count]) => () => {
-    const args = ["--seed", String(seed), "--seeds", String(count), "--json", "--keep-going"];
-    return runChild(args, (line) => tally.take(line));
+  const fresh = Array.from({ length: wanted }, (_, at) => first + at).filter(
+    (seed) => !leftOut.some((one) => one.seed === seed),
+  );
+  const ordinary = [...new Set([...seeds.filter((one) => one.isDense !== true).map(({ seed }) => seed), ...fresh])];
+  const childCount = Math.max(availableParallelism(), Math.round(ordinary.length / SEEDS_A_CHILD));
+  const jobs = Array.from({ length: Math.min(childCount, ordinary.length) }, (_, child) => () => {
+    const own = ordinary.filter((_seed, at) => at % childCount === child);
+    return runChild(["--seed", own.join(), "--json", "--keep-going"], (line) => tally.take(line));
   });
+  const dense = seeds.filter(({ isDense }) => isDense === true).map(({ seed }) => seed);
+  const denseArgs = ["--seed", dense.join(), "--with", "damage", "--quiet", "--keep-going"];
+  if (dense.length > 0) jobs.push(() => runChild(denseArgs, (line) => tally.take(line)));
   await inParallel(jobs, availableParallelism());
   tally.print();
   tally.checkTotals(wanted);

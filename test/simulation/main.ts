@@ -1,12 +1,11 @@
 import { parseArgs } from "node:util";
-import { setFlagsFromString } from "node:v8";
 import { counterNames, noCounts } from "./oracle/facts.ts";
 import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
 
 /*
- * node test/simulation/main.ts --seed N [--seeds M] [--with copiers|members|sharers|damage] [--plant NAME] [--trace]
- * Runs M seeds from N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
+ * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--with copiers|members|sharers|damage] [--plant NAME] [--trace]
+ * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form. It may be
  * repeated. `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
@@ -47,8 +46,6 @@ function verdict({ seed, violation, bugs, misbehaviours }: RunResult): string | 
 }
 
 async function main(): Promise<void> {
-  // Most objects die within a seed. A large young generation saves copying them.
-  setFlagsFromString("--semi-space-growth-factor=64");
   replaceModule("broker/transactions/transaction-state.ts", new URL("./world/worn-ids.ts", import.meta.url));
   const planted = values.plant === undefined ? null : (await import("./plants/hook.ts")).plant(values.plant);
   const needs = values.with ?? [planted?.needs ?? []].flat();
@@ -56,12 +53,14 @@ async function main(): Promise<void> {
   const wanted = needs.filter((kind) => kind !== "damage");
   const { clientsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
-  const first = Number(values.seed);
+  const seeds = values.seed
+    .split(",")
+    .flatMap((first) => Array.from({ length: Number(values.seeds) }, (_, at) => Number(first) + at));
   const total = noCounts();
   const failed: number[] = [];
   let count = 0;
   const startMs = performance.now();
-  for (let seed = first; seed < first + Number(values.seeds); seed++) {
+  for (const seed of seeds) {
     if (!wanted.every((kind) => clientsOf(seed).some((one) => one === kind))) continue;
     const result = await runSeed(seed, {
       trace: values.trace ? print : null,

@@ -1,5 +1,9 @@
 import { spawn } from "node:child_process";
 
+/** Without the cache, a child that runs one seed spends most of its time on compiling the product. */
+const COMPILE_CACHE = new URL("../../node_modules/.cache/tidemark", import.meta.url).pathname;
+const env = { NODE_COMPILE_CACHE: COMPILE_CACHE, ...process.env };
+
 /** What one child process printed and how it ended. */
 export interface ChildResult {
   readonly lines: readonly string[];
@@ -14,7 +18,7 @@ export function runChild(
 ): Promise<ChildResult> {
   return new Promise((resolve, reject) => {
     const main = new URL(program, import.meta.url).pathname;
-    const child = spawn(process.execPath, [main, ...args], { stdio: ["ignore", "pipe", "inherit"] });
+    const child = spawn(process.execPath, [main, ...args], { env, stdio: ["ignore", "pipe", "inherit"] });
     const lines: string[] = [];
     let rest = "";
     child.stdout.setEncoding("utf8");
