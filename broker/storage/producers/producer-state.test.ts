@@ -1,4 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
+import { crc32c } from "#base/crc32c.ts";
 import { type Offset, offset } from "#base/ids.ts";
 import { endMarker } from "../../wire/end-marker.ts";
 import { decodeSnapshot, encodeSnapshot } from "./producer-snapshot.ts";
@@ -201,4 +202,14 @@ test("a snapshot holds all that is remembered; a damaged one is none", () => {
     expect(decodeSnapshot(broken, 0)).toBeNull();
     expect(decodeSnapshot(bytes.subarray(0, at), 0)).toBeNull();
   }
+});
+
+test("a snapshot with a valid CRC is rejected if a producer's batches are out of order", () => {
+  const states = new ProducerStates();
+  for (const sequence of [0, 1]) append(states, batch(sequence));
+  const bytes = Buffer.from(encodeSnapshot(states));
+  // The second entry becomes a copy of the first.
+  bytes.copy(bytes, 56, 10, 56);
+  bytes.writeUint32BE(crc32c(bytes.subarray(6)), 2);
+  expect(decodeSnapshot(bytes, 0)).toBeNull();
 });

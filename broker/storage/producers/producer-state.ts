@@ -135,13 +135,14 @@ export class ProducerStates {
   #gap: StateGap | null = null;
   #recorded: RecordedUpdate[] | null = null;
 
-  /** The state that `stored` was made of. A producer may come in several parts, its oldest batches first. */
-  static restored(stored: Iterable<StoredProducer>, nowMs: number): ProducerStates {
+  /** The state that `stored` was made of. A producer may come in parts; null unless its oldest batches come first. */
+  static restored(stored: Iterable<StoredProducer>, nowMs: number): ProducerStates | null {
     const states = new ProducerStates();
     const open: { producer: Producer; since: Offset }[] = [];
     for (const { batches, coordinatorEpoch, openSince } of stored) {
       for (const batch of batches) {
         const producer = states.#noted(batch, nowMs);
+        if (!isAfterRemembered(producer, batch.lastOffset)) return null;
         if (batch.lastSequence >= 0) remember(producer, batch);
         producer.coordinatorEpoch = coordinatorEpoch;
         if (openSince >= 0) open.push({ producer, since: openSince });
@@ -414,14 +415,14 @@ export class ProducerStates {
 const copyForUpdate = (bytes: Uint8Array, at: number): Uint8Array =>
   new Uint8Array(bytes.subarray(at, at + (isControl(bytes, at) ? sizeBytesOf(bytes, at) : BATCH_HEADER_BYTES)));
 
+const isAfterRemembered = ({ batches }: Producer, lastOffset: Offset): boolean =>
+  batches.length === 0 || batches[batches.length - FIELDS + LAST_OFFSET]! < lastOffset;
+
 /** Adds one batch of a producer's epoch, behind those before it in the log. */
 function remember(producer: Producer, { lastSequence, lastOffset, offsetDelta, timestampMs }: ProducerBatch): void {
   const { batches } = producer;
   const { length } = batches;
-  assert(
-    length === 0 || batches[length - FIELDS + LAST_OFFSET]! < lastOffset,
-    "a producer's batches are noted in log order",
-  );
+  assert(isAfterRemembered(producer, lastOffset), "a producer's batches are noted in log order");
   if (length < REMEMBERED_BATCHES * FIELDS) {
     // A push would make room for sixteen more, for each producer in each partition.
     producer.batches = batches.concat([lastSequence, lastOffset, offsetDelta, timestampMs]);
