@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import { TidemarkError } from "#base/errors.ts";
 import { controllerEpoch } from "#base/ids.ts";
 import { type Check, isObject, list, nullable, object, text, whole } from "#base/shape.ts";
@@ -113,6 +114,19 @@ export const decodeIndex = decoder<Index>(index);
 export const decodePage = decoder<PageData>(object({ previous: nullable(numbers), entries: objects }));
 export const decodeRoot = decoder<RootData>((root) => fenced(root) && (index(root) || journalHead(root)));
 
+const CHECKSUM_AT_END = /,"crc":(\d+)}$/;
+
+/** JSON with a last field `crc`: the CRC-32 of the text without that field. Older operators ignore it. */
+export function checkedText(data: object): string {
+  const plain = JSON.stringify(data);
+  return `${plain.slice(0, -1)},"crc":${crc32(plain)}}`;
+}
+
+function isChecksumValid(data: string): boolean {
+  const end = CHECKSUM_AT_END.exec(data.slice(-32));
+  return end !== null && crc32(`${data.slice(0, -end[0].length)}}`) === Number(end[1]);
+}
+
 function decoder<T>(hasShape: Check): (object: ShardObject) => T {
   return ({ metadata: { name }, spec }) => {
     let value: unknown;
@@ -122,6 +136,8 @@ function decoder<T>(hasShape: Check): (object: ShardObject) => T {
       throw unreadable(name);
     }
     if (!isObject(value)) throw unreadable(name);
+    // An older operator writes no checksum.
+    if ("crc" in value && !isChecksumValid(spec.data)) throw unreadable(name);
     const { format } = value;
     if (typeof format !== "number" || !(isKnownFormat(format) || format === WITH_JOURNAL)) {
       throw new TidemarkError(

@@ -1,4 +1,4 @@
-import { isLaterMark, isSameMark, type Mark, type ShardData } from "./shard-codec.ts";
+import { checkedText, isLaterMark, isSameMark, type Mark, type ShardData } from "./shard-codec.ts";
 import type { ShardObject, ShardSpec } from "./shard-objects.ts";
 
 /* Writes arrive late, twice, or from a controller that was replaced. These rules keep them from counting. */
@@ -7,7 +7,7 @@ import type { ShardObject, ShardSpec } from "./shard-objects.ts";
  * The text of a shard or page. Each attempt at a commit has a text of its own. The API server keeps the resource
  * version of an object that a write does not change, and then the late write of another attempt could replace it.
  */
-export const textOf = (data: object, attempt: number): string => JSON.stringify({ ...data, attempt });
+export const textOf = (data: object, attempt: number): string => checkedText({ ...data, attempt });
 
 /** Noted on the root when a commit is given up whose write may still arrive. It too differs each time. */
 export const givenUpNote = ({ resourceVersion }: ShardObject["metadata"]): string => `at ${resourceVersion}`;

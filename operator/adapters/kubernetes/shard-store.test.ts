@@ -381,3 +381,15 @@ describe("users and rules", () => {
     expect(await writer.commit([{ kind: "quotas", rows: [row] }])).toEqual({ refused: "pod x is older" });
   });
 });
+
+test.each(["demo-root", "demo-0"])("a changed value in %s is detected, unless it has no checksum", async (name) => {
+  const api = new FakeApi();
+  const writer = await tookOver(api, "w");
+  await writer.commit(topicMade(1, 3));
+  const object = api.objects.get(name)!;
+  const put = (data: string): unknown => api.put({ ...object, spec: { ...object.spec, data } });
+  put(object.spec.data.replace(/("nextProducerId"|"partitionCount"):\d+/, "$1:77"));
+  await expect(stateIn(api)).rejects.toThrow(`MetadataShard ${name} is unreadable`);
+  put(object.spec.data.replace(/,"crc":\d+/, ""));
+  expect(comparable(await stateIn(api))).toEqual(comparable(writer.state));
+});

@@ -14,7 +14,7 @@ import type {
   Written,
 } from "../../../controller/store/metadata-store.ts";
 import type { OtherOperator } from "./operator-pods.ts";
-import { decodeRoot, type Head, type RootData, versionOf } from "./shard-codec.ts";
+import { checkedText, decodeRoot, type Head, type RootData, versionOf } from "./shard-codec.ts";
 import { needsFence } from "./shard-fencing.ts";
 import { entriesOf, jsonBytes } from "./shard-journal.ts";
 import { type Plan, type Revision, ShardLayout, specOf, writtenOf } from "./shard-layout.ts";
@@ -247,7 +247,7 @@ export class ShardStore implements MetadataStore {
 
   #putRoot(head: Head, by: Revision): Promise<PutOutcome> {
     const root: RootData = { ...head, fence: { epoch: by.state.version.controllerEpoch, writer: by.writer } };
-    return this.#writer.putRoot(specOf("Root", writtenOf(by), JSON.stringify(root)));
+    return this.#writer.putRoot(specOf("Root", writtenOf(by), checkedText(root)));
   }
 
   /** It runs beside further commits. When a write fails, the next commit has it go on. */
