@@ -62,6 +62,8 @@ export interface ControllerOptions {
   readonly config: ConfigMap;
   /** A person says to go on although the store is missing or older than what brokers were told. */
   readonly isRecovering?: boolean;
+  /** A recovery waits for these brokers if the store names none. */
+  readonly expectedBrokers?: readonly BrokerId[] | undefined;
   /**
    * Whether a process of this cluster can be where the store says that a broker is. The store may have come with a copy
    * of a folder, and name the brokers of the original. Left out: always.
@@ -140,6 +142,7 @@ export class Controller {
     this.#takeover = new Takeover(ports, {
       committer: this.#committer,
       clusterId: options.clusterId,
+      expectedBrokers: options.expectedBrokers ?? [],
       config: () => this.#config,
     });
     this.exchangeServer = {

@@ -10,6 +10,7 @@ import { certificatesIn } from "#adapters/tls/certificate-folder.ts";
 import { ProcessTls } from "#adapters/tls/process-tls.ts";
 import { TokenFiles } from "#adapters/token-files.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
+import { brokerId } from "#base/ids.ts";
 import { jsonPieces } from "#base/json-pieces.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
@@ -72,6 +73,7 @@ async function serve(options: ControllerProcessOptions, logger: Logger): Promise
     clusterId: options.clusterId,
     config: options.config,
     isRecovering: options.recover,
+    expectedBrokers: options.brokers?.map(({ id }) => brokerId(id)),
     isPlaceOfOurs: (broker) => options.brokers === null || isAmong(options.brokers, broker),
     address: () => address,
     // All processes of a cluster on one machine are started by one command.

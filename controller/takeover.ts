@@ -1,5 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
-import { type ControllerEpoch, controllerEpoch } from "#base/ids.ts";
+import { type BrokerId, type ControllerEpoch, controllerEpoch } from "#base/ids.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import type { Committer } from "./commits/committer.ts";
@@ -17,6 +17,8 @@ export interface TakeoverOptions {
   readonly committer: Committer;
   /** "" = the store's, or, in a new store, a random one. */
   readonly clusterId: string;
+  /** A recovery waits for these brokers if the store names none. */
+  readonly expectedBrokers: readonly BrokerId[];
   /** What the brokers are started with. */
   readonly config: () => ConfigMap;
 }
@@ -83,7 +85,7 @@ export class Takeover {
     const { logger } = this.#ports;
     const state = stateOf(loaded.state, loaded.version, this.#options.config());
     const clusterId = loaded.state.clusterId === "" ? this.#options.clusterId : loaded.state.clusterId;
-    this.#recovery = new MetadataRecovery(this.#ports, { clusterId, state });
+    this.#recovery = new MetadataRecovery(this.#ports, { clusterId, state, expected: this.#options.expectedBrokers });
     const found = await this.#recovery.result();
     this.#recovery = null;
     if (found === null || this.#isStopped) return null;

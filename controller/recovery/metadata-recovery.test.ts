@@ -187,3 +187,15 @@ test("of brokers with the same metadata one is asked for it, and the next if tha
   await redial(cluster);
   expect(cluster.metadata.state.topics.size).toBe(2);
 });
+
+test("a recovery without a store waits for the expected brokers, although the first one has no metadata", async () => {
+  const { cluster: lost, told } = await lostCluster();
+  const cluster = new TestCluster({ isRecovering: true, clock: lost.clock, expectedBrokers: [1, 2, 3].map(brokerId) });
+  void cluster.controller.start();
+  await cluster.pass(50);
+  await cluster.join(witness(1, null));
+  await cluster.pass(20_000);
+  await cluster.join(witness(2, told));
+  await cluster.join(witness(3, told));
+  expect(cluster.controller.status().topics.map(({ name }) => name)).toEqual(["first", "second"]);
+});

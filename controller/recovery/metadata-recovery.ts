@@ -41,6 +41,8 @@ export interface Recovery {
 export class MetadataRecovery {
   readonly #ports: { readonly clock: Clock; readonly logger: Logger };
   readonly #state: State;
+  /** The brokers to wait for until a broker has reported metadata. */
+  readonly #known: readonly BrokerId[];
   readonly #sessions = new Set<Session>();
   /** Brokers that may have newer metadata than the newest so far. */
   readonly #waiting = new Map<Session, Registration>();
@@ -54,10 +56,14 @@ export class MetadataRecovery {
   #patience: Timer | null = null;
   #isOver = false;
 
-  constructor(ports: { clock: Clock; logger: Logger }, options: { clusterId: string; state: State }) {
+  constructor(
+    ports: { clock: Clock; logger: Logger },
+    options: { clusterId: string; state: State; expected: readonly BrokerId[] },
+  ) {
     this.#ports = ports;
     this.#clusterId = options.clusterId;
     this.#state = options.state;
+    this.#known = options.state.brokers.size > 0 ? [...options.state.brokers.keys()] : options.expected;
     if (options.state.brokers.size > 0) this.#beginPatience();
   }
 
@@ -68,7 +74,7 @@ export class MetadataRecovery {
 
   /** Brokers that are waited for. */
   missing(): BrokerId[] {
-    const known = this.#kept === null ? [...this.#state.brokers.keys()] : this.#kept.rows.brokers.map(({ id }) => id);
+    const known = this.#kept === null ? this.#known : this.#kept.rows.brokers.map(({ id }) => id);
     return known.filter((broker) => !this.#heard.has(broker));
   }
 
@@ -146,7 +152,7 @@ export class MetadataRecovery {
   #onHeard({ brokerId }: Registration): void {
     const isNews = !this.#heard.has(brokerId);
     this.#heard.add(brokerId);
-    const isNew = this.#kept === null && this.#state.brokers.size === 0;
+    const isNew = this.#kept === null && this.#known.length === 0;
     if (!isNew && this.#waiting.size === 0 && this.missing().length === 0) return this.#end(this.#found());
     // Waiting brokers reconnect again and again. Only a broker's first report restarts the wait.
     if (isNews) this.#beginPatience();
@@ -154,7 +160,7 @@ export class MetadataRecovery {
 
   #beginPatience(): void {
     this.#patience?.cancel();
-    const isNew = this.#kept === null && this.#state.brokers.size === 0;
+    const isNew = this.#kept === null && this.#known.length === 0;
     this.#patience = this.#ports.clock.after(isNew ? PATIENCE_OF_NEW_MS : PATIENCE_MS, () => {
       const missing = this.missing();
       if (missing.length > 0) this.#ports.logger.warn("recovering without what these brokers were told", { missing });

@@ -19,7 +19,7 @@ import type { DecisionQueue } from "../commits/decision-queue.ts";
 import type { Change } from "../machine/changes.ts";
 import { isDamaged } from "../machine/damage.ts";
 import type { Answer } from "../machine/decision.ts";
-import { isForeign } from "../machine/history.ts";
+import { judgeKeptVersion } from "../machine/kept-version.ts";
 import { movesAwayFrom } from "../machine/leader-moves.ts";
 import { type BrokerRecord, partitionsWhere } from "../machine/state.ts";
 import type { HandOvers } from "../moves/hand-overs.ts";
@@ -52,8 +52,9 @@ export class BrokerSessions {
   readonly #logger: Logger;
   readonly #options: BrokerSessionsOptions;
   readonly #open = new Set<Session>();
-  /** Registered ones, by broker. */
+  /** Brokers that reported a version without a checksum that the store never had. */
   readonly #unverifiedAhead = new Set<BrokerId>();
+  /** Registered ones, by broker. */
   readonly #sessions = new Map<BrokerId, Session>();
   readonly #leaving = new Set<Session>();
 
@@ -285,11 +286,13 @@ export class BrokerSessions {
     const { state } = this.#options.queue;
     const { brokerId } = registration;
     const metadataVersion = keptVersionOf(registration);
-    if (metadataVersion === null || !isForeign(metadataVersion, state)) return null;
-    if (registration.metadataVersion === null) {
-      // One copy without a checksum may be damaged. It counts if a second one is ahead too, or the store is empty.
-      this.#unverifiedAhead.add(brokerId);
-      if (this.#unverifiedAhead.size === 1 && state.brokers.size > 0) return null;
+    const verdict = judgeKeptVersion(registration, state);
+    if (metadataVersion === null || verdict === "known" || verdict === "damaged") return null;
+    if (verdict === "doubtful" && this.#unverifiedAhead.add(brokerId).size === 1) {
+      // A registered broker agrees with the store. Until there is one, a snapshot would overwrite the only evidence.
+      if ([...this.#sessions.keys()].some((other) => other !== brokerId)) return null;
+      const reason = `the metadata of broker ${brokerId} has no checksum and is ahead of the store`;
+      return { code: "NOT_READY", reason: `${reason}; waiting for another broker to register` };
     }
     const { version } = state;
     const { controllerEpoch, sequence } = metadataVersion;
