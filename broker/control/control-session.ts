@@ -30,6 +30,7 @@ import {
   type ToController,
 } from "#contract/control.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
+import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
 import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";
 import { type DiskShortage, isSameVersion, type MetadataVersion } from "#contract/rows.ts";
 import {
@@ -46,7 +47,15 @@ import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-im
 import { parseRedirect, parseToBroker } from "./parse.ts";
 
 /** What a controller asks of a broker's replicas, or of the broker itself. */
-export type Directive = IsrRefused | QueryLogEnds | HandOver | HandOverVoid | ShutdownReady | SkipDamaged;
+export type Directive =
+  | IsrRefused
+  | QueryLogEnds
+  | HandOver
+  | HandOverVoid
+  | ShutdownReady
+  | SkipDamaged
+  | CheckConflict
+  | TruncateLog;
 
 export interface ControlHandlers {
   /** Asked at each dial: the registration says what is true at that time. */

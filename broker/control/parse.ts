@@ -8,6 +8,7 @@ import {
   metadataVersion,
   offsetRanges,
   partitionName,
+  reportedConflict,
   topicId,
 } from "#contract/row-shapes.ts";
 import type { Address } from "#ports/network.ts";
@@ -89,6 +90,8 @@ const messages: Readonly<Record<ToBroker["type"], Check>> = {
   handOver: object({ ...partitionName, leaderEpoch: whole(-1), target: whole(0), attempt: whole(0) }),
   handOverVoid: object({ ...partitionName, attempt: whole(0) }),
   shutdownReady: object({}),
+  checkConflict: object({ conflict: reportedConflict }),
+  truncateLog: object({ ...partitionName, leaderEpoch: whole(0), from: whole(0) }),
   skipDamaged: object({ ...partitionName, ranges: offsetRanges }),
   adminAnswer: object({ call: whole(0), response }),
 };

@@ -1,20 +1,24 @@
 import {
   type BrokerId,
   type LeaderEpoch,
+  lowerOffset,
   NO_OFFSET,
   type Offset,
   type PartitionIndex,
   type TopicId,
 } from "#base/ids.ts";
-import type { Logger } from "#base/logging.ts";
+import type { TruncateLog } from "#contract/log-conflict.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import type { EpochEnd } from "../storage/leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "../storage/log-config.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { batchPositions, isPlaceholder } from "../wire/record-batch.ts";
+import type { OpenedFrame } from "./frames.ts";
 import { epochBefore } from "./leader-epochs.ts";
 import type { ProducerGate } from "./producer-limit.ts";
 import type { ReplicaStart } from "./replica-start.ts";
-import { truncationPoint } from "./truncation.ts";
+import { type Cut, truncationPoint } from "./truncation.ts";
+import { type GuardPorts, TruncationGuard } from "./truncation-guard.ts";
 
 /** The partition that is followed, as its following sees and changes it. */
 export interface FollowedPartition {
@@ -22,10 +26,13 @@ export interface FollowedPartition {
   readonly topicId: TopicId;
   readonly partition: PartitionIndex;
   readonly log: PartitionLog;
-  readonly start: Pick<ReplicaStart, "save" | "resetLog">;
+  readonly start: Pick<ReplicaStart, "advance" | "save" | "resetLog">;
   readonly config: LogConfig;
   readonly producerLimit: ProducerGate;
   readonly highWatermark: Offset;
+  readonly row: PartitionRow;
+  /** See completeness.ts. */
+  completeFromEpoch: LeaderEpoch;
   /** The leader says what is committed, and where its log begins. */
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void;
   /** Runs `work`, which cuts the log, and then `done`, after everything that is under way. Until then nobody reads. */
@@ -42,7 +49,9 @@ export class Following {
   readonly partition: FollowedPartition;
   readonly leader: BrokerId;
   readonly epoch: LeaderEpoch;
-  readonly #logger: Logger;
+  readonly #ports: GuardPorts;
+  /** Created when the logs differ. */
+  #guard: TruncationGuard | null = null;
   #state: "copying" | "cutting" | "ended" = "copying";
   /** Whether the last statement said that everything is synced. */
   #statedSynced = false;
@@ -52,12 +61,12 @@ export class Following {
   constructor(
     partition: FollowedPartition,
     { leader, leaderEpoch }: { readonly leader: BrokerId; readonly leaderEpoch: LeaderEpoch },
-    logger: Logger,
+    ports: GuardPorts,
   ) {
     this.partition = partition;
     this.leader = leader;
     this.epoch = leaderEpoch;
-    this.#logger = logger;
+    this.#ports = ports;
   }
 
   /** The follower takes what the leader pushes: its epoch is in force, and its log is not being cut. */
@@ -75,6 +84,29 @@ export class Following {
     const { log } = this.partition;
     this.#carriedEnd = log.producers.hasOpenTransaction ? log.logEnd : NO_OFFSET;
     return { leaderEpoch: this.epoch, lastEpoch: epochBefore(log, log.logEnd), logEnd: log.logEnd };
+  }
+
+  /** This log is a prefix of the leader's. */
+  onAligned(marks: { highWatermark: Offset; logStart: Offset }): void {
+    const { partition } = this;
+    // An eligible replica that restarted in this epoch now knows that it lost nothing that was committed in it.
+    const isComplete = partition.completeFromEpoch > this.epoch && partition.log.logEnd >= marks.highWatermark;
+    if (isComplete) partition.completeFromEpoch = this.epoch;
+    partition.onLeaderMarks(marks);
+  }
+
+  /** Whether `truncate` or `restart` may follow this response. If not, the follower keeps its log and asks again. */
+  mayTruncate(frame: Extract<OpenedFrame, { outcome: "diverged" | "restart" }>): boolean {
+    // The leader has deleted everything that is committed here.
+    if (frame.outcome === "restart" && this.partition.highWatermark < frame.logStart) return true;
+    const from =
+      frame.outcome === "restart" ? frame.logStart : lowerOffset(this.#cutFor(frame.end).offset, frame.end.endOffset);
+    this.#guard ??= new TruncationGuard(this.#ports, this.partition, this.epoch);
+    return this.#guard.mayTruncate(from, frame.claim);
+  }
+
+  onTruncateLog({ leaderEpoch, from }: TruncateLog): void {
+    if (leaderEpoch === this.epoch) this.#guard?.allow(from);
   }
 
   /** What the follower acknowledges. */
@@ -116,7 +148,7 @@ export class Following {
     const result = log.appendAsFollower(batches);
     this.partition.producerLimit.count(log.producers.size - producers);
     if (result.kind === "corrupt") {
-      this.#logger.warn("a leader sent records that fail their checks", { topic, partition, why: result.reason });
+      this.#ports.logger.warn("a leader sent records that fail their checks", { topic, partition, why: result.reason });
     }
     return result.kind;
   }
@@ -138,7 +170,11 @@ export class Following {
     this.#cut(done, async () => {
       const { log, topic, partition } = this.partition;
       const from = log.producers.firstOpen;
-      this.#logger.info("an open transaction is copied anew, as its end may be compacted", { topic, partition, from });
+      this.#ports.logger.info("an open transaction is copied anew, as its end may be compacted", {
+        topic,
+        partition,
+        from,
+      });
       // Where its first record is gone, only an empty log knows nothing of it.
       if (from < log.copyStart) await log.resetTo(log.copyStart);
       else await log.truncateTo(from);
@@ -149,14 +185,17 @@ export class Following {
   /** The leader's log differs: cuts this one where the leader epochs part, then calls `done`. */
   truncate(leaderEnd: EpochEnd, done: () => void): void {
     this.#cut(done, async () => {
-      const { log, highWatermark } = this.partition;
-      const { copyStart, logEnd } = log;
-      const ownEnd = log.endOffsetFor(leaderEnd.epoch);
-      const cut = truncationPoint({ logStart: copyStart, logEnd, highWatermark, ownEnd }, leaderEnd);
+      const cut = this.#cutFor(leaderEnd);
       this.#report(cut.offset, cut.isLoss);
-      await log.truncateTo(cut.offset);
+      await this.partition.log.truncateTo(cut.offset);
       await this.partition.lowerHighWatermark();
     });
+  }
+
+  #cutFor(leaderEnd: EpochEnd): Cut {
+    const { log, highWatermark } = this.partition;
+    const ownEnd = log.endOffsetFor(leaderEnd.epoch);
+    return truncationPoint({ logStart: log.copyStart, logEnd: log.logEnd, highWatermark, ownEnd }, leaderEnd);
   }
 
   /** The two logs have no record in common: empties this one, to go on at `logStart`, then calls `done`. */
@@ -183,9 +222,9 @@ export class Following {
     const { topic, partition, log, highWatermark } = this.partition;
     const fields = { topic, partition, leaderEpoch: this.epoch, from: offset, to: log.logEnd, highWatermark };
     if (isLoss) {
-      this.#logger.warn("records below the high watermark are removed, as the leader has others", fields);
+      this.#ports.logger.warn("records below the high watermark are removed, as the leader has others", fields);
     } else if (offset < log.logEnd) {
-      this.#logger.info("uncommitted records are removed, as the leader has others", fields);
+      this.#ports.logger.info("uncommitted records are removed, as the leader has others", fields);
     }
   }
 }

@@ -81,14 +81,21 @@ export interface CloseFrame {
   readonly handle: number;
 }
 
+/** What a follower needs to judge a leader that lacks some of its records. Sent only to those with DAMAGE_FEATURE. */
+export interface LeaderClaim {
+  /** See completeness.ts. */
+  readonly completeFromEpoch: LeaderEpoch;
+  readonly logStart: Offset;
+}
+
 /** The leader's answer to `open`. */
 export type OpenedFrame = {
   readonly kind: "opened";
   readonly handle: number;
 } & (
   | { readonly outcome: "aligned"; readonly highWatermark: Offset; readonly logStart: Offset }
-  | { readonly outcome: "diverged"; readonly end: EpochEnd }
-  | { readonly outcome: "restart"; readonly logStart: Offset }
+  | { readonly outcome: "diverged"; readonly end: EpochEnd; readonly claim?: LeaderClaim }
+  | { readonly outcome: "restart"; readonly logStart: Offset; readonly claim?: LeaderClaim }
   /** This broker does not lead the partition in that epoch. */
   | { readonly outcome: "refused" }
 );
@@ -228,18 +235,25 @@ export const encodePing = (): Uint8Array => new FrameWriter(FrameKind.ping, 0).b
 
 export const Outcome = { aligned: 0, diverged: 1, restart: 2, refused: 3 } as const;
 
-/** Every outcome has two int64 fields: high watermark, epoch or 0; then log start, end offset or 0. */
+/** Every outcome has two int64 fields: high watermark, epoch or 0; then log start, end offset or 0. A claim follows. */
 export function encodeOpened(frame: OpenedFrame): Uint8Array {
-  const writer = new FrameWriter(FrameKind.opened, 4 + 1 + 8 + 8).int(frame.handle).byte(Outcome[frame.outcome]);
+  const claim = "claim" in frame ? frame.claim : undefined;
+  const [first, second] = openedFields(frame);
+  const writer = new FrameWriter(FrameKind.opened, 4 + 1 + 8 + 8 + (claim === undefined ? 0 : 8 + 8));
+  writer.int(frame.handle).byte(Outcome[frame.outcome]).long(first).long(second);
+  return claim === undefined ? writer.bytes : writer.long(claim.completeFromEpoch).long(claim.logStart).bytes;
+}
+
+function openedFields(frame: OpenedFrame): [number, number] {
   switch (frame.outcome) {
     case "aligned":
-      return writer.long(frame.highWatermark).long(frame.logStart).bytes;
+      return [frame.highWatermark, frame.logStart];
     case "diverged":
-      return writer.long(frame.end.epoch).long(frame.end.endOffset).bytes;
+      return [frame.end.epoch, frame.end.endOffset];
     case "restart":
-      return writer.long(0).long(frame.logStart).bytes;
+      return [0, frame.logStart];
     case "refused":
-      return writer.long(0).long(0).bytes;
+      return [0, 0];
   }
 }
 
@@ -302,6 +316,10 @@ export class FrameReader {
 
   rest(): Uint8Array {
     return this.raw(this.#end - this.#at);
+  }
+
+  get isAtEnd(): boolean {
+    return this.#at === this.#end;
   }
 
   end(): void {
@@ -393,14 +411,25 @@ function decodeOpened(reader: FrameReader): OpenedFrame {
     case Outcome.aligned:
       return { kind, handle, outcome: "aligned", highWatermark: first as Offset, logStart: second as Offset };
     case Outcome.diverged:
-      return { kind, handle, outcome: "diverged", end: { epoch: first as LeaderEpoch, endOffset: second as Offset } };
+      return {
+        kind,
+        handle,
+        outcome: "diverged",
+        end: { epoch: first as LeaderEpoch, endOffset: second as Offset },
+        ...decodeClaim(reader),
+      };
     case Outcome.restart:
-      return { kind, handle, outcome: "restart", logStart: second as Offset };
+      return { kind, handle, outcome: "restart", logStart: second as Offset, ...decodeClaim(reader) };
     case Outcome.refused:
       return { kind, handle, outcome: "refused" };
     default:
       throw new RangeError(`a channel opened with unknown outcome ${outcome}`);
   }
+}
+
+function decodeClaim(reader: FrameReader): { claim?: LeaderClaim } {
+  if (reader.isAtEnd) return {};
+  return { claim: { completeFromEpoch: reader.long(-1) as LeaderEpoch, logStart: reader.long(0) as Offset } };
 }
 
 function topicIdBytes(id: TopicId): Uint8Array {

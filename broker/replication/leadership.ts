@@ -236,7 +236,8 @@ export class Leadership {
     const alignment = alignmentOf(this.#logView(), open);
     const isAligned = alignment.kind === "aligned";
     const { brokerEpoch, logEnd } = open;
-    const after = afterOpen(follower.progress, { brokerEpoch, logEnd, isAligned });
+    const lacksCommitted = logEnd < this.#partition.highWatermark && this.#partition.row.isr.includes(broker);
+    const after = afterOpen(follower.progress, { brokerEpoch, logEnd, isAligned, lacksCommitted });
     follower.progress = after.progress;
     follower.early = null;
     follower.target?.end();

@@ -3,7 +3,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerId, type Offset, type PartitionIndex, type TopicId, NO_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { writeAndGiveBack } from "#base/memory-pool.ts";
-import { LEADER_CHECK_FEATURE } from "#contract/features.ts";
+import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { Alignment } from "./alignment.ts";
 import { offsetAfter } from "./batch-walk.ts";
@@ -271,7 +271,7 @@ export class LinkToFollower {
     channel.isAligned = alignment.kind === "aligned";
     this.#channels.set(handle, channel);
     this.#newest.set(replica, channel);
-    this.#write(encodeOpened(answerOf(channel, alignment)));
+    this.#write(encodeOpened(answerOf(channel, alignment, this.#stream.features)));
     if (!channel.isAligned) return;
     this.queue(channel);
     if (leadership.mustAskStart(this.follower)) this.sendStart(channel);
@@ -513,16 +513,17 @@ export class LinkToFollower {
   }
 }
 
-function answerOf(channel: Channel, alignment: Alignment): OpenedFrame {
+function answerOf(channel: Channel, alignment: Alignment, features: ReadonlySet<string>): OpenedFrame {
   const { handle } = channel.frame;
-  const { highWatermark, start } = channel.replica;
+  const { highWatermark, start, completeFromEpoch } = channel.replica;
+  const claimed = features.has(DAMAGE_FEATURE) ? { claim: { completeFromEpoch, logStart: start.propagated } } : {};
   switch (alignment.kind) {
     case "aligned":
       channel.sentMark = highWatermark;
       return { kind: "opened", handle, outcome: "aligned", highWatermark, logStart: start.propagated };
     case "diverged":
-      return { kind: "opened", handle, outcome: "diverged", end: alignment.end };
+      return { kind: "opened", handle, outcome: "diverged", end: alignment.end, ...claimed };
     case "restart":
-      return { kind: "opened", handle, outcome: "restart", logStart: alignment.copyStart };
+      return { kind: "opened", handle, outcome: "restart", logStart: alignment.copyStart, ...claimed };
   }
 }

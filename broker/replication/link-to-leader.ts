@@ -310,7 +310,7 @@ export class LinkToLeader {
       channel.state = "aligned";
       const copy = this.#copies.get(following);
       if (copy !== undefined) copy.retryMs = RETRY_MS_MIN;
-      if (following.isCopying) following.partition.onLeaderMarks(frame);
+      if (following.isCopying) following.onAligned(frame);
       this.stateLogEnd(following);
       if (following.partition.log.logStart > frame.logStart) this.stateLogStart(following);
       return;
@@ -319,6 +319,7 @@ export class LinkToLeader {
     if (frame.outcome === "refused") return this.#openLater(following);
     this.#write(encodeClose(frame.handle));
     if (!following.isCopying) return;
+    if (!following.mayTruncate(frame)) return this.#openLater(following);
     const openAgain = (): void => this.#open(following);
     if (frame.outcome === "diverged") following.truncate(frame.end, openAgain);
     else following.restart(frame.logStart, openAgain);

@@ -55,17 +55,21 @@ export interface ChannelStart {
   readonly brokerEpoch: BrokerEpoch;
   readonly logEnd: Offset;
   readonly isAligned: boolean;
+  /** The follower is in the ISR, and its log ends below the high watermark. */
+  readonly lacksCommitted?: boolean;
 }
 
 /**
- * After the follower opened a channel. A log end below one that the follower stated earlier in this epoch means that it
- * lost writes: the earlier statement no longer counts, and the follower is out of sync at once.
+ * After the follower opened a channel. A log end below one that the follower stated earlier in this epoch, or below the
+ * high watermark of an ISR member, means that it lost writes: the earlier statement no longer counts, and the follower
+ * is out of sync at once.
  */
 export function afterOpen(
   progress: FollowerProgress,
   channel: ChannelStart,
 ): { progress: FollowerProgress; hasLostWrites: boolean } {
-  const hasLostWrites = progress.logEnd !== null && channel.logEnd < progress.logEnd;
+  const hasLostWrites =
+    channel.lacksCommitted === true || (progress.logEnd !== null && channel.logEnd < progress.logEnd);
   return {
     progress: {
       ...progress,

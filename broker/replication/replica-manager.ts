@@ -22,6 +22,7 @@ import type {
   PartitionName,
   QueryLogEnds,
 } from "#contract/control.ts";
+import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
 import type { DeletionRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { LogConfig } from "../storage/log-config.ts";
@@ -33,6 +34,7 @@ import { LinkToLeader, type LinkToLeaderHost } from "./link-to-leader.ts";
 import { LinkToFollower, type LinkToFollowerHost } from "./link-to-follower.ts";
 import { epochBefore } from "./leader-epochs.ts";
 import { isRedundant, type StoredName, type StoredPartition } from "./log-store.ts";
+import { LogConflicts } from "./log-conflicts.ts";
 import { Replica } from "./replica.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaTable } from "./replica-table.ts";
@@ -82,6 +84,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly #options: ReplicaManagerOptions;
   readonly traffics = new TopicTraffics();
   readonly #table = new ReplicaTable();
+  readonly #conflicts = new LogConflicts(this);
   /** Work on one folder, by topic and partition, so that a re-created topic finds it free. */
   readonly #folders = new Map<string, SerialQueue>();
   readonly #folderTurns = new Turnstile(FOLDERS_AT_ONCE);
@@ -199,11 +202,12 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       else this.#setAside(replica, "the metadata knows no such partition here");
     }
     for (const name of this.#removed.values()) this.#onRemoved(name);
+    this.#conflicts.onSession();
     this.#failed.onSession();
     for (const replica of this.#table.all()) this.#reports.report(replica);
   }
 
-  onDirective(message: IsrRefused | QueryLogEnds | HandOver | HandOverVoid): void {
+  onDirective(message: IsrRefused | QueryLogEnds | HandOver | HandOverVoid | CheckConflict | TruncateLog): void {
     if (this.#isStopped) return;
     switch (message.type) {
       case "isrRefused":
@@ -212,6 +216,10 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
         return this.get(message.topicId, message.partition)?.onHandOver(message);
       case "handOverVoid":
         return this.get(message.topicId, message.partition)?.onHandOverVoid(message);
+      case "checkConflict":
+        return this.#conflicts.check(this.get(message.conflict.topicId, message.conflict.partition), message);
+      case "truncateLog":
+        return this.get(message.topicId, message.partition)?.following?.onTruncateLog(message);
       case "queryLogEnds":
         return this.controller.send(this.#logEnds(message));
     }

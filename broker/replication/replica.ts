@@ -15,6 +15,7 @@ import type { PartitionLog } from "../storage/partition-log.ts";
 import { AppendHold } from "./append-hold.ts";
 import { checkProducer } from "./batch-admission.ts";
 import { CommitWaiters } from "./commit-waiters.ts";
+import { completeFromAfterRow } from "./completeness.ts";
 import { type FollowedPartition, Following } from "./following.ts";
 import { HandOverWatch } from "./hand-over.ts";
 import { epochBefore, leaderEpochStanding } from "./leader-epochs.ts";
@@ -24,6 +25,7 @@ import type { DeletionDone } from "./record-deletion.ts";
 import type { AppendOptions, AppendResult, ReadOptions, ReadResult } from "./replica-answers.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaReads } from "./replica-reads.ts";
+import { acceptsRow, type Role } from "./replica-role.ts";
 import { ReplicaStart } from "./replica-start.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { SyncedReport } from "./synced-report.ts";
@@ -35,15 +37,6 @@ const NOT_ENOUGH_REPLICAS: AppendResult = { kind: "refused", errorCode: kafkaErr
 const UNWRITTEN_BYTES_MAX = 32 * 1024 * 1024;
 /** Written records that a leader keeps in memory for followers and consumers. A follower keeps none. */
 const LEADER_TAIL_BYTES = 8 * 1024 * 1024;
-
-/** What this broker is to the partition now. */
-type Role =
-  /** Between two roles: the next one begins when everything that is under way has ended. */
-  | { readonly kind: "opening" }
-  | { readonly kind: "leader"; readonly leadership: Leadership }
-  | { readonly kind: "follower"; readonly following: Following }
-  /** No broker leads the partition, this one must not lead it, or its replica here is closed. */
-  | { readonly kind: "offline" };
 
 export type ReplicaRole = Role["kind"];
 
@@ -60,6 +53,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
   readonly partition: PartitionIndex;
   readonly log: PartitionLog;
   readonly start: ReplicaStart;
+  completeFromEpoch = NO_EPOCH;
   readonly #traffic: TopicTraffic;
   readonly #host: ReplicaHost<Replica>;
   readonly #queue: SerialQueue;
@@ -140,6 +134,10 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
   /** Null unless this broker leads the partition. */
   get leadership(): Leadership | null {
     return this.#role.kind === "leader" ? this.#role.leadership : null;
+  }
+
+  get following(): Following | null {
+    return this.#role.kind === "follower" ? this.#role.following : null;
   }
 
   get isClosed(): boolean {
@@ -300,6 +298,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     const current = this.#row;
     if (this.#isClosed || !acceptsRow({ current, next: row })) return;
     this.#row = row;
+    this.completeFromEpoch = completeFromAfterRow(this.completeFromEpoch, { me: this.#host.me, current, next: row });
     this.stir();
     if (current !== null && row.leader === this.#host.me) countIsrChange(this.#traffic, current.isr, row.isr);
     if (current !== null && current.leaderEpoch === row.leaderEpoch && current.leader === row.leader) {
@@ -311,6 +310,14 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     if (row.isr.length < row.minIsr) this.#commitWaiters?.fail(kafkaErrors.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
     this.#syncedReport.forget();
     this.#reportIfSynced();
+    this.notify();
+  }
+
+  /** A leader that resigns stays offline until the next leader epoch, or until this is called again. */
+  restartRole({ isResigned }: { isResigned: boolean }): void {
+    this.#leaveRole({ isStillLeader: false });
+    if (isResigned) this.#role = { kind: "offline" };
+    else this.#queue.run(() => this.#enterRole());
     this.notify();
   }
 
@@ -369,7 +376,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
   }
 
   #follow(row: PartitionRow): void {
-    const following = new Following(this, row, this.#host.logger);
+    const following = new Following(this, row, this.#host);
     this.#role = { kind: "follower", following };
     this.log.forgetEmptyEpochs();
     this.log.setTailBytesMax(0);
@@ -506,7 +513,9 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     const before = this.#highWatermark;
     this.#highWatermark = clamp(before, this.log);
     this.start.onTruncation();
-    if (this.#highWatermark < before) await this.checkpoint();
+    if (this.#highWatermark >= before) return;
+    this.completeFromEpoch = NO_EPOCH;
+    await this.checkpoint();
   }
 
   checkpoint(): Promise<void> {
@@ -577,15 +586,6 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     const { topic, partition } = this;
     this.#host.logger.error("a segment cannot be read", { topic, partition, code: error.code, why: error.message });
   }
-}
-
-/**
- * A row replaces the one in force only if the controller made it later: late and repeated rows change nothing, and
- * epochs never fall.
- */
-function acceptsRow({ current, next }: { current: PartitionRow | null; next: PartitionRow }): boolean {
-  if (current === null) return true;
-  return next.partitionEpoch > current.partitionEpoch && next.leaderEpoch >= current.leaderEpoch;
 }
 
 function clamp(highWatermark: Offset, log: { logStart: Offset; logEnd: Offset }): Offset {

@@ -15,6 +15,7 @@ import type { Able } from "./abilities.ts";
 import type { DiskShortage, Endpoint, MetadataRows, MetadataVersion, ProcessAddress, TopicOwner } from "./rows.ts";
 import type { AclFilter, AclRow } from "./acls.ts";
 import type { DamageReport, SkipDamaged } from "./damage.ts";
+import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
 import type { ManagedUser } from "./managed-user.ts";
 import type { QuotaChange } from "./quotas.ts";
 import type { VerifierChange } from "./users.ts";
@@ -215,6 +216,8 @@ export type ToController =
   | ShutdownWish
   | StorageFailed
   | DamageReport
+  | ConflictReport
+  | ConflictChecked
   | MetadataReport
   | AdminCall;
 
@@ -339,6 +342,8 @@ export type ToBroker =
   | HandOverVoid
   | ShutdownReady
   | SkipDamaged
+  | CheckConflict
+  | TruncateLog
   | AdminAnswer;
 
 /** A new controller names itself to brokers. They ignore a lower controller epoch than one that they have seen. */

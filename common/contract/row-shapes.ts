@@ -96,6 +96,19 @@ export const partitionRow = object({ ...partitionFields, removed: brokerIds });
 /** Stores written before there was reassignment have no `removed`. */
 export const storedPartitionRow = object({ ...partitionFields, removed: optional(brokerIds) });
 
+export const logConflict = {
+  ...partitionName,
+  leaderEpoch: whole(0),
+  from: whole(0),
+  epochBefore: whole(-1),
+  firstEpoch: whole(-1),
+  lastEpoch: whole(-1),
+  logStart: whole(0),
+  isCommitted: flag,
+  completeFromEpoch: whole(-1),
+};
+export const reportedConflict = object({ ...logConflict, follower: whole(0), followerEpoch: whole(0) });
+
 export const deletionRow = object({ topicId, name: text, waitingFor: brokerIds });
 
 export const verifierFields = { salt: text, iterations: whole(0), storedKey: text, serverKey: text };

@@ -5,6 +5,7 @@ import { decideBrokerRemovalRequested } from "./decide/broker-removal-requested.
 import { decideBrokersLost } from "./decide/brokers-lost.ts";
 import { decideCircumstancesChanged } from "./decide/circumstances-changed.ts";
 import { decideConfigsAlterRequested } from "./decide/configs-alter-requested.ts";
+import { decideConflictChecked } from "./decide/conflict-checked.ts";
 import { decideCopiesCalled } from "./decide/copies-called.ts";
 import { decideDamageReported } from "./decide/damage-reported.ts";
 import { decideDamagedLeaderStuck } from "./decide/damaged-leader-stuck.ts";
@@ -58,6 +59,8 @@ export function decide(state: State, event: Event): Decision {
       return decideDamageReported(state, event);
     case "damagedLeaderStuck":
       return decideDamagedLeaderStuck(state, event);
+    case "conflictChecked":
+      return decideConflictChecked(state, event);
     case "shutdownWished":
       return decideShutdownWished(state, event);
     case "shutdownPrepared":

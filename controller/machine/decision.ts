@@ -16,6 +16,8 @@ export type Answer =
   | { readonly kind: "registrationRefused"; readonly code: Refused["code"]; readonly reason: string }
   | { readonly kind: "isrRefused"; readonly reason: string }
   | { readonly kind: "moved"; readonly isMoved: boolean }
+  /** The follower that reported a log conflict may truncate its log. */
+  | { readonly kind: "truncate" }
   | { readonly kind: "moves"; readonly moves: readonly Move[] }
   /** Reassignments that were begun, and partitions that still have to be. */
   | { readonly kind: "copies"; readonly begun: number; readonly remaining: number }

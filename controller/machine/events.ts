@@ -1,6 +1,7 @@
 import type { BrokerEpoch, BrokerId, Incarnation, LeaderEpoch, Offset, PartitionEpoch, TopicId } from "#base/ids.ts";
 import type { AdminRequest, IsrProposal, PartitionName, Registration } from "#contract/control.ts";
 import type { DamageReport } from "#contract/damage.ts";
+import type { ConflictVerdict, ReportedConflict } from "#contract/log-conflict.ts";
 import type { DiskShortage } from "#contract/rows.ts";
 import type { Move } from "./decision.ts";
 
@@ -59,6 +60,12 @@ export type Event =
     }
   /** The hand-over from a damaged leader has failed. */
   | { readonly kind: "damagedLeaderStuck"; readonly move: Move }
+  | {
+      readonly kind: "conflictChecked";
+      readonly broker: BrokerId;
+      readonly conflict: ReportedConflict;
+      readonly verdict: ConflictVerdict;
+    }
   | { readonly kind: "shutdownWished"; readonly broker: BrokerId }
   /** Whatever could be moved away from the broker was. */
   | { readonly kind: "shutdownPrepared"; readonly broker: BrokerId }

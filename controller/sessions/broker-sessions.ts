@@ -24,6 +24,7 @@ import { movesAwayFrom } from "../machine/leader-moves.ts";
 import { type BrokerRecord, partitionsWhere } from "../machine/state.ts";
 import type { HandOvers } from "../moves/hand-overs.ts";
 import type { LogComparison } from "../recovery/log-comparison.ts";
+import { type ConflictLinks, onConflictChecked, onConflictReported } from "../recovery/log-conflicts.ts";
 import type { FailureDetector } from "./failure-detector.ts";
 import type { MetadataFeed } from "./metadata-feed.ts";
 import { Session, type SessionHolder } from "./session.ts";
@@ -57,11 +58,18 @@ export class BrokerSessions {
   /** Registered ones, by broker. */
   readonly #sessions = new Map<BrokerId, Session>();
   readonly #leaving = new Set<Session>();
+  readonly #conflicts: ConflictLinks;
 
   constructor(ports: { clock: Clock; logger: Logger }, options: BrokerSessionsOptions) {
     this.#clock = ports.clock;
     this.#logger = ports.logger;
     this.#options = options;
+    this.#conflicts = {
+      logger: ports.logger,
+      state: () => options.queue.state,
+      send: (broker, message) => void this.send(broker, message),
+      submit: (event, done) => options.queue.submit(event, done),
+    };
   }
 
   /** The process that has a session under this id; null without one. */
@@ -191,6 +199,10 @@ export class BrokerSessions {
         return queue.submit({ kind: "brokersLost", brokers: [holder] });
       case "replicaDamage":
         return queue.submit({ kind: "damageReported", broker, brokerEpoch: holder.epoch, report: message });
+      case "logConflict":
+        return onConflictReported(this.#conflicts, holder, message.conflict);
+      case "conflictChecked":
+        return onConflictChecked(this.#conflicts, broker, message);
       case "metadataReport":
         return session.break("nobody asked what it kept of the metadata");
       case "admin":

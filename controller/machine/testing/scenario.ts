@@ -13,6 +13,7 @@ import {
 } from "#base/ids.ts";
 import { describeRanges } from "#base/offset-ranges.ts";
 import type { AdminRequest, PartitionName, Registration } from "#contract/control.ts";
+import type { ConflictVerdict } from "#contract/log-conflict.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { apply } from "../apply.ts";
 import type { Change } from "../changes.ts";
@@ -203,7 +204,23 @@ export class Scenario {
     ];
   }
 
+  /** `conflict t-0 resigned follower=2 last=0 committed`: the verdict of the leader; `last` is the follower's last epoch. */
+  #conflict(words: Words): Event {
+    const row = this.#find(words.at(0));
+    const follower = brokerId(Number(words.value("follower")));
+    const last = leaderEpoch(Number(words.value("last") ?? 0));
+    const conflict = {
+      ...{ topicId: row.topicId, partition: row.partition, follower, from: offset(100), logStart: offset(0) },
+      ...{ epochBefore: last, firstEpoch: last, lastEpoch: last, completeFromEpoch: leaderEpoch(-1) },
+      leaderEpoch: leaderEpoch(Number(words.value("epoch") ?? row.leaderEpoch)),
+      followerEpoch: brokerEpoch(Number(words.value("process") ?? this.#state.brokers.get(follower)!.epoch)),
+      isCommitted: words.has("committed"),
+    };
+    return { kind: "conflictChecked", broker: row.leader, conflict, verdict: words.at(1) as ConflictVerdict };
+  }
+
   #faultOf(words: Words): Event | null {
+    if (words.name === "conflict") return this.#conflict(words);
     if (!["damage", "stuck"].includes(words.name)) return null;
     const { topicId, partition, leader, leaderEpoch } = this.#find(words.at(0));
     if (words.name === "stuck") {
@@ -389,6 +406,8 @@ function answered(answer: Answer): string[] {
       return [`refused: ${answer.reason}`];
     case "moved":
       return [answer.isMoved ? "moved" : "not moved"];
+    case "truncate":
+      return ["the follower truncates"];
     case "moves":
       return answer.moves.map((move) => `move partition ${move.partition} from ${move.leader} to ${move.target}`);
     case "copies":

@@ -1,0 +1,53 @@
+import { type BrokerId, NO_EPOCH } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import type { CheckConflict, ConflictChecked, LogConflict, TruncateLog } from "#contract/log-conflict.ts";
+import type { Answer } from "../machine/decision.ts";
+import type { Event } from "../machine/events.ts";
+import { partitionOf, type State } from "../machine/state.ts";
+import type { SessionHolder } from "../sessions/session.ts";
+
+export interface ConflictLinks {
+  readonly logger: Logger;
+  state(): State;
+  send(broker: BrokerId, message: CheckConflict | TruncateLog): void;
+  submit(event: Event, done: (answer: Answer | null) => void): void;
+}
+
+/** Passes a follower's report on to the leader. */
+export function onConflictReported(
+  links: ConflictLinks,
+  { broker, epoch }: SessionHolder,
+  reported: LogConflict,
+): void {
+  const row = partitionOf(links.state(), reported);
+  if (row?.leaderEpoch !== reported.leaderEpoch || !row.replicas.includes(broker) || row.leader === broker) return;
+  // The follower may not know yet that records are committed without it.
+  const isEligible = row.isr.includes(broker) || row.elr.includes(broker);
+  const completeFromEpoch = isEligible ? reported.completeFromEpoch : NO_EPOCH;
+  const conflict = { ...reported, completeFromEpoch, follower: broker, followerEpoch: epoch };
+  links.send(row.leader, { type: "checkConflict", conflict });
+}
+
+/** Commits what follows from the leader's verdict. Only then may the follower truncate. */
+export function onConflictChecked(
+  links: ConflictLinks,
+  leader: BrokerId,
+  { conflict, verdict }: ConflictChecked,
+): void {
+  links.submit({ kind: "conflictChecked", broker: leader, conflict, verdict }, (answer) => {
+    const { topicId, partition, leaderEpoch, from, follower, isCommitted } = conflict;
+    const fields = { topic: links.state().topics.get(topicId)?.name, partition, leader, follower, from };
+    if (answer?.kind === "moved" && answer.isMoved) {
+      links.logger.warn("log conflict resolved: elected a follower that has records which the leader lacks", fields);
+    }
+    if (answer?.kind !== "truncate") return;
+    links.send(follower, { type: "truncateLog", topicId, partition, leaderEpoch, from });
+    if (!isCommitted) return;
+    if (verdict === "superseded") {
+      links.logger.error(
+        "log conflict resolved: committed records are lost, a later leader epoch replaced them",
+        fields,
+      );
+    } else links.logger.warn("log conflict resolved: the follower's high watermark or log is wrong", fields);
+  });
+}
