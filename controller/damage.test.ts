@@ -141,3 +141,23 @@ describe("skipping damaged offsets", () => {
     });
   });
 });
+
+test("a log conflict goes from the follower to the leader, and a loss is recorded before the follower truncates", async () => {
+  const cluster = await started();
+  await report(cluster, 1, { ranges: [range(10, 20)] });
+  await cluster.pass(50);
+  const { topicId, partition, leaderEpoch } = cluster.row();
+  const epochs = { leaderEpoch, epochBefore: 0, firstEpoch: 0, lastEpoch: 0, completeFromEpoch: 0 };
+  const conflict = { topicId, partition, from: 5, logStart: 0, isCommitted: true, ...epochs };
+  cluster.broker(3).say({ type: "logConflict", conflict });
+  await settle();
+  const asked = cluster.broker(2).received.at(-1);
+  expect(asked).toEqual({ type: "checkConflict", conflict: { ...conflict, follower: 3, followerEpoch: 3 } });
+  cluster.broker(2).say({ ...asked, type: "conflictChecked", verdict: "superseded" });
+  await settle();
+  expect(cluster.broker(3).received.slice(-2)).toMatchObject([
+    { type: "delta", rows: { partitions: [{ lossyEpoch: 1 }] } },
+    { type: "truncateLog", leaderEpoch, from: 5 },
+  ]);
+  expect(cluster.controller.status().uncleanElections).toBe(1);
+});

@@ -2,6 +2,7 @@ import { FakeClock, settle } from "#base/testing/fake-clock.ts";
 import { type BrokerEpoch, type BrokerId, type LeaderEpoch, type PartitionIndex, topicId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import type { IsrProposal, ToController } from "#contract/control.ts";
+import { FEATURES } from "#contract/features.ts";
 import type { BrokerRow, DeletionRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
@@ -33,6 +34,10 @@ export class TestCluster {
   /** What each broker may be fed with by all others. */
   takenBytesPerSecond = Number.MAX_SAFE_INTEGER;
   followersServeReads = true;
+  /** The controller has no features. */
+  isControllerOlder = false;
+  /** Of both sides of the streams that are opened from now on. */
+  streamFeatures = FEATURES;
   row: PartitionRow;
   readonly #brokers = new Map<number, BrokerRow>();
   readonly #deletions = new Map<string, DeletionRow>();
@@ -215,6 +220,18 @@ export class TestCluster {
     this.cut.delete(`${b}-${a}`);
   }
 
+  /** Passes log conflicts on as the controller does. After a resignation the test elects. */
+  #onSaid(from: number, message: ToController): void {
+    this.said.push({ from, message });
+    if (message.type === "logConflict") {
+      const conflict = { ...message.conflict, follower: from as BrokerId, followerEpoch: this.broker(from).epoch };
+      this.clock.soon(() => this.managers.get(this.row.leader)?.onDirective({ type: "checkConflict", conflict }));
+    } else if (message.type === "conflictChecked" && message.verdict !== "resigned") {
+      const { follower, ...conflict } = message.conflict;
+      this.clock.soon(() => this.managers.get(follower)?.onDirective({ ...conflict, type: "truncateLog" }));
+    }
+  }
+
   #manager(id: number): ReplicaManager {
     const topic: TopicRow = { topicId: TOPIC, name, config: {}, partitionCount: 1 };
     const cluster: ClusterView & CopiesView = {
@@ -230,7 +247,7 @@ export class TestCluster {
       {
         me: id as BrokerId,
         cluster,
-        controller: { send: (message) => this.said.push({ from: id, message }), hasFeature: () => true },
+        controller: { send: (message) => this.#onSaid(id, message), hasFeature: () => !this.isControllerOlder },
         logs: this.stores.get(id) as TestStore,
         clusterId: () => "test",
         brokerEpoch: () => this.broker(id).epoch,
@@ -257,6 +274,7 @@ export class TestCluster {
           return { kind: "unreachable", reason: "refused" };
         }
         const [near, far] = streamPair();
+        for (const end of [near, far]) Object.assign(end, { features: new Set(this.streamFeatures) });
         this.streams.push({ from, to, ends: [near, far] });
         manager.acceptFollower(far);
         return { kind: "accepted", stream: near };

@@ -1,3 +1,4 @@
+import type { BrokerId } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { hasFailed, isDamaged } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -21,7 +22,12 @@ export function decideLogEndsReported(state: State, event: Extract<Event, { kind
   }
   const best = greatestEnd(row, ends);
   if (best === null) return decided([]);
-  return decided([{ kind: "partition", row: ledAlone(row, best.broker) }]);
+  // The new leader's disk may fail again and for good. Until minIsr is reached, an equal log has all that is committed.
+  const isEqual = (broker: BrokerId): boolean =>
+    ends.some((end) => end.broker === broker && end.lastEpoch === best.lastEpoch && end.logEnd === best.logEnd);
+  const led = ledAlone(row, best.broker);
+  const elr = row.lost.filter((broker) => broker !== best.broker && isEqual(broker));
+  return decided([{ kind: "partition", row: row.minIsr > 1 && elr.length > 0 ? { ...led, elr } : led }]);
 }
 
 /** Answers of the processes that are registered now; what an earlier process or a failed replica said is void. */

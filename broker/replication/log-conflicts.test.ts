@@ -1,0 +1,160 @@
+import { afterEach, describe, expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
+import type { MemoryStore } from "./testing/memory-store.ts";
+import { TestCluster } from "./testing/test-cluster.ts";
+
+let cluster: TestCluster;
+afterEach(() => expect(cluster.failures).toEqual([]));
+
+const ALL = ["0:a@1", "1:b@1", "2:c@1"];
+const verdicts = (): string[] =>
+  cluster.said.flatMap(({ message }) => (message.type === "conflictChecked" ? [message.verdict] : []));
+const setCheckpoint = (id: number, highWatermark: number) =>
+  (cluster.stores.get(id) as MemoryStore).highWatermarks.set("orders-0", highWatermark);
+
+/** Three records are committed on three replicas. */
+async function committed(): Promise<void> {
+  cluster = new TestCluster([1, 2, 3], { minIsr: 1 });
+  await cluster.start();
+  await cluster.clock.advance(50);
+  for (const text of ["a", "b", "c"]) cluster.produce(1, text);
+  await cluster.clock.advance(300);
+}
+
+/** Broker 1 restarts with only the first `logEnd` records, and leads again. */
+async function leadsWithShortLog(isr: number[], logEnd = 1): Promise<void> {
+  await cluster.kill(1, { logEnd });
+  await cluster.elect(-1, []);
+  cluster.row = { ...cluster.row, elr: isr as BrokerId[] };
+  await cluster.startBroker(1);
+  await cluster.commit({ leader: 1 as BrokerId, leaderEpoch: 3 as LeaderEpoch, isr: isr as BrokerId[], elr: [] });
+}
+
+/** Broker 1 is killed with a record that no other replica has. */
+async function diesWithUncommitted(): Promise<void> {
+  cluster.separate(1, 2);
+  cluster.separate(1, 3);
+  cluster.produce(1, "uncommitted");
+  await cluster.clock.advance(50);
+  await cluster.kill(1);
+  cluster.join(1, 2);
+  cluster.join(1, 3);
+}
+
+describe("a leader that has lost committed records", () => {
+  test.each([1, 0])("and has %i left resigns, and no follower truncates", async (logEnd) => {
+    await committed();
+    await leadsWithShortLog([1, 2, 3], logEnd);
+    const produced = cluster.produce(1, "new");
+    await cluster.clock.advance(500);
+    expect(verdicts()).toEqual(["resigned"]);
+    expect(produced.errorCode).toBe(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    await cluster.elect(2, [2]);
+    await cluster.clock.advance(500);
+    for (const id of [1, 2, 3]) expect(cluster.log(id).content).toEqual(ALL);
+  });
+
+  test("resigns although the follower does not know that they are committed", async () => {
+    await committed();
+    for (const id of [2, 3]) await cluster.kill(id);
+    setCheckpoint(2, 0);
+    await leadsWithShortLog([1, 2]);
+    await cluster.startBroker(2);
+    await cluster.clock.advance(500);
+    expect(cluster.replica(2).highWatermark).toBe(0);
+    expect([verdicts(), cluster.log(2).content]).toEqual([["resigned"], ALL]);
+  });
+
+  test("keeps the records that it has committed since", async () => {
+    await committed();
+    cluster.separate(1, 2);
+    await cluster.kill(3);
+    await leadsWithShortLog([1]);
+    cluster.produce(1, "new");
+    await cluster.clock.advance(50);
+    cluster.join(1, 2);
+    await cluster.clock.advance(1000);
+    expect([verdicts(), cluster.log(2).content]).toEqual([["superseded"], ["0:a@1", "1:new@3"]]);
+  });
+
+  test("keeps the records of an earlier leader epoch that its high watermark has not reached yet", async () => {
+    await committed();
+    cluster.separate(1, 2);
+    await cluster.kill(3);
+    await leadsWithShortLog([1]);
+    cluster.produce(1, "new");
+    await cluster.clock.advance(50);
+    await cluster.kill(1);
+    setCheckpoint(1, 0);
+    await cluster.elect(1, [1, 3]);
+    await cluster.startBroker(1);
+    cluster.join(1, 2);
+    await cluster.clock.advance(1000);
+    expect(cluster.replica(1).highWatermark).toBe(0);
+    expect([verdicts(), cluster.log(2).content]).toEqual([["superseded"], ["0:a@1", "1:new@3"]]);
+  });
+
+  test("resigns only after the follower has hidden the records that were deleted", async () => {
+    await committed();
+    cluster.separate(1, 2);
+    await cluster.kill(3);
+    await leadsWithShortLog([1], 2);
+    cluster.replica(1).deleteRecords(1 as Offset, { timeoutMs: 1000 }, () => undefined);
+    await cluster.clock.advance(50);
+    cluster.join(1, 2);
+    await cluster.clock.advance(1000);
+    expect([verdicts(), cluster.log(2).logStart, cluster.log(2).logEnd]).toEqual([["resigned"], 1, 3]);
+  });
+
+  test("repeats its resignation to the next controller, and leads again under an older one", async () => {
+    await committed();
+    await leadsWithShortLog([1, 2, 3]);
+    await cluster.clock.advance(500);
+    cluster.manager(1).onSession();
+    expect([verdicts(), cluster.replica(1).role]).toEqual([["resigned", "resigned"], "offline"]);
+    cluster.isControllerOlder = true;
+    cluster.manager(1).onSession();
+    await cluster.clock.advance(50);
+    expect(cluster.replica(1).role).toBe("leader");
+  });
+});
+
+describe("a healthy leader", () => {
+  test("has uncommitted records truncated without the controller", async () => {
+    await committed();
+    await diesWithUncommitted();
+    await cluster.elect(2, [2, 3]);
+    await cluster.startBroker(1);
+    await cluster.clock.advance(50);
+    expect(cluster.log(1).content).toEqual(ALL);
+    expect(cluster.said.filter(({ message }) => message.type === "logConflict")).toEqual([]);
+  });
+
+  test("is not deposed by a follower whose high watermark is wrong", async () => {
+    await committed();
+    await diesWithUncommitted();
+    setCheckpoint(1, 4);
+    await cluster.elect(2, [2, 3]);
+    await cluster.startBroker(1);
+    await cluster.clock.advance(1000);
+    expect([verdicts(), cluster.replica(2).role, cluster.log(1).content]).toEqual([["neverCommitted"], "leader", ALL]);
+  });
+
+  test("removes a follower from the ISR at once that has lost committed records of an earlier epoch", async () => {
+    await committed();
+    await cluster.kill(3, { logEnd: 1 });
+    await cluster.elect(2, [1, 2, 3]);
+    await cluster.startBroker(3);
+    await cluster.clock.advance(50);
+    expect(cluster.proposals()[0]?.isr.map(({ broker }) => broker)).toEqual([1, 2]);
+  });
+});
+
+test("a follower of an older version gets the frame that it knows, and truncates as before", async () => {
+  await committed();
+  cluster.streamFeatures = [];
+  await leadsWithShortLog([1, 2, 3]);
+  await cluster.clock.advance(500);
+  expect([verdicts(), cluster.log(2).content]).toEqual([[], ["0:a@1"]]);
+});
