@@ -85,6 +85,11 @@ const RESPONSES: Readonly<Record<AdminResponse["kind"], object>> = {
 const calls = (field: string, table: Readonly<Record<string, object>>): object[] =>
   Object.entries(table).map(([kind, fields]) => ({ call: 1, [field]: { kind, ...fields } }));
 
+const conflict = {
+  ...{ ...partition, leaderEpoch: 2, from: 100, logStart: 0, isCommitted: true, follower: 1, followerEpoch: 1 },
+  ...{ epochBefore: 1, firstEpoch: 1, lastEpoch: 1, completeFromEpoch: -1 },
+};
+
 const TO_CONTROLLER: Readonly<Record<ToController["type"], readonly object[]>> = {
   register: [registrationOf(1, { metadataVersion: version })],
   heartbeat: [{ brokerEpoch: 1, applied: version, diskShortage: "slowed" }],
@@ -98,6 +103,8 @@ const TO_CONTROLLER: Readonly<Record<ToController["type"], readonly object[]>> =
   shutdownWish: [{}],
   storageFailed: [{}],
   replicaDamage: [{ ...partition, ranges: RANGES, unavailable: RANGES, failure: "id" }],
+  logConflict: [{ conflict }],
+  conflictChecked: [{ conflict, verdict: "resigned" }],
   metadataReport: [{ version, rows: ROWS }],
   admin: calls("request", REQUESTS),
 };
@@ -117,6 +124,8 @@ const TO_BROKER: Readonly<Record<ToBroker["type"], readonly object[]>> = {
   handOverVoid: [{ ...partition, attempt: 1 }],
   shutdownReady: [{}],
   skipDamaged: [{ ...partition, ranges: RANGES }],
+  checkConflict: [{ conflict }],
+  truncateLog: [{ ...partition, leaderEpoch: 2, from: 100 }],
   adminAnswer: calls("response", RESPONSES),
 };
 
