@@ -67,20 +67,27 @@ export function decide(state: State, event: Event): Decision {
       return decideShutdownPrepared(state, event);
     case "replicaRemoved":
       return decideReplicaRemoved(state, event);
+    case "copiesCalled":
+      return decideCopiesCalled(state, event);
+    case "topicRemoved":
+      return decideTopicRemoved(state, event);
+    default:
+      return decideRequest(state, event);
+  }
+}
+
+function decideRequest(state: State, event: Extract<Event, { kind: `${string}Requested` }>): Decision {
+  switch (event.kind) {
     case "reassignmentRequested":
       return decideReassignmentRequested(state, event);
     case "drainRequested":
       return decideDrainRequested(state, event);
-    case "copiesCalled":
-      return decideCopiesCalled(state, event);
     case "replicationFactorRequested":
       return decideReplicationFactorRequested(state, event);
     case "brokerRemovalRequested":
       return decideBrokerRemovalRequested(state, event);
     case "racksSetRequested":
       return decideRacksSetRequested(state, event);
-    case "topicRemoved":
-      return decideTopicRemoved(state, event);
     case "topicsCreateRequested":
       return decideTopicsCreateRequested(state, event);
     case "topicsOwnRequested":
