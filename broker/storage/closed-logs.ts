@@ -2,6 +2,7 @@ import { crc32c } from "#base/crc32c.ts";
 import { isRefusal, isTidemarkError } from "#base/errors.ts";
 import type { Incarnation, TopicId } from "#base/ids.ts";
 import { type Disk, replaceFile } from "#ports/disk.ts";
+import { orUnreadable } from "./damage/indexed-place.ts";
 import { logName, TEMPORARY_SUFFIX } from "./file-names.ts";
 import type { LogSummary } from "./log-summary.ts";
 
@@ -22,7 +23,7 @@ interface ClosedLog {
 }
 
 interface Entry extends ClosedLog {
-  /** Of the folder and of its last segment; see Disk.changeMark. */
+  /** Of the folder and of each segment; see Disk.changeMark. */
   readonly mark: string;
 }
 
@@ -42,7 +43,7 @@ export class ClosedLogs {
 
   /** Reads what `incarnation` left. A file of another process or format, or a damaged one, says nothing. */
   async load(incarnation: Incarnation): Promise<void> {
-    const content = await this.#disk.readFile(CLOSED_LOGS_NAME);
+    const content = await orUnreadable(this.#disk.readFile(CLOSED_LOGS_NAME), null);
     if (content === null) return;
     const utf8 = new TextDecoder();
     const bodyAt = content.indexOf(NEWLINE) + 1;
@@ -83,9 +84,13 @@ export class ClosedLogs {
 
   async #markOf({ folder, summary }: ClosedLog): Promise<string | null> {
     const ofFolder = (await this.#disk.changeMark?.(folder)) ?? null;
-    const last = summary.segments.at(-1);
-    if (ofFolder === null || last === undefined) return ofFolder;
-    const ofSegment = (await this.#disk.changeMark?.(`${folder}/${logName(last[0])}`)) ?? null;
-    return ofSegment === null ? null : `${ofFolder} ${ofSegment}`;
+    if (ofFolder === null) return null;
+    const marks = [ofFolder];
+    for (const [baseOffset] of summary.segments) {
+      const ofSegment = (await this.#disk.changeMark?.(`${folder}/${logName(baseOffset)}`)) ?? null;
+      if (ofSegment === null) return null;
+      marks.push(ofSegment);
+    }
+    return marks.join(" ");
   }
 }

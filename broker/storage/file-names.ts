@@ -38,6 +38,8 @@ export const SUPERSEDED_NAME = "superseded-checkpoint";
 export const CLEANED_SUFFIX = ".cleaned";
 /** A rewritten segment that counts, in the place of all that begin within it. */
 export const SWAP_SUFFIX = ".swap";
+/** The copy, with a checksum, of a file whose format has none. */
+export const CHECKED_SUFFIX = ".checked";
 export const DELETED_SUFFIX = ".deleted";
 export const TEMPORARY_SUFFIX = ".tmp";
 

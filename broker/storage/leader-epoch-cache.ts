@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { encodeRecord, readRecord } from "#base/checked-record.ts";
 import { type LeaderEpoch, leaderEpoch, NO_EPOCH, type Offset, offset, NO_OFFSET } from "#base/ids.ts";
 import { NO_ITEMS } from "#base/nothing.ts";
 
@@ -11,7 +12,10 @@ export interface EpochEnd {
 export const UNKNOWN_EPOCH_END: EpochEnd = { epoch: NO_EPOCH, endOffset: NO_OFFSET };
 
 const utf8 = new TextDecoder();
-const LINE = /^(\d+) (\d+)$/;
+const LINE = /^(\d{1,10}) (\d{1,16})$/;
+const EPOCH_MAX = 2 ** 31 - 1;
+/** Of the copy with a checksum, which holds the text of the checkpoint. */
+const CHECKED_FORMAT = 1;
 
 /**
  * Where each leader epoch began in one log: epochs and offsets both rise. No I/O; the owner writes `encode()` to
@@ -22,14 +26,29 @@ export class LeaderEpochCache {
   #epochs: readonly LeaderEpoch[] = NO_ITEMS;
   #starts: readonly Offset[] = NO_ITEMS;
 
+  /** Incremented at each change. */
+  #version = 0;
+
   /** Reads Kafka's checkpoint format; null when the content is none. */
   static decode(content: Uint8Array): LeaderEpochCache | null {
-    const [version, count, ...lines] = utf8.decode(content).trimEnd().split("\n");
+    return LeaderEpochCache.#parse(utf8.decode(content));
+  }
+
+  /** Null if the content is damaged. Bytes of a longer copy that was overwritten may follow. */
+  static decodeChecked(content: Uint8Array): LeaderEpochCache | null {
+    const record = readRecord(content, 0);
+    const isValid = record.kind === "record" && record.number === CHECKED_FORMAT;
+    return isValid && typeof record.value === "string" ? LeaderEpochCache.#parse(record.value) : null;
+  }
+
+  static #parse(text: string): LeaderEpochCache | null {
+    const [version, count, ...lines] = text.trimEnd().split("\n");
     if (version !== "0" || Number(count) !== lines.length) return null;
     const cache = new LeaderEpochCache();
     for (const line of lines) {
       const [, epoch, start] = LINE.exec(line) ?? [];
       if (epoch === undefined || start === undefined) return null;
+      if (Number(epoch) > EPOCH_MAX || !Number.isSafeInteger(Number(start))) return null;
       if (Number(epoch) <= cache.latest || Number(start) < (cache.#starts.at(-1) ?? 0)) return null;
       cache.#add(leaderEpoch(Number(epoch)), offset(Number(start)));
     }
@@ -40,9 +59,21 @@ export class LeaderEpochCache {
     return this.#epochs.map((epoch, at) => [epoch, this.#starts[at]!]);
   }
 
+  get version(): number {
+    return this.#version;
+  }
+
   encode(): Uint8Array {
+    return new TextEncoder().encode(this.#text());
+  }
+
+  encodeChecked(): Uint8Array {
+    return encodeRecord(CHECKED_FORMAT, this.#text());
+  }
+
+  #text(): string {
     const lines = this.#epochs.map((epoch, at) => `${epoch} ${this.#starts[at]}`);
-    return new TextEncoder().encode(["0", String(lines.length), ...lines, ""].join("\n"));
+    return ["0", String(lines.length), ...lines, ""].join("\n");
   }
 
   /** The cache as it is now, to compare with later. */
@@ -79,6 +110,7 @@ export class LeaderEpochCache {
   }
 
   #add(epoch: LeaderEpoch, start: Offset): void {
+    this.#version++;
     this.#epochs = this.#epochs.toSpliced(this.#epochs.length, 0, epoch);
     this.#starts = this.#starts.toSpliced(this.#starts.length, 0, start);
   }
@@ -86,6 +118,7 @@ export class LeaderEpochCache {
   /** Keeps the entries in `[from, to)`. True when there were others. */
   #keep({ from = 0, to = this.size }): boolean {
     if (to - from === this.size) return false;
+    this.#version++;
     this.#epochs = this.#epochs.slice(from, to);
     this.#starts = this.#starts.slice(from, to);
     return true;

@@ -1,8 +1,10 @@
 import { TidemarkError } from "#base/errors.ts";
-import { type Offset, offset, type TopicId } from "#base/ids.ts";
+import { type Offset, type TopicId } from "#base/ids.ts";
 import { DONE } from "#base/nothing.ts";
-import { replaceFile, swapFile } from "#ports/disk.ts";
+import { swapFile } from "#ports/disk.ts";
+import { orUnreadable } from "./damage/indexed-place.ts";
 import {
+  CHECKED_SUFFIX,
   CLEANED_SUFFIX,
   CUT_NAME,
   DAMAGE_NAME,
@@ -21,6 +23,7 @@ import { decodePartitionMetadata, encodePartitionMetadata } from "./partition-me
 import type { KnownProducers } from "./producers/producer-rebuild.ts";
 import { decodeSnapshot } from "./producers/producer-snapshot.ts";
 import type { ProducerStates } from "./producers/producer-state.ts";
+import { type Cut, readCut, readSuperseded, removeMark, writeCut, writeSuperseded } from "./recovery/log-marks.ts";
 import { Segment } from "./segment.ts";
 import type { SharedStorage } from "./shared-storage.ts";
 
@@ -243,8 +246,10 @@ export class LogFolder {
 
   /** Null when missing or damaged. */
   async readSnapshot(at: Offset, nowMs: number): Promise<ProducerStates | null> {
-    const content = await this.shared.disk.readFile(this.#at(snapshotName(at)));
-    return content === null ? null : decodeSnapshot(content, nowMs);
+    const content = await this.#read(snapshotName(at));
+    const states = content === null ? null : decodeSnapshot(content, nowMs);
+    // The CRC does not cover the file's name.
+    return states?.isBelow(at) === true ? states : null;
   }
 
   /**
@@ -273,43 +278,55 @@ export class LogFolder {
 
   /** Null when missing or damaged. */
   async readEpochs(): Promise<LeaderEpochCache | null> {
-    const content = await this.shared.disk.readFile(this.#at(EPOCHS_NAME));
+    const content = await this.#read(EPOCHS_NAME);
     return content === null ? null : LeaderEpochCache.decode(content);
   }
 
   /**
-   * Writes a mark that is newer than the broker's checkpoint: nothing at or above `cutAt` counts as synced, until
-   * everything below `until` was synced again.
+   * Overwrites the copy of the epochs in place, without a sync: a lost or torn copy only leaves the checkpoint
+   * unverified.
    */
+  async writeEpochsCopy(epochs: LeaderEpochCache): Promise<void> {
+    const content = epochs.encodeChecked();
+    const path = this.#at(EPOCHS_NAME + CHECKED_SUFFIX);
+    const file = await this.shared.disk.open(path, { create: true });
+    if (file === null) throw new TidemarkError("DISK_FAILED", `${path} cannot be written`);
+    try {
+      await file.write([content], 0);
+      if (file.sizeBytes > content.length) await file.truncate(content.length);
+    } finally {
+      await file.close();
+    }
+  }
+
+  /** Null when missing or damaged. */
+  async readEpochsCopy(): Promise<LeaderEpochCache | null> {
+    const content = await this.#read(EPOCHS_NAME + CHECKED_SUFFIX);
+    return content === null ? null : LeaderEpochCache.decodeChecked(content);
+  }
+
+  /** Writes a mark that is newer than the broker's checkpoint. */
   async writeCut(cut: Cut): Promise<void> {
-    await replaceFile(this.shared.disk, this.#at(CUT_NAME), new TextEncoder().encode(`0\n${cut.cutAt} ${cut.until}\n`));
+    await writeCut(this.shared.disk, this.#at(CUT_NAME), cut);
   }
 
   async readCut(): Promise<Cut | null> {
-    const content = await this.shared.disk.readFile(this.#at(CUT_NAME));
-    if (content === null) return null;
-    const [, cutAt, until] = /^0\n(\d+) (\d+)\n$/.exec(new TextDecoder().decode(content)) ?? [];
-    // A damaged mark still says that there was a cut: then nothing counts as synced.
-    if (cutAt === undefined || until === undefined) return { cutAt: offset(0), until: offset(Number.MAX_SAFE_INTEGER) };
-    return { cutAt: offset(Number(cutAt)), until: offset(Number(until)) };
+    return await readCut(this.shared.disk, this.#at(CUT_NAME));
   }
 
   /** Says durably that records below `end` have taken the place of others, which are about to go. */
   async writeSuperseded(end: Offset): Promise<void> {
-    await replaceFile(this.shared.disk, this.#at(SUPERSEDED_NAME), new TextEncoder().encode(`0\n${end}\n`));
+    await writeSuperseded(this.shared.disk, this.#at(SUPERSEDED_NAME), end);
   }
 
-  /** 0 when nothing was ever compacted. A damaged mark says that nothing above the log's start can be relied on. */
+  /** See {@link readSuperseded}. */
   async readSuperseded(): Promise<Offset> {
-    const content = await this.shared.disk.readFile(this.#at(SUPERSEDED_NAME));
-    if (content === null) return offset(0);
-    const [, end] = /^0\n(\d+)\n$/.exec(new TextDecoder().decode(content)) ?? [];
-    return offset(end === undefined ? Number.MAX_SAFE_INTEGER : Number(end));
+    return (await readSuperseded(this.shared.disk, this.#at(SUPERSEDED_NAME))).end;
   }
 
   /** Durably, or the mark could come back and speak of records that were never compacted. */
   async removeSuperseded(): Promise<void> {
-    await this.remove(SUPERSEDED_NAME);
+    await removeMark(this.shared.disk, this.#at(SUPERSEDED_NAME));
     await this.shared.disk.syncFolder(this.path);
   }
 
@@ -320,7 +337,12 @@ export class LogFolder {
   }
 
   async removeCut(): Promise<void> {
-    await this.remove(CUT_NAME);
+    await removeMark(this.shared.disk, this.#at(CUT_NAME));
+  }
+
+  /** Null if the file is missing or the disk cannot read it. */
+  async #read(name: string): Promise<Uint8Array | null> {
+    return await orUnreadable(this.shared.disk.readFile(this.#at(name)), null);
   }
 
   async #write(name: string, content: Uint8Array): Promise<void> {
@@ -339,10 +361,4 @@ export class LogFolder {
   #at(name: string): string {
     return `${this.path}/${name}`;
   }
-}
-
-/** See {@link LogFolder.writeCut}. */
-export interface Cut {
-  readonly cutAt: Offset;
-  readonly until: Offset;
 }

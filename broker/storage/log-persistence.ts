@@ -1,4 +1,4 @@
-import { type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogFolder } from "./log-folder.ts";
@@ -20,6 +20,8 @@ export class LogPersistence {
   #snapshots: readonly Offset[];
   /** Until all below is synced again, the folder says that the broker's checkpoint is wrong. */
   #cutUntil: Offset | null;
+  /** See Cut.logStart. */
+  #cutLogStart: Offset;
   /** Whether the epochs of records are other than what their file says. */
   areEpochsDirty: boolean;
   /**
@@ -27,6 +29,9 @@ export class LogPersistence {
    * epochs without a record anyway, and every restart begins one in every log.
    */
   #hasOtherLastEpoch = true;
+  /** The version of the epochs that their copy has; −1 before this process has written it. */
+  #copiedVersion = -1;
+  #copying: Promise<void> | null = null;
 
   constructor(
     folder: LogFolder,
@@ -35,6 +40,7 @@ export class LogPersistence {
       readonly recoveryPoint: Offset;
       readonly snapshots: readonly Offset[];
       readonly cutUntil: Offset | null;
+      readonly cutLogStart?: Offset;
       readonly areEpochsDirty: boolean;
     },
   ) {
@@ -43,6 +49,7 @@ export class LogPersistence {
     this.#recoveryPoint = loaded.recoveryPoint;
     this.#snapshots = loaded.snapshots.slice();
     this.#cutUntil = loaded.cutUntil;
+    this.#cutLogStart = loaded.cutLogStart ?? FIRST_OFFSET;
     this.areEpochsDirty = loaded.areEpochsDirty;
   }
 
@@ -102,7 +109,31 @@ export class LogPersistence {
   async writeEpochs(): Promise<void> {
     this.areEpochsDirty = false;
     this.#hasOtherLastEpoch = false;
+    await this.copyEpochs();
     await this.#folder.writeEpochs(this.#epochs);
+  }
+
+  /**
+   * No record may be written while this is true. Recovery could not tell the first batch of an epoch that is not in the
+   * copy from a batch whose epoch is damaged.
+   */
+  get mustCopyEpochs(): boolean {
+    return this.#copiedVersion !== this.#epochs.version;
+  }
+
+  /** Needs no turn. */
+  async copyEpochs(): Promise<void> {
+    while (this.mustCopyEpochs) await (this.#copying ??= this.#copyOnce());
+  }
+
+  async #copyOnce(): Promise<void> {
+    const { version } = this.#epochs;
+    try {
+      await this.#folder.writeEpochsCopy(this.#epochs);
+      this.#copiedVersion = version;
+    } finally {
+      this.#copying = null;
+    }
   }
 
   async #forgetCut(syncedEnd: Offset): Promise<void> {
@@ -118,7 +149,8 @@ export class LogPersistence {
   async announceCut(end: Offset, logStart: Offset): Promise<void> {
     if (end >= this.#recoveryPoint && end >= logStart) return;
     const until = Math.max(this.#recoveryPoint, this.#cutUntil ?? 0, logStart) as Offset;
-    await this.#folder.writeCut({ cutAt: end, until });
+    await this.#folder.writeCut({ cutAt: end, until, logStart: higherOffset(logStart, this.#cutLogStart) });
+    this.#cutLogStart = higherOffset(logStart, this.#cutLogStart);
     this.#cutUntil = until;
     if (end < this.#recoveryPoint) this.#recoveryPoint = end;
   }

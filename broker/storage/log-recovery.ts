@@ -1,30 +1,45 @@
-import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { Clock } from "#base/clock.ts";
-import { NO_EPOCH, type Offset, offset, plusRecords, FIRST_OFFSET, higherOffset, lowerOffset } from "#base/ids.ts";
-import { baseOffsetOf, hasValidCrc, lastOffsetOf, leaderEpochOf, newestTimestampOf } from "../wire/record-batch.ts";
-import { type ScanEnd, scanBatches } from "./batch-scan.ts";
-import { confirmedPlace } from "./damage/indexed-place.ts";
-import { checkAborted } from "./aborted-check.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset, offset } from "#base/ids.ts";
+import { NO_ITEMS } from "#base/nothing.ts";
 import {
-  abortedIndexName,
+  areSameRanges,
+  type OffsetRange,
+  type OffsetRanges,
+  rangesWithin,
+  withoutRange,
+  withRange,
+} from "#base/offset-ranges.ts";
+import { checkAborted } from "./aborted-check.ts";
+import { finishSwaps } from "./compaction/swap-recovery.ts";
+import { orUnreadable } from "./damage/indexed-place.ts";
+import { loadDamagedRanges, storeDamagedRanges } from "./damage/log-damage.ts";
+import {
+  CHECKED_SUFFIX,
   CUT_NAME,
   DAMAGE_NAME,
-  DELETED_SUFFIX,
+  DAMAGED_RANGES_NAME,
   EPOCHS_NAME,
   indexName,
-  offsetOfName,
+  logName,
   SUPERSEDED_NAME,
-  TEMPORARY_SUFFIX,
   timeIndexName,
 } from "./file-names.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
-import type { LogConfig } from "./log-config.ts";
-import type { Cut, LogFolder } from "./log-folder.ts";
+import { type LogConfig, mustSync } from "./log-config.ts";
+import type { LogFolder } from "./log-folder.ts";
 import type { KnownProducers } from "./producers/producer-rebuild.ts";
 import { replayProducers } from "./producers/producer-replay.ts";
 import { ProducerStates } from "./producers/producer-state.ts";
-import { noTimestamp, Segment } from "./segment.ts";
-import { finishSwaps } from "./compaction/swap-recovery.ts";
+import { type EpochEvidence, voteOnEpochs } from "./recovery/epoch-vote.ts";
+import { createSegment, loadLogFiles, putFilesAway } from "./recovery/log-files.ts";
+import { type Cut, readSuperseded } from "./recovery/log-marks.ts";
+import { gapsAtEnd, truncateFile } from "./recovery/segment-end.ts";
+import { epochEvidence, epochsWithin, readStoredEpochs, type StoredEpochs } from "./recovery/stored-epochs.ts";
+import { rewriteTail } from "./recovery/tail-rewrite.ts";
+import { firstScanned, type ScanOptions, type ScanResult, scanTail } from "./recovery/tail-scan.ts";
+import { keepAside } from "./repair/quarantine.ts";
+import { noTimestamp, type Segment } from "./segment.ts";
 
 /** What the broker's checkpoint files say of a partition. */
 export interface Checkpoint {
@@ -47,15 +62,17 @@ export interface RecoveryOptions {
   readonly checkpoint: Checkpoint | null;
   readonly isCleanStart: boolean;
   readonly isIdKnown?: boolean;
+  readonly hasPageCache?: boolean;
+  readonly hasFailed?: boolean;
 }
 
 /** What recovery found and did. */
 export interface Recovery {
   /** Bytes of log removed at the end. */
   readonly cutBytes: number;
-  /** More than an incomplete last write was cut, or synced or committed records are missing. */
+  /** The replica is possibly incomplete: its end or its leader epochs cannot be vouched for. */
   readonly isDamaged: boolean;
-  /** Bytes of log read. 0 after a clean stop. */
+  /** Bytes of log scanned or replayed. 0 after a clean stop. */
   readonly scannedBytes: number;
 }
 
@@ -73,6 +90,8 @@ export interface LoadedLog {
   readonly areEpochsDirty: boolean;
   /** Until everything below this is synced again, the folder says that the broker's checkpoint is wrong. */
   readonly cutUntil: Offset | null;
+  /** See Cut.logStart. */
+  readonly cutLogStart?: Offset;
   /** See LogCompaction. */
   readonly cleanedEnd: Offset;
   readonly supersededEnd: Offset;
@@ -82,303 +101,288 @@ export interface LoadedLog {
 }
 
 /**
- * Brings a log back: everything below the recovery point is trusted, everything above is read and verified, and at the
- * first batch that is not what it should be the log ends. Only then is anything appended.
+ * Brings a log back, whatever happened to its directory: intact, with damaged ranges, or possibly incomplete
+ * (docs/adr/0008). Below the recovery point only the end of each segment is verified; above it, everything is.
  */
 export async function recoverLog(folder: LogFolder, options: RecoveryOptions): Promise<LoadedLog> {
   return await new LogRecovery(folder, options).run();
 }
 
+const NO_END = offset(Number.MAX_SAFE_INTEGER);
+
+type Evidence = EpochEvidence & { readonly isVerified: boolean };
+
 class LogRecovery {
   readonly #options: RecoveryOptions;
   readonly #folder: LogFolder;
+  #names: ReadonlySet<string> = new Set();
   #segments: Segment[] = [];
   #snapshots: Offset[] = [];
   #epochs = new LeaderEpochCache();
   /** Producer state as far as it was read. */
-  #known: KnownProducers = { states: new ProducerStates(), upTo: offset(0) };
-  /** Whether verification has begun: from there on it notes producers itself. */
-  #hasScanned = false;
-  #hasCutFile = false;
-  #supersededEnd = offset(0);
+  #known: KnownProducers = { states: new ProducerStates(), upTo: FIRST_OFFSET };
+  #supersededEnd = FIRST_OFFSET;
   #cut: Cut | null = null;
+  /** The last process closed the log, so the log ends at the recovery point. */
+  #isClean = false;
+  /** Below this everything was synced, whatever happened since. */
+  #trusted = FIRST_OFFSET;
+  /** Below this offset an unreadable batch is damage, and not a write that never reached the disk. */
+  #durableEnd = FIRST_OFFSET;
+  #damaged: OffsetRanges = NO_ITEMS;
+  #storedDamaged: OffsetRanges = NO_ITEMS;
   #cutBytes = 0;
   #scannedBytes = 0;
-  #isDamaged = false;
-  #isDamageMarked = false;
+  #isIncomplete = false;
 
   constructor(folder: LogFolder, options: RecoveryOptions) {
     this.#options = options;
     this.#folder = folder;
   }
 
+  get #active(): Segment {
+    return this.#segments.at(-1)!;
+  }
+
+  get #firstOffset(): Offset {
+    return this.#segments[0]!.baseOffset;
+  }
+
+  /** An earlier start, or a failed write, left the mark, and no controller has been told since. */
+  get #hasFailed(): boolean {
+    return this.#options.hasFailed === true || this.#names.has(DAMAGE_NAME);
+  }
+
   async run(): Promise<LoadedLog> {
-    const names = await finishSwaps(this.#folder, await this.#folder.open(this.#options));
+    const folder = this.#folder;
+    const names = await finishSwaps(folder, await folder.open(this.#options));
     await this.#loadFiles(names);
-    const isClean = this.#isCleanlyStopped();
-    if (!isClean && this.#hasCutFile) this.#cut = await this.#folder.readCut();
-    const trusted = this.#trustedEnd();
-    const epochs = names.includes(EPOCHS_NAME) ? await this.#folder.readEpochs() : null;
-    if (epochs !== null) this.#epochs = epochs;
-    const stored = this.#epochs.copy();
-    this.#known = await this.#newestSnapshot(trusted);
-    await this.#cutAborted();
-    const isEmpty = this.#segments.every((segment) => segment.isEmpty);
-    const isReady = isClean && (epochs !== null || isEmpty) && (await this.#openActive(trusted));
-    if (!isReady) await this.#scanFrom(epochs === null ? this.#segments[0]!.baseOffset : trusted);
-    const logEnd = this.#segments.at(-1)!.endOffset;
-    const logStart = this.#logStart(logEnd);
-    this.#epochs.truncateFromEnd(logEnd);
-    // What is hidden below the log start is copied to others all the same.
-    this.#epochs.truncateFromStart(this.#segments[0]!.baseOffset);
-    const promised = Math.max(trusted, this.#options.checkpoint?.highWatermark ?? 0, this.#supersededEnd);
-    if (logEnd < promised) await this.#noteDamage();
-    const recoveryPoint = lowerOffset(trusted, logEnd);
-    const cutUntil = await this.#rememberCut(recoveryPoint, { isClean });
-    const producers = await this.#producers(recoveryPoint);
-    await this.#putFilesAway();
-    return {
-      cutUntil,
-      cleanedEnd: this.#cleanedEnd(recoveryPoint),
-      supersededEnd: this.#supersededEnd,
-      areEpochsDirty: !stored.equals(this.#epochs),
-      segments: this.#segments,
-      epochs: this.#epochs,
-      producers,
-      snapshots: this.#snapshots,
-      logStart,
-      recoveryPoint,
-      recovery: { cutBytes: this.#cutBytes, isDamaged: this.#isDamaged, scannedBytes: this.#scannedBytes },
-    };
-  }
-
-  /** Most logs of a broker are not used soon after its start. */
-  async #putFilesAway(): Promise<void> {
-    const { files, indexes } = this.#folder.shared;
-    for (const segment of this.#segments) {
-      await files.putAway(segment.path);
-      for (const file of segment.indexFiles) {
-        indexes.forget(file);
-        await files.putAway(file.path);
-      }
-    }
-  }
-
-  #isCleanlyStopped(): boolean {
-    const { checkpoint, isCleanStart } = this.#options;
-    return isCleanStart && checkpoint !== null && checkpoint.recoveryPoint >= this.#segments.at(-1)!.baseOffset;
+    await this.#loadMarks();
+    const stored = await readStoredEpochs(folder, names);
+    await this.#restoreFirstSegment(stored);
+    if (this.#hasFailed && !this.#isClean) await rewriteTail(folder, this.#segments, this.#trusted);
+    const { hasPageCache = false } = this.#options;
+    const log = { segments: this.#segments, trusted: this.#trusted, hasPageCache };
+    const evidence = await epochEvidence(folder, stored, log);
+    this.#epochs = evidence.known.copy();
+    const isReady = this.#isClean && evidence.knownEnd === this.#trusted && (await this.#openActive());
+    await this.#checkEnds(isReady ? this.#segments.length - 1 : firstScanned(this.#segments, evidence.knownEnd));
+    await (isReady ? this.#replayAll() : this.#recoverTail(evidence));
+    return await this.#finish(stored);
   }
 
   async #loadFiles(names: readonly string[]): Promise<void> {
-    const present = new Set(names);
-    this.#hasCutFile = present.has(CUT_NAME);
-    if (present.has(SUPERSEDED_NAME)) this.#supersededEnd = await this.#folder.readSuperseded();
-    // An earlier start found it and died before it could tell.
-    this.#isDamageMarked = present.has(DAMAGE_NAME);
-    this.#isDamaged = this.#isDamageMarked;
-    for (const name of names) {
-      const indexOf =
-        offsetOfName(name, ".index") ?? offsetOfName(name, ".timeindex") ?? offsetOfName(name, ".txnindex");
-      const isOrphan = indexOf !== null && !present.has(`${name.slice(0, name.indexOf("."))}.log`);
-      if (isOrphan || name.endsWith(DELETED_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX)) await this.#folder.remove(name);
-      const base = offsetOfName(name, ".log");
-      if (base !== null) this.#segments.push(await this.#segmentAt(base, present));
-      const snapshot = offsetOfName(name, ".snapshot");
-      if (snapshot !== null) this.#snapshots.push(snapshot);
-    }
-    this.#segments.sort((one, other) => one.baseOffset - other.baseOffset);
-    this.#snapshots.sort((one, other) => one - other);
-    this.#segments.forEach((segment, index) => {
-      segment.endOffset = this.#segments[index + 1]?.baseOffset ?? segment.endOffset;
-    });
-    if (this.#segments.length === 0) {
-      const first = this.#options.checkpoint?.logStart ?? offset(0);
-      this.#segments.push(this.#folder.newSegment(first, this.#options.clock.now()));
-    }
-    const { baseOffset, offsetIndex, timeIndex } = this.#segments.at(-1)!;
-    if (!present.has(indexName(baseOffset))) offsetIndex.file.noteMissing();
-    if (!present.has(timeIndexName(baseOffset))) timeIndex.file.noteMissing();
+    const { checkpoint, clock } = this.#options;
+    this.#names = new Set(names);
+    const { segments, snapshots } = await loadLogFiles(this.#folder, names, clock.now());
+    this.#segments = segments;
+    this.#snapshots = snapshots;
+    if (segments.length === 0)
+      segments.push(this.#folder.newSegment(checkpoint?.logStart ?? FIRST_OFFSET, clock.now()));
+    const { baseOffset, offsetIndex, timeIndex } = this.#active;
+    if (!this.#names.has(indexName(baseOffset))) offsetIndex.file.noteMissing();
+    if (!this.#names.has(timeIndexName(baseOffset))) timeIndex.file.noteMissing();
   }
 
-  async #segmentAt(baseOffset: Offset, names: ReadonlySet<string>): Promise<Segment> {
-    const { shared, path: folder } = this.#folder;
-    const { files } = shared;
-    const hasAborted = names.has(abortedIndexName(baseOffset));
-    const nowMs = this.#options.clock.now();
-    const segment = new Segment(shared, { folder, baseOffset, endOffset: baseOffset, isNew: false, nowMs, hasAborted });
-    const sizeBytes = await files.useExisting(segment.path, async (file) => file.sizeBytes);
-    segment.found(sizeBytes);
-    return segment;
+  async #loadMarks(): Promise<void> {
+    const { checkpoint, isCleanStart, hasFailed, hasPageCache, config } = this.#options;
+    const recoveryPoint = checkpoint?.recoveryPoint ?? FIRST_OFFSET;
+    this.#isClean =
+      isCleanStart && hasFailed !== true && checkpoint !== null && recoveryPoint >= this.#active.baseOffset;
+    this.#isIncomplete = this.#names.has(DAMAGE_NAME);
+    if (!this.#isClean && this.#names.has(CUT_NAME)) this.#cut = await this.#folder.readCut();
+    this.#trusted = lowerOffset(recoveryPoint, this.#cut?.cutAt ?? recoveryPoint);
+    const committed = mustSync(config) && checkpoint?.isVerified === true ? (checkpoint.highWatermark ?? 0) : 0;
+    const synced = lowerOffset(Math.max(committed, this.#flushedEnd) as Offset, this.#cut?.cutAt ?? NO_END);
+    this.#durableEnd = hasPageCache === true && !this.#hasFailed ? NO_END : higherOffset(this.#trusted, synced);
+    if (this.#names.has(DAMAGED_RANGES_NAME))
+      this.#storedDamaged = await orUnreadable(loadDamagedRanges(this.#folder), []);
+    this.#damaged = this.#storedDamaged;
+    await this.#loadSuperseded(higherOffset(recoveryPoint, this.#active.baseOffset));
   }
 
-  /** Below this everything was synced, whatever happened since. */
-  #trustedEnd(): Offset {
-    const checkpointed = this.#options.checkpoint?.recoveryPoint ?? offset(0);
-    return lowerOffset(checkpointed, this.#cut?.cutAt ?? checkpointed);
+  /** A snapshot is written after the records below it are synced. A cut may not have removed its snapshots yet. */
+  get #flushedEnd(): Offset {
+    return this.#names.has(CUT_NAME) ? FIRST_OFFSET : (this.#snapshots.at(-1) ?? FIRST_OFFSET);
   }
 
-  /**
-   * After a clean stop: the log ends at the recovery point, and its last index entries are all there is to read. False
-   * when they are not there.
-   */
-  async #openActive(logEnd: Offset): Promise<boolean> {
-    const active = this.#segments.at(-1)!;
-    active.endOffset = logEnd;
+  async #loadSuperseded(closedEnd: Offset): Promise<void> {
+    if (!this.#names.has(SUPERSEDED_NAME) && !this.#names.has(SUPERSEDED_NAME + CHECKED_SUFFIX)) return;
+    const folder = this.#folder;
+    const { end, isVerified } = await readSuperseded(
+      folder.shared.disk,
+      `${folder.path}/${SUPERSEDED_NAME}`,
+      closedEnd,
+    );
+    this.#supersededEnd = end;
+    if (isVerified || end > closedEnd) return;
+    await unlessFull(end === 0 ? folder.removeSuperseded() : folder.writeSuperseded(end));
+  }
+
+  /** The checkpointed log start; null if the log was restarted below it, or there is none. */
+  get #storedStart(): Offset | null {
+    const start = this.#options.checkpoint?.logStart ?? null;
+    const cut = this.#cut;
+    return start === null || (cut !== null && cut.cutAt < start && start <= cut.logStart) ? null : start;
+  }
+
+  /** The log start is never inferred from missing files. */
+  async #restoreFirstSegment({ checkpoint, copy }: StoredEpochs): Promise<void> {
+    const start = this.#options.checkpoint?.isVerified === true ? this.#storedStart : null;
+    if (start === null || start >= this.#firstOffset) return;
+    // A follower that restarts its log at its leader's log start first empties its epochs, and checkpoints later.
+    const epochs = checkpoint ?? copy;
+    const origin = epochs === null ? start : (epochs.entries()[0]?.[1] ?? this.#firstOffset);
+    if (origin >= this.#firstOffset) return;
+    const segment = this.#folder.newSegment(higherOffset(start, origin), this.#options.clock.now());
+    segment.endOffset = this.#firstOffset;
+    this.#segments.unshift(await createSegment(this.#folder, segment));
+  }
+
+  /** After a clean stop: false unless the last segment ends at the recovery point and has its last index entries. */
+  async #openActive(): Promise<boolean> {
+    const active = this.#active;
+    const gaps = await gapsAtEnd(this.#folder, active, { endOffset: this.#trusted, epochs: this.#epochs });
+    if (gaps.length > 0) return false;
+    active.endOffset = this.#trusted;
     if (!active.isOnDisk) return true;
-    await active.offsetIndex.file.loadLast();
-    const newest = await active.timeIndex.loadLast();
-    if (newest === null && !active.isEmpty) return false;
+    await orUnreadable(active.offsetIndex.file.loadLast(), null);
+    const newest = await orUnreadable(active.timeIndex.loadLast(), null);
+    if (!active.offsetIndex.file.isLoaded || (newest === null && !active.isEmpty)) return false;
     active.maxTimestamp = newest ?? noTimestamp(active.baseOffset);
     return true;
   }
 
-  async #scanFrom(trusted: Offset): Promise<void> {
-    // The segment that ends at the recovery point may lack the last entry of its time index: that comes with the next.
-    let first = this.#segments.findLastIndex((segment) => segment.baseOffset < trusted);
-    if (first < 0) first = 0;
-    for (let index = first; index < this.#segments.length; index++) {
-      const segment = this.#segments[index]!;
-      const previous = this.#segments[index - 1];
-      if (index > first && previous !== undefined && previous.endOffset !== segment.baseOffset) {
-        if (!this.#isEmptyFrom(index)) await this.#noteDamage();
-        return await this.#cutFrom(index);
+  /** Verifies the ends of the first `count` segments, which are below the recovery point. */
+  async #checkEnds(count: number): Promise<void> {
+    for (const segment of this.#segments.slice(0, count)) {
+      const { endOffset } = segment;
+      for (const { start, end } of await gapsAtEnd(this.#folder, segment, { endOffset, epochs: this.#epochs })) {
+        if (start.offset === end.offset) await truncateFile(this.#folder, segment, start.position);
+        else this.#addDamaged([{ from: start.offset, to: end.offset }]);
       }
-      const end = await this.#scanSegment(segment, index === first ? trusted : segment.baseOffset);
-      if (end.kind === "end") {
-        if (index < this.#segments.length - 1) segment.seal();
-        continue;
-      }
-      const isIncompleteWrite = end.kind === "short" && this.#isEmptyFrom(index + 1);
-      if (!isIncompleteWrite) await this.#noteDamage();
-      await this.#cutSegment(segment, end);
-      return await this.#cutFrom(index + 1);
     }
   }
 
-  /** Verifies the batches of one segment from the last index entry at or below `trusted` on. */
-  async #scanSegment(segment: Segment, trusted: Offset): Promise<ScanEnd> {
-    const fileBytes = segment.sizeBytes;
-    const from = await this.#rewind(segment, trusted);
-    if (!segment.isOnDisk) return { kind: "end", position: 0, readBytes: 0 };
-    if (!this.#hasScanned) await this.#replayTo(segment, from.position);
-    this.#hasScanned = true;
-    const nowMs = this.#options.clock.now();
-    const verify = (bytes: Uint8Array, at: number, { sizeBytes }: { sizeBytes: number }): boolean => {
-      const baseOffset = baseOffsetOf(bytes, at);
-      const epoch = leaderEpochOf(bytes, at);
-      const lastOffset = lastOffsetOf(bytes, at);
-      const continues = segment.sizeBytes === 0 || from.isExact ? baseOffset === segment.endOffset : true;
-      from.isExact = true;
-      if (!continues || lastOffset < baseOffset || epoch < this.#epochs.latest || !hasValidCrc(bytes, at)) return false;
-      if (epoch > NO_EPOCH) this.#epochs.assign(epoch, baseOffset);
-      segment.note({ lastOffset, maxTimestampMs: newestTimestampOf(bytes, at), sizeBytes }, this.#interval);
-      const isKnown = lastOffset < this.#known.upTo;
-      const aborted = isKnown ? null : this.#known.states.update(bytes, at, { lastOffset, nowMs });
-      if (aborted !== null) segment.noteAborted(aborted);
-      return true;
-    };
-    const { files } = this.#folder.shared;
-    const end = await files.useExisting(segment.path, (file) =>
-      scanBatches(file, { from: from.position, to: fileBytes }, verify),
-    );
-    this.#scannedBytes += end.readBytes;
-    segment.writtenBytes = segment.sizeBytes;
-    segment.syncedBytes = Math.min(from.position, segment.sizeBytes);
-    if (segment.mustPersistIndexes) await segment.persistIndexes();
-    return { ...end, kind: end.kind === "stopped" ? "bad" : end.kind };
-  }
-
-  get #interval(): number {
-    return this.#options.config.indexIntervalBytes;
-  }
-
-  /** Takes a segment back to its last index entry at or below `trusted`; `isExact` when `endOffset` is then known. */
-  async #rewind(segment: Segment, trusted: Offset): Promise<{ position: number; isExact: boolean }> {
-    const sane = segment.isOnDisk && trusted > segment.baseOffset ? await this.#areIndexesOfUse(segment) : false;
-    const entry = sane ? await segment.offsetIndex.truncateTo(trusted) : null;
-    if (entry === null) {
-      segment.clearIndexes();
-      segment.cutBack({ sizeBytes: 0, endOffset: segment.baseOffset });
-      this.#epochs.truncateFromEnd(segment.baseOffset);
-      return { position: 0, isExact: true };
-    }
-    const time = await segment.timeIndex.truncateTo(plusRecords(entry.offset, 1));
-    segment.maxTimestamp = time ?? noTimestamp(segment.baseOffset);
-    segment.cutBack({ sizeBytes: entry.position, endOffset: entry.offset });
-    // The entry names the last offset of the batch that stands at its position: that batch's epoch is read again.
-    this.#epochs.truncateFromEnd(entry.offset);
-    return { position: entry.position, isExact: false };
-  }
-
-  async #areIndexesOfUse(segment: Segment): Promise<boolean> {
-    const offsets = await segment.offsetIndex.countSane(segment.sizeBytes);
-    return offsets.count > 0 && offsets.isAll && (await segment.timeIndex.isSane(offset(Number.MAX_SAFE_INTEGER)));
-  }
-
-  async #cutSegment(segment: Segment, end: ScanEnd): Promise<void> {
-    await this.#folder.shared.files.useExisting(segment.path, async (file) => {
-      this.#cutBytes += file.sizeBytes - end.position;
-      await file.truncate(end.position);
+  async #replayAll(): Promise<void> {
+    await this.#loadProducers(this.#trusted);
+    const { readBytes, skipped } = await replayProducers(this.#folder.shared, {
+      segments: this.#segments,
+      known: this.#known,
+      epochs: this.#epochs,
+      nowMs: this.#options.clock.now(),
+      onAborted: (where, aborted) => where.noteAborted(aborted),
     });
-    segment.syncedBytes = Math.min(segment.syncedBytes, segment.sizeBytes - 1);
+    this.#scannedBytes += readBytes;
+    this.#addDamaged(skipped);
   }
 
-  #isEmptyFrom(index: number): boolean {
-    return this.#segments.slice(index).every((segment) => segment.isEmpty);
+  /** Scans what the checkpoint does not vouch for, and decides where the log ends. */
+  async #recoverTail(evidence: Evidence): Promise<void> {
+    const canKeep = ({ from, to }: OffsetRange): boolean =>
+      to <= this.#durableEnd || this.#storedDamaged.some((stored) => stored.from <= from && to <= stored.to);
+    const scan = await this.#scan({ from: evidence.knownEnd, evidence, canKeep }, this.#trusted);
+    const vote = voteOnEpochs(scan.stretches, evidence, canKeep);
+    this.#epochs = vote.epochs;
+    const cut = scan.stretches[vote.keptCount];
+    const end = cut?.from ?? this.#active.endOffset;
+    this.#damaged = withoutRange(this.#damaged, { from: scan.start, to: NO_END });
+    this.#addDamaged([...scan.damaged, ...vote.damaged]);
+    const isEndDamaged = end < this.#trusted && this.#isEndKnown(evidence, end);
+    // After a crash, more records may have followed the recovery point.
+    if (vote.isDoubtful || (isEndDamaged ? !this.#isClean : cut !== undefined)) await this.#noteIncomplete();
+    const last = cut?.segment ?? this.#active;
+    await this.#removeAfter(last);
+    if (isEndDamaged) await this.#keepDamagedEnd(last, end);
+    else if (cut !== undefined) this.#cutBytes += await truncateFile(this.#folder, last, cut.position);
+    const hasReadTooMuch = last.endOffset !== end;
+    if (!isEndDamaged && !hasReadTooMuch && vote.damaged.length === 0 && this.#known.upTo <= end) return;
+    // Indexes and producer state were derived from batches that turned out not to belong to the log.
+    const from = lowerOffset(evidence.knownEnd, end);
+    const settled = { known: this.#epochs, knownEnd: NO_END, recorded: null };
+    const logEnd = isEndDamaged ? this.#trusted : end;
+    const again = await this.#scan(
+      { from, evidence: settled, canKeep: () => true },
+      lowerOffset(this.#trusted, logEnd),
+    );
+    this.#addDamaged(again.damaged);
+    // The disk may fail a read that succeeded before.
+    const [lost] = again.stretches;
+    if (lost === undefined) return;
+    await this.#noteIncomplete();
+    this.#cutBytes += await truncateFile(this.#folder, lost.segment, lost.position);
   }
 
-  /** Before anything is cut: a start that dies after the cut must still be able to tell. */
-  async #noteDamage(): Promise<void> {
-    this.#isDamaged = true;
-    if (this.#isDamageMarked) return;
-    this.#isDamageMarked = true;
-    await this.#folder.markDamaged();
+  async #scan(options: Pick<ScanOptions, "from" | "evidence" | "canKeep">, snapshotEnd: Offset): Promise<ScanResult> {
+    const { config, clock } = this.#options;
+    await this.#loadProducers(snapshotEnd);
+    const scan = await scanTail(this.#folder, this.#segments, {
+      ...options,
+      producers: this.#known,
+      indexIntervalBytes: config.indexIntervalBytes,
+      nowMs: clock.now(),
+    });
+    this.#scannedBytes += scan.readBytes;
+    return scan;
   }
 
-  /** Removes the segments from `index` on, the last first, so that a crash leaves no hole. */
-  async #cutFrom(index: number): Promise<void> {
-    while (this.#segments.length > index) {
-      const segment = this.#segments.pop()!;
+  /**
+   * Whether the offsets from `end` to the recovery point are known to have been in this directory, with these epochs.
+   * An older copy of the directory has valid epochs too, but no snapshot of that time.
+   */
+  #isEndKnown({ isVerified, known }: Evidence, end: Offset): boolean {
+    const hasSnapshot = (this.#snapshots.at(-1) ?? 0) >= this.#trusted;
+    return this.#options.checkpoint?.isVerified === true && isVerified && hasSnapshot && known.epochAt(end) >= 0;
+  }
+
+  /** The offsets up to the recovery point are not used again: appends go to a new segment. */
+  async #keepDamagedEnd(last: Segment, end: Offset): Promise<void> {
+    if (!last.isOnDisk) await createSegment(this.#folder, last);
+    last.endOffset = this.#trusted;
+    const next = this.#folder.newSegment(this.#trusted, this.#options.clock.now());
+    this.#segments.push(await createSegment(this.#folder, next));
+    this.#addDamaged([{ from: end, to: this.#trusted }]);
+  }
+
+  /** Removes the segments after `last`, the newest first, so that a crash leaves no hole. */
+  async #removeAfter(last: Segment): Promise<void> {
+    const doomed = this.#segments.slice(this.#segments.indexOf(last) + 1);
+    if (doomed.length > 0) await this.#noteIncomplete();
+    for (const { baseOffset } of doomed) await keepAside(this.#folder, { name: logName(baseOffset) });
+    for (const segment of doomed.toReversed()) {
+      this.#segments.pop();
       this.#cutBytes += segment.sizeBytes;
       await this.#folder.removeSegment(segment);
     }
   }
 
-  #logStart(logEnd: Offset): Offset {
-    const named = this.#options.checkpoint?.logStart ?? offset(0);
-    // After a restart below its start, the log begins where its first segment does.
-    const checkpointed = this.#cut !== null && this.#cut.cutAt < named ? 0 : named;
-    return Math.min(Math.max(checkpointed, this.#segments[0]!.baseOffset), logEnd) as Offset;
+  #addDamaged(ranges: readonly OffsetRange[]): void {
+    for (const range of ranges) this.#damaged = withRange(this.#damaged, range);
   }
 
-  /** Records above a cut were written after it, and are not compacted. */
-  #cleanedEnd(recoveryPoint: Offset): Offset {
-    const checkpointed = this.#options.checkpoint?.cleanedEnd ?? offset(0);
-    return lowerOffset(checkpointed, recoveryPoint);
+  async #storeDamaged(): Promise<void> {
+    if (areSameRanges(this.#damaged, this.#storedDamaged)) return;
+    await storeDamagedRanges(this.#folder, this.#damaged);
+    this.#storedDamaged = this.#damaged;
   }
 
-  /**
-   * The broker's checkpoint may name offsets that the log has lost. A mark says so before other records take these
-   * offsets.
-   */
-  async #rememberCut(recoveryPoint: Offset, { isClean }: { isClean: boolean }): Promise<Offset | null> {
-    const checkpointed = this.#options.checkpoint?.recoveryPoint ?? offset(0);
-    if (isClean && this.#hasCutFile) await this.#folder.removeCut();
-    const cut = this.#cut;
-    if (cut === null && recoveryPoint >= checkpointed) return null;
-    const until = higherOffset(checkpointed, cut?.until ?? FIRST_OFFSET);
-    if (cut === null || cut.cutAt > recoveryPoint || cut.until < until) {
-      await this.#folder.writeCut({ cutAt: recoveryPoint, until });
-    }
-    return until;
+  /** Before anything is cut: a start that dies after the cut must still be able to tell. */
+  async #noteIncomplete(): Promise<void> {
+    if (this.#isIncomplete) return;
+    this.#isIncomplete = true;
+    // A start that finds the mark does not trust the page cache, and keeps only the gaps that were stored.
+    await this.#storeDamaged();
+    // A write that a full disk interrupted must not keep the broker from starting.
+    await unlessFull(this.#folder.markDamaged());
   }
 
-  /** Producer state as of the newest snapshot that lies in the log and not above `trusted`. */
-  async #newestSnapshot(trusted: Offset): Promise<KnownProducers> {
-    const logStart = this.#segments[0]!.baseOffset;
-    const range = { from: logStart, to: trusted, supersededEnd: this.#supersededEnd, nowMs: this.#options.clock.now() };
+  /** Starts producer state from the newest snapshot that lies in the log and not above `end`. */
+  async #loadProducers(end: Offset): Promise<void> {
+    const from = this.#firstOffset;
+    const range = { from, to: end, supersededEnd: this.#supersededEnd, nowMs: this.#options.clock.now() };
     const found = await this.#folder.newestSnapshot(this.#snapshots, range);
-    return found ?? { states: new ProducerStates(), upTo: logStart };
+    this.#known = found ?? { states: new ProducerStates(), upTo: from };
+    await this.#cutAborted();
   }
 
   /**
@@ -397,38 +401,79 @@ class LogRecovery {
     }
   }
 
-  /** Reads producer state on, up to the place where verification begins and does so itself. */
-  async #replayTo(segment: Segment, position: number): Promise<void> {
-    const entry = { position, offset: segment.endOffset };
-    const { files } = this.#folder.shared;
-    const place = segment.isOnDisk
-      ? await files.useExisting(segment.path, (file) => confirmedPlace(file, entry))
-      : null;
-    const endOffset = place?.offset ?? segment.endOffset;
-    const replay = await replayProducers(this.#folder.shared, {
-      segments: this.#segments.slice(0, this.#segments.indexOf(segment) + 1),
-      known: this.#known,
-      nowMs: this.#options.clock.now(),
-      endPosition: position,
-      endOffset,
-      onAborted: (where, aborted) => where.noteAborted(aborted),
-    });
-    this.#scannedBytes += replay.readBytes;
+  async #finish(stored: StoredEpochs): Promise<LoadedLog> {
+    const { checkpoint, isCleanStart } = this.#options;
+    const logEnd = this.#active.endOffset;
+    // What is hidden below the log start is copied to others all the same.
+    const bounds = { from: this.#firstOffset, to: logEnd };
+    const epochs = epochsWithin(this.#epochs, bounds);
+    this.#damaged = rangesWithin(this.#damaged, bounds);
+    const promised = Math.max(this.#trusted, checkpoint?.highWatermark ?? 0, this.#supersededEnd, this.#flushedEnd);
+    // A log that is longer than it was when it was closed is another copy of the log.
+    const isOtherLog = isCleanStart && checkpoint?.isVerified === true && logEnd > checkpoint.recoveryPoint;
+    if (logEnd < promised || isOtherLog) await this.#noteIncomplete();
+    await this.#storeDamaged();
+    const recoveryPoint = lowerOffset(this.#trusted, logEnd);
+    const cut = await this.#rememberCut(recoveryPoint);
+    await this.#dropSnapshotsAbove(recoveryPoint);
+    await this.#renewEpochsCopy(stored, epochs);
+    await putFilesAway(this.#folder, this.#segments);
+    return {
+      segments: this.#segments,
+      epochs,
+      producers: this.#known.states,
+      snapshots: this.#snapshots,
+      logStart: lowerOffset(higherOffset(this.#storedStart ?? FIRST_OFFSET, this.#firstOffset), logEnd),
+      recoveryPoint,
+      areEpochsDirty: this.#options.hasFailed === true || !epochs.equals(stored.checkpoint ?? new LeaderEpochCache()),
+      cutUntil: cut?.until ?? null,
+      cutLogStart: cut?.logStart ?? FIRST_OFFSET,
+      // Records above a cut were written after it, and are not compacted.
+      cleanedEnd: lowerOffset(checkpoint?.cleanedEnd ?? FIRST_OFFSET, recoveryPoint),
+      supersededEnd: this.#supersededEnd,
+      damaged: this.#damaged.length === 0 ? NO_ITEMS : this.#damaged,
+      recovery: { cutBytes: this.#cutBytes, isDamaged: this.#isIncomplete, scannedBytes: this.#scannedBytes },
+    };
   }
 
-  /** Producer state at the log's end, and no snapshot above what is known to be true. */
-  async #producers(recoveryPoint: Offset): Promise<ProducerStates> {
-    // Those above the recovery point were perhaps made of records that a crash has since replaced.
-    while (this.#snapshots.length > 0 && this.#snapshots.at(-1)! > recoveryPoint) {
-      await this.#folder.removeSnapshot(this.#snapshots.pop()!);
-    }
-    const active = this.#segments.at(-1)!;
-    const isBeyondEnd = this.#known.upTo > active.endOffset;
-    if (isBeyondEnd) {
-      this.#known = await this.#newestSnapshot(recoveryPoint);
-      await this.#cutAborted();
-    }
-    if (isBeyondEnd || !this.#hasScanned) await this.#replayTo(active, active.writtenBytes);
-    return this.#known.states;
+  /**
+   * The broker's checkpoint may name offsets that the log has lost. A mark says so before other records take these
+   * offsets.
+   */
+  async #rememberCut(recoveryPoint: Offset): Promise<Cut | null> {
+    const checkpointed = this.#options.checkpoint?.recoveryPoint ?? FIRST_OFFSET;
+    const hasMark = this.#names.has(CUT_NAME) || this.#names.has(CUT_NAME + CHECKED_SUFFIX);
+    const old = this.#cut;
+    if (old === null && hasMark) await this.#folder.removeCut();
+    if (old === null && recoveryPoint >= checkpointed) return null;
+    const until = higherOffset(checkpointed, old?.until ?? FIRST_OFFSET);
+    const logStart = old?.logStart ?? this.#options.checkpoint?.logStart ?? FIRST_OFFSET;
+    const cut = { cutAt: recoveryPoint, until, logStart };
+    if (old === null || old.cutAt > recoveryPoint || old.until < until) await this.#folder.writeCut(cut);
+    return cut;
+  }
+
+  /** They may be made of records that a crash has since replaced. Durably: a snapshot says that its records are synced. */
+  async #dropSnapshotsAbove(recoveryPoint: Offset): Promise<void> {
+    if ((this.#snapshots.at(-1) ?? 0) <= recoveryPoint) return;
+    while ((this.#snapshots.at(-1) ?? 0) > recoveryPoint) await this.#folder.removeSnapshot(this.#snapshots.pop()!);
+    await this.#folder.shared.disk.syncFolder(this.#folder.path);
+  }
+
+  /** If this process is killed, the next one takes the copy to be up to date. */
+  async #renewEpochsCopy({ copy }: StoredEpochs, epochs: LeaderEpochCache): Promise<void> {
+    const bounds = { from: this.#firstOffset, to: this.#active.endOffset };
+    if (epochsWithin(copy ?? new LeaderEpochCache(), bounds).equals(epochs)) return;
+    await this.#folder.remove(EPOCHS_NAME + CHECKED_SUFFIX);
+    await unlessFull(this.#folder.writeEpochsCopy(epochs));
+  }
+}
+
+/** For a write that recovery can do without. */
+async function unlessFull(write: Promise<void>): Promise<void> {
+  try {
+    await write;
+  } catch (error) {
+    if (!isTidemarkError(error) || error.code !== "DISK_FULL") throw error;
   }
 }

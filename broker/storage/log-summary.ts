@@ -1,5 +1,5 @@
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset, type TimestampMs } from "#base/ids.ts";
-import { EPOCHS_NAME, INDEX_CHECKSUMS_NAME, METADATA_NAME, SUPERSEDED_NAME } from "./file-names.ts";
+import { CHECKED_SUFFIX, EPOCHS_NAME, INDEX_CHECKSUMS_NAME, METADATA_NAME, SUPERSEDED_NAME } from "./file-names.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LogFolder } from "./log-folder.ts";
 import type { LoadedLog, Recovery, RecoveryOptions } from "./log-recovery.ts";
@@ -26,6 +26,7 @@ export interface LogSummary {
 }
 
 const isPlainName = (name: string): boolean =>
+  name.endsWith(CHECKED_SUFFIX) ||
   /\.(log|index|timeindex|snapshot)$/.test(name) ||
   [EPOCHS_NAME, INDEX_CHECKSUMS_NAME, METADATA_NAME, SUPERSEDED_NAME].includes(name);
 
@@ -68,6 +69,9 @@ export async function restoreLog(
 ): Promise<LoadedLog | null> {
   const { logEnd, supersededEnd } = summary;
   if (checkpoint?.recoveryPoint !== logEnd || (checkpoint.highWatermark ?? 0) > logEnd) return null;
+  const firstOffset = summary.segments[0]?.[0] ?? logEnd;
+  // The first segment may be missing.
+  if (checkpoint.isVerified === true && firstOffset > checkpoint.logStart) return null;
   const nowMs = clock.now();
   const producers =
     summary.producers === null ? await folder.readSnapshot(logEnd, nowMs) : producersOf(summary.producers, nowMs);

@@ -20,6 +20,7 @@ export interface WrittenLog {
   readonly folder: LogFolder;
   readonly tail: Tail;
   readonly clock: Clock;
+  readonly persistence: { readonly mustCopyEpochs: boolean; copyEpochs(): Promise<void> };
   /** Everything below `endOffset` is in the page cache. */
   onWritten(endOffset: Offset): void;
   fail(error: unknown): void;
@@ -92,7 +93,7 @@ export class LogWriter {
     if (write === null) return true;
     const { segment, chunks, position, sizeBytes } = write;
     if (!segment.isOnDisk || sizeBytes > WRITE_NOW_BYTES_MAX) return false;
-    if (segment.mustPersistIndexes) return false;
+    if (segment.mustPersistIndexes || this.#log.persistence.mustCopyEpochs) return false;
     if (folder.shared.files.held(segment.path)?.writeNow?.(chunks, position) !== true) return false;
     this.#wrote(write);
     return tail.unwrittenBytes === 0;
@@ -113,6 +114,7 @@ export class LogWriter {
     const segment = tail.nextWrite(1)?.segment;
     if (segment === undefined) return false;
     if (!segment.isOnDisk) await folder.prepare(segment);
+    while (this.#log.persistence.mustCopyEpochs) await this.#log.persistence.copyEpochs();
     const write = tail.nextWrite(WRITE_BYTES_MAX);
     if (write === null) return false;
     await folder.shared.files.use(segment.path, { create: true }, (file) => file.write(write.chunks, write.position));

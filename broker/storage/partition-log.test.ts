@@ -193,7 +193,7 @@ describe("truncation", () => {
 });
 
 describe("restart", () => {
-  test("after a clean stop nothing of the log is read", async () => {
+  test("after a clean stop only the end of each segment is read", async () => {
     const fixture = new LogFixture({ segmentBytes: 1000, indexIntervalBytes: 100 });
     const log = await fixture.open();
     for (const [index, value] of numbered(50).entries()) {
@@ -204,7 +204,7 @@ describe("restart", () => {
     fixture.disk.readBytes = 0;
     await fixture.open({ checkpoint, isCleanStart: true });
     expect(fixture.recovery).toEqual({ cutBytes: 0, isDamaged: false, scannedBytes: 0 });
-    expect(fixture.disk.readBytes).toBeLessThan(400);
+    expect(fixture.disk.readBytes).toBeLessThan(400 + 250 * fixture.log.segmentCount);
     expect(fixture.log.logEnd).toBe(50);
     const retry = batchOf(["v46"], { producer: { id: 3, epoch: 0, baseSequence: 46 } });
     expect(fixture.log.producers.check(retry, 0)).toMatchObject({ kind: "duplicate", baseOffset: 46 });
@@ -212,7 +212,7 @@ describe("restart", () => {
     expect(await fixture.values()).toEqual(numbered(51));
   });
 
-  test("a torn last write is cut and is no damage", async () => {
+  test("a torn last write is cut, and the replica is possibly incomplete", async () => {
     const fixture = new LogFixture();
     const log = await fixture.open();
     fixture.append(["a"]);
@@ -229,7 +229,7 @@ describe("restart", () => {
     expect(whole).toBe(69);
     await fixture.open();
     expect(await fixture.values()).toEqual(["a"]);
-    expect(fixture.recovery).toMatchObject({ cutBytes: 1024, isDamaged: false });
+    expect(fixture.recovery).toMatchObject({ cutBytes: 1024, isDamaged: true });
     expect(log.ackableEnd).toBe(1);
   });
 

@@ -10,6 +10,7 @@ import {
   FIRST_OFFSET,
   lowerOffset,
 } from "#base/ids.ts";
+import { describeRanges } from "#base/offset-ranges.ts";
 import {
   baseOffsetOf,
   lastOffsetDeltaOf,
@@ -74,6 +75,11 @@ export class PartitionLog {
     const restored = options.summary === undefined ? null : await restoreLog(folder, options.summary, options);
     const loaded = restored ?? (await recoverLog(folder, options));
     const log = new PartitionLog(options, { folder, loaded });
+    const { ranges } = log.damage;
+    if (ranges.length > 0) {
+      const fields = { folder: folder.path, offsets: describeRanges(ranges), foundBy: "recovery" };
+      options.logger.error("a replica has damaged records", fields);
+    }
     if (mustSync(options.config) && log.recoveryPoint < log.logEnd) await log.flush();
     return { log, recovery: loaded.recovery };
   }

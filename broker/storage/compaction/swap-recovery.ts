@@ -1,8 +1,9 @@
-import { type Offset, plusRecords } from "#base/ids.ts";
+import { NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
 import { lastOffsetOf } from "../../wire/record-batch.ts";
-import { scanBatches } from "../batch-scan.ts";
+import { surveySegment } from "../damage/segment-survey.ts";
 import { CLEANED_SUFFIX, indexNames, logName, offsetOfName, SWAP_SUFFIX, segmentNames } from "../file-names.ts";
 import type { LogFolder } from "../log-folder.ts";
+import { keepAside } from "../repair/quarantine.ts";
 
 /**
  * Finishes what compaction had begun when its process died: a `.swap` file takes the place of every segment that begins
@@ -19,10 +20,16 @@ export async function finishSwaps(folder: LogFolder, names: readonly string[]): 
 async function finishSwap(folder: LogFolder, swap: string, names: readonly string[]): Promise<void> {
   const base = offsetOfName(swap.slice(0, -SWAP_SUFFIX.length), ".log");
   if (base === null) return;
-  const end = await endOf(folder, swap, base);
-  for (const name of names) {
-    const at = offsetOfName(name, ".log");
-    if (at === null || at < base || at >= end) continue;
+  const { end, isIntact } = await surveySwap(folder, swap, base);
+  const bases = names.map((name) => offsetOfName(name, ".log")).filter((at) => at !== null);
+  const isComplete = isIntact && (bases.includes(end) || bases.every((at) => at < end));
+  // The segments are removed from the first on, so all of them are still there.
+  if (!isComplete && bases.includes(base)) {
+    await keepAside(folder, { name: swap });
+    await folder.remove(swap);
+    return await folder.shared.disk.syncFolder(folder.path);
+  }
+  for (const at of bases.filter((one) => one >= base && one < end)) {
     for (const doomed of segmentNames(at)) await folder.remove(doomed);
   }
   // Those of a segment whose records are gone already.
@@ -32,17 +39,18 @@ async function finishSwap(folder: LogFolder, swap: string, names: readonly strin
   await folder.renameDurably(swap, logName(base));
 }
 
-/** Offset after the last record that a file holds the place of; it was synced before it got its name. */
-async function endOf(folder: LogFolder, name: string, base: Offset): Promise<Offset> {
+/** `end`: the offset after the last intact batch. The file was synced before it got its name. */
+async function surveySwap(folder: LogFolder, name: string, base: Offset): Promise<{ end: Offset; isIntact: boolean }> {
   const { files } = folder.shared;
   const path = `${folder.path}/${name}`;
   let end = base;
-  await files.useExisting(path, (file) =>
-    scanBatches(file, { from: 0, to: file.sizeBytes }, (bytes, at) => {
-      end = plusRecords(lastOffsetOf(bytes, at), 1);
-      return true;
-    }),
-  );
+  const onBatch = (bytes: Uint8Array, at: number): void => {
+    end = plusRecords(lastOffsetOf(bytes, at), 1);
+  };
+  const gaps = await files.useExisting(path, (file) => {
+    const expected = { sizeBytes: file.sizeBytes, endOffset: null, epochAt: () => NO_EPOCH };
+    return surveySegment(file, { start: { position: 0, offset: base }, expected }, { onBatch });
+  });
   await files.forget(path);
-  return end;
+  return { end, isIntact: gaps.length === 0 && end > base };
 }

@@ -182,6 +182,11 @@ export class ProducerStates {
     return this.#producers.size;
   }
 
+  /** Whether every remembered batch lies below `end`. */
+  isBelow(end: Offset): boolean {
+    return this.firstOpen < end && this.#producers.values().every(({ lastOffset }) => lastOffset < end);
+  }
+
   has(producerId: number): boolean {
     return this.#producers.has(producerId);
   }

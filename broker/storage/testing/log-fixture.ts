@@ -37,7 +37,7 @@ export class LogFixture {
   }
 
   async open(
-    options: Partial<Pick<OpenOptions, "checkpoint" | "isCleanStart" | "summary">> = {},
+    options: Partial<Pick<OpenOptions, "checkpoint" | "isCleanStart" | "summary" | "hasPageCache" | "hasFailed">> = {},
   ): Promise<PartitionLog> {
     const disk = this.disk.mount();
     this.#mounted = disk;
@@ -52,6 +52,8 @@ export class LogFixture {
       checkpoint: options.checkpoint ?? null,
       isCleanStart: options.isCleanStart ?? false,
       summary: options.summary,
+      hasPageCache: options.hasPageCache ?? false,
+      hasFailed: options.hasFailed ?? false,
       shared: this.shared,
     });
     this.log = log;

@@ -1,0 +1,105 @@
+import { higherOffset, type LeaderEpoch, NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
+import type { OffsetRange } from "#base/offset-ranges.ts";
+import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
+
+/*
+ * A batch's CRC does not cover its leader epoch. These rules decide which epochs of a scan to believe, from the
+ * neighbouring batches and from what was recorded. No I/O.
+ */
+
+/** Consecutive batches with the same leader epoch, or a gap. */
+export interface Stretch extends OffsetRange {
+  /** Null for a gap. */
+  readonly epoch: LeaderEpoch | null;
+  readonly batches: number;
+}
+
+export interface EpochEvidence {
+  /** Correct below `knownEnd`. */
+  readonly known: LeaderEpochCache;
+  readonly knownEnd: Offset;
+  /** What a file says that could not be verified, or that covers the unsynced tail. */
+  readonly recorded: LeaderEpochCache | null;
+  /** Every epoch below this offset was recorded, although the record may have been lost or damaged since. */
+  readonly recordedEnd: number;
+  /** From this offset on, `recorded` has a valid checksum and is up to date. */
+  readonly reliableFrom: number;
+}
+
+export interface EpochVote {
+  readonly epochs: LeaderEpochCache;
+  /** The number of stretches that stay in the log. It has to be truncated before the next one. */
+  readonly keptCount: number;
+  /** The gaps and the batches with a wrong epoch among them. */
+  readonly damaged: readonly OffsetRange[];
+  /** An epoch was accepted that nothing confirms. */
+  readonly isDoubtful: boolean;
+}
+
+/** `canKeep`: whether the log may continue after these unreadable offsets. */
+export function voteOnEpochs(
+  stretches: readonly Stretch[],
+  evidence: EpochEvidence,
+  canKeep: (range: OffsetRange) => boolean,
+): EpochVote {
+  const epochs = evidence.known.copy();
+  epochs.truncateFromEnd(evidence.knownEnd);
+  const damaged: OffsetRange[] = [];
+  let keptCount = 0;
+  let isDoubtful = false;
+  for (const [index, stretch] of stretches.entries()) {
+    const { epoch, from } = stretch;
+    if (epoch === null || epoch < epochs.latest) continue;
+    const verdict = judge({ ...stretch, epoch }, evidence, {
+      previous: epochs.latest,
+      next: () => stretches.find((one, at) => at > index && one.epoch !== null && one.epoch >= epochs.latest)?.epoch,
+    });
+    if (verdict === "wrong") continue;
+    if (keptCount < index) {
+      const hole = { from: stretches[keptCount]!.from, to: from };
+      if (!canKeep(hole)) break;
+      if (!assignWithin(epochs, { hole, nextEpoch: epoch }, evidence)) {
+        // Offsets before the first epoch may stay without one. Elsewhere they would get that of their predecessor.
+        if (epochs.size > 0) break;
+        isDoubtful = true;
+      }
+      damaged.push(hole);
+    }
+    if (epoch > NO_EPOCH) epochs.assign(epoch, from);
+    isDoubtful ||= verdict === "doubtful";
+    keptCount = index + 1;
+  }
+  return { epochs, keptCount, damaged, isDoubtful };
+}
+
+function judge(
+  { epoch, from, batches }: Stretch & { epoch: LeaderEpoch },
+  { recorded, recordedEnd, reliableFrom }: EpochEvidence,
+  neighbours: { previous: LeaderEpoch; next(): LeaderEpoch | null | undefined },
+): "right" | "doubtful" | "wrong" {
+  // Damage does not change two batches in the same way.
+  if (batches > 1 || recorded?.epochAt(from) === epoch) return "right";
+  if (from >= reliableFrom) return "wrong";
+  const next = neighbours.next() ?? null;
+  if (epoch === neighbours.previous || epoch === next) return "right";
+  if (next !== null && epoch > next) return "wrong";
+  if (from >= recordedEnd) return "right";
+  // Nothing bounds the last epoch, and a wrong one would win every log comparison.
+  return next === null && recorded !== null ? "wrong" : "doubtful";
+}
+
+/** Assigns the epochs that begin in unreadable offsets. False if nothing vouches for them. */
+function assignWithin(
+  epochs: LeaderEpochCache,
+  { hole, nextEpoch }: { hole: OffsetRange; nextEpoch: LeaderEpoch },
+  { recorded, knownEnd }: EpochEvidence,
+): boolean {
+  const from = higherOffset(hole.from, knownEnd);
+  if (nextEpoch === epochs.latest || from >= hole.to) return true;
+  if (nextEpoch === 0) return epochs.assign(nextEpoch, from);
+  if (recorded === null || recorded.epochAt(hole.to) !== nextEpoch || recorded.epochAt(from) < 0) return false;
+  if (epochs.size > 0 && recorded.epochAt(plusRecords(from, -1)) !== epochs.latest) return false;
+  epochs.assign(recorded.epochAt(from), from);
+  for (const [epoch, start] of recorded.entries()) if (start > from && start < hole.to) epochs.assign(epoch, start);
+  return true;
+}

@@ -1,0 +1,34 @@
+import type { Offset } from "#base/ids.ts";
+import type { DiskFile } from "#ports/disk.ts";
+import { orUnreadable, placeBefore } from "../damage/indexed-place.ts";
+import type { LogFolder } from "../log-folder.ts";
+import type { Segment } from "../segment.ts";
+
+const BLOCK_BYTES = 1024 * 1024;
+const PAGE_BYTES = 4096;
+
+/**
+ * Writes the bytes from offset `from` on again, and syncs them. After a failed write-back Linux marks the pages clean,
+ * so they can be read, and fsync succeeds, although the disk does not have them. This comes before the scan: a page
+ * that is evicted in between is then read back as it was written.
+ */
+export async function rewriteTail(folder: LogFolder, segments: readonly Segment[], from: Offset): Promise<void> {
+  for (const [index, segment] of segments.entries()) {
+    if (segment.isEmpty || (segments[index + 1]?.baseOffset ?? Infinity) <= from) continue;
+    const { position } = await placeBefore(folder.shared, segment, from);
+    await folder.shared.files.useExisting(segment.path, async (file) => {
+      await rewrite(file, { from: position - (position % PAGE_BYTES), to: file.sizeBytes }, BLOCK_BYTES);
+      await file.sync();
+    });
+  }
+}
+
+/** A page that cannot be read is not in the page cache, and stays as it is. */
+async function rewrite(file: DiskFile, { from, to }: { from: number; to: number }, blockBytes: number): Promise<void> {
+  for (let position = from; position < to; position += blockBytes) {
+    const block = new Uint8Array(Math.min(blockBytes, to - position));
+    const length = await orUnreadable(file.read(block, position), null);
+    if (length !== null) await file.write([block.subarray(0, length)], position);
+    else if (blockBytes > PAGE_BYTES) await rewrite(file, { from: position, to: position + block.length }, PAGE_BYTES);
+  }
+}
