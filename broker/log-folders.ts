@@ -124,9 +124,11 @@ export class LogFolders implements LogStore {
       return null;
     }
     const isCleanStart = this.#folder.wasCleanlyClosed(folder);
-    const { hasPageCache, hasLostCheckpoints } = this.#folder;
+    const { hasIoErrorMark: hasFailed, hasLostCheckpoints } = this.#folder;
+    const hasPageCache = this.#folder.hasPageCache && this.#folder.wasOpened(folder);
     const isUnchecked = hasLostCheckpoints && this.#folder.checkpointOf(folder)?.isVerified !== true;
-    const opening = { config, isCleanStart: isCleanStart && !isUnchecked, hasPageCache, isIdKnown: true, summary };
+    const previous = { isCleanStart: isCleanStart && !isUnchecked, hasPageCache, hasFailed };
+    const opening = { config, ...previous, isIdKnown: true, summary };
     const stored = await this.#open({ topic, topicId, partition }, opening);
     if (!stored.isDamaged && !isUnchecked) return stored;
     this.#folder.noteDamage(folder);

@@ -1,6 +1,5 @@
 import { type Offset, plusRecords } from "#base/ids.ts";
-import { replaceFile } from "#ports/disk.ts";
-import { crcOfEntries, IndexFile } from "./index-file.ts";
+import { IndexFile } from "./index-file.ts";
 import { readUint32, writeUint32 } from "./offset-index.ts";
 import type { AbortedTransaction } from "./producers/producer-state.ts";
 import type { SharedStorage } from "./shared-storage.ts";
@@ -19,24 +18,10 @@ const TWO_32 = 4_294_967_296;
  * TransactionIndex.
  */
 export class AbortedIndex {
-  file: IndexFile;
-  readonly #shared: SharedStorage;
-  /** Null while nobody has looked at entries that another process wrote. */
-  #check: Promise<void> | null;
+  readonly file: IndexFile;
 
   constructor(shared: SharedStorage, path: string, options: { isNew: boolean }) {
-    this.#shared = shared;
     this.file = new IndexFile(shared, path, { entryBytes: ENTRY_BYTES, isNew: options.isNew });
-    this.#check = options.isNew ? Promise.resolve() : null;
-  }
-
-  /** Resolves once `check` has, which is called before the first use only. */
-  async whenChecked(check: () => Promise<void>): Promise<void> {
-    this.#check ??= check().catch((error: unknown) => {
-      this.#check = null;
-      throw error;
-    });
-    await this.#check;
   }
 
   append(aborted: AbortedTransaction): void {
@@ -53,22 +38,6 @@ export class AbortedIndex {
     return await file.read((persisted, pending) =>
       file.isDamaged ? null : findIn(persisted, range, found) && findIn(pending, range, found),
     );
-  }
-
-  /** Whether the file's entries can be those of a segment that begins at `baseOffset`. */
-  async isSane(baseOffset: Offset): Promise<boolean> {
-    return areAbortedPlausible(await this.file.load(), baseOffset);
-  }
-
-  /** Puts other entries in the place of all, so that a crash leaves the old or the new ones. */
-  async replaceBy(entries: readonly AbortedTransaction[]): Promise<void> {
-    const content = encodeAborted(entries);
-    const { path } = this.file;
-    await this.#shared.files.forget(path);
-    await replaceFile(this.#shared.disk, path, content);
-    this.#shared.indexes.forget(this.file);
-    this.file = new IndexFile(this.#shared, path, { entryBytes: ENTRY_BYTES, isNew: false });
-    this.file.found(entries.length, crcOfEntries(content));
   }
 
   /** Drops the entries of markers at or above `end`. */

@@ -338,6 +338,11 @@ export class DataFolder {
     return this.cleanStopOf !== null && !this.#notOpened.has(folder);
   }
 
+  /** Whether the process before this one had the log open. If not, the log may have been through a power loss. */
+  wasOpened(folder: string): boolean {
+    return !this.#notOpened.has(folder);
+  }
+
   /** The folder's log was opened; or it was not, and stays as it is. */
   noteOpened(folder: string, { isOpen }: { isOpen: boolean }): void {
     if (isOpen) this.#notOpened.delete(folder);

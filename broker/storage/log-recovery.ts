@@ -10,7 +10,6 @@ import {
   withoutRange,
   withRange,
 } from "#base/offset-ranges.ts";
-import { checkAborted } from "./aborted-check.ts";
 import { finishSwaps } from "./compaction/swap-recovery.ts";
 import { orUnreadable } from "./damage/indexed-place.ts";
 import { loadDamagedRanges, storeDamagedRanges } from "./damage/log-damage.ts";
@@ -391,11 +390,8 @@ class LogRecovery {
    */
   async #cutAborted(): Promise<void> {
     const { upTo } = this.#known;
-    for (const [index, segment] of this.#segments.entries()) {
-      const isActive = index === this.#segments.length - 1;
-      if (segment.aborted === null || (segment.endOffset < upTo && !isActive)) continue;
-      const log = { segments: this.#segments.slice(0, index + 1), snapshots: this.#snapshots, end: upTo };
-      await segment.aborted.whenChecked(() => checkAborted(this.#folder, log));
+    for (const segment of this.#segments) {
+      if (segment.aborted === null || (segment.endOffset < upTo && segment !== this.#active)) continue;
       await segment.aborted.truncateTo(upTo);
       segment.aborted.file.doubt();
     }

@@ -103,7 +103,11 @@ export async function truncateSegment(
   await log.indexes.check(segment);
   // A read notices a vanished directory.
   await fileOf(log, segment).read(new Uint8Array(1), 0);
-  await log.folder.shared.files.use(segment.path, { create: true }, (file) => file.truncate(end.position));
+  await log.folder.shared.files.use(segment.path, { create: true }, async (file) => {
+    await file.truncate(end.position);
+    // Otherwise a power loss could leave old batches between the new ones, where their sizes are equal.
+    await file.sync();
+  });
   const entry = await segment.offsetIndex.truncateTo(end.offset);
   // The time index has the greatest timestamp up to each entry of the offset index.
   const known = (await segment.timeIndex.truncateTo(end.offset)) ?? noTimestamp(segment.baseOffset);

@@ -1,4 +1,5 @@
-import { lowerOffset, type Offset } from "#base/ids.ts";
+import type { Offset } from "#base/ids.ts";
+import { type OffsetRange, overlaps } from "#base/offset-ranges.ts";
 import type { LogCore } from "../log-core.ts";
 import type { Segment } from "../segment.ts";
 import type { KnownProducers } from "./producer-rebuild.ts";
@@ -52,31 +53,12 @@ export function canCloseStateGap(log: LogCore): boolean {
   return range === undefined || range.from > gap.at;
 }
 
-/**
- * Rebuilds the `.txnindex` files of the closed segments that hold offsets of `range`, which may have been lost with the
- * records. Runs in a turn of the log. A segment that follows a damaged range keeps its file.
- */
-export async function rebuildAborted(log: LogCore, range: { from: Offset; to: Offset }): Promise<void> {
-  const to = lowerOffset(range.to, log.producers.gap?.at ?? range.to);
-  const segments = log.segments.slice(0, -1).filter((one) => one.endOffset > range.from && one.baseOffset < to);
-  if (segments.length === 0 || log.isClosed) return;
-  const { endOffset } = segments.at(-1)!;
-  await log.whenWritten(endOffset);
-  const known = await stateAtOrBelow(log, segments[0]!.baseOffset);
-  const found: Found = [];
-  await replay(log, { known, endOffset, onAborted: (segment, aborted) => found.push([segment, aborted]) });
-  const completeEnd = known.states.gap?.at ?? endOffset;
-  await log.turns.swap(async () => {
-    for (const segment of segments.filter((one) => one.endOffset <= completeEnd)) {
-      const entries = found.filter(([where]) => where === segment).map(([, aborted]) => aborted);
-      await segment.aborted?.file.persist();
-      if (segment.aborted !== null) await segment.aborted.replaceBy(entries);
-      else for (const aborted of entries) segment.noteAborted(aborted);
-      await segment.syncIndexes();
-    }
-    log.folder.entriesChanged();
-    await log.folder.syncEntries();
-  });
+/** Rebuilds the `.txnindex` files for `range` that were lost with its records. Runs in a turn of the log. */
+export async function rebuildAborted(log: LogCore, range: OffsetRange): Promise<void> {
+  for (const segment of [...log.segments]) {
+    const isAffected = overlaps(range, { from: segment.baseOffset, to: segment.endOffset });
+    if (isAffected && !log.isClosed) await log.indexes.verifyAborted(segment);
+  }
 }
 
 async function stateAtOrBelow(log: LogCore, to: Offset): Promise<KnownProducers> {
