@@ -9,6 +9,7 @@ import {
   KAFKA_PATH,
   type Refused,
   type Registration,
+  REPAIR_PATH,
   REPLICATION_PATH,
 } from "#contract/control.ts";
 import type { ByteStream, ExchangeServer } from "#ports/network.ts";
@@ -120,9 +121,10 @@ export class Broker {
     return {
       incarnation: this.incarnation,
       onExchange: (path, accept, refuse) => {
-        if (path !== REPLICATION_PATH && path !== KAFKA_PATH) return refuse(404, `no exchange at ${path}`);
+        if (![REPLICATION_PATH, KAFKA_PATH, REPAIR_PATH].includes(path)) return refuse(404, `no exchange at ${path}`);
         if (this.#running === null || !this.#isServing) return refuse(503, "this broker is not registered yet");
         if (path === KAFKA_PATH) this.#running.server.acceptPeer(accept());
+        else if (path === REPAIR_PATH) this.#running.repair.accept(accept());
         else this.#running.replicas.acceptFollower(accept());
       },
       onPost: async (path, body) => {
@@ -238,7 +240,10 @@ export class Broker {
   #onChange(change: ImageChange, update: ImageUpdate): void {
     this.#running?.replicas.applyRows(change.rows);
     this.#updateCoordinators(change);
-    if (change.rows.brokers.length > 0) this.#running?.peers.refresh();
+    if (change.rows.brokers.length > 0) {
+      this.#running?.peers.refresh();
+      this.#running?.repair.onBrokers();
+    }
     // At every change: the broker may be caught up for a moment only, between two questions of a readiness probe.
     this.#noteIfCaughtUp();
     this.#metadata.save(update).catch((error: unknown) => this.#fail(error));
@@ -276,6 +281,7 @@ export class Broker {
     folder.adopt(clusterId).catch((error: unknown) => this.#fail(error));
     this.#isServing = true;
     replicas.onSession();
+    this.#running.repair.onSession();
     this.#departure?.ask();
     const waiting = this.#onRegistered;
     this.#onRegistered = [];
@@ -284,7 +290,8 @@ export class Broker {
 
   #onDirective(directive: Directive): void {
     if (directive.type === "shutdownReady") this.#departure?.onReady();
-    else if (directive.type !== "skipDamaged") this.#running?.replicas.onDirective(directive);
+    else if (directive.type === "skipDamaged") this.#running?.repair.onSkip(directive);
+    else this.#running?.replicas.onDirective(directive);
   }
 
   /** A request has failed by a bug. After a broken invariant the broker may do nothing more. */

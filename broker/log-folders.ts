@@ -27,6 +27,7 @@ import { LogFolder } from "./storage/log-folder.ts";
 import type { OpenOptions } from "./storage/open-options.ts";
 import { PartitionLog } from "./storage/partition-log.ts";
 import { decodePartitionMetadata } from "./storage/partition-metadata.ts";
+import type { Quarantine } from "./storage/repair/quarantine.ts";
 import { SharedStorage } from "./storage/shared-storage.ts";
 
 /** Logs that are opened at the same time: enough to keep the disk busy, few enough to bound memory. */
@@ -279,6 +280,10 @@ export class LogFolders implements LogStore {
       return [log.folder, checkpoint] as const;
     });
     await this.#folder.writeCheckpoints(checkpoints);
+  }
+
+  get quarantine(): Quarantine {
+    return this.#shared.quarantine;
   }
 
   async closeUnused(): Promise<void> {

@@ -26,6 +26,7 @@ import { addTransactionMetrics } from "./http/transaction-metrics.ts";
 import { earlierLogConfigs, logConfigOf } from "./log-config-of.ts";
 import { LogFolders } from "./log-folders.ts";
 import { Peers } from "./peers/peers.ts";
+import { RepairService } from "./repair/repair-service.ts";
 import { LogCleaner } from "./replication/log-cleaner.ts";
 import { ReplicaManager } from "./replication/replica-manager.ts";
 import { AccessControl } from "./security/access-control.ts";
@@ -64,6 +65,7 @@ export class RunningBroker {
    */
   earlierRows: MetadataRows | null;
   readonly replicas: ReplicaManager;
+  readonly repair: RepairService;
   readonly context: BrokerContext;
   /** Null when no listener asks who its clients are. */
   readonly authentication: Authentication | null;
@@ -108,8 +110,14 @@ export class RunningBroker {
     this.#config = new EffectiveConfig(setup.brokerId, image, setup.config);
     this.#memory = new StateMemory(ports, setup.heapLimitBytes ?? Number.POSITIVE_INFINITY);
     this.#memory.addMetrics(metrics);
-    const replicas = this.#replicaManager();
+    const logs = new LogFolders(ports, folder, {
+      // The stored rows name the partitions that are then missing.
+      mayLeaveOut: earlierRows !== null,
+      onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
+    });
+    const replicas = this.#replicaManager(logs);
     this.replicas = replicas;
+    this.repair = new RepairService(ports, { replicas, cluster: image, quarantine: logs.quarantine, onBug });
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
     addDamageMetrics(metrics, replicas);
     addStandstillMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
@@ -189,12 +197,14 @@ export class RunningBroker {
     const keysStored = this.authentication?.issuers.stop();
     this.#expiry?.cancel();
     this.#cleaner.stop();
+    const repairStopped = this.repair.stop();
     this.context.space.stop();
     this.context.groups.stop();
     this.context.transactions.stop();
     this.context.shareStore.stop();
     this.context.shareStates.stop();
     await undisturbed(this.#base.ports.disk, () => this.replicas.stop());
+    await repairStopped;
     await keysStored;
   }
 
@@ -224,7 +234,7 @@ export class RunningBroker {
     return authentication;
   }
 
-  #replicaManager(): ReplicaManager {
+  #replicaManager(logs: LogFolders): ReplicaManager {
     const { ports, setup, image, session, peerLogger, onStorageFailure } = this.#base;
     const config = this.#config;
     const { logRetentionCheckIntervalMs, producerIdExpirationMs } = config.ofBroker();
@@ -238,11 +248,8 @@ export class RunningBroker {
         me: setup.brokerId,
         cluster: image,
         controller: session,
-        logs: new LogFolders(ports, this.folder, {
-          // The stored rows name the partitions that are then missing.
-          mayLeaveOut: this.earlierRows !== null,
-          onFailure: (folder, error) => this.replicas.onFolderFailure(folder, error),
-        }),
+        logs,
+        onDamage: (replica) => this.repair.onDamage(replica),
         clusterId: () => session.clusterId,
         brokerEpoch: () => session.brokerEpoch,
         logConfig: (topic) =>

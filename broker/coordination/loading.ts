@@ -60,7 +60,7 @@ export class LoadMeter {
 }
 
 /** Has a partition read as soon as its replica is ready for it, and again when that failed. */
-export function loadWhenReady(ports: LoadingPorts, of: Loading): void {
+export function loadWhenReady(ports: LoadingPorts, of: Loading, lastError = ""): void {
   const { memory, deadlines } = ports;
   if (!of.isWanted()) return void memory.unloaded.delete(of);
   const replica = of.replica();
@@ -83,8 +83,10 @@ export function loadWhenReady(ports: LoadingPorts, of: Loading): void {
       const { neededBytes, memoryBytes } = meter;
       if (neededBytes !== null)
         return leaveUnloaded(ports, of, { neededBytes, hadBytes: Math.max(hadBytes, memoryBytes) });
-      ports.logger.error(`${of.what} cannot be read; trying again`, { error: String(error) });
-      deadlines.after(READ_AGAIN_MS, () => loadWhenReady(ports, of));
+      // Damaged records fail every attempt in the same way until they are repaired.
+      const fields = { partition: of.index, error: String(error) };
+      if (fields.error !== lastError) ports.logger.error(`${of.what} cannot be read; trying again`, fields);
+      deadlines.after(READ_AGAIN_MS, () => loadWhenReady(ports, of, fields.error));
     },
   );
 }

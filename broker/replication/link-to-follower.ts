@@ -5,6 +5,7 @@ import type { Logger } from "#base/logging.ts";
 import { writeAndGiveBack } from "#base/memory-pool.ts";
 import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
+import { baseOffsetOf } from "../wire/record-batch.ts";
 import type { Alignment } from "./alignment.ts";
 import { offsetAfter } from "./batch-walk.ts";
 import type { CopyThrottle } from "./copy-throttle.ts";
@@ -41,6 +42,7 @@ const PUSH_BYTES_MAX = 256 * 1024;
 const DISK_READ_BYTES = 1024 * 1024;
 /** Disk reads under way for one follower. */
 const DISK_READS_MAX = 2;
+const READ_AGAIN_MS = 250;
 /** How long a high watermark may wait for records to travel with: a frame of its own wakes a follower for it alone. */
 const MARK_DELAY_MS = 100;
 /** The same where consumers may wait for it at followers. */
@@ -75,7 +77,10 @@ class Channel implements PushTarget {
   leadership: Leadership | null = null;
   isAligned = false;
   isQueued = false;
+  /** A disk read is in progress, or waits for its retry. */
   isReading = false;
+  hasReadFailed = false;
+  retry: Timer | null = null;
   /** Where the next push starts. */
   pushedEnd: Offset;
   sentMark = NO_OFFSET;
@@ -130,6 +135,8 @@ export class LinkToFollower {
   /** Openings that may have something to push, in turn. */
   #queue: Channel[] = [];
   readonly #marks = new Set<Channel>();
+  /** Log ends of the follower that lie inside a batch. It has to restart from the beginning of this log. */
+  readonly #misaligned = new WeakMap<Replica, Offset>();
   #markTimer: Timer | null = null;
   /** Runs while a channel waits for the throttle of copies. */
   #budgetTimer: Timer | null = null;
@@ -264,7 +271,8 @@ export class LinkToFollower {
     const standing = leaderEpochStanding({ named: frame.leaderEpoch, current: leadership.epoch });
     if (standing !== "current") return this.#refuseChannel(handle);
     const channel = new Channel(this, frame, replica);
-    const alignment = leadership.opened(this.follower, frame, channel);
+    const isMisaligned = this.#misaligned.get(replica) === frame.logEnd && frame.logEnd <= replica.log.logStart;
+    const alignment = leadership.opened(this.follower, isMisaligned ? { ...frame, logEnd: NO_OFFSET } : frame, channel);
     if (alignment === null) return this.#refuseChannel(handle);
     this.#replace(channel);
     channel.leadership = leadership;
@@ -326,6 +334,7 @@ export class LinkToFollower {
 
   #forget(channel: Channel): void {
     channel.isAligned = false;
+    channel.retry?.cancel();
     this.#marks.delete(channel);
     this.#unstatedBytes -= channel.unstatedBytes;
     channel.unstatedBytes = 0;
@@ -432,19 +441,36 @@ export class LinkToFollower {
       const limits = { endOffset: log.logEnd, maxBytes: DISK_READ_BYTES, verify: true };
       const chunks = await log.read(channel.pushedEnd, limits);
       channel.isReading = false;
-      if (channel.isLive && !this.#isClosed) this.#send(channel, chunks);
+      channel.hasReadFailed = false;
+      if (channel.isLive && !this.#isClosed) this.#sendRead(channel, chunks);
     } catch (error) {
-      channel.isReading = false;
-      if (channel.isLive) {
-        const { topic, partition } = channel.replica;
-        this.#host.logger.warn("cannot read for a follower", { topic, partition, error: String(error) });
-        channel.end();
-      }
+      if (channel.isLive && !this.#isClosed) this.#readLater(channel, error);
     } finally {
       this.#diskReads--;
       if (channel.isLive) this.queue(channel);
       this.#scheduleFlush();
     }
+  }
+
+  #sendRead(channel: Channel, chunks: readonly Uint8Array[]): void {
+    const [first] = chunks;
+    if (first === undefined || baseOffsetOf(first, 0) >= channel.pushedEnd) return this.#send(channel, chunks);
+    // The follower's empty log starts inside a batch: at the log start, where this log started until it was repaired.
+    this.#misaligned.set(channel.replica, channel.pushedEnd);
+    channel.end();
+  }
+
+  /** The channel stays open, and continues when the range is repaired. */
+  #readLater(channel: Channel, error: unknown): void {
+    const { topic, partition } = channel.replica;
+    const fields = { topic, partition, follower: this.follower, error: String(error) };
+    if (!channel.hasReadFailed) this.#host.logger.warn("cannot read for a follower; retrying", fields);
+    channel.hasReadFailed = true;
+    channel.isReading = true;
+    channel.retry = this.#host.clock.after(READ_AGAIN_MS, () => {
+      channel.isReading = false;
+      this.queue(channel);
+    });
   }
 
   #send(channel: Channel, chunks: readonly Uint8Array[]): void {

@@ -187,6 +187,10 @@ export class LogPersistence {
     await this.#dropSnapshots((at) => at < start);
   }
 
+  async dropSnapshotsWithin({ from, to }: { from: Offset; to: Offset }): Promise<void> {
+    await this.#dropSnapshots((at) => at >= from && at < to);
+  }
+
   async dropAllSnapshots(): Promise<void> {
     await this.#dropSnapshots(() => true);
   }

@@ -43,6 +43,7 @@ import type { OpenOptions } from "./open-options.ts";
 import type { AbortedTransaction, ProducerStates } from "./producers/producer-state.ts";
 import { closeStateGap, rebuildAborted } from "./producers/state-rebuild.ts";
 import { beginningAt } from "./record-read.ts";
+import { LogRepair } from "./repair/log-repair.ts";
 import { type ExpiryOptions, retentionLimits } from "./retention.ts";
 import { countDeletable } from "./retention-check.ts";
 import { type Segment, segmentHolding } from "./segment.ts";
@@ -61,6 +62,7 @@ export class PartitionLog {
   readonly #ends: LogEnds;
   /** Null until retention removes a segment. */
   #remover: SegmentRemover | null = null;
+  #repair: LogRepair | null = null;
   #isFirstTimestampKnown: boolean;
   /** Calls of `rest` since the last append. */
   #rests = 0;
@@ -108,6 +110,11 @@ export class PartitionLog {
 
   get damage(): LogDamage {
     return this.#core.damage;
+  }
+
+  get repair(): LogRepair {
+    this.#repair ??= new LogRepair(this, this.#core);
+    return this.#repair;
   }
 
   /** First offset readers may ask for. */

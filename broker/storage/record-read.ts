@@ -6,6 +6,7 @@ import {
   emptyBatch,
   isPlaceholder,
   isTransactional,
+  isSkipped,
   lastOffsetOf,
   leaderEpochOf,
   recordsCountOf,
@@ -26,7 +27,12 @@ export function beginningAt(views: Uint8Array[], from: Offset): Uint8Array[] {
   const [first, ...others] = views;
   if (first === undefined || baseOffsetOf(first, 0) >= from || !isPlaceholder(first, 0)) return views;
   const leaderEpoch = leaderEpochOf(first, 0);
-  const head = emptyBatch({ baseOffset: from, lastOffset: lastOffsetOf(first, 0), leaderEpoch });
+  const head = emptyBatch({
+    baseOffset: from,
+    lastOffset: lastOffsetOf(first, 0),
+    leaderEpoch,
+    isSkipped: isSkipped(first, 0),
+  });
   const rest = first.subarray(BATCH_HEADER_BYTES);
   return rest.length === 0 ? [head, ...others] : [head, rest, ...others];
 }

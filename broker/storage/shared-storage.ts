@@ -43,7 +43,7 @@ export class SharedStorage {
   ) {
     this.slices = limits.slices ?? { run: runAtOnce };
     this.disk = new BriefDisk(disk);
-    this.quarantine = new Quarantine(this.disk);
+    this.quarantine = new Quarantine(disk);
     this.files = new OpenFiles(disk, limits.fileRoom ?? { logFilesMax: FILES_MAX, onLess: () => undefined });
     this.tails = new TailBudget(limits.tailBytesMax ?? TAIL_BYTES_MAX);
     this.indexes = new IndexCache(limits.indexBytesMax ?? INDEX_BYTES_MAX);

@@ -43,12 +43,20 @@ export class CoordinatorScene {
     this.#peer = broker.connect();
   }
 
-  /** @param earlier  a broker whose logs this one loads. */
-  static async start(heapBytes: number, earlier?: CoordinatorScene): Promise<CoordinatorScene> {
+  /**
+   * @param earlier  a broker whose logs this one loads.
+   * @param disk  the logs cannot be read while `disk.fails` is true.
+   */
+  static async start(
+    heapBytes: number,
+    earlier?: CoordinatorScene,
+    disk?: { fails: boolean },
+  ): Promise<CoordinatorScene> {
     const scene = new CoordinatorScene(heapBytes);
     for (const [at, log] of scene.#logs.entries()) {
       for (const batch of earlier === undefined ? [] : earlier.#logs[at]!.kept) log.kept.push(batch);
       log.commit();
+      log.disk = disk ?? null;
     }
     const { groups, transactions, shareStates } = scene.broker.context;
     for (const coordinator of [groups, transactions, shareStates]) coordinator.refresh();

@@ -225,10 +225,12 @@ export function emptyBatch(place: {
   readonly baseOffset: Offset;
   readonly lastOffset: Offset;
   readonly leaderEpoch: LeaderEpoch;
+  /** See {@link isSkipped}. */
+  readonly isSkipped?: boolean;
 }): Uint8Array {
   const bytes = new Uint8Array(BATCH_HEADER_BYTES);
   writeBatchHeader(bytes, {
-    attributes: 0,
+    attributes: place.isSkipped === true ? attributeBits.deleteHorizon : 0,
     lastOffsetDelta: place.lastOffset - place.baseOffset,
     baseTimestamp: -1,
     maxTimestamp: -1,
@@ -244,6 +246,13 @@ export function emptyBatch(place: {
 /** Whether the batch has neither records nor a producer, and only takes the place of offsets. It may be cut in two. */
 export const isPlaceholder = (bytes: Uint8Array, at: number): boolean =>
   recordsCountOf(bytes, at) === 0 && producerIdOf(bytes, at) < 0;
+
+/**
+ * Whether the batch is a placeholder for damaged records that were given up, not for records that compaction removed.
+ * The delete horizon flag marks it: it means nothing to Kafka in a batch without records.
+ */
+export const isSkipped = (bytes: Uint8Array, at: number): boolean =>
+  isPlaceholder(bytes, at) && (attributesOf(bytes, at) & attributeBits.deleteHorizon) !== 0;
 
 /**
  * The end of the batch at `at`. −1 when there is no whole batch in `bytes[at, end)`: its length is impossible, or

@@ -35,6 +35,8 @@ export const INCARNATION_PATH = "/v1/incarnation";
 export const REPLICATION_PATH = "/v1/replication";
 /** A broker's stream to another one, with the Kafka protocol. It passes on requests of HTTP clients. */
 export const KAFKA_PATH = "/v1/kafka";
+/** Where a broker refetches damaged ranges from another replica. Brokers before 0.2.0 respond with 404. */
+export const REPAIR_PATH = "/v1/repair";
 
 /** How often brokers send a heartbeat. Without one for the session time-out, the session ends. */
 export const HEARTBEAT_INTERVAL_MS = 500;

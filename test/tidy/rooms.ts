@@ -59,6 +59,11 @@ const broker: readonly Room[] = [
     door: "replication answers values; broker/handlers turns them into Kafka's responses; of wire only record batches",
   },
   {
+    path: "broker/repair",
+    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/wire/record-batch"],
+    door: "repair moves batches between replicas; broker/storage/repair decides what is written",
+  },
+  {
     path: "broker/coordination",
     may: [base, ports, clientState, "broker/wire", "broker/replication"],
     door: "what coordinators share knows neither groups nor transactions",

@@ -4,6 +4,7 @@ import {
   baseOffsetOf,
   emptyBatch,
   isPlaceholder,
+  isSkipped,
   lastOffsetOf,
   leaderEpochOf,
   newestTimestampOf,
@@ -78,7 +79,8 @@ export class CleanedWriter {
 
   /** Adds one batch, which may be kept until the next `flush`. */
   add(batch: Uint8Array): void {
-    if (isPlaceholder(batch, 0)) return this.addGap(batch);
+    // A skipped range keeps its mark: repair must not take it for the work of compaction.
+    if (isPlaceholder(batch, 0) && !isSkipped(batch, 0)) return this.addGap(batch);
     this.#endGap();
     this.#push(batch);
   }

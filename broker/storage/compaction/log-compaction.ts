@@ -89,6 +89,11 @@ export class LogCompaction {
     return segments.length > 1 && segments.at(-1)!.baseOffset > this.#cleanedEnd;
   }
 
+  /** How often `cutBegins` was called. */
+  get cuts(): number {
+    return this.#cuts;
+  }
+
   /** The log is being cut: a run under way is worthless. */
   cutBegins(): void {
     this.#cuts++;
@@ -159,7 +164,7 @@ export class LogCompaction {
       const keysEnd = await run.findKeys(cleanable, this.#cleanedEnd);
       const covered = cleanable.filter(({ baseOffset }) => baseOffset < keysEnd);
       for (const group of groupSegments(covered, this.#log.config.segmentBytes)) {
-        await run.rewrite(group, async () => await this.#announce(keysEnd));
+        await run.rewrite(group, async () => await this.announce(keysEnd));
       }
       if (!run.isOvertaken()) this.#cleanedEnd = keysEnd;
     } catch (error) {
@@ -178,7 +183,8 @@ export class LogCompaction {
     return () => cuts !== this.#cuts || this.#log.isClosed || isDamaged(this.#log);
   }
 
-  async #announce(end: Offset): Promise<void> {
+  /** Raises `supersededEnd` durably. Runs in a turn of the log, after everything below `end` was synced. */
+  async announce(end: Offset): Promise<void> {
     if (end <= this.#supersededEnd) return;
     await this.#log.folder.writeSuperseded(end);
     this.#supersededEnd = end;

@@ -1,0 +1,166 @@
+import { expect, test } from "@jest/globals";
+import { type BrokerId, offset } from "#base/ids.ts";
+import { silent } from "#base/logging.ts";
+import type { Network } from "#ports/network.ts";
+import { streamPair } from "#ports/testing/stream-pair.ts";
+import { DiskStore } from "../replication/testing/disk-store.ts";
+import { TestCluster, TOPIC } from "../replication/testing/test-cluster.ts";
+import { logName } from "../storage/file-names.ts";
+import { QUARANTINE_NAME } from "../storage/repair/quarantine.ts";
+import { batchOf, valuesOf } from "../storage/testing/log-fixture.ts";
+import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from "./messages.ts";
+import { RepairService } from "./repair-service.ts";
+
+const VALUES = ["a", "b", "c", "d"];
+const SECOND = { from: offset(1), to: offset(2) };
+
+/** Three replicas with real logs, and a repair service on each broker. */
+class Brokers {
+  readonly cluster = new TestCluster([1, 2, 3], { minIsr: 1, newStore: (clock) => new DiskStore(clock) });
+  readonly services = new Map<number, RepairService>();
+  /** `old`: a version without repair. `silent`: it accepts the exchange and never responds. */
+  readonly faults = new Map<number, "old" | "silent">();
+  exchanges = 0;
+
+  static async start({ without }: { without?: number } = {}): Promise<Brokers> {
+    const brokers = new Brokers();
+    const { cluster } = brokers;
+    await cluster.start();
+    if (without !== undefined) {
+      cluster.separate(1, without);
+      await cluster.commit({ isr: cluster.row.isr.filter((id) => id !== without) });
+    }
+    for (const value of VALUES) cluster.replica(1).append(batchOf([value]), { acks: -1, nowMs: 0 });
+    await cluster.clock.advance(200);
+    for (const id of [1, 2, 3]) brokers.#startService(id);
+    await cluster.clock.advance(0);
+    return brokers;
+  }
+
+  disk(id: number) {
+    return (this.cluster.stores.get(id) as DiskStore).disk;
+  }
+
+  /** Damages offset 1, and lets a read find that. */
+  async damage(id: number): Promise<void> {
+    const replica = this.cluster.replica(id);
+    replica.log.setTailBytesMax(0);
+    this.disk(id).corrupt(`orders-0/${logName(offset(0))}`, 2 * batchOf(["a"]).length - 1);
+    await replica.log.verifySegment(replica.log.segments[0]!, {});
+    this.services.get(id)!.onDamage(replica);
+  }
+
+  async values(id: number): Promise<string[]> {
+    return valuesOf(await this.cluster.replica(id).log.read(offset(0), { endOffset: offset(4), maxBytes: 1000 }));
+  }
+
+  #startService(id: number): void {
+    const { cluster } = this;
+    const replicas = cluster.manager(id);
+    const topicByName = () => replicas.cluster.topic(TOPIC);
+    const service = new RepairService(
+      { clock: cluster.clock, network: this.#network(), logger: silent },
+      {
+        replicas,
+        cluster: { ...replicas.cluster, topicByName },
+        quarantine: cluster.replica(id).log.repair.core.folder.shared.quarantine,
+        onBug: (error) => void cluster.failures.push(error),
+      },
+    );
+    this.services.set(id, service);
+    service.onSession();
+  }
+
+  #network(): Network {
+    return {
+      exchange: async ({ port }) => {
+        this.exchanges++;
+        const to = [1, 2, 3].find((id) => this.cluster.broker(id).http.port === port)!;
+        if (this.faults.get(to) === "old") return { kind: "refused", status: 404, text: "" };
+        const [near, far] = streamPair();
+        if (this.faults.get(to) === undefined) this.services.get(to)!.accept(far);
+        return { kind: "accepted", stream: near };
+      },
+      probe: async () => ({ kind: "silent" }),
+      post: async () => null,
+    };
+  }
+}
+
+test.each([1, 2])("broker %d repairs its replica, and later deletes the quarantined bytes", async (id) => {
+  const brokers = await Brokers.start();
+  await brokers.damage(id);
+  await brokers.cluster.clock.advance(10);
+  expect(await brokers.values(id)).toEqual(VALUES);
+  expect(brokers.services.get(id)!.figures).toMatchObject({ repairedRanges: 1, failedAttempts: 0 });
+  expect(await brokers.disk(id).list(QUARANTINE_NAME)).toEqual(["orders-0"]);
+  await brokers.cluster.clock.advance(60_000);
+  expect([await brokers.disk(id).list(QUARANTINE_NAME), brokers.exchanges]).toEqual([[], 1]);
+});
+
+test.each(["old", "silent"] as const)("a source that is %s is passed over", async (fault) => {
+  const brokers = await Brokers.start();
+  brokers.faults.set(2, fault);
+  await brokers.damage(1);
+  await brokers.cluster.clock.advance(21_000);
+  expect(await brokers.values(1)).toEqual(VALUES);
+});
+
+test("offsets without a good copy are reported, retried with backoff, and repaired when a broker returns", async () => {
+  const brokers = await Brokers.start();
+  brokers.faults.set(2, "old").set(3, "old");
+  await brokers.damage(1);
+  await brokers.cluster.clock.advance(60_000);
+  expect(brokers.cluster.replica(1).damageReport).toEqual({ ranges: [SECOND], unavailable: [SECOND] });
+  expect(brokers.services.get(1)!.figures.failedAttempts).toBe(10);
+  expect(await brokers.disk(1).list(QUARANTINE_NAME)).toEqual([]);
+  brokers.faults.delete(3);
+  brokers.services.get(1)!.onBrokers();
+  await brokers.cluster.clock.advance(10);
+  expect(brokers.cluster.replica(1).damageReport).toEqual({ ranges: [] });
+});
+
+test.each([
+  ["a replica has returned", [3], VALUES],
+  ["no replica has them", [], ["a", "c", "d"]],
+])("a skip asks the other replicas once more: %s", async (_, returned, values) => {
+  const brokers = await Brokers.start();
+  brokers.faults.set(2, "old").set(3, "old");
+  await brokers.damage(1);
+  await brokers.cluster.clock.advance(10);
+  for (const id of returned) brokers.faults.delete(id);
+  const { partition } = brokers.cluster.row;
+  brokers.services.get(1)!.onSkip({ type: "skipDamaged", topicId: TOPIC, partition, ranges: [SECOND] });
+  await brokers.cluster.clock.advance(10);
+  expect(await brokers.values(1)).toEqual(values);
+});
+
+test("a follower that needs a damaged range of its leader continues after the repair", async () => {
+  const brokers = await Brokers.start({ without: 3 });
+  const { cluster } = brokers;
+  brokers.faults.set(2, "old");
+  await brokers.damage(1);
+  cluster.join(1, 3);
+  await cluster.clock.advance(5000);
+  expect(cluster.replica(3).log.logEnd).toBe(1);
+  brokers.faults.clear();
+  brokers.services.get(1)!.onBrokers();
+  await cluster.clock.advance(1000);
+  expect(await brokers.values(3)).toEqual(VALUES);
+  expect(
+    cluster
+      .proposals()
+      .at(-1)
+      ?.isr.map(({ broker }) => broker),
+  ).toContain(3 as BrokerId);
+});
+
+test("a message with a flipped bit in its header, or without its end, is rejected", () => {
+  const fetch = { clusterId: "c", topicId: TOPIC, partition: 0 as never, ...SECOND, withTransactions: false };
+  const marks = { highWatermark: offset(1), supersededEnd: offset(0), supersededEpoch: -1 as never };
+  const response = encodeResponse({ kind: "batches", batches: [batchOf(["a"])], ...marks, uncommitted: null });
+  const request = encodeRequest(fetch);
+  expect([decodeRequest(request), decodeResponse(response)?.kind]).toEqual([fetch, "batches"]);
+  for (let at = 8; at < request.length; at++) expect(decodeRequest(request.with(at, request[at]! ^ 1))).toBeNull();
+  expect(decodeResponse(response.subarray(0, -1))).toBeNull();
+});

@@ -1,0 +1,235 @@
+import type { Clock, Timer } from "#base/clock.ts";
+import { TidemarkError } from "#base/errors.ts";
+import type { BrokerId } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { describeRanges, type OffsetRanges, rangesWithin, withRange } from "#base/offset-ranges.ts";
+import type { SkipDamaged } from "#contract/damage.ts";
+import type { ByteStream, Network } from "#ports/network.ts";
+import type { ClusterView } from "../replication/cluster-view.ts";
+import type { Replica } from "../replication/replica.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import type { RepairOutcome } from "../storage/repair/log-repair.ts";
+import type { Source, Supply } from "../storage/repair/supply.ts";
+import type { RepairFetch } from "./messages.ts";
+import { QuarantineSweep, type SweepHost } from "./quarantine-sweep.ts";
+import { RepairTransport } from "./repair-transport.ts";
+
+/** Replicas that a broker repairs at a time. */
+const ATTEMPTS_MAX = 2;
+const BACKOFF_MS_MIN = 100;
+const BACKOFF_MS_MAX = 30_000;
+
+export interface RepairHost extends Pick<SweepHost, "quarantine" | "onBug"> {
+  readonly replicas: Pick<ReplicaManager, "me" | "clusterId" | "get" | "getByName">;
+  readonly cluster: ClusterView & SweepHost["cluster"];
+}
+
+/** Counters since the start of the broker. */
+export interface RepairFigures {
+  repairedRanges: number;
+  repairedBytes: number;
+  /** Attempts after which a range that they tried was still damaged. */
+  failedAttempts: number;
+  skippedRanges: number;
+}
+
+/** The repair of one replica, from its first damaged range until it has none. */
+interface Job {
+  state: "queued" | "running" | "waiting";
+  timer: Timer | null;
+  backoffMs: number;
+  /** Something changed during the running attempt, so the next attempt does not wait. */
+  isDue: boolean;
+  /** The damaged ranges at the start of the last attempt. */
+  tried: OffsetRanges;
+  skip: OffsetRanges;
+  /** The last problem that was logged. */
+  problem: string;
+}
+
+/** Refetches the damaged ranges of this broker's replicas, and serves the other brokers' repairs (docs/adr/0042). */
+export class RepairService {
+  readonly figures: RepairFigures = { repairedRanges: 0, repairedBytes: 0, failedAttempts: 0, skippedRanges: 0 };
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #host: RepairHost;
+  readonly #transport: RepairTransport;
+  readonly #sweep: QuarantineSweep;
+  /** In the order in which queued jobs run. */
+  readonly #jobs = new Map<Replica, Job>();
+  readonly #running = new Set<Promise<void>>();
+  #state: "starting" | "running" | "stopped" = "starting";
+
+  constructor(ports: { clock: Clock; network: Network; logger: Logger }, host: RepairHost) {
+    this.#clock = ports.clock;
+    this.#logger = ports.logger;
+    this.#host = host;
+    this.#sweep = new QuarantineSweep(ports.clock, host);
+    this.#transport = new RepairTransport(ports, (fetch) => this.#supply(fetch));
+  }
+
+  /** Another broker opened an exchange at REPAIR_PATH. */
+  accept(stream: ByteStream): void {
+    this.#transport.serve(stream).catch((error: unknown) => this.#onBug(error));
+  }
+
+  /** The damaged ranges of the replica changed. */
+  onDamage(replica: Replica): void {
+    const { ranges } = replica.log.damage;
+    const job = this.#jobs.get(replica);
+    if (this.#state === "stopped" || (job === undefined && ranges.length === 0)) return;
+    if (job === undefined) {
+      const fresh = { timer: null, backoffMs: 0, isDue: false, tried: [], skip: [], problem: "" };
+      this.#jobs.set(replica, { state: "queued", ...fresh });
+      this.#clock.soon(() => this.#startQueued());
+    } else if (!ranges.every((range) => job.tried.some(({ from, to }) => from <= range.from && range.to <= to))) {
+      this.#hurry(job);
+    }
+  }
+
+  /** The broker has registered, so it knows the other replicas. */
+  onSession(): void {
+    if (this.#state === "starting") this.#state = "running";
+    this.#sweep.start();
+    this.onBrokers();
+  }
+
+  /** A broker may have returned. */
+  onBrokers(): void {
+    for (const job of this.#jobs.values()) {
+      job.backoffMs = 0;
+      this.#hurry(job);
+    }
+  }
+
+  /** The command applies to offsets that are damaged now, never to later damage. */
+  onSkip({ topicId, partition, ranges }: SkipDamaged): void {
+    const replica = this.#host.replicas.get(topicId, partition);
+    const job = replica && this.#jobs.get(replica);
+    if (replica === undefined || job === undefined) return;
+    job.skip = replica.log.damage.ranges.flatMap((range) => rangesWithin(ranges, range)).reduce(withRange, job.skip);
+    this.#hurry(job);
+  }
+
+  /** Resolves when no attempt runs. Attempts end soon after their logs are closed. */
+  async stop(): Promise<void> {
+    this.#state = "stopped";
+    this.#transport.stop();
+    this.#sweep.stop();
+    for (const job of this.#jobs.values()) job.timer?.cancel();
+    await Promise.all(this.#running);
+  }
+
+  async #supply({ clusterId, topicId, partition, ...request }: RepairFetch): Promise<Supply | null> {
+    const replica =
+      clusterId === this.#host.replicas.clusterId() ? this.#host.replicas.get(topicId, partition) : undefined;
+    return replica === undefined ? null : await replica.log.repair.supply(request, replica.highWatermark);
+  }
+
+  #hurry(job: Job): void {
+    job.isDue = true;
+    if (job.state === "running") return;
+    job.timer?.cancel();
+    job.state = "queued";
+    this.#clock.soon(() => this.#startQueued());
+  }
+
+  #startQueued(): void {
+    for (const [replica, job] of this.#jobs) {
+      if (this.#state !== "running" || this.#running.size >= ATTEMPTS_MAX) return;
+      if (job.state !== "queued") continue;
+      job.state = "running";
+      job.isDue = false;
+      const running = this.#attempt(replica, job)
+        .catch((error: unknown) => this.#onBug(error))
+        .then(() => {
+          this.#running.delete(running);
+          this.#afterAttempt(replica, job);
+        });
+      this.#running.add(running);
+    }
+  }
+
+  #needsRepair(replica: Replica): boolean {
+    const isHosted = this.#host.replicas.get(replica.topicId, replica.partition) === replica;
+    return isHosted && replica.log.damage.ranges.length > 0 && this.#state === "running";
+  }
+
+  async #attempt(replica: Replica, job: Job): Promise<void> {
+    const sources = this.#needsRepair(replica) ? this.#sourcesOf(replica) : null;
+    if (sources === null) return;
+    const { log, highWatermark } = replica;
+    job.tried = log.damage.ranges;
+    const outcome = await log.repair.attempt({ sources, highWatermark, skip: job.skip });
+    job.skip = log.damage.ranges.flatMap((range) => rangesWithin(job.skip, range));
+    if (this.#state === "running") this.#report(replica, job, outcome);
+  }
+
+  /** The brokers most likely to respond come first. Null if the metadata does not list the partition. */
+  #sourcesOf({ topicId, partition }: Replica): Source[] | null {
+    const { cluster, replicas } = this.#host;
+    const row = cluster.partition(topicId, partition);
+    if (row === undefined) return null;
+    const rank = (id: BrokerId): number =>
+      (cluster.broker(id)?.isFenced === false ? 0 : 2) + (row.isr.includes(id) ? 0 : 1);
+    const others = row.replicas.filter((id) => id !== replicas.me).sort((one, other) => rank(one) - rank(other));
+    return others.map((id) => async (request) => {
+      const address = cluster.broker(id)?.http;
+      const fetch = { ...request, clusterId: this.#host.replicas.clusterId(), topicId, partition };
+      const supply = address === undefined ? null : await this.#transport.fetch(address, fetch);
+      // Otherwise a shutdown would look like replicas that are down, and a pending skip would proceed.
+      if (this.#state !== "running") throw new TidemarkError("REFUSED", "the broker is shutting down");
+      return supply;
+    });
+  }
+
+  #report(replica: Replica, job: Job, { repaired, repairedBytes, skipped, unavailable, error }: RepairOutcome): void {
+    const { topic, partition, log } = replica;
+    const { figures } = this;
+    const remains = log.damage.ranges.some((range) => rangesWithin(job.tried, range).length > 0);
+    figures.repairedRanges += repaired.length;
+    figures.repairedBytes += repairedBytes;
+    figures.skippedRanges += skipped.length;
+    if (remains && error !== "overtaken") figures.failedAttempts++;
+    if (repaired.length > 0) {
+      const fields = { topic, partition, offsets: describeRanges(repaired), bytes: repairedBytes };
+      this.#logger.info("repaired damaged records from other replicas", fields);
+    }
+    if (skipped.length > 0) {
+      this.#logger.error("skipped damaged records; they are lost", {
+        topic,
+        partition,
+        offsets: describeRanges(skipped),
+      });
+    }
+    if (error === "overtaken") return void (job.backoffMs = 0);
+    if (error === null) replica.setUnavailable(unavailable);
+    const problem = error?.message ?? describeRanges(unavailable);
+    if (problem === job.problem || !this.#needsRepair(replica)) return;
+    job.problem = problem;
+    if (error !== null) this.#logger.warn("repair failed; retrying", { topic, partition, why: problem });
+    else if (problem !== "") {
+      this.#logger.error("no reachable replica has the damaged records; retrying", {
+        topic,
+        partition,
+        offsets: problem,
+      });
+    }
+  }
+
+  #afterAttempt(replica: Replica, job: Job): void {
+    this.#jobs.delete(replica);
+    if (this.#needsRepair(replica)) {
+      this.#jobs.set(replica, job);
+      job.state = "waiting";
+      job.backoffMs = Math.min(BACKOFF_MS_MAX, Math.max(BACKOFF_MS_MIN, job.backoffMs * 2));
+      job.timer = this.#clock.after(job.isDue ? BACKOFF_MS_MIN : job.backoffMs, () => this.#hurry(job));
+    }
+    this.#startQueued();
+  }
+
+  #onBug(error: unknown): void {
+    this.#logger.error("repair failed unexpectedly", { error: Error.isError(error) ? error.stack : String(error) });
+    this.#host.onBug(error);
+  }
+}

@@ -1,0 +1,157 @@
+import { expect, test } from "@jest/globals";
+import { TidemarkError } from "#base/errors.ts";
+import type { LeaderEpoch } from "#base/ids.ts";
+import type { Random } from "#base/random.ts";
+import { buildBatch } from "../../wire/record-batch-builder.ts";
+import { DamagedLog } from "../testing/damaged-logs.ts";
+import { seededRandom } from "../testing/log-fixture.ts";
+
+const SEEDS = Number(process.env["REPAIR_SEEDS"] ?? 25);
+const CONFIG = { segmentBytes: 400, indexIntervalBytes: 100, isCompacted: true, deleteRetentionMs: 10 };
+const PRODUCERS = [1, 2];
+
+type Write = readonly [key: string, value: string | null];
+
+/** Replicas with the same history that compact at different times, and a model of what was committed. */
+class Scenario {
+  readonly #logs: readonly DamagedLog[];
+  readonly #random: Random;
+  /** The committed records by offset. */
+  readonly #committed = new Map<number, Write>();
+  readonly #open = new Map<number, [number, Write][]>();
+  readonly #sequences = new Map<number, number>();
+  #nowMs = 1_000_000;
+
+  constructor(logs: readonly DamagedLog[], random: Random) {
+    this.#logs = logs;
+    this.#random = random;
+  }
+
+  below(count: number): number {
+    return Math.floor(this.#random.next() * count);
+  }
+
+  write(producerId: number | null): void {
+    const first = this.#logs[0]!.log.logEnd;
+    const writes = Array.from({ length: 1 + this.below(3) }, (_, at): [number, Write] => {
+      const key = `k${this.below(14)}`;
+      return [first + at, [key, this.below(3) === 0 ? null : `${key}=${first + at}`]];
+    });
+    const records = writes.map(([, [key, value]]) => ({ key, value, timestamp: this.#nowMs }));
+    const baseSequence = this.#sequences.get(producerId ?? -1) ?? 0;
+    const options =
+      producerId === null ? {} : { producer: { id: producerId, epoch: 0, baseSequence }, isTransactional: true };
+    for (const { log } of this.#logs) {
+      log.appendAsLeader(buildBatch(records, options), { leaderEpoch: 0 as LeaderEpoch, nowMs: this.#nowMs });
+    }
+    if (producerId === null) return writes.forEach(([at, write]) => this.#committed.set(at, write));
+    this.#sequences.set(producerId, baseSequence + writes.length);
+    this.#open.set(producerId, [...(this.#open.get(producerId) ?? []), ...writes]);
+  }
+
+  end(producerId: number): void {
+    const writes = this.#open.get(producerId);
+    if (writes === undefined) return;
+    const isCommit = this.below(2) === 0;
+    for (const one of this.#logs) one.end({ producerId, isCommit });
+    for (const [at, write] of isCommit ? writes : []) this.#committed.set(at, write);
+    this.#open.delete(producerId);
+  }
+
+  async compact(one: DamagedLog): Promise<void> {
+    this.#nowMs += 100;
+    await one.written();
+    await one.during(one.compact({ nowMs: this.#nowMs }));
+  }
+
+  async live(steps: number): Promise<void> {
+    // Some replicas compact often, others hardly ever.
+    const eagerness = this.#logs.map(() => [0, 3, 15][this.below(3)]!);
+    for (let step = 0; step < steps; step++) {
+      const [kind, producerId] = [this.below(4), PRODUCERS[this.below(2)]!];
+      if (kind === 0) this.end(producerId);
+      else this.write(kind === 1 ? null : producerId);
+      for (const [index, one] of this.#logs.entries()) if (this.below(100) < eagerness[index]!) await this.compact(one);
+    }
+    for (const producerId of PRODUCERS) this.end(producerId);
+    for (const one of this.#logs) await one.during(one.log.flush());
+  }
+
+  /** Damages every replica, but no offset on two replicas. */
+  async damage(): Promise<void> {
+    for (const one of this.#logs) {
+      const taken = this.#logs.flatMap(({ log }) => log.damage.ranges);
+      // After a crash, damage in the last batches leaves the log end unknown: replication handles that, not repair.
+      const batches = (await one.batches()).slice(0, -2);
+      const starts = [this.below(batches.length), this.below(batches.length)];
+      const chosen = starts.flatMap((start) => batches.slice(start, start + 1 + this.below(5)));
+      const free = chosen.filter(({ from, to }) => taken.every((range) => to <= range.from || range.to <= from));
+      await one.damage(...free.map(({ from }) => from));
+    }
+  }
+
+  /** A consumer sees only committed records, and ends up with the model's value of every key. */
+  async check(one: DamagedLog): Promise<void> {
+    expect([one.log.damage.ranges, one.log.lastStableOffset(one.log.logEnd)]).toEqual([[], one.log.logEnd]);
+    const offsets = (await one.committed()).map((shown) => Number.parseInt(shown, 10));
+    expect(offsets.filter((at) => !this.#committed.has(at))).toEqual([]);
+    const tableOf = (some: Iterable<number>) => {
+      const table = new Map([...some].sort((a, b) => a - b).map((at) => this.#committed.get(at)!));
+      return Object.fromEntries([...table].filter(([, value]) => value !== null));
+    };
+    expect(tableOf(offsets)).toEqual(tableOf(this.#committed.keys()));
+  }
+}
+
+/** The power fails at some step of the attempt. */
+async function interrupt(one: DamagedLog, logs: readonly DamagedLog[], random: Random): Promise<void> {
+  const { checkpoint } = one;
+  let left = Math.floor(random.next() * 60);
+  one.disk.onStep = () => {
+    if (left-- !== 0) return;
+    one.disk.crash({ losesPageCache: true, random });
+    throw new TidemarkError("DISK_FAILED", "power failure");
+  };
+  await one.repairFrom(logs);
+  one.disk.onStep = () => undefined;
+  if (left >= 0) return;
+  await one.reopen({ checkpoint });
+  await one.scrub();
+}
+
+test.each(Array.from({ length: SEEDS }, (_, seed) => seed + 1))(
+  "replicas that compacted differently and are all damaged end up with the committed state (seed %d)",
+  async (seed) => {
+    const logs = await DamagedLog.replicas(3, CONFIG);
+    const random = seededRandom(seed);
+    const scenario = new Scenario(logs, random);
+    await scenario.live(50);
+    await scenario.damage();
+    if (seed % 2 === 0) await interrupt(logs[scenario.below(3)]!, logs, random);
+    for (const one of [...logs, ...logs]) await one.repairFrom(logs);
+    expect(logs.flatMap(({ log }) => log.damage.ranges)).toEqual([]);
+    for (const one of logs) await scenario.check(one);
+    for (const one of logs) {
+      // Without a checkpoint, recovery replays the log.
+      await one.during(one.log.close());
+      await one.reopen();
+      await scenario.check(one);
+      await scenario.compact(one);
+      await scenario.compact(one);
+      await scenario.check(one);
+    }
+  },
+);
+
+test("a replica takes no compacted batches from a source that relies on records beyond its log end", async () => {
+  const [one, ahead] = (await DamagedLog.replicas(2, { ...CONFIG, segmentBytes: 100 })) as [DamagedLog, DamagedLog];
+  for (const log of [one, ahead]) for (const key of ["a", "b", "c"]) log.appendKeyed([[key, "old"]]);
+  for (const key of ["a", "d"]) ahead.appendKeyed([[key, "new"]]);
+  await ahead.written();
+  await ahead.during(ahead.compact());
+  await one.damage(0);
+  expect(await one.repairFrom([ahead])).toMatchObject({ repaired: [], error: { code: "REFUSED" } });
+  one.appendKeyed([["a", "new"]]);
+  await one.repairFrom([ahead]);
+  expect([await one.values(), one.log.compaction.supersededEnd]).toEqual([["old", "old", "new"], 4]);
+});

@@ -1,0 +1,117 @@
+import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
+import type { OffsetRange } from "#base/offset-ranges.ts";
+import { baseOffsetOf, isPlaceholder, lastOffsetOf, producerIdOf } from "../../wire/record-batch.ts";
+import { withoutRecords } from "../../wire/record-filter.ts";
+import { logName } from "../file-names.ts";
+import type { LogCore } from "../log-core.ts";
+import { ProducerStates } from "../producers/producer-state.ts";
+import type { Segment } from "../segment.ts";
+import { hasTransactionalRecords, outcomeOf, resolved, withoutDeadValues } from "./batch-merge.ts";
+import { askAll, copiesIn } from "./gap-fill.ts";
+import { readIntact } from "./intact-read.ts";
+import { keepAside } from "./quarantine.ts";
+import { SegmentCopy } from "./segment-copy.ts";
+import type { SegmentEditor } from "./segment-editor.ts";
+import type { SourceCursor } from "./source-cursor.ts";
+
+const READ_BYTES = 1024 * 1024;
+
+export interface PrefixRewrite {
+  readonly log: LogCore;
+  readonly editor: SegmentEditor;
+  readonly local: SourceCursor;
+  /** The replicas to compare with; none if only transactions have to be resolved. */
+  readonly peers: readonly SourceCursor[];
+  readonly gap: OffsetRange;
+  /** The gap is being given up: a transaction whose outcome is unknown counts as aborted. */
+  readonly isFinal: boolean;
+  /** Awaited before each segment is replaced. */
+  beforeSwap(): Promise<void>;
+}
+
+/**
+ * Prepares the log for a gap that is filled without all of its tombstones and markers. Values below the gap that
+ * another replica has removed are removed, and the transactions that are open at the gap no longer depend on a marker.
+ * Each of these changes is safe by itself, so a crash between two segments does no harm.
+ */
+export async function rewritePrefix(job: PrefixRewrite): Promise<void> {
+  const open = await openTransactionsAt(job);
+  const { log, gap } = job;
+  const firstOpen = open.values().reduce(lowerOffset, gap.from);
+  // A replay from one of these snapshots would wait for a marker that never comes.
+  await log.turns.run(async () => {
+    job.editor.check();
+    await log.persistence.dropSnapshotsWithin({ from: plusRecords(firstOpen, 1), to: gap.to });
+    await log.folder.shared.disk.syncFolder(log.folder.path);
+  });
+  const from = job.peers.length > 0 ? 0 : firstOpen;
+  for (const segment of [...log.segments]) {
+    if (segment.endOffset <= from || segment.baseOffset >= gap.from) continue;
+    await rewriteSegment(job, segment, (batch) => rewritten(job, batch, open));
+  }
+}
+
+/** By producer id, the first offset of the transaction. */
+async function openTransactionsAt({ log, local, gap: { from: end } }: PrefixRewrite): Promise<Map<number, Offset>> {
+  const { folder, persistence, segments } = log;
+  const start = segments[0]!.baseOffset;
+  const range = { from: start, to: end, supersededEnd: await folder.readSuperseded(), nowMs: 0 };
+  const { states = new ProducerStates(), upTo = start } =
+    (await folder.newestSnapshot(persistence.snapshots, range)) ?? {};
+  for (let from = upTo; from < end; ) {
+    const found = await local.at({ from, to: end });
+    if (found.kind === "copy") states.update(found.batch, 0, { lastOffset: plusRecords(found.end, -1), nowMs: 0 });
+    from = found.end;
+  }
+  const open = [...states.describe()].filter(({ openSince }) => openSince >= 0);
+  return new Map(open.map(({ producerId, openSince }) => [producerId, openSince]));
+}
+
+async function rewritten(job: PrefixRewrite, batch: Uint8Array, open: Map<number, Offset>): Promise<Uint8Array> {
+  if (isPlaceholder(batch, 0)) return batch;
+  const range = { from: baseOffsetOf(batch, 0), to: job.gap.from };
+  const copies = copiesIn(await askAll(job.peers, range));
+  const live = withoutDeadValues(batch, { copies });
+  if (!hasTransactionalRecords(live) || range.from < (open.get(producerIdOf(batch, 0)) ?? Infinity)) return live;
+  const outcome = outcomeOf([...copiesIn([await job.local.at(range)]), ...copies]);
+  if (outcome !== "unknown" || !job.isFinal) return resolved(live, outcome);
+  const fields = { folder: job.log.folder.path, producerId: producerIdOf(batch, 0), offset: range.from };
+  job.log.logger.warn("removed a batch of a transaction whose marker may be among the skipped records", fields);
+  return withoutRecords(live, 0);
+}
+
+async function rewriteSegment(
+  job: PrefixRewrite,
+  segment: Segment,
+  rewrite: (batch: Uint8Array) => Promise<Uint8Array>,
+): Promise<void> {
+  const { log, editor } = job;
+  const copy = new SegmentCopy(log, segment);
+  const to = lowerOffset(segment.endOffset, job.gap.from);
+  let firstChange: number | null = null;
+  await copy.using(async () => {
+    for (let from = segment.baseOffset; from < to; ) {
+      const run = await log.turns.stable(() => readIntact(log, segment, { from, to, maxBytes: READ_BYTES }));
+      editor.check(segment);
+      if (!("batches" in run)) {
+        from = run.end.offset;
+        continue;
+      }
+      let { position } = run;
+      for (const batch of run.batches) {
+        const next = await rewrite(batch);
+        if (next !== batch) {
+          if (firstChange === null) await editor.close(segment);
+          firstChange ??= position;
+          await copy.replace({ from: position, to: position + batch.length }, [next]);
+        }
+        position += batch.length;
+      }
+      from = run.batches.length === 0 ? to : plusRecords(lastOffsetOf(run.batches.at(-1)!, 0), 1);
+    }
+    if (firstChange === null) return;
+    if (job.isFinal) await keepAside(log.folder, { name: logName(segment.baseOffset), from: firstChange });
+    await job.beforeSwap();
+    await editor.swapIn(segment, copy);
+  });
+}

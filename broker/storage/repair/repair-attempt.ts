@@ -1,0 +1,230 @@
+import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
+import { higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
+import { type OffsetRange, type OffsetRanges, overlaps, rangesWithin, withRange } from "#base/offset-ranges.ts";
+import { emptyBatch } from "../../wire/record-batch.ts";
+import type { Gap, Place } from "../damage/segment-survey.ts";
+import type { LogCore } from "../log-core.ts";
+import { type Segment, segmentHolding } from "../segment.ts";
+import { type FetchedRun, GapFill, type Hole } from "./gap-fill.ts";
+import { findGap } from "./intact-read.ts";
+import type { LogRepair } from "./log-repair.ts";
+import { rewritePrefix } from "./prefix-rewrite.ts";
+import { SegmentEditor } from "./segment-editor.ts";
+import { type Receiver, SourceCursor } from "./source-cursor.ts";
+import type { Source } from "./supply.ts";
+
+/** Fetched batches are written in steps of this size. */
+const STEP_BYTES = 8 * 1024 * 1024;
+const INT32_MAX = 2 ** 31 - 1;
+
+export interface RepairRequest {
+  /** All other replicas of the partition, in the order in which they are asked. */
+  readonly sources: readonly Source[];
+  readonly highWatermark: Offset;
+  /** The offsets that an administrator has given up. */
+  readonly skip: OffsetRanges;
+}
+
+export interface RepairResult {
+  /** Offsets that were fetched, and the size of their batches. */
+  repaired: OffsetRanges;
+  repairedBytes: number;
+  /** Offsets that no replica supplied, and that are still damaged. */
+  unavailable: OffsetRanges;
+  /** Offsets at or above the log start that were replaced by placeholders. */
+  skipped: OffsetRanges;
+}
+
+interface AttemptRequest extends RepairRequest {
+  /** Offsets that must not be written in place. */
+  readonly unwritable: OffsetRanges;
+}
+
+interface Located {
+  readonly segment: Segment;
+  readonly gap: Gap;
+}
+
+/** One pass over the damaged ranges of a log. */
+export class RepairAttempt {
+  readonly result: RepairResult = { repaired: [], repairedBytes: 0, unavailable: [], skipped: [] };
+  readonly editor: SegmentEditor;
+  readonly #repair: LogRepair;
+  readonly #log: LogCore;
+  readonly #request: AttemptRequest;
+  readonly #receiver: Receiver;
+  readonly #peers: readonly SourceCursor[];
+  /** Where the last write ended. A survey can start there, although the index has no entry for it yet. */
+  #written: { readonly segment: Segment; readonly next: Place } | null = null;
+  #skippedElsewhere: OffsetRanges = [];
+
+  constructor(repair: LogRepair, request: AttemptRequest) {
+    const log = repair.core;
+    this.#repair = repair;
+    this.#log = log;
+    this.#request = request;
+    this.editor = new SegmentEditor(log, repair.compaction);
+    this.#receiver = {
+      firstOffset: log.segments[0]!.baseOffset,
+      logEnd: log.ends.logEnd,
+      highWatermark: request.highWatermark,
+      epochAt: (offset) => log.epochs.epochAt(offset),
+    };
+    // Asked for only if needed: a source may have to verify its transaction indexes first.
+    const withTransactions = repair.isCompacted;
+    this.#peers = request.sources.map((source) => new SourceCursor(source, this.#receiver, { withTransactions }));
+  }
+
+  /** @throws RepairOvertaken, TidemarkError */
+  async run(ranges: OffsetRanges): Promise<void> {
+    let failure: TidemarkError | null = null;
+    for (const range of ranges) {
+      await this.#fetch(range).catch((error: unknown) => {
+        if (!isTidemarkError(error)) throw error;
+        failure ??= error;
+      });
+    }
+    await this.#giveUp();
+    if (failure !== null) throw failure;
+  }
+
+  /** Writes what the other replicas have of the gaps in the range. */
+  async #fetch({ from, to }: OffsetRange): Promise<void> {
+    for (let found = await this.#locate({ from, to }); found !== null; ) {
+      const { start, end } = found.gap;
+      await this.#fill(found, { from: start.offset, to: end.offset });
+      found = await this.#locate({ from: end.offset, to });
+    }
+  }
+
+  async #fill(first: Located, { from, to }: OffsetRange): Promise<void> {
+    const { isCompacted } = this.#repair;
+    const state = { fill: new GapFill(this.#peers, { isCompacted }), isPrefixReady: false };
+    if (isCompacted) await state.fill.compareWithLocal(this.#local(), { from: to, to: this.#log.ends.writtenEnd });
+    for (let found: Located | null = first, at = from; found !== null && at < to; ) {
+      const { segment, gap } = found;
+      const wanted = { from: higherOffset(at, gap.start.offset), to: lowerOffset(to, gap.end.offset) };
+      const maxBytes = Math.min(STEP_BYTES, this.editor.roomBytes(segment, gap));
+      const run = await state.fill.next(wanted, { maxBytes });
+      at = run.to;
+      if (run.kind === "hole") this.#noteHole(run);
+      else if (!(await this.#write(found, run, state))) this.#noteHole(run);
+      if (run.kind === "batches" || at >= gap.end.offset) found = await this.#locate({ from: at, to });
+    }
+  }
+
+  #noteHole(hole: Hole | FetchedRun): void {
+    this.result.unavailable = withRange(this.result.unavailable, hole);
+    if (hole.kind === "hole" && hole.isSkipped) this.#skippedElsewhere = withRange(this.#skippedElsewhere, hole);
+  }
+
+  /** False if the batches cannot be trusted without a replica that is down. */
+  async #write(found: Located, run: FetchedRun, state: { fill: GapFill; isPrefixReady: boolean }): Promise<boolean> {
+    let located: Located | null = found;
+    if (run.isReduced && !state.isPrefixReady) {
+      await this.#rewritePrefix({ from: run.from, to: found.gap.end.offset }, { isFinal: false });
+      state.isPrefixReady = true;
+      located = await this.#locate(run);
+    }
+    const isDoubtful = this.#peers.some(({ isDown }) => isDown) && this.#peers.every(({ hasHoles }) => hasHoles);
+    const needsAll = run.isReduced || state.fill.hasLocalRemovals;
+    if (needsAll && isDoubtful && rangesWithin(this.#request.skip, run).length === 0) return false;
+    // Another read of the gap gave another result. The next attempt starts over.
+    if (located === null || located.gap.start.offset > run.from || located.gap.end.offset < run.to) return true;
+    await this.#relyOnSources();
+    await this.#patch(located, run.batches);
+    this.result.repaired = withRange(this.result.repaired, run);
+    for (const { length } of run.batches) this.result.repairedBytes += length;
+    return true;
+  }
+
+  /** Fills holes with placeholders: those that were deleted, and those that an administrator has given up. */
+  async #giveUp(): Promise<void> {
+    const isEverySourceUp = this.#peers.every(({ isDown }) => !isDown);
+    const skip = (isEverySourceUp ? this.#skippedElsewhere : []).reduce(withRange, this.#request.skip);
+    const { logStart } = this.#log.ends;
+    const lost = this.result.unavailable.flatMap((hole) => (hole.to <= logStart ? [hole] : rangesWithin(skip, hole)));
+    // All transactions first: a placeholder may invalidate the `.txnindex` that has their outcomes.
+    for (const range of lost) await this.#rewritePrefix(range, { isFinal: true });
+    for (const range of lost) await this.#writePlaceholders(range);
+  }
+
+  async #writePlaceholders(range: OffsetRange): Promise<void> {
+    for (let { from } = range; from < range.to; ) {
+      const found = await this.#locate({ from, to: range.to });
+      if (found === null) return;
+      from = higherOffset(from, found.gap.start.offset);
+      const to = lowerOffset(lowerOffset(range.to, found.gap.end.offset), plusRecords(from, INT32_MAX));
+      await this.#patch(found, this.#placeholders({ from, to }));
+      this.editor.hasReshaped = true;
+      const visible = { from: higherOffset(from, this.#log.ends.logStart), to };
+      this.result.skipped = withRange(this.result.skipped, visible);
+      from = to;
+    }
+  }
+
+  /** One for each leader epoch. */
+  #placeholders({ from, to }: OffsetRange): Uint8Array[] {
+    const { epochs } = this.#log;
+    const later = epochs.entries().flatMap(([, start]) => (start > from && start < to ? [start] : []));
+    return [from, ...later].map((baseOffset, index) => {
+      const leaderEpoch = Math.max(0, epochs.epochAt(baseOffset)) as LeaderEpoch;
+      return emptyBatch({ baseOffset, lastOffset: plusRecords(later[index] ?? to, -1), leaderEpoch, isSkipped: true });
+    });
+  }
+
+  async #rewritePrefix(gap: OffsetRange, { isFinal }: { isFinal: boolean }): Promise<void> {
+    const peers = isFinal ? [] : this.#peers;
+    const beforeSwap = (): Promise<void> => this.#relyOnSources();
+    this.#written = null;
+    await rewritePrefix({ log: this.#log, editor: this.editor, local: this.#local(), peers, gap, isFinal, beforeSwap });
+  }
+
+  /** The records that justify another replica's removals must be durable here before those removals are. */
+  async #relyOnSources(): Promise<void> {
+    const end = this.#peers.reduce((most, peer) => higherOffset(most, peer.supersededEnd), 0 as Offset);
+    const { compaction } = this.#repair;
+    if (end <= compaction.supersededEnd) return;
+    await this.#log.flush();
+    await this.#log.turns.run(async () => {
+      this.editor.check();
+      await compaction.announce(end);
+    });
+  }
+
+  #local(): SourceCursor {
+    // The local log needs no comparison with itself.
+    const all = Number.MAX_SAFE_INTEGER as Offset;
+    const itself = { ...this.#receiver, logEnd: all, highWatermark: all };
+    return new SourceCursor((request) => this.#repair.supply(request, all), itself, { withTransactions: true });
+  }
+
+  async #patch({ segment, gap }: Located, batches: readonly Uint8Array[]): Promise<void> {
+    const offsets = { from: gap.start.offset, to: gap.end.offset };
+    const mayOverwrite = !this.#request.unwritable.some((range) => overlaps(range, offsets));
+    this.#written = await this.editor.patch(segment, gap, { batches, mayOverwrite });
+  }
+
+  /** The first gap with offsets that overlaps the range. Gaps without offsets are removed on the way. */
+  async #locate(range: OffsetRange): Promise<Located | null> {
+    const log = this.#log;
+    let cleanedAt = -1;
+    for (let from = higherOffset(range.from, log.segments[0]!.baseOffset); from < range.to; ) {
+      this.editor.check();
+      const segment = segmentHolding(log.segments, from);
+      if (segment === undefined || from >= segment.endOffset) return null;
+      const written = this.#written;
+      const start = written?.segment === segment && written.next.offset <= from ? written.next : undefined;
+      const gap = await log.turns.stable(() => findGap(log, segment, { from, to: range.to, start }));
+      this.editor.check(segment);
+      if (gap !== null && gap.start.offset < gap.end.offset) return { segment, gap };
+      if (gap === null || gap.start.offset === cleanedAt) {
+        from = segment.endOffset;
+      } else {
+        cleanedAt = gap.start.offset;
+        await this.#patch({ segment, gap }, []);
+      }
+    }
+    return null;
+  }
+}
