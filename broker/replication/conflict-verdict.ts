@@ -1,4 +1,5 @@
-import { type LeaderEpoch, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
+import { higherOffset, type LeaderEpoch, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
+import { covers, type OffsetRanges } from "#base/offset-ranges.ts";
 import type { ConflictVerdict, LogConflict } from "#contract/log-conflict.ts";
 import type { EpochEnd } from "../storage/leader-epoch-cache.ts";
 import { isCompleteIn } from "./completeness.ts";
@@ -7,6 +8,7 @@ import { type EpochLookup, epochBefore } from "./leader-epochs.ts";
 /** The leader's side of a log conflict. */
 export interface LeaderInConflict {
   readonly log: EpochLookup & { endOffsetFor(epoch: LeaderEpoch): EpochEnd };
+  readonly damaged: OffsetRanges;
   /** The log start that followers are sent. */
   readonly logStart: Offset;
   readonly highWatermark: Offset;
@@ -26,7 +28,8 @@ export function conflictVerdict(leader: LeaderInConflict, conflict: LogConflict)
   // Only this leader has written in its epoch, and no broker in a later one.
   if (conflict.lastEpoch >= conflict.leaderEpoch) return "superseded";
   const commonEnd = commonEndOf(leader, conflict);
-  if (leader.highWatermark > commonEnd || mayHaveInheritedCommits(leader, conflict, commonEnd)) return "superseded";
+  const hasOthers = leader.highWatermark > commonEnd || mayHaveInheritedCommits(leader, conflict, commonEnd);
+  if (hasOthers && !isOnlyDamageInDispute(leader, conflict, commonEnd)) return "superseded";
   return leader.logStart > conflict.logStart ? null : "resigned";
 }
 
@@ -48,4 +51,13 @@ function mayHaveInheritedCommits(
   if (isCompleteIn(log.epochAt(commonEnd), conflict)) return false;
   // They are the uncommitted end of an older copy if the follower has committed records of a later epoch in their place.
   return !(conflict.isCommitted && epochBefore(log, epochStart) < conflict.firstEpoch);
+}
+
+/**
+ * The leader cannot read any of the records that it would defend, and takes them for older than the follower's. They
+ * are the follower's records: the leader has lost the start of their epoch with them.
+ */
+function isOnlyDamageInDispute(leader: LeaderInConflict, conflict: LogConflict, commonEnd: Offset): boolean {
+  const to = higherOffset(leader.highWatermark, leader.epochStart);
+  return covers(leader.damaged, { from: commonEnd, to }) && epochBefore(leader.log, to) < conflict.firstEpoch;
 }

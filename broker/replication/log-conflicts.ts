@@ -22,7 +22,10 @@ export class LogConflicts {
     const { topic, partition, log, highWatermark, completeFromEpoch } = replica;
     const hasFollowed = progress.isAligned || progress.logEnd !== null;
     const offsets = { logStart: replica.start.propagated, highWatermark, epochStart: leadership.epochStart };
-    const verdict = conflictVerdict({ log, ...offsets, completeFromEpoch, hasFollowed }, conflict);
+    const verdict = conflictVerdict(
+      { log, damaged: log.damage.ranges, ...offsets, completeFromEpoch, hasFollowed },
+      conflict,
+    );
     if (verdict === null) return;
     const answer: ConflictChecked = { type: "conflictChecked", conflict, verdict };
     if (verdict === "resigned") {

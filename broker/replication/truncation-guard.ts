@@ -1,6 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import { higherOffset, type LeaderEpoch, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { covers } from "#base/offset-ranges.ts";
 import { DAMAGE_FEATURE } from "#contract/features.ts";
 import type { LogConflict } from "#contract/log-conflict.ts";
 import type { ControllerLink } from "./cluster-view.ts";
@@ -47,6 +48,8 @@ export class TruncationGuard {
     const { log, highWatermark, row, start, completeFromEpoch, topicId, partition } = this.#partition;
     const first = higherOffset(from, log.copyStart);
     if (first >= log.logEnd || from === this.#allowedFrom) return true;
+    // Nothing readable is removed, and the leader epochs of a damaged end may be wrong.
+    if (covers(log.damage.ranges, { from: first, to: log.logEnd })) return true;
     const [firstEpoch, lastEpoch] = [log.epochAt(first), epochBefore(log, log.logEnd)];
     const isCommitted = highWatermark > first;
     if (!isCommitted) {

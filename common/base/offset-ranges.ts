@@ -47,3 +47,7 @@ export const describeRanges = (ranges: OffsetRanges): string =>
 /** The offsets that are in both. */
 export const commonRanges = (one: OffsetRanges, other: OffsetRanges): OffsetRanges =>
   other.flatMap((bounds) => rangesWithin(one, bounds));
+
+/** Whether `ranges` has every offset of `range`, which is not empty. */
+export const covers = (ranges: OffsetRanges, range: OffsetRange): boolean =>
+  ranges.some(({ from, to }) => from <= range.from && range.to <= to);

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { ids, rowWith } from "../../controller/machine/testing/rows.ts";
-import { topicId } from "../base/ids.ts";
+import { brokerId, leaderEpoch, offset, topicId } from "../base/ids.ts";
 import { packedPartitions, packPartitions, unpackPartitions } from "./packed-partitions.ts";
 
 test("rows come back as they were and in their order, with fields of later versions", () => {
@@ -9,6 +9,10 @@ test("rows come back as they were and in their order, with fields of later versi
     rowWith(),
     rowWith({ ...lists, synced: true }),
     rowWith({ topicId: topicId("b".repeat(32)), isr: ids(3, 2, 1) }),
+    rowWith({
+      lossyEpoch: leaderEpoch(1),
+      damaged: [{ broker: brokerId(1), ranges: [{ from: offset(5), to: offset(9) }] }],
+    }),
     { ...rowWith(), later: [] },
   ];
   const packed = JSON.parse(JSON.stringify(packPartitions(rows)));
