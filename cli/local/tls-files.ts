@@ -62,10 +62,11 @@ export function authoritiesOf(data: string): string | null {
 /**
  * Creates authority and certificate, or renews what is about to expire. Running processes read the
  * new files. Damaged files are replaced.
+ * @param options.checksKey  false while a person may be replacing certificate and key, one after the other.
  * @returns true if no CA was intact: clients must be given the new CA certificate.
  * @throws TidemarkError DISK_FULL, DISK_FAILED
  */
-export function renewTls(data: string, name: string): boolean {
+export function renewTls(data: string, name: string, { checksKey = true } = {}): boolean {
   const folder = folderOf(data);
   const nowMs = Date.now();
   const hadAuthority = tlsFolderOf(data) !== null;
@@ -77,7 +78,8 @@ export function renewTls(data: string, name: string): boolean {
   const authorities = renewedAuthorities(held, { name: `Tidemark ${name}`, nowMs });
   const hosts = [processHostOf(name), ...HOSTS];
   const stored = certificateIn(folder);
-  const own = renewedCertificate(stored !== null && isKeyOfCertificate(stored) ? stored : null, {
+  const isUsable = stored !== null && (!checksKey || isKeyOfCertificate(stored));
+  const own = renewedCertificate(isUsable ? stored : null, {
     authorities,
     name,
     hosts,

@@ -102,8 +102,8 @@ export class LocalAccess {
   }
 
   /** Replaces certificates that are damaged or about to expire. @throws TidemarkError DISK_FULL, DISK_FAILED */
-  renewTls(): void {
-    this.#tls.renew();
+  renewTls(options: { checksKey: boolean }): void {
+    this.#tls.renew(options);
   }
 
   get mustLogIn(): boolean {

@@ -231,6 +231,7 @@ export class LocalCluster {
     }
     for (const part of ["logs", "run"]) makeFolder(this.#path(part));
     this.#restoreToken();
+    this.#access.renewTls({ checksKey: true });
     const options = this.#processOptions.get(optionsFile);
     if (readText(optionsFile)?.trimEnd() === JSON.stringify(options)) return;
     writeJson(optionsFile, options, { survivesPowerCut: false });
@@ -540,7 +541,7 @@ export class LocalCluster {
   async #watchRunning(): Promise<void> {
     if (readIdentity(this.#path(IDENTITY_FILE)) !== null) {
       this.#restoreToken();
-      this.#access.renewTls();
+      this.#access.renewTls({ checksKey: false });
       if (!this.#isStopping) this.#writeClusterFile();
     }
     const standing = await controllerStanding(this.#controllerAt());

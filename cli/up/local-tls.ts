@@ -27,12 +27,12 @@ export class LocalTls {
       throw new TidemarkError("FOLDER_IN_USE", `the cluster in ${this.#folder} ${says}`);
     }
     this.#name = name;
-    this.renew();
+    this.renew({ checksKey: true });
   }
 
   /** Renews certificates that are about to expire. @throws TidemarkError DISK_FULL, DISK_FAILED */
-  renew(): void {
-    if (this.#name === null || !renewTls(this.#folder, this.#name)) return;
+  renew(options: { checksKey: boolean }): void {
+    if (this.#name === null || !renewTls(this.#folder, this.#name, options)) return;
     const folder = path.join(this.#folder, "tls");
     this.#say(`warning: the CA in ${folder} was missing or damaged and has been replaced; give clients the new ca.crt`);
   }
