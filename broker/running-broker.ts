@@ -118,8 +118,8 @@ export class RunningBroker {
     const replicas = this.#replicaManager(logs);
     this.replicas = replicas;
     this.repair = new RepairService(ports, { replicas, cluster: image, quarantine: logs.quarantine, onBug });
+    addDamageMetrics(metrics, replicas, this.repair.figures);
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
-    addDamageMetrics(metrics, replicas);
     addStandstillMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
     this.context = new BrokerContext({
       brokerId: setup.brokerId,

@@ -1,6 +1,7 @@
 import type { Metrics } from "#base/metrics.ts";
 import { commonRanges, type OffsetRanges } from "#base/offset-ranges.ts";
 import { unreadableRanges } from "#contract/partition-damage.ts";
+import type { RepairFigures } from "../repair/repair-service.ts";
 import type { Replica } from "../replication/replica.ts";
 
 type MeasuredReplica = Pick<Replica, "damageReport" | "rowOrNull">;
@@ -9,12 +10,13 @@ type MeasuredReplica = Pick<Replica, "damageReport" | "rowOrNull">;
 export interface MeasuredDamage {
   replicas(): Iterable<MeasuredReplica>;
   readonly damageFoundCount: number;
+  readonly logConflictCount: number;
 }
 
 const offsetCount = (ranges: OffsetRanges): number => ranges.reduce((sum, { from, to }) => sum + to - from, 0);
 
-/** Metrics of damaged and failed replicas. They have no labels: `tidemark topics show` names the partitions. */
-export function addDamageMetrics(metrics: Metrics, measured: MeasuredDamage): void {
+/** Metrics of damage and its repair. They have no labels: `tidemark topics show` names the partitions. */
+export function addDamageMetrics(metrics: Metrics, measured: MeasuredDamage, repair: Readonly<RepairFigures>): void {
   const sum = (name: string, help: string, measure: (replica: MeasuredReplica) => number): void =>
     metrics.gauge(name, help, () => {
       let value = 0;
@@ -38,9 +40,28 @@ export function addDamageMetrics(metrics: Metrics, measured: MeasuredDamage): vo
     ({ damageReport, rowOrNull: row }) =>
       row?.damaged === undefined ? 0 : offsetCount(commonRanges(damageReport.ranges, unreadableRanges(row))),
   );
-  metrics.countersOf(
+  const counter = (name: string, help: string, measure: () => number): void =>
+    metrics.countersOf(name, help, () => [{ labels: {}, value: measure() }]);
+  counter(
     "tidemark_damage_found_total",
     "Times that an intact replica was found damaged, or failed.",
-    () => [{ labels: {}, value: measured.damageFoundCount }],
+    () => measured.damageFoundCount,
+  );
+  counter(
+    "tidemark_log_conflicts_total",
+    "Times that a follower on this broker had committed records that its leader lacked.",
+    () => measured.logConflictCount,
+  );
+  counter(
+    "tidemark_repair_ranges_total",
+    "Damaged ranges that were fetched from other replicas.",
+    () => repair.repairedRanges,
+  );
+  counter("tidemark_repair_bytes_total", "Bytes of records that repair fetched.", () => repair.repairedBytes);
+  counter("tidemark_repair_failures_total", "Repair attempts that left a range damaged.", () => repair.failedAttempts);
+  counter(
+    "tidemark_repair_skipped_ranges_total",
+    "Damaged ranges that an administrator skipped.",
+    () => repair.skippedRanges,
   );
 }

@@ -83,6 +83,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly controller: ControllerLink;
   readonly #options: ReplicaManagerOptions;
   readonly traffics = new TopicTraffics();
+  logConflictCount = 0;
   readonly #table = new ReplicaTable();
   readonly #conflicts = new LogConflicts(this);
   /** Work on one folder, by topic and partition, so that a re-created topic finds it free. */
@@ -260,6 +261,10 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   onDamage(replica: Replica): void {
     this.reportDamage(replica);
     this.#options.onDamage?.(replica);
+  }
+
+  onLogConflict(): void {
+    this.logConflictCount++;
   }
 
   get damageFoundCount(): number {

@@ -17,6 +17,8 @@ export interface GuardPorts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly controller: ControllerLink;
+  /** A follower has found records below its high watermark that its leader lacks. */
+  onLogConflict?(): void;
 }
 
 /** Keeps a follower from truncating records that may be committed, until the controller allows it (docs/adr/0043). */
@@ -73,6 +75,7 @@ export class TruncationGuard {
         "log conflict: the leader lacks records that may be committed; keeping them until the controller decides";
       if (conflict.isCommitted) logger.warn(message, fields);
       else logger.info(message, fields);
+      if (conflict.isCommitted) this.#ports.onLogConflict?.();
     } else if (nowMs - this.#reportedAtMs < REPORT_AGAIN_MS) return;
     this.#reportedAtMs = nowMs;
     start.save(() => {

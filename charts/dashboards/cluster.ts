@@ -188,6 +188,22 @@ const damage = [
       { query: `sum by (pod) (tidemark_damaged_offsets_without_intact_copy${c})`, legend: "{{pod}} no intact copy" },
     ],
   }),
+  graph({
+    title: "Repairs",
+    description: "A log conflict is a follower with committed records that its leader lacks.",
+    lines: Object.entries({
+      "ranges repaired": "tidemark_repair_ranges_total",
+      "ranges skipped": "tidemark_repair_skipped_ranges_total",
+      "attempts failed": "tidemark_repair_failures_total",
+      "log conflicts": "tidemark_log_conflicts_total",
+    }).map(([legend, metric]) => ({ query: `sum(increase(${metric}${c}[$__rate_interval]))`, legend })),
+  }),
+  graph({
+    title: "Repair traffic",
+    description: "Records fetched from other replicas.",
+    unit: "Bps",
+    lines: [{ query: `sum by (pod) (rate(tidemark_repair_bytes_total${c}[$__rate_interval]))`, legend: "{{pod}}" }],
+  }),
 ];
 
 export const cluster = board(

@@ -59,7 +59,8 @@ function brokerMetrics(): Metrics {
   addFetchSessionMetrics(metrics, { size: 1, partitionCount: 1, evictions: 0 });
   addShareMetrics(metrics, { size: 1, table: { lockCount: 1, counts: new ShareCounts() } });
   addReplicaMetrics(metrics, { replicas: () => [replica], traffics: () => [["orders", new TopicTraffic()]] });
-  addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0 });
+  const repair = { repairedRanges: 0, repairedBytes: 0, failedAttempts: 0, skippedRanges: 0 };
+  addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0, logConflictCount: 0 }, repair);
   addStandstillMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
   new ApiMetrics(metrics, { readers: () => 1 }).answered("GET", "/topics", 200);
   new StateMemory({ clock: nodeClock, logger: silent }, 1).addMetrics(metrics);

@@ -1,0 +1,68 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { until } from "../../cli/up/testing/site.ts";
+import { LiveSite, linesOf } from "./live-site.ts";
+
+jest.setTimeout(120_000);
+
+let site: LiveSite;
+
+beforeEach(() => {
+  site = new LiveSite();
+});
+
+afterEach(() => site.dispose());
+
+function flipBit(file: string, positionIn: (content: Buffer) => number): void {
+  const content = readFileSync(path.join(site.folder, file));
+  content[positionIn(content)]! ^= 1;
+  writeFileSync(path.join(site.folder, file), content);
+}
+
+/** Runs a command that a message has printed. */
+const runPrinted = (command: string) => site.run(command.split(" ").slice(1)).told();
+
+test("a batch that is damaged on all replicas is named and skipped; a damaged controller recovers in place", async () => {
+  const first = await site.started();
+  await site.json("topics", "create", "t", "--partitions", "1");
+  // One record is one batch.
+  const [before, lost, after] = [linesOf(10), ["key:the lost record"], linesOf(10, 10)];
+  for (const lines of [before, lost, after]) await site.produce("t", lines);
+  expect(await site.stop(first)).toBe(0);
+  for (const id of [0, 1, 2]) {
+    flipBit(`broker-${id}/t-0/${"0".repeat(20)}.log`, (content) => content.indexOf("the lost record"));
+  }
+  const up = await site.started();
+
+  // The first read finds the damage on the leader, and its repair finds the rest.
+  const blocked = site.run(["consume", "t", "--data", site.folder]);
+  await until(async () => (await site.partition("t"))?.damaged?.length === 3);
+  blocked.process.kill("SIGKILL");
+  expect((await site.told("consume", "t", "--offset", "11")).out.split("\n")).toHaveLength(11);
+  const { out } = await site.told("status");
+  expect(out).toMatch(/^t +1 +3 +1 with unreadable records$/m);
+  expect(out).toMatch(/^t-0 +2 +10 +no intact copy$/m);
+  const command = `tidemark topics skip-damaged t --partition 0 --offsets 10 --data ${site.folder}`;
+  expect(out).toContain(command);
+  expect((await site.told("topics", "show", "t")).out).toContain(command);
+  const metrics = async (): Promise<string> => (await fetch(`${site.clusterFile().brokers[2]!.http}/metrics`)).text();
+  expect(await metrics()).toMatch(/^tidemark_damage_found_total 1$/m);
+  expect(await metrics()).toMatch(/^tidemark_damaged_offsets_without_intact_copy 1$/m);
+  const unconfirmed = await site.told("topics", "skip-damaged", "t", "--partition", "0", "--offsets", "11");
+  expect(unconfirmed).toMatchObject({ code: 1, err: expect.stringContaining(command) });
+  expect(await runPrinted(command)).toEqual({ code: 0, out: "t-0: skipped offsets 10\n", err: "" });
+  expect(await metrics()).toMatch(/^tidemark_repair_skipped_ranges_total 1$/m);
+
+  const { pid } = site.clusterFile().controller;
+  process.kill(pid!, "SIGSTOP");
+  flipBit("controller/journal", () => 40);
+  process.kill(pid!, "SIGKILL");
+  await until(async () => (await site.status())?.condition === "blocked");
+  const [, recover = ""] = /run `(.*)`/.exec((await site.told("status")).out) ?? [];
+  expect(await runPrinted(recover)).toMatchObject({ code: 0 });
+  await until(() => site.isWhole());
+  expect(await site.consume("t")).toEqual([...before, ...after]);
+  expect((await site.told("topics", "list")).out).toMatch(/^t +1 +3 +healthy$/m);
+  expect(up.process.exitCode).toBeNull();
+});
