@@ -1,9 +1,10 @@
 import { describe, expect, jest, test } from "@jest/globals";
 import { type LeaderEpoch, NO_TOPIC_ID, type Offset, type PartitionIndex, type TopicId } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
+import { streamPair } from "#ports/testing/stream-pair.ts";
 import type { FakeReplica } from "../testing/fake-replica.ts";
 import { idOf, TestBroker, type TopicSpec } from "../testing/test-broker.ts";
-import type { TestClient } from "../testing/test-client.ts";
+import { TestClient } from "../testing/test-client.ts";
 import { fetch } from "../wire/apis/01-fetch.ts";
 import { emptyBatch } from "../wire/record-batch.ts";
 import { buildBatch } from "../wire/record-batch-builder.ts";
@@ -116,6 +117,17 @@ describe("records", () => {
     replica.disk = { fails: true };
     expect((await askOne(client)).errorCode).toBe(56);
     expect(broker.lines.map(({ level }) => level)).toEqual(["error"]);
+  });
+
+  test("that a broker fetches for HTTP clients are always verified", async () => {
+    const { broker, client, replica } = setUp();
+    fill(replica, 50);
+    const read = jest.spyOn(replica, "read");
+    const [near, far] = streamPair();
+    broker.server.acceptPeer(far);
+    await askOne(client);
+    await askOne(new TestClient(near));
+    expect(read.mock.calls.map(([, options]) => options.skipsRecentCrc)).toEqual([true, false]);
   });
 
   test("from disk that do not fit are not read again for each further entry", async () => {

@@ -1,4 +1,5 @@
 import { kafkaErrors } from "#base/error-codes.ts";
+import { isTidemarkError } from "#base/errors.ts";
 import {
   type LeaderEpoch,
   NO_EPOCH,
@@ -93,6 +94,9 @@ async function listOne(purpose: Purpose, name: string, partition: Partition): Pr
   } catch (error) {
     // The search fails when another broker takes over the partition: this one then truncates or closes its log.
     if (found.replica.role !== "leader") return refusal(partitionIndex, kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    // The log has reported its damage once, and clients retry many times.
+    if (isTidemarkError(error) && error.code === "LOG_CORRUPT")
+      return refusal(partitionIndex, kafkaErrors.KAFKA_STORAGE_ERROR);
     broker.logger.error("offsets could not be read", { topic: name, partition: partitionIndex, error: String(error) });
     return refusal(partitionIndex, kafkaErrors.KAFKA_STORAGE_ERROR);
   }

@@ -64,7 +64,7 @@ async function expire(
     if (log.logStart > logStart) replica.onRetention();
     return end;
   } catch (error) {
-    if (!isTidemarkError(error) || error.code !== "LOG_CORRUPT") throw error;
+    if (!isTidemarkError(error)) throw error;
     replica.reportUnreadable(error);
     return null;
   }

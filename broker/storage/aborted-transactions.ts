@@ -1,6 +1,6 @@
 import type { Offset } from "#base/ids.ts";
 import { scanAborted } from "./indexes/aborted-scan.ts";
-import { isAbortedVerified, type SegmentIndexes } from "./indexes/segment-indexes.ts";
+import type { SegmentIndexes } from "./indexes/segment-indexes.ts";
 import type { LogFolder } from "./log-folder.ts";
 import type { LogReader } from "./log-reader.ts";
 import type { LogTurns } from "./log-turns.ts";
@@ -114,7 +114,7 @@ export class AbortedTransactions {
     const { indexes } = this.#log;
     for (const segment of this.#log.segments.filter(({ endOffset }) => endOffset > from)) {
       await indexes.check(segment);
-      const isVerified = isAbortedVerified(segment) && segment.endOffset <= this.#log.abortedEnd;
+      const isVerified = segment.isAbortedVerified && segment.endOffset <= this.#log.abortedEnd;
       // Otherwise one read could cause a rebuild of every later segment.
       if (!isVerified && segment.baseOffset >= to && (await this.#haveEnded(to, segment))) break;
       const mayContinue = (await indexes.verifyAborted(segment)) ? await findIn(segment, { from, to }, found) : null;

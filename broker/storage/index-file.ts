@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { crc32c } from "#base/crc32c.ts";
-import { isTidemarkError } from "#base/errors.ts";
+import { isUnreadable } from "#base/errors.ts";
 import { DONE, NO_BYTES } from "#base/nothing.ts";
 import type { DiskFile } from "#ports/disk.ts";
 import { missing } from "./open-files.ts";
@@ -169,12 +169,10 @@ export class IndexFile {
 
   /** Null after a read error. */
   async #useForReading<T>(work: (file: DiskFile) => Promise<T>): Promise<T | typeof missing | null> {
-    return await this.#shared.files.use(this.path, { create: false }, (file) =>
-      work(file).catch((error: unknown) => {
-        if (isTidemarkError(error) && error.code === "DISK_FAILED") return null;
-        throw error;
-      }),
-    );
+    return await this.#shared.files.use(this.path, { create: false }, work).catch((error: unknown) => {
+      if (isUnreadable(error)) return null;
+      throw error;
+    });
   }
 
   /** Reads the file's last entry, which makes the index ready for appends without loading all; null when empty. */

@@ -1,5 +1,5 @@
 import type { Clock } from "#base/clock.ts";
-import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { isUnreadable, TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { NO_ITEMS } from "#base/nothing.ts";
 import { BATCH_HEADER_BYTES } from "../wire/record-batch.ts";
@@ -93,12 +93,13 @@ export class LogReader {
   /** Null if the first batch could not be reached or read. */
   async #readFile(wanted: Wanted): Promise<Read | null> {
     const { segment } = wanted;
-    const read = await this.#shared.files.use(segment.path, { create: false }, (file) => {
+    const reading = this.#shared.files.use(segment.path, { create: false }, (file) => {
       const readBacklog = (target: Uint8Array, position: number): Promise<number> =>
         file.readBacklog?.(target, { position, behindBytes: this.#behindBytes(segment, position) }) ??
         file.read(target, position);
-      return this.#readBatches({ read: readBacklog }, wanted).catch(nullIfUnreadable);
+      return this.#readBatches({ read: readBacklog }, wanted);
     });
+    const read = await reading.catch(nullIfUnreadable);
     return read === missing ? null : read;
   }
 
@@ -183,17 +184,20 @@ export class LogReader {
 
   /**
    * Where to truncate a segment so that it loses `target`: at the start of the batch that holds it. If `target` is
-   * damaged, the offsets of the gap below it stay in the log as a damaged range, and `isInGap` is true.
+   * damaged, the offsets of the gap below it stay in the log as a damaged range.
    */
-  async positionOf(segment: Segment, target: Offset): Promise<{ position: number; offset: Offset; isInGap: boolean }> {
+  async positionOf(
+    segment: Segment,
+    target: Offset,
+  ): Promise<{ position: number; offset: Offset; endsInGap: boolean }> {
     if (!segment.isOnDisk || target <= segment.baseOffset) {
-      return { position: 0, offset: segment.baseOffset, isInGap: false };
+      return { position: 0, offset: segment.baseOffset, endsInGap: false };
     }
     await this.#log.indexes.prepareOffsets(segment);
     const location = await this.#locate(segment, lowerOffset(target, plusRecords(segment.endOffset, -1)));
-    if ("batch" in location) return { ...location.batch, isInGap: false };
-    const { position, offset } = location.gap.start;
-    return { position, offset: target, isInGap: offset < target };
+    const end = "batch" in location ? location.batch : { position: location.gap.start.position, offset: target };
+    const before = this.#log.damage.firstFrom(plusRecords(end.offset, -1));
+    return { ...end, endsInGap: end.offset > segment.baseOffset && before !== undefined && before.from < end.offset };
   }
 
   /** The size of a segment without bytes that follow its last batch, or whose records are not known to be there. */
@@ -214,7 +218,7 @@ export class LogReader {
 type Wanted = TakeLimits["wanted"] & { readonly start: Start };
 
 function nullIfUnreadable(error: unknown): null {
-  if (isTidemarkError(error) && error.code === "DISK_FAILED") return null;
+  if (isUnreadable(error)) return null;
   throw error;
 }
 

@@ -12,7 +12,6 @@ import {
 } from "../wire/record-batch.ts";
 import { findByTimestamp } from "../wire/record-search.ts";
 import { damagedError, expectedOf, fileOf, isDamageError } from "./damage/segment-inspector.ts";
-import { areIndexesVerified } from "./indexes/segment-indexes.ts";
 import type { LogReader, ReadLog } from "./log-reader.ts";
 import { missing } from "./open-files.ts";
 import { noTimestamp, type Segment } from "./segment.ts";
@@ -48,11 +47,16 @@ export async function claimedTimestampOf(segment: Segment): Promise<TimestampMs>
   return segment.maxTimestamp.timestampMs;
 }
 
-/** When the segment's file was written last, milliseconds since 1970. Null if there is no file. */
+/** When the segment's file was written last, milliseconds since 1970. Null if that is not known. */
 export async function modifiedMsOf({ folder }: TimedLog, segment: Segment): Promise<number | null> {
   if (!segment.isOnDisk) return null;
-  const modifiedMs = await folder.shared.files.use(segment.path, { create: false }, (file) => file.modifiedMs());
-  return modifiedMs === missing ? null : modifiedMs;
+  try {
+    const modifiedMs = await folder.shared.files.use(segment.path, { create: false }, (file) => file.modifiedMs());
+    return modifiedMs === missing ? null : modifiedMs;
+  } catch (error) {
+    if (!isTidemarkError(error)) throw error;
+    return null;
+  }
 }
 
 /** The greatest timestamp of the first batch; null if it is missing. Not verified: it must not justify a deletion. */
@@ -114,7 +118,7 @@ export async function truncateSegment(
   await segment.aborted?.truncateTo(end.offset);
   segment.cutBack({ sizeBytes: end.position, endOffset: end.offset });
   segment.maxTimestamp = known;
-  if (!areIndexesVerified(segment)) return;
+  if (!segment.areIndexesVerified) return;
   try {
     segment.maxTimestamp = await newestFrom(log, segment, { known, from: entry?.offset ?? segment.baseOffset });
   } catch (error) {

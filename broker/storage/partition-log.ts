@@ -379,7 +379,7 @@ export class PartitionLog {
       await this.#removeFrom(index + 1);
       if (segment.isOnDisk) await truncateSegment(this.#core, segment, end);
       await this.#cutState(end.offset);
-      if (!end.isInGap) return;
+      if (!end.endsInGap) return;
       // No batch confirms the log end, so the name of a new segment must.
       this.#core.roll();
       await this.#core.folder.prepare(this.#core.active);

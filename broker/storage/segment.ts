@@ -119,6 +119,14 @@ export class Segment {
     return this.sizeBytes === 0;
   }
 
+  get areIndexesVerified(): boolean {
+    return this.indexState === "verified" && !this.offsetIndex.file.isDamaged && !this.timeIndex.file.isDamaged;
+  }
+
+  get isAbortedVerified(): boolean {
+    return this.abortedState === "verified" && this.aborted?.file.isDamaged !== true;
+  }
+
   /** Whether something was written, or cut, since the last sync. */
   get isUnsynced(): boolean {
     return this.isOnDisk && this.syncedBytes < this.writtenBytes;
@@ -216,6 +224,7 @@ export class Segment {
     this.verifiedAtWrite?.cutTo(to.sizeBytes);
     this.verifiedAtRead?.cutTo(to.sizeBytes);
     this.truncations++;
+    if (this.surplusBytes !== null) this.surplusBytes = 0;
     if (this.resumes.length > 0) this.resumes = this.resumes.filter(({ offset }) => offset <= to.endOffset);
     this.endOffset = to.endOffset;
     this.#bytesSinceEntry = 0;

@@ -45,6 +45,15 @@ export const isRefusal = (value: unknown): value is TidemarkError =>
 export const concernsOneFolder = (value: unknown): value is TidemarkError =>
   isRefusal(value) || (isTidemarkError(value) && value.code === "LOG_CORRUPT");
 
+/** The system lacks a resource for the moment, which says nothing about the file. */
+const SHORTAGES: readonly unknown[] = ["EAGAIN", "EINTR", "EMFILE", "ENFILE", "ENOBUFS", "ENOMEM"];
+
+/** True when a failed read means that the disk cannot return the data. */
+export const isUnreadable = (value: unknown): value is TidemarkError =>
+  isTidemarkError(value) &&
+  value.code === "DISK_FAILED" &&
+  !SHORTAGES.includes((value.cause as { code?: unknown } | undefined)?.code);
+
 /** Also true for an error of another realm, such as Jest's tests. */
 export const isTidemarkError = (value: unknown): value is TidemarkError =>
   Error.isError(value) && value.name === "TidemarkError";

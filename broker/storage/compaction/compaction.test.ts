@@ -10,6 +10,7 @@ import {
   lastOffsetOf,
   maxTimestampOf,
   recordsCountOf,
+  sizeBytesOf,
 } from "../../wire/record-batch.ts";
 import { recordsOf } from "../../wire/record-batch-records.ts";
 import type { KeyJob, RewriteJob } from "#ports/compactor.ts";
@@ -383,19 +384,30 @@ test("a cut above what was compacted leaves it as it is", async () => {
   expect(await recordsIn(fixture)).toEqual(before.filter((one) => Number.parseInt(one, 10) < end));
 });
 
-test("a damaged segment is not compacted: the log stays as it is", async () => {
+test.each([
+  ["base offset", 7],
+  ["leader epoch", 15],
+  ["record", 66],
+])("a segment with a damaged %s is not compacted until it is repaired", async (_what, byte) => {
   const fixture = await opened();
   for (let index = 0; index < 9; index++) fixture.appendKeyed([["a", String(index)]]);
   await roll(fixture);
   await fixture.log.flush();
   const path = "orders-0/00000000000000000000.log";
   const before = fixture.disk.contentOf(path)!.length;
-  fixture.disk.corrupt(path, 100);
+  const position = sizeBytesOf(fixture.disk.contentOf(path)!, 0) + byte;
+  fixture.disk.corrupt(path, position);
   expect(await fixture.compact()).toMatchObject({ outcome: "overtaken" });
   expect(fixture.log.damage.ranges).toEqual([{ from: 1, to: 2 }]);
   expect(fixture.disk.contentOf(path)).toHaveLength(before);
   expect((await fixture.disk.list("orders-0")).filter((name) => name.endsWith(".cleaned"))).toEqual([]);
   expect(fixture.failures).toEqual([]);
+  const { log } = fixture;
+  expect(await log.compaction.dirtiness({ lastStableOffset: log.logEnd, nowMs: 0 })).toBeNull();
+  fixture.disk.corrupt(path, position);
+  await log.verifySegment(log.segments[0]!);
+  expect(await fixture.compact()).toMatchObject({ outcome: "done" });
+  expect(fixture.disk.contentOf(path)!.length).toBeLessThan(before);
 });
 
 test.each(["a cut", "retention", "the end"])(

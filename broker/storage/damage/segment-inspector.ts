@@ -26,6 +26,7 @@ export interface InspectedLog {
   readonly damage: LogDamage;
   readonly ends: { readonly writtenEnd: Offset };
   readonly isClosed: boolean;
+  readonly failure: unknown;
   later(work: () => Promise<void>): void;
   fail(error: unknown): void;
 }
@@ -54,8 +55,8 @@ export const expectedOf = (log: InspectedLog, segment: Segment): Expected & { en
 });
 
 /**
- * A segment's file for a survey. A vanished file reads as empty. Only a failed read of the open file is DISK_FAILED,
- * which a survey treats as damage. `isBacklog`: reads do not evict the newest records from the page cache.
+ * A segment's file for a survey. A vanished file reads as empty. `isBacklog`: reads do not
+ * evict the newest records from the page cache.
  */
 export function fileOf(log: InspectedLog, segment: Segment, { isBacklog = false } = {}): ReadableFile {
   const read = async (target: Uint8Array, position: number): Promise<number> => {
@@ -96,7 +97,8 @@ async function onVanished(log: InspectedLog, segment: Segment): Promise<void> {
 /** Adds a gap to the damaged ranges, and remembers where reads can resume. */
 export function recordGap(log: InspectedLog, segment: Segment, found: { gap: Gap; foundBy: string }): void {
   const { gap, foundBy } = found;
-  if (gap.start.offset === gap.end.offset || log.isClosed || !log.segments.includes(segment)) return;
+  const isCurrent = !log.isClosed && log.failure === null && log.segments.includes(segment);
+  if (gap.start.offset === gap.end.offset || !isCurrent) return;
   // Damage is seldom alone.
   segment.verifiedAtWrite = null;
   segment.verifiedAtRead = null;

@@ -1,4 +1,4 @@
-import { isTidemarkError } from "#base/errors.ts";
+import { isUnreadable } from "#base/errors.ts";
 import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
 import type { DiskFile } from "#ports/disk.ts";
 import {
@@ -177,7 +177,7 @@ async function readAt(file: ReadableFile, position: number, sizeBytes: number): 
 export function zeroingUnreadable(file: ReadableFile): ReadableFile {
   const attempt = (target: Uint8Array, position: number): Promise<number | null> =>
     file.read(target, position).catch((error: unknown) => {
-      if (isTidemarkError(error) && error.code === "DISK_FAILED") return null;
+      if (isUnreadable(error)) return null;
       throw error;
     });
   const readByPage = async (target: Uint8Array, position: number): Promise<number> => {

@@ -1,4 +1,5 @@
 import { type OffsetRanges, rangesWithin, withoutRange } from "#base/offset-ranges.ts";
+import { logName } from "../file-names.ts";
 import { IndexRebuild } from "../indexes/index-rebuild.ts";
 import type { LogCore } from "../log-core.ts";
 import type { Segment } from "../segment.ts";
@@ -63,14 +64,14 @@ class Verification {
     const rebuild = await this.#step(async () => {
       await this.#reopen();
       await log.indexes.check(segment);
-      await segment.aborted?.file.load();
+      for (const file of segment.indexFiles) await file.load();
       return await IndexRebuild.start(log, segment, { foundBy });
     });
     await rebuild.survey({ fileOf: (one) => this.#fileOf(one), ...(onBlock === undefined ? {} : { onBlock }) });
     await this.#step(() =>
       log.indexes.exclusively(segment, async () => {
         this.#removeReadable(known, rebuild);
-        await log.indexes.finish(rebuild);
+        if (!segment.areIndexesVerified || !segment.isAbortedVerified) await log.indexes.finish(rebuild);
       }),
     );
     for (const file of segment.indexFiles) if (!file.isGrowing) log.folder.shared.indexes.forget(file);
@@ -79,8 +80,12 @@ class Verification {
 
   /** Open files and cached indexes would hide what has happened in the directory. */
   async #reopen(): Promise<void> {
-    const { files, indexes } = this.#log.folder.shared;
-    await files.putAway(this.#segment.path);
+    const { folder } = this.#log;
+    const { files, indexes } = folder.shared;
+    const { path, baseOffset, isUnsynced } = this.#segment;
+    // A file with unsynced writes stays open unless it has lost its name.
+    const hasVanished = isUnsynced && !(await folder.list()).includes(logName(baseOffset));
+    await (hasVanished ? files.forget(path) : files.putAway(path));
     for (const file of this.#segment.indexFiles) {
       indexes.forget(file);
       await files.putAway(file.path);

@@ -1,3 +1,4 @@
+import { TidemarkError } from "#base/errors.ts";
 import { type Offset, plusRecords } from "#base/ids.ts";
 import { readEndMarker } from "../../wire/end-marker.ts";
 import {
@@ -37,7 +38,9 @@ export async function scanAborted(
   };
   for (let next = from; next < to || open.size > 0; ) {
     const views = await read(next);
-    if (views.length === 0) break;
+    if (views.length === 0 && open.size === 0) break;
+    // The last stable offset has overlooked a transaction that began in a damaged range.
+    if (views.length === 0) throw new TidemarkError("LOG_CORRUPT", `a transaction before offset ${to} is still open`);
     for (const view of views) {
       for (const at of batchPositions(view)) {
         if (isTransactional(view, at)) note(view, at);

@@ -27,7 +27,7 @@ export interface SegmentChecksums {
   readonly aborted: Checksum | null;
 }
 
-const beginsWith = (content: Uint8Array, [sizeBytes, crc]: Checksum): boolean =>
+export const beginsWith = (content: Uint8Array, [sizeBytes, crc]: Checksum): boolean =>
   content.length >= sizeBytes && crcOfEntries(content.subarray(0, sizeBytes)) === crc;
 
 /** Whether the entries for offsets below `stored.endOffset` are the stored ones. */

@@ -32,11 +32,12 @@ export class IndexRebuild {
   readonly segment: Segment;
   readonly gaps: Gap[] = [];
   /** The suffixes of the index files that were wrong. */
-  wrongFiles: string[] = [];
+  readonly wrongFiles: string[] = [];
   readonly #log: RebuiltLog;
   readonly #foundBy: string;
   readonly #builder: IndexBuilder;
   readonly #audit: IndexAudit;
+  readonly #wasClosed: boolean;
   #hasMarker = false;
   /** Where the survey continues. */
   #place: Place;
@@ -44,12 +45,19 @@ export class IndexRebuild {
   #replayed: { readonly aborted: AbortedTransaction[] | null } | null = null;
 
   static async start(log: RebuiltLog, segment: Segment, { foundBy }: { foundBy: string }): Promise<IndexRebuild> {
+    const wasClosed = segment !== log.segments.at(-1);
     const offsets = await segment.offsetIndex.file.entries();
-    return new IndexRebuild(log, segment, { foundBy, offsets, times: await segment.timeIndex.file.entries() });
+    const times = await segment.timeIndex.file.entries();
+    return new IndexRebuild(log, segment, { foundBy, wasClosed, offsets, times });
   }
 
-  private constructor(log: RebuiltLog, segment: Segment, start: IndexContents & { foundBy: string }) {
+  private constructor(
+    log: RebuiltLog,
+    segment: Segment,
+    start: IndexContents & { foundBy: string; wasClosed: boolean },
+  ) {
     this.#log = log;
+    this.#wasClosed = start.wasClosed;
     this.segment = segment;
     this.#foundBy = start.foundBy;
     const { baseOffset } = segment;
@@ -71,11 +79,7 @@ export class IndexRebuild {
   async survey(access: SurveyAccess = this.#directAccess): Promise<void> {
     const expected = expectedOf(this.#log, this.segment);
     await this.#surveyTo(expected, access);
-    if (!this.#isAbortedVerified) await this.#replay(expected, access);
-  }
-
-  get #isAbortedVerified(): boolean {
-    return this.segment.abortedState === "verified" && this.segment.aborted?.file.isDamaged !== true;
+    if (!this.segment.isAbortedVerified) await this.#replay(expected, access);
   }
 
   async #surveyTo(expected: Expected & { endOffset: Offset }, access: SurveyAccess): Promise<void> {
@@ -112,6 +116,7 @@ export class IndexRebuild {
     const expected = { ...expectedOf(log, segment), sizeBytes: segment.sizeBytes, endOffset: segment.endOffset };
     const appended: NonNullable<Segment["appended"]> = { batches: [], aborted: [] };
     segment.appended = appended;
+    let isCompacted = false;
     let storedAborted: Uint8Array = NO_BYTES;
     // While producer state has a gap, the aborts that are noted meanwhile cannot be relied on.
     const { abortedEnd } = log;
@@ -123,8 +128,9 @@ export class IndexRebuild {
       await this.#surveyTo(expected, this.#directAccess);
       const isOutdated = this.#replayed === null || this.#hasMarker || this.gaps.length > gapCount;
       this.#hasMarker ||= hadMarker;
-      if (!this.#isAbortedVerified && isOutdated) await this.#replay(expected, this.#directAccess);
+      if (!this.segment.isAbortedVerified && isOutdated) await this.#replay(expected, this.#directAccess);
       else if (isOutdated) this.#replayed = null;
+      if (this.#replayed !== null) isCompacted = (await log.folder.readSuperseded()) > 0;
       if (this.#replayed !== null) storedAborted = (await segment.aborted?.file.entries()) ?? NO_BYTES;
     } finally {
       segment.appended = null;
@@ -133,7 +139,7 @@ export class IndexRebuild {
     const surplus = this.gaps.findLast((gap) => !hasOffsets(gap));
     segment.surplusBytes = surplus === undefined ? 0 : surplus.end.position - surplus.start.position;
     this.#installIndexes(appended.batches);
-    this.#installAborted({ appended: appended.aborted, stored: storedAborted, abortedEnd });
+    this.#installAborted({ appended: appended.aborted, stored: isCompacted ? null : storedAborted, abortedEnd });
     if (this.wrongFiles.length > 0) {
       log.logger.warn("rebuilt damaged index files", { segment: segment.path, files: this.wrongFiles.join(" ") });
     }
@@ -144,13 +150,14 @@ export class IndexRebuild {
     const { segment } = this;
     const { offsetIndex, timeIndex } = segment;
     const isComplete = !this.gaps.some(hasOffsets);
-    const isClosed =
-      segment !== this.#log.segments.at(-1) && appended.length === 0 && segment.indexState !== "verified";
-    // The indexes of a damaged segment cannot be judged, and those of an earlier incomplete rebuild are known to differ.
-    const wrong = isComplete && segment.indexState !== "incomplete" ? this.#audit.wrongFiles({ isClosed }) : [];
-    const isDamaged = offsetIndex.file.isDamaged || timeIndex.file.isDamaged;
-    if (segment.indexState === "verified" && !isDamaged && wrong.length === 0) return;
-    this.wrongFiles.push(...wrong);
+    if (segment.areIndexesVerified) return;
+    // A segment that has rolled since the start got its last time index entry after the indexes were read.
+    const wrong = this.#audit.wrongFiles({ isClosed: this.#wasClosed });
+    // The indexes of a damaged segment cannot be judged, and those of an incomplete rebuild are known to differ.
+    if (isComplete && segment.indexState !== "incomplete") {
+      if (offsetIndex.file.isDamaged || wrong.includes(".index")) this.wrongFiles.push(".index");
+      if (timeIndex.file.isDamaged || wrong.includes(".timeindex")) this.wrongFiles.push(".timeindex");
+    }
     let { position } = this.#place;
     for (const batch of appended) {
       this.#builder.add(batch, position);
@@ -163,18 +170,21 @@ export class IndexRebuild {
     segment.indexState = isComplete ? "verified" : "incomplete";
   }
 
-  #installAborted(known: { appended: AbortedTransaction[]; stored: Uint8Array; abortedEnd: number }): void {
+  /** `stored` is null if it cannot be judged: compaction may have removed the records that it names. */
+  #installAborted(known: { appended: AbortedTransaction[]; stored: Uint8Array | null; abortedEnd: number }): void {
     const { appended, stored } = known;
     const { segment } = this;
-    if (this.#replayed === null || this.#isAbortedVerified) return;
+    if (this.#replayed === null || this.segment.isAbortedVerified) return;
     const { aborted } = this.#replayed;
     if (aborted === null || segment.endOffset > Math.min(known.abortedEnd, this.#log.abortedEnd)) {
       segment.abortedState = "incomplete";
       return;
     }
     const entries = encodeAborted([...aborted, ...appended]);
-    const isSame = Buffer.compare(entries.subarray(0, stored.length), stored) === 0;
-    if (!isSame || stored.length < encodeAborted(aborted).length) this.wrongFiles.push(".txnindex");
+    // Some of the appended entries may have come after the file was read.
+    const comparedBytes = Math.max(stored?.length ?? 0, encodeAborted(aborted).length);
+    const isWrong = stored !== null && Buffer.compare(entries.subarray(0, comparedBytes), stored) !== 0;
+    if (isWrong) this.wrongFiles.push(".txnindex");
     segment.replaceAborted(entries);
     segment.abortedState = "verified";
   }

@@ -4,6 +4,7 @@ import { NO_BYTES, NO_ITEMS } from "#base/nothing.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import { noTimestamp, type Segment } from "../segment.ts";
 import {
+  beginsWith,
   EMPTY_CHECKSUM,
   loadIndexChecksums,
   matchesAborted,
@@ -27,12 +28,6 @@ class Checks {
   /** The damaged ranges at the last incomplete rebuild: another one is pointless until they change. */
   readonly triedWith = new WeakMap<Segment, OffsetRanges>();
 }
-
-export const areIndexesVerified = (segment: Segment): boolean =>
-  segment.indexState === "verified" && !segment.offsetIndex.file.isDamaged && !segment.timeIndex.file.isDamaged;
-
-export const isAbortedVerified = (segment: Segment): boolean =>
-  segment.abortedState === "verified" && segment.aborted?.file.isDamaged !== true;
 
 /**
  * Decides whether the indexes of a log's segments can be used, and rebuilds them otherwise (docs/adr/0020). An index is
@@ -70,7 +65,8 @@ export class SegmentIndexes {
     const stored = await this.#checksumsOf(segment);
     const { offsetIndex, timeIndex } = segment;
     const contents = { offsets: await offsetIndex.file.entries(), times: await timeIndex.file.entries() };
-    const isPlausible = (await offsetIndex.countSane(segment.sizeBytes)).isAll;
+    // Entries beyond the end of a short file are right, and help to locate the gap.
+    const isPlausible = (await offsetIndex.countSane(Number.POSITIVE_INFINITY)).isAll;
     const lacksEntries = contents.offsets.length === 0 && segment.sizeBytes > UNINDEXED_BYTES_MAX;
     const aborted = (await segment.aborted?.file.entries()) ?? NO_BYTES;
     segment.abortedState = stored !== null && matchesAborted(stored, aborted) ? "verified" : "unverified";
@@ -82,7 +78,8 @@ export class SegmentIndexes {
     const isVerified = isSame && (segment.maxTimestamp?.timestampMs ?? -2) >= storedMax!.timestampMs;
     segment.indexState = isVerified ? "verified" : "unverified";
     // Reads confirm every entry that they use, so only an offset index that is certainly wrong delays them.
-    const isWrong = !isPlausible || lacksEntries || (isWhole && storedMax !== undefined && !this.#isActive(segment));
+    const checksum = isWhole && !this.#isActive(segment) ? stored.indexes?.offsets : undefined;
+    const isWrong = !isPlausible || lacksEntries || (checksum !== undefined && !beginsWith(contents.offsets, checksum));
     if (!isVerified && isWrong) offsetIndex.file.isDamaged = true;
   }
 
@@ -128,18 +125,18 @@ export class SegmentIndexes {
   /** False if the time index and `maxTimestamp` cover only the intact batches of a damaged segment. */
   async verifyTimes(segment: Segment): Promise<boolean> {
     await this.check(segment);
-    const isSettled = (): boolean => areIndexesVerified(segment) || this.#hasTried(segment, segment.indexState);
+    const isSettled = (): boolean => segment.areIndexesVerified || this.#hasTried(segment, segment.indexState);
     await this.#rebuildUnless(segment, isSettled);
-    return areIndexesVerified(segment);
+    return segment.areIndexesVerified;
   }
 
   /** False if `.txnindex` is not known to be complete, and a damaged range prevents its rebuild. */
   async verifyAborted(segment: Segment): Promise<boolean> {
     if (segment.endOffset > this.#log.abortedEnd) return false;
     await this.check(segment);
-    const isSettled = (): boolean => isAbortedVerified(segment) || this.#hasTried(segment, segment.abortedState);
+    const isSettled = (): boolean => segment.isAbortedVerified || this.#hasTried(segment, segment.abortedState);
     await this.#rebuildUnless(segment, isSettled);
-    return isAbortedVerified(segment);
+    return segment.isAbortedVerified;
   }
 
   #hasTried(segment: Segment, state: Segment["indexState"]): boolean {
@@ -187,7 +184,12 @@ export class SegmentIndexes {
 
   /** Stores the checksums after `changed` were synced. Those of unchecked segments stay as they are. */
   async afterSync(changed: readonly Segment[]): Promise<void> {
-    for (const segment of changed) if (segment.isOnDisk) await this.check(segment);
+    try {
+      for (const segment of changed) if (segment.isOnDisk) await this.check(segment);
+    } catch (error) {
+      // The records are synced, so an index that cannot be opened must not fail the log.
+      if (!isTidemarkError(error)) throw error;
+    }
     await this.store();
   }
 
@@ -212,10 +214,10 @@ export class SegmentIndexes {
   /** Null if none of the indexes is verified. */
   #checksumsNow(segment: Segment): SegmentChecksums | null {
     const { baseOffset, endOffset, sizeBytes, maxTimestamp } = segment;
-    const offsets = areIndexesVerified(segment) ? segment.offsetIndex.file.checksum : null;
+    const offsets = segment.areIndexesVerified ? segment.offsetIndex.file.checksum : null;
     const times = offsets === null ? null : segment.timeIndex.file.checksum;
     const indexes = offsets && times && maxTimestamp && { offsets, times, maxTimestamp };
-    const isComplete = isAbortedVerified(segment) && endOffset <= this.#log.abortedEnd;
+    const isComplete = segment.isAbortedVerified && endOffset <= this.#log.abortedEnd;
     const aborted = isComplete ? (segment.aborted === null ? EMPTY_CHECKSUM : segment.aborted.file.checksum) : null;
     // A stored size counts as verified.
     if ((indexes === null && aborted === null) || (segment.surplusBytes ?? 0) > 0) return null;

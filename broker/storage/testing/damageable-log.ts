@@ -1,15 +1,17 @@
 import { TidemarkError } from "#base/errors.ts";
-import { type Offset, offset } from "#base/ids.ts";
+import { offset } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
 import { baseOffsetOf, batchPositions, lastOffsetOf } from "../../wire/record-batch.ts";
 import type { LogConfig } from "../log-config.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import { FOLDER, LogFixture } from "./log-fixture.ts";
 
+const PAGE_BYTES = 4096;
+
 /** A log of several segments and leader epochs, with committed and aborted transactions, whose files tests damage. */
 export class DamageableLog extends LogFixture {
-  /** Reads of these bytes fail with EIO. */
-  unreadable: { readonly path: string; readonly position: number } | null = null;
+  /** Reads of the page with this position fail, by default with EIO. */
+  unreadable: { readonly path: string; readonly position: number; readonly code?: string } | null = null;
 
   constructor(config: Partial<LogConfig> = {}) {
     super({ segmentBytes: 1500, indexIntervalBytes: 150, ...config });
@@ -20,8 +22,9 @@ export class DamageableLog extends LogFixture {
       const read = file.read.bind(file);
       file.read = async (target, position) => {
         const bad = this.unreadable;
-        const isHit = bad?.path === path && position <= bad.position && bad.position < position + target.length;
-        if (isHit) throw new TidemarkError("DISK_FAILED", "EIO");
+        const page = Math.floor((bad?.position ?? 0) / PAGE_BYTES) * PAGE_BYTES;
+        const isHit = bad?.path === path && position < page + PAGE_BYTES && page < position + target.length;
+        if (isHit) throw new TidemarkError("DISK_FAILED", "the read failed", { cause: { code: bad.code ?? "EIO" } });
         return await read(target, position);
       };
       return file;
@@ -106,6 +109,6 @@ export class DamageableLog extends LogFixture {
   }
 
   read(from: number, { verify = true } = {}): Promise<Uint8Array[]> {
-    return this.log.read(offset(from), { endOffset: this.log.logEnd as Offset, maxBytes: 100_000, verify });
+    return this.log.read(offset(from), { endOffset: this.log.logEnd, maxBytes: 100_000, verify });
   }
 }
