@@ -79,24 +79,27 @@ function takeFrom(block: Uint8Array, start: number, limits: TakeLimits): Taken {
   // Epochs only rise, so most reads need no lookup for each batch.
   const firstEpoch = epochs.epochAt(nextOffset);
   const hasOneEpoch = firstEpoch === epochs.epochAt(plusRecords(wanted.stopOffset, -1));
+  const { segment, maxBytes, endOffset, stopOffset } = wanted;
+  const skipsCrc = wanted.verify !== true && isRecent(limits, { at: start, end: block.length });
   let isNextBad = false;
-  while (sizeBytes <= block.length - at && (at === start || at + sizeBytes - start <= wanted.maxBytes)) {
+  while (sizeBytes <= block.length - at && (at === start || at + sizeBytes - start <= maxBytes)) {
     const end = at + sizeBytes;
-    const following = plusRecords(lastOffsetOf(block, at), 1);
+    const following = (nextOffset + lastOffsetDeltaOf(block, at) + 1) as Offset;
     const hasHeader = block.length - end >= BATCH_HEADER_BYTES;
     const followingBytes = hasHeader ? sizeOfBatch(block, end, following) : 0;
     const epoch = hasOneEpoch ? firstEpoch : epochs.epochAt(nextOffset);
     isNextBad =
       (epoch >= 0 && epoch !== leaderEpochOf(block, at)) ||
-      following > wanted.segment.endOffset ||
-      !hasRightCrc(block, { at, end, following, isContinued: followingBytes > 0 }, limits);
-    if (isNextBad || following > wanted.endOffset) break;
+      following > segment.endOffset ||
+      (!(skipsCrc && followingBytes > 0) &&
+        !hasRightCrc(block, { at, end, following, isContinued: followingBytes > 0 }, limits));
+    if (isNextBad || following > endOffset) break;
     at = end;
     nextOffset = following;
     sizeBytes = followingBytes;
-    if (nextOffset >= wanted.stopOffset) break;
+    if (nextOffset >= stopOffset) break;
     isNextBad = hasHeader && followingBytes === 0;
-    if (followingBytes === 0 || nextOffset >= wanted.endOffset) break;
+    if (followingBytes === 0 || nextOffset >= endOffset) break;
   }
   if (at === start && isNextBad) return BAD;
   return { kind: "batches", start, end: at, nextOffset, nextBytes: sizeBytes, isNextBad };
@@ -120,15 +123,24 @@ function sizeOfBatch(block: Uint8Array, at: number, baseOffset: Offset): number 
 function hasRightCrc(
   block: Uint8Array,
   { at, end, following, isContinued }: { at: number; end: number; following: Offset; isContinued: boolean },
-  { wanted: { segment, verify }, position, nowMs }: TakeLimits,
+  limits: TakeLimits,
 ): boolean {
+  const { wanted, position, nowMs } = limits;
+  const { segment } = wanted;
   const [from, to] = [position + at, position + end];
-  const isRecent = segment.verifiedAtWrite?.holds(from, to, nowMs) || segment.verifiedAtRead?.holds(from, to, nowMs);
+  const wasVerified = isRecent(limits, { at, end });
   const isConfirmed = isContinued || (to === segment.sizeBytes && following === segment.endOffset);
-  if (isRecent && isConfirmed && verify !== true) return true;
+  if (wasVerified && isConfirmed && wanted.verify !== true) return true;
   if (!hasValidCrc(block, at)) return false;
-  if (isRecent) return true;
+  if (wasVerified) return true;
   segment.verifiedAtRead ??= new VerifiedRange();
   segment.verifiedAtRead.extend(from, to, nowMs);
   return true;
+}
+
+/** Whether a part of the block was verified within the last ten minutes. */
+function isRecent({ wanted: { segment }, position, nowMs }: TakeLimits, part: { at: number; end: number }): boolean {
+  const from = position + part.at;
+  const to = position + part.end;
+  return segment.verifiedAtWrite?.holds(from, to, nowMs) || segment.verifiedAtRead?.holds(from, to, nowMs) || false;
 }
