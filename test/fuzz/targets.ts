@@ -1,8 +1,10 @@
 import type { Target } from "./target.ts";
 import { batchTargets } from "./targets/batches.ts";
 import { controlTargets } from "./targets/control.ts";
+import { dataDirectoryTargets } from "./targets/data-directory.ts";
 import { httpTargets } from "./targets/http.ts";
 import { internalRecordTargets } from "./targets/internal-records.ts";
+import { metadataFileTargets } from "./targets/metadata-files.ts";
 import { replicationTargets } from "./targets/replication.ts";
 import { requestTargets } from "./targets/requests.ts";
 import { saslTargets } from "./targets/sasl.ts";
@@ -16,4 +18,6 @@ export const GROUPS: Readonly<Record<string, () => Target[] | Promise<Target[]>>
   http: httpTargets,
   sasl: saslTargets,
   "internal-records": internalRecordTargets,
+  "data-directory": dataDirectoryTargets,
+  "metadata-files": metadataFileTargets,
 };

@@ -39,11 +39,13 @@ async function open(disk: Disk): Promise<{ folder: DataFolder; logs: LogFolders;
   return { folder, logs, partitions };
 }
 
-/** Every fourth batch of the transactional topic is a marker: aborts and commits alternate. */
+/** In the transactional topic. Aborts and commits alternate. */
+const isMarker = (at: number): boolean => at % 4 === 3;
+
 function batchAt(at: number, topic: string): Uint8Array {
   const timestamp = 1000 + at;
   const isTransactional = topic === "transactional";
-  if (isTransactional && at % 4 === 3) {
+  if (isTransactional && isMarker(at)) {
     return endMarker({ producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, isCommit: at % 8 === 7 }, timestamp);
   }
   const baseSequence = isTransactional ? at - (at >> 2) : at;
@@ -93,8 +95,13 @@ async function answersOf(log: PartitionLog): Promise<Map<string, unknown>> {
     const [from, to] = [offset(at), offset(at + 1)];
     await ask(`batch ${at}`, async () => Buffer.concat(await log.read(from, { endOffset: to, maxBytes: 1 })));
     answers.set(`epoch ${at}`, log.epochAt(from));
-    // A transaction whose marker is not checkpointed may be open again.
-    if (at < 16 && log.logEnd >= CHECKPOINTED) await ask(`aborted ${at}`, () => log.abortedBetween(from, to));
+    if (answers.get(`batch ${at}`) !== UNREADABLE && from < log.lastStableOffset(log.logEnd) && !isMarker(at)) {
+      const isAborted = async (): Promise<boolean> =>
+        (await log.abortedBetween(from, to)).some(
+          ({ firstOffset, lastOffset }) => firstOffset <= at && at < lastOffset,
+        );
+      await ask(`aborted ${at}`, isAborted);
+    }
     await ask(`timestamp ${at}`, () => log.offsetForTimestamp((1000 + at) as TimestampMs));
   }
   return answers;
@@ -157,7 +164,7 @@ async function targetsAfter(stop: Stop): Promise<Target[]> {
       });
     },
     errors: file === "meta.properties" ? ["FOLDER_OF_ANOTHER_CLUSTER", "LOG_CORRUPT"] : [],
-    weight: 0.06,
+    weight: 0.05,
   }));
 }
 
