@@ -5,6 +5,7 @@ import { dataDirectoryTargets } from "./targets/data-directory.ts";
 import { httpTargets } from "./targets/http.ts";
 import { internalRecordTargets } from "./targets/internal-records.ts";
 import { metadataFileTargets } from "./targets/metadata-files.ts";
+import { repairTargets } from "./targets/repair.ts";
 import { replicationTargets } from "./targets/replication.ts";
 import { requestTargets } from "./targets/requests.ts";
 import { saslTargets } from "./targets/sasl.ts";
@@ -13,7 +14,7 @@ import { saslTargets } from "./targets/sasl.ts";
 export const GROUPS: Readonly<Record<string, () => Target[] | Promise<Target[]>>> = {
   requests: requestTargets,
   batches: batchTargets,
-  replication: replicationTargets,
+  replication: () => [...replicationTargets(), ...repairTargets()],
   control: controlTargets,
   http: httpTargets,
   sasl: saslTargets,
