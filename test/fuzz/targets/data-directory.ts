@@ -23,19 +23,32 @@ import { TOPIC_ID } from "./metadata-samples.ts";
 const CONFIG: LogConfig = { ...defaultLogConfig, segmentBytes: 600, indexIntervalBytes: 100 };
 /** Each has one record, so that every offset can be read alone. */
 const BATCHES = 20;
-/** The killed broker has written the rest after its last checkpoint. */
+/** A broker that does not stop cleanly has written the rest after its last checkpoint. */
 const CHECKPOINTED = 18;
 const LOG_START = offset(2);
+const EPOCH_AT = 12;
 const UNREADABLE = "unreadable";
 const TOPICS = ["plain", "transactional"];
 
-type Stop = "stopped" | "killed";
+const STOPS = ["a clean stop", "a kill", "a reboot"] as const;
+type Stop = (typeof STOPS)[number];
+const WRITER = "writer" as Incarnation;
 
-async function open(disk: Disk): Promise<{ folder: DataFolder; logs: LogFolders; partitions: StoredPartition[] }> {
-  const folder = await DataFolder.open({ disk, random: seededRandom(1), clusterId: "cluster", brokerId: brokerId(0) });
+async function open(
+  disk: Disk,
+  { incarnation, bootId }: { incarnation: Incarnation; bootId: string },
+): Promise<{ folder: DataFolder; logs: LogFolders; partitions: StoredPartition[] }> {
+  const host = { bootId, device: "1", mountId: "1" };
+  const folder = await DataFolder.open({
+    disk,
+    random: seededRandom(1),
+    clusterId: "cluster",
+    brokerId: brokerId(0),
+    host,
+  });
   const logs = new LogFolders({ disk, clock: new FakeClock(), logger: silent }, folder, { mayLeaveOut: true });
   const partitions = await logs.recover(() => CONFIG);
-  await folder.begin();
+  await folder.begin(incarnation);
   return { folder, logs, partitions };
 }
 
@@ -54,7 +67,7 @@ function batchAt(at: number, topic: string): Uint8Array {
 
 async function written(stop: Stop): Promise<DiskImage> {
   const disk = new UnmarkedDisk();
-  const { folder, logs } = await open(disk);
+  const { folder, logs } = await open(disk, { incarnation: WRITER, bootId: "first" });
   const partitions: StoredPartition[] = [];
   for (const topic of TOPICS) {
     partitions.push(await logs.open({ topic, topicId: TOPIC_ID, partition: partitionIndex(0) }, CONFIG));
@@ -69,11 +82,11 @@ async function written(stop: Stop): Promise<DiskImage> {
       if (at === LOG_START) log.advanceLogStart(LOG_START);
     }
   }
-  if (stop === "killed") return imageOf(disk);
+  if (stop !== "a clean stop") return imageOf(disk);
   for (const { log } of partitions) await log.close();
   await checkpoint();
   const closed = partitions.map(({ log, topicId }) => ({ folder: log.folder, topicId, summary: () => log.summary() }));
-  await folder.markCleanStop("incarnation" as Incarnation, closed);
+  await folder.markCleanStop(WRITER, closed);
   return imageOf(disk);
 }
 
@@ -93,8 +106,9 @@ async function answersOf(log: PartitionLog): Promise<Map<string, unknown>> {
     void answers.set(question, await orUnreadable(read));
   for (let at = Math.max(LOG_START, log.logStart); at < Math.min(log.logEnd, BATCHES + 1); at++) {
     const [from, to] = [offset(at), offset(at + 1)];
-    await ask(`batch ${at}`, async () => Buffer.concat(await log.read(from, { endOffset: to, maxBytes: 1 })));
-    answers.set(`epoch ${at}`, log.epochAt(from));
+    const read = async (): Promise<Buffer> => Buffer.concat(await log.read(from, { endOffset: to, maxBytes: 1 }));
+    await ask(`batch ${at}`, async () => (await read()).fill(0, EPOCH_AT, EPOCH_AT + 4));
+    await ask(`epoch ${at}`, async () => [(await read()).readInt32BE(EPOCH_AT), log.epochAt(from)]);
     if (answers.get(`batch ${at}`) !== UNREADABLE && from < log.lastStableOffset(log.logEnd) && !isMarker(at)) {
       const isAborted = async (): Promise<boolean> =>
         (await log.abortedBetween(from, to)).some(
@@ -115,8 +129,9 @@ interface Outcome {
   readonly answers: ReadonlyMap<string, unknown>;
 }
 
-async function outcomesOn(disk: Disk): Promise<Map<string, Outcome>> {
-  const { partitions } = await open(disk);
+async function outcomesOn(disk: Disk, stop: Stop): Promise<Map<string, Outcome>> {
+  const bootId = stop === "a reboot" ? "second" : "first";
+  const { partitions } = await open(disk, { incarnation: "reader" as Incarnation, bootId });
   const outcomes = new Map<string, Outcome>();
   for (const { topic, log, isDamaged } of partitions) {
     outcomes.set(topic, { isDamaged, logStart: log.logStart, logEnd: log.logEnd, answers: await answersOf(log) });
@@ -125,7 +140,7 @@ async function outcomesOn(disk: Disk): Promise<Map<string, Outcome>> {
   return outcomes;
 }
 
-/** A replica that may be incomplete serves no client, but other replicas may copy its batches. */
+/** A replica that may be incomplete serves no client and does not vouch for its epochs, but keeps its batches. */
 function checkOutcome(found: Outcome, intact: Outcome, { isSegment, end }: { isSegment: boolean; end: number }): void {
   for (const [question, answer] of found.answers) {
     if (found.isDamaged && !question.startsWith("batch")) continue;
@@ -149,15 +164,16 @@ function representatives(image: DiskImage): string[] {
 
 async function targetsAfter(stop: Stop): Promise<Target[]> {
   const image = await written(stop);
-  const files = representatives(image);
-  const intact = await outcomesOn(await diskWith(image, { file: files[0]!, content: image.get(files[0]!)! }));
+  // The page cache matters only for the files of a log's end.
+  const files = representatives(image).filter((file) => stop !== "a reboot" || /\.log$|epoch/.test(file));
+  const intact = await outcomesOn(await diskWith(image, { file: files[0]!, content: image.get(files[0]!)! }), stop);
   const whole = TOPICS.map((topic) => ({ topic, isDamaged: false, logStart: LOG_START, logEnd: BATCHES, unread: 0 }));
   return files.map((file) => ({
-    name: `${file} of a ${stop} broker`,
+    name: `${file} after ${stop}`,
     samples: [{ bytes: image.get(file)!, value: whole }],
     decode: async (content) => {
-      const outcomes = await outcomesOn(await diskWith(image, { file, content }));
-      const expected = { isSegment: file.endsWith(".log"), end: stop === "killed" ? CHECKPOINTED : BATCHES };
+      const outcomes = await outcomesOn(await diskWith(image, { file, content }), stop);
+      const expected = { isSegment: file.endsWith(".log"), end: stop === "a reboot" ? CHECKPOINTED : BATCHES };
       for (const [topic, outcome] of outcomes) checkOutcome(outcome, intact.get(topic)!, expected);
       return Array.from(outcomes, ([topic, { answers, ...ends }]) => {
         return { topic, ...ends, unread: [...answers.values()].filter((answer) => answer === UNREADABLE).length };
@@ -168,7 +184,4 @@ async function targetsAfter(stop: Stop): Promise<Target[]> {
   }));
 }
 
-export const dataDirectoryTargets = async (): Promise<Target[]> => [
-  ...(await targetsAfter("stopped")),
-  ...(await targetsAfter("killed")),
-];
+export const dataDirectoryTargets = async (): Promise<Target[]> => (await Promise.all(STOPS.map(targetsAfter))).flat();
