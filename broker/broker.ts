@@ -244,6 +244,7 @@ export class Broker {
       this.#running?.peers.refresh();
       this.#running?.repair.onBrokers();
     }
+    if (change.rows.brokerConfigs.length > 0) this.#running?.scrubber.refresh();
     // At every change: the broker may be caught up for a moment only, between two questions of a readiness probe.
     this.#noteIfCaughtUp();
     this.#metadata.save(update).catch((error: unknown) => this.#fail(error));
@@ -282,6 +283,7 @@ export class Broker {
     this.#isServing = true;
     replicas.onSession();
     this.#running.repair.onSession();
+    this.#running.scrubber.refresh();
     this.#departure?.ask();
     const waiting = this.#onRegistered;
     this.#onRegistered = [];

@@ -1,3 +1,5 @@
+import { Scrubber } from "./scrub/scrubber.ts";
+import { addScrubMetrics } from "./http/scrub-metrics.ts";
 import { every, type Timer } from "#base/clock.ts";
 import { type Incarnation, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
@@ -36,7 +38,6 @@ import { addOauthMetrics } from "./security/oauth/token-issuers.ts";
 import { KafkaServer } from "./server/kafka-server.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
 import { DataFolder } from "./storage/data-folder.ts";
-import type { FileProblem } from "./storage/directory/directory-files.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -72,6 +73,7 @@ export class RunningBroker {
   readonly server: KafkaServer;
   readonly peers: Peers;
   readonly lag: GroupLagWatch;
+  readonly scrubber: Scrubber;
   /** Partitions that lack records, or whose folder is gone. The controller hears of them at every registration. */
   damaged: readonly PartitionName[] = [];
   readonly #base: BrokerBase;
@@ -156,6 +158,8 @@ export class RunningBroker {
     addTransactionMetrics(metrics, this.context.transactions);
     this.#cleaner = this.#logCleaner();
     addCleanerMetrics(metrics, this.#cleaner.figures);
+    this.scrubber = this.#newScrubber();
+    addScrubMetrics(metrics, { figures: this.scrubber.figures, nowMs: () => clock.now() });
   }
 
   /**
@@ -169,11 +173,6 @@ export class RunningBroker {
     if (stored === true || (stored === null && metadata.wasDamaged)) return false;
     const cluster = this.earlierRows?.brokerConfigs.find(({ broker }) => broker === "")?.config ?? {};
     return !effectiveBrokerConfig({ broker: {}, cluster, static: setup.config }).isPlaintextRefused;
-  }
-
-  /** For the scrub: checks the files at the top of the data directory, and rewrites those that have a problem. */
-  async repairFiles(): Promise<readonly FileProblem[]> {
-    return [...(await this.folder.repairFiles()), ...(await this.#base.metadata.repair())];
   }
 
   /** Starts everything that runs by timers. */
@@ -203,6 +202,7 @@ export class RunningBroker {
     this.context.transactions.stop();
     this.context.shareStore.stop();
     this.context.shareStates.stop();
+    await this.scrubber.stop();
     await undisturbed(this.#base.ports.disk, () => this.replicas.stop());
     await repairStopped;
     await keysStored;
@@ -266,6 +266,21 @@ export class RunningBroker {
         onStorageFailure,
       },
     );
+  }
+
+  #newScrubber(): Scrubber {
+    return new Scrubber(this.#base.ports, {
+      logs: () => Array.from(this.replicas.replicas(), ({ log }) => log),
+      limits: () => {
+        const config = this.#config.ofBroker();
+        return { intervalMs: config.logScrubIntervalMs, bytesPerSecondMax: config.logScrubIoBytesPerSecondMax };
+      },
+      verifyDirectory: async () => {
+        await this.folder.repairFiles();
+        await this.#base.metadata.repair();
+      },
+      onBug: this.#base.onStorageFailure,
+    });
   }
 
   #logCleaner(): LogCleaner {

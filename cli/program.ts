@@ -60,6 +60,14 @@ function statusCommand(): Command {
     .action(async (options) => (await import("./status.ts")).status(options));
 }
 
+function verifyCommand(): Command {
+  return withOutput(new Command("verify"))
+    .summary("check the files of a stopped broker or controller")
+    .description("Reads every record and every checksum, and changes nothing. Exits with 1 if it finds damage.")
+    .argument("<directory>", "data directory of a broker, of a controller, or of `tidemark up`")
+    .action(async (directory: string, options) => (await import("./verify/verify.ts")).verify(directory, options));
+}
+
 function produceCommand(): Command {
   return clientCommand("produce", "write lines of files or pipes to a topic")
     .description("Each line becomes a record, acknowledged by every in-sync replica.")
@@ -138,10 +146,9 @@ export function program(): Command {
     .description("A replicated log that speaks the Kafka protocol.")
     .version(VERSION, "--version", "print the version")
     .configureOutput({ outputError: (text, write) => write(`tidemark: ${oneLine(text)}\n`) });
-  for (const command of [upCommand(), statusCommand(), produceCommand(), consumeCommand(), ...adminCommands()]) {
-    root.addCommand(command);
-  }
-  for (const command of [root, ...root.commands, ...root.commands.flatMap(({ commands }) => commands)]) {
+  const commands = [upCommand(), statusCommand(), produceCommand(), consumeCommand(), ...adminCommands()];
+  for (const command of [...commands, verifyCommand()]) root.addCommand(command);
+  for (const command of [root, ...root.commands, ...root.commands.flatMap((one) => one.commands)]) {
     if (command !== root) command.copyInheritedSettings(root);
     command.exitOverride();
   }

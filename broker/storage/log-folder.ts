@@ -31,7 +31,7 @@ import type { SharedStorage } from "./shared-storage.ts";
 export class LogFolder {
   readonly path: string;
   readonly shared: SharedStorage;
-  readonly #topicId: TopicId;
+  readonly topicId: TopicId;
   /** Whether the topic id is known to be durable: a folder with a segment got there only after that. */
   #isPrepared = false;
   #areEntriesDirty = true;
@@ -42,7 +42,7 @@ export class LogFolder {
   constructor(shared: SharedStorage, options: { path: string; topicId: TopicId }) {
     this.shared = shared;
     this.path = options.path;
-    this.#topicId = options.topicId;
+    this.topicId = options.topicId;
   }
 
   /**
@@ -51,9 +51,9 @@ export class LogFolder {
    */
   async open({ isIdKnown = false } = {}): Promise<string[]> {
     const names = await this.list();
-    const found = isIdKnown ? this.#topicId : await this.#storedId(names);
-    if (found !== null && found !== this.#topicId) {
-      throw new TidemarkError("LOG_CORRUPT", `${this.path} holds topic id ${found}, not ${this.#topicId}`);
+    const found = isIdKnown ? this.topicId : await this.#storedId(names);
+    if (found !== null && found !== this.topicId) {
+      throw new TidemarkError("LOG_CORRUPT", `${this.path} holds topic id ${found}, not ${this.topicId}`);
     }
     const holdsRecords = names.some((name) => name.endsWith(".log"));
     if (found === null && holdsRecords) {
@@ -81,7 +81,7 @@ export class LogFolder {
     const file = await disk.open(this.#at(METADATA_NAME), { create: true });
     if (file === null) throw new TidemarkError("DISK_FAILED", `${this.path} cannot be written`);
     try {
-      const content = encodePartitionMetadata(this.#topicId);
+      const content = encodePartitionMetadata(this.topicId);
       await file.write([content], 0);
       if (file.sizeBytes > content.length) await file.truncate(content.length);
     } finally {
@@ -110,7 +110,7 @@ export class LogFolder {
       if (file === null) throw new TidemarkError("DISK_FAILED", `${this.#at(METADATA_NAME)} has gone`);
       try {
         // Written again: the disk may have lost it since, without an error.
-        await file.write([encodePartitionMetadata(this.#topicId)], 0);
+        await file.write([encodePartitionMetadata(this.topicId)], 0);
         await file.sync();
       } finally {
         await file.close();

@@ -121,6 +121,16 @@ export class LogPersistence {
     return this.#copiedVersion !== this.#epochs.version;
   }
 
+  get isCopyingEpochs(): boolean {
+    return this.#copying !== null;
+  }
+
+  /** Writes both files, whatever they are believed to hold. */
+  async rewriteEpochs(): Promise<void> {
+    this.#copiedVersion = -1;
+    await this.writeEpochs();
+  }
+
   /** Needs no turn. */
   async copyEpochs(): Promise<void> {
     while (this.mustCopyEpochs) await (this.#copying ??= this.#copyOnce());
@@ -177,6 +187,10 @@ export class LogPersistence {
     });
     known.states.noteAbortedEnd(abortedEnd);
     return { states: known.states, skipped };
+  }
+
+  async dropSnapshot(offset: Offset): Promise<void> {
+    await this.#dropSnapshots((at) => at === offset);
   }
 
   async dropSnapshotsAbove(end: Offset): Promise<void> {

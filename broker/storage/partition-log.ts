@@ -1,3 +1,4 @@
+import { StateFiles } from "./damage/state-files.ts";
 import type { LogDamage } from "./damage/log-damage.ts";
 import { assert } from "#base/assert.ts";
 import {
@@ -528,6 +529,14 @@ export class PartitionLog {
   /** A flush would have nothing to do. */
   get isFlushed(): boolean {
     return this.#core.isFlushed;
+  }
+
+  get stateFiles(): StateFiles {
+    return new StateFiles(this.#core, this.compaction);
+  }
+
+  get isClosed(): boolean {
+    return this.#core.isClosed;
   }
 
   get hasFailed(): boolean {

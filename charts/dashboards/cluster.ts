@@ -181,6 +181,18 @@ const damage = [
     ],
   }),
   graph({
+    title: "Scrub",
+    description: "Bytes that the background verification reads per second.",
+    unit: "Bps",
+    lines: [{ query: `sum by (pod) (rate(tidemark_scrub_read_bytes_total${c}[$__rate_interval]))`, legend: "{{pod}}" }],
+  }),
+  graph({
+    title: "Oldest verification",
+    description: "Stays below 1.5 times log.scrub.interval.ms, unless the scrub's limit on the read rate is too low.",
+    unit: "s",
+    lines: [{ query: `max by (pod) (tidemark_scrub_age_seconds${c})`, legend: "{{pod}}" }],
+  }),
+  graph({
     title: "Damaged offsets",
     description: "Consumers stop at offsets without an intact copy. Runbook: tidemark-no-intact-copy.",
     lines: [

@@ -1,3 +1,4 @@
+import { addScrubMetrics } from "../../broker/http/scrub-metrics.ts";
 import type { Registry } from "prom-client";
 import { processMetrics } from "#adapters/process-metrics.ts";
 import { addCertificateMetrics } from "#adapters/tls/certificate-metrics.ts";
@@ -61,6 +62,7 @@ function brokerMetrics(): Metrics {
   addReplicaMetrics(metrics, { replicas: () => [replica], traffics: () => [["orders", new TopicTraffic()]] });
   const repair = { repairedRanges: 0, repairedBytes: 0, failedAttempts: 0, skippedRanges: 0 };
   addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0, logConflictCount: 0 }, repair);
+  addScrubMetrics(metrics, { figures: { bytesRead: 0, verifiedAtMs: 0 }, nowMs: () => 0 });
   addStandstillMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
   new ApiMetrics(metrics, { readers: () => 1 }).answered("GET", "/topics", 200);
   new StateMemory({ clock: nodeClock, logger: silent }, 1).addMetrics(metrics);

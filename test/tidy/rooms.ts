@@ -245,6 +245,11 @@ const cli: readonly Room[] = [
   // It reads the JSON that `consume` prints, and writes batches faster than the client library does.
   { path: "cli/produce", may: [...commands, "cli/consume/record-format", "broker/wire"], door: commandDoor },
   { path: "cli/damage", may: commands, door: commandDoor },
+  {
+    path: "cli/verify",
+    may: ["common", "cli/terminal", "broker/scrub/offline-verification", "controller/store/store-files"],
+    door: "a stopped directory is read by the code that reads it when its process runs",
+  },
   { path: "cli/groups", may: commands, door: commandDoor },
   { path: "cli/transactions", may: commands, door: commandDoor },
   { path: "cli/access", may: commands, door: commandDoor },

@@ -55,17 +55,16 @@ export const expectedOf = (log: InspectedLog, segment: Segment): Expected & { en
 });
 
 /**
- * A segment's file for a survey. A vanished file reads as empty. `isBacklog`: reads do not
+ * A segment's file for a survey. A vanished file reads as empty. `isUncached`: reads do not
  * evict the newest records from the page cache.
  */
-export function fileOf(log: InspectedLog, segment: Segment, { isBacklog = false } = {}): ReadableFile {
+export function fileOf(log: InspectedLog, segment: Segment, { isUncached = false } = {}): ReadableFile {
   const read = async (target: Uint8Array, position: number): Promise<number> => {
     if (!segment.isOnDisk) return 0;
-    const at = { position, behindBytes: Number.POSITIVE_INFINITY };
     const length = await log.folder.shared.files.use(
       segment.path,
       { create: false },
-      (file) => (isBacklog ? file.readBacklog?.(target, at) : undefined) ?? file.read(target, position),
+      (file) => (isUncached ? file.readUncached?.(target, position) : undefined) ?? file.read(target, position),
     );
     if (length !== missing) return length;
     await onVanished(log, segment);

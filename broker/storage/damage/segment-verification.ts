@@ -101,7 +101,7 @@ class Verification {
 
   #fileOf(segment: Segment): ReadableFile {
     this.#read.add(segment);
-    const file = fileOf(this.#log, segment, { isBacklog: true });
+    const file = fileOf(this.#log, segment, { isUncached: true });
     return { read: (target, position) => this.#step(() => file.read(target, position)) };
   }
 

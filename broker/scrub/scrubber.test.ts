@@ -1,0 +1,75 @@
+import { expect, test } from "@jest/globals";
+import { silent } from "#base/logging.ts";
+import { logName } from "../storage/file-names.ts";
+import { FOLDER, LogFixture } from "../storage/testing/log-fixture.ts";
+import { Scrubber } from "./scrubber.ts";
+
+const HOUR_MS = 3_600_000;
+
+async function scrubbed(limits = { intervalMs: HOUR_MS, bytesPerSecondMax: 1e9 }) {
+  const fixture = new LogFixture({ segmentBytes: 4000 });
+  const { clock, disk } = fixture;
+  const log = await fixture.open();
+  for (let batch = 0; batch < 30; batch++) fixture.append(["x".repeat(1000)]);
+  await Promise.all([log.flush(), clock.advance(1)]);
+  const start = (): Scrubber => {
+    const options = { logs: () => [log], limits: () => limits, verifyDirectory: async () => {}, onBug: fail };
+    const scrubber = new Scrubber({ clock, disk, logger: silent }, options);
+    scrubber.refresh();
+    return scrubber;
+  };
+  const flip = async (): Promise<void> => {
+    const file = await disk.open(`${FOLDER}/${logName(log.segments[2]!.baseOffset)}`);
+    await file!.write([Buffer.from("y")], 500);
+  };
+  return { log, clock, limits, start, flip };
+}
+
+function fail(error: unknown): never {
+  throw error;
+}
+
+test("the scrub finds damage that no client reads, once per interval", async () => {
+  const { log, clock, start, flip } = await scrubbed();
+  const { figures } = start();
+  await clock.advance(HOUR_MS / 2);
+  await flip();
+  await clock.advance(HOUR_MS / 4);
+  expect([figures.bytesRead, log.damage.ranges]).toEqual([log.sizeBytes, []]);
+  await clock.advance(HOUR_MS / 2);
+  expect(log.damage.ranges).toEqual([{ from: 6, to: 7 }]);
+});
+
+test("the scrub keeps to its limit on the read rate, and a restart continues its pass", async () => {
+  const { log, clock, start } = await scrubbed({ intervalMs: HOUR_MS, bytesPerSecondMax: 1024 });
+  const first = start();
+  await clock.advance(160_000);
+  await first.stop();
+  expect(first.figures.bytesRead).toBeGreaterThan(0);
+  expect(first.figures.bytesRead).toBeLessThan(log.sizeBytes);
+  const second = start();
+  await clock.advance(HOUR_MS / 2);
+  expect(second.figures.bytesRead).toBeLessThan(log.sizeBytes);
+  expect(first.figures.bytesRead + second.figures.bytesRead).toBeGreaterThanOrEqual(log.sizeBytes);
+});
+
+test("a restart between two passes does not start a new one", async () => {
+  const { clock, start } = await scrubbed();
+  const first = start();
+  await clock.advance(HOUR_MS / 4);
+  await first.stop();
+  const second = start();
+  await clock.advance(HOUR_MS / 4);
+  expect(second.figures.bytesRead).toBe(0);
+});
+
+test("a disabled scrub reads nothing until it is enabled", async () => {
+  const { log, clock, limits, start } = await scrubbed({ intervalMs: -1, bytesPerSecondMax: 1e9 });
+  const scrubber = start();
+  await clock.advance(HOUR_MS);
+  expect(scrubber.figures).toEqual({ bytesRead: 0, verifiedAtMs: null });
+  limits.intervalMs = HOUR_MS;
+  scrubber.refresh();
+  await clock.advance(HOUR_MS / 4);
+  expect(scrubber.figures.bytesRead).toBe(log.sizeBytes);
+});

@@ -1,0 +1,187 @@
+import type { Clock, Timer } from "#base/clock.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import { FIRST_OFFSET, type Offset } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import type { Disk } from "#ports/disk.ts";
+import type { PartitionLog } from "../storage/partition-log.ts";
+import { loadProgress, type ScrubProgress, storeProgress } from "./scrub-progress.ts";
+
+/** A pass is paced to take this part of the interval, which leaves room for growth and restarts. */
+const INTERVAL_PART = 0.5;
+const BYTES_PER_SECOND_MIN = 1024 * 1024;
+/** Opening a segment and its indexes counts as reading this much, so that many small partitions are paced too. */
+const SEGMENT_COST_BYTES = 16 * 1024;
+/** How often the configuration is read while the scrub is idle, and how often its progress is stored. */
+const CHECK_MS = 60_000;
+/** Shorter pauses are added up. */
+const PAUSE_MS_MIN = 2;
+
+export interface ScrubLimits {
+  /** `log.scrub.interval.ms`; negative if the scrub is disabled. */
+  readonly intervalMs: number;
+  /** `log.scrub.io.max.bytes.per.second`. */
+  readonly bytesPerSecondMax: number;
+}
+
+export interface ScrubberOptions {
+  logs(): Iterable<PartitionLog>;
+  limits(): ScrubLimits;
+  /** Verifies the files at the top of the data directory, and rewrites damaged ones. */
+  verifyDirectory(): Promise<void>;
+  onBug(error: unknown): void;
+}
+
+export class ScrubFigures {
+  bytesRead = 0;
+  /** Unix time after which everything was verified or written; null while the scrub is disabled or not started. */
+  verifiedAtMs: number | null = null;
+}
+
+/** Unwinds a pass when the broker stops or the scrub is disabled. */
+class Interrupted extends Error {}
+
+/**
+ * Reads every replica of a broker once per interval, leaders and followers alike, so that damage is found and repaired
+ * while other copies are still intact. The logs record what it finds.
+ */
+export class Scrubber {
+  readonly figures = new ScrubFigures();
+  readonly #ports: { clock: Clock; disk: Disk; logger: Logger };
+  readonly #options: ScrubberOptions;
+  #progress: ScrubProgress | null = null;
+  #storedAtMs = 0;
+  /** The cost of the current pass. */
+  #passBytes = 0;
+  #owedMs = 0;
+  #pause: { timer: Timer; end: () => void } | null = null;
+  #running: Promise<void> | null = null;
+  #isFirstPass = true;
+  #isStopped = false;
+
+  constructor(ports: { clock: Clock; disk: Disk; logger: Logger }, options: ScrubberOptions) {
+    this.#ports = ports;
+    this.#options = options;
+  }
+
+  /** Starts the scrub, or makes it follow a new configuration. */
+  refresh(): void {
+    this.#endPause();
+    if (this.#running !== null || !this.#isEnabled) return;
+    this.#running = this.#run()
+      .catch((error: unknown) => {
+        if (!(error instanceof Interrupted)) this.#options.onBug(error);
+      })
+      .finally(() => {
+        this.#running = null;
+        this.figures.verifiedAtMs = null;
+      });
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#endPause();
+    await this.#running;
+    if (this.#progress?.pass) await storeProgress(this.#ports.disk, this.#progress);
+  }
+
+  get #isEnabled(): boolean {
+    return !this.#isStopped && this.#options.limits().intervalMs > 0;
+  }
+
+  async #run(): Promise<void> {
+    const { clock, disk } = this.#ports;
+    this.#progress ??= (await loadProgress(disk)) ?? this.#firstProgress();
+    for (;;) {
+      const { verifiedAtMs, pass } = this.#progress;
+      this.figures.verifiedAtMs = verifiedAtMs;
+      // A time in the future means that the clock was set back.
+      const ageMs = clock.now() - verifiedAtMs;
+      const waitMs = pass === null && ageMs >= 0 ? this.#options.limits().intervalMs - ageMs : 0;
+      if (waitMs > 0) await this.#sleep(Math.min(waitMs, CHECK_MS));
+      else await this.#pass(verifiedAtMs, pass ?? { startedAtMs: clock.now(), folder: "", offset: FIRST_OFFSET });
+    }
+  }
+
+  /** Without a record of an earlier pass, the first one starts at once. In a new directory it has nothing to read. */
+  #firstProgress(): ScrubProgress {
+    const nowMs = this.#ports.clock.now();
+    return { verifiedAtMs: nowMs, pass: { startedAtMs: nowMs, folder: "", offset: FIRST_OFFSET } };
+  }
+
+  async #pass(verifiedAtMs: number, start: NonNullable<ScrubProgress["pass"]>): Promise<void> {
+    const { clock, disk } = this.#ports;
+    const { startedAtMs } = start;
+    // A broker that has just started is busy with elections and with catching up.
+    if (this.#isFirstPass) await this.#sleep(Math.min(this.#options.limits().intervalMs / 10, CHECK_MS));
+    this.#isFirstPass = false;
+    const logs = [...this.#options.logs()].sort((one, other) => (one.folder < other.folder ? -1 : 1));
+    this.#passBytes = logs.reduce((sum, log) => sum + log.sizeBytes + log.segmentCount * SEGMENT_COST_BYTES, 0);
+    for (const log of logs) {
+      const { folder } = log;
+      if (folder < start.folder) continue;
+      await this.#verifyLog(log, folder === start.folder ? start.offset : FIRST_OFFSET, async (offset) => {
+        this.#progress = { verifiedAtMs, pass: { startedAtMs, folder, offset } };
+        if (clock.monotonic() - this.#storedAtMs < CHECK_MS) return;
+        this.#storedAtMs = clock.monotonic();
+        await storeProgress(disk, this.#progress);
+      });
+    }
+    await this.#attempt("", () => this.#options.verifyDirectory());
+    this.#progress = { verifiedAtMs: startedAtMs, pass: null };
+    await storeProgress(disk, this.#progress);
+    await this.#sleep(0);
+  }
+
+  /** Segments come and go meanwhile, so each one is looked up by offset. */
+  async #verifyLog(log: PartitionLog, from: Offset, onVerified: (end: Offset) => Promise<void>): Promise<void> {
+    const onBlock = async (sizeBytes: number): Promise<void> => {
+      this.figures.bytesRead += sizeBytes;
+      await this.#spend(sizeBytes);
+    };
+    const { logEnd } = log;
+    for (let next = from; !log.isClosed; ) {
+      const segment = log.segments.find(({ endOffset }) => endOffset > next);
+      await this.#spend(SEGMENT_COST_BYTES);
+      if (segment === undefined || segment.baseOffset >= logEnd) break;
+      next = segment.endOffset;
+      await this.#attempt(log.folder, () => log.verifySegment(segment, { onBlock }));
+      await onVerified(next);
+      if (next >= logEnd) break;
+    }
+    if (!log.isClosed) await this.#attempt(log.folder, () => log.stateFiles.repair());
+  }
+
+  async #attempt(folder: string, verify: () => Promise<unknown>): Promise<void> {
+    try {
+      await verify();
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      if (!this.#isStopped) this.#ports.logger.warn("the scrub cannot verify a file", { folder, why: error.message });
+    }
+  }
+
+  async #spend(sizeBytes: number): Promise<void> {
+    if (!this.#isEnabled) throw new Interrupted();
+    const { intervalMs, bytesPerSecondMax } = this.#options.limits();
+    const neededPerSecond = (1000 * this.#passBytes) / (intervalMs * INTERVAL_PART);
+    this.#owedMs += (1000 * sizeBytes) / Math.min(bytesPerSecondMax, Math.max(BYTES_PER_SECOND_MIN, neededPerSecond));
+    if (this.#owedMs < PAUSE_MS_MIN) return;
+    const pauseMs = this.#owedMs;
+    this.#owedMs = 0;
+    await this.#sleep(pauseMs);
+  }
+
+  async #sleep(pauseMs: number): Promise<void> {
+    if (!this.#isEnabled) throw new Interrupted();
+    const { promise, resolve: end } = Promise.withResolvers<void>();
+    this.#pause = { timer: this.#ports.clock.after(pauseMs, end), end };
+    await promise;
+    if (!this.#isEnabled) throw new Interrupted();
+  }
+
+  #endPause(): void {
+    this.#pause?.timer.cancel();
+    this.#pause?.end();
+    this.#pause = null;
+  }
+}
