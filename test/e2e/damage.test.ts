@@ -23,7 +23,7 @@ function flipBit(file: string, positionIn: (content: Buffer) => number): void {
 /** Runs a command that a message has printed. */
 const runPrinted = (command: string) => site.run(command.split(" ").slice(1)).told();
 
-test("a batch that is damaged on all replicas is named and skipped; a damaged controller recovers in place", async () => {
+test("a batch damaged on all replicas is named and skipped; a damaged controller recovers in place", async () => {
   const first = await site.started();
   await site.json("topics", "create", "t", "--partitions", "1");
   // One record is one batch.
