@@ -152,7 +152,8 @@ export class RepairService {
 
   #needsRepair(replica: Replica): boolean {
     const isHosted = this.#host.replicas.get(replica.topicId, replica.partition) === replica;
-    return isHosted && replica.log.damage.ranges.length > 0 && this.#state === "running";
+    const isOnline = isHosted && replica.damageReport.failure === undefined;
+    return isOnline && replica.log.damage.ranges.length > 0 && this.#state === "running";
   }
 
   async #attempt(replica: Replica, job: Job): Promise<void> {

@@ -175,6 +175,17 @@ test("deleted records that no replica has need no repair", async () => {
   expect([one.log.damage.ranges, await one.values(offset(0))]).toEqual([[], VALUES.toSpliced(2, 2)]);
 });
 
+test("a missing first segment is refetched from a log start inside a batch", async () => {
+  const [one, other] = await replicas(2);
+  for (const { log } of [one, other]) log.advanceLogStart(offset(5));
+  const checkpoint = { ...one.checkpoint, isVerified: true };
+  await one.during(one.log.close());
+  await one.disk.remove(pathOf(0));
+  await one.reopen({ checkpoint, isCleanStart: true });
+  await one.repairFrom([other]);
+  expect([one.log.damage.ranges, one.log.logStart, await one.values()]).toEqual([[], 5, VALUES.slice(4)]);
+});
+
 test("the damaged bytes are kept aside, and a full disk does not block repair", async () => {
   const [one, full, other] = await replicas();
   await one.damage(10);

@@ -100,12 +100,18 @@ export class RepairAttempt {
   async #fill(first: Located, { from, to }: OffsetRange): Promise<void> {
     const { isCompacted } = this.#repair;
     const state = { fill: new GapFill(this.#peers, { isCompacted }), isPrefixReady: false };
-    if (isCompacted) await state.fill.compareWithLocal(this.#local(), { from: to, to: this.#log.ends.writtenEnd });
+    let isCompared = !isCompacted;
     for (let found: Located | null = first, at = from; found !== null && at < to; ) {
       const { segment, gap } = found;
       const wanted = { from: higherOffset(at, gap.start.offset), to: lowerOffset(to, gap.end.offset) };
       const maxBytes = Math.min(STEP_BYTES, this.editor.roomBytes(segment, gap));
       const run = await state.fill.next(wanted, { maxBytes });
+      if (run.kind === "batches" && !isCompared) {
+        // This reads the rest of the log, which is pointless while no replica has anything for the gap.
+        await state.fill.compareWithLocal(this.#local(), { from: to, to: this.#log.ends.writtenEnd });
+        isCompared = true;
+        continue;
+      }
       at = run.to;
       if (run.kind === "hole") this.#noteHole(run);
       else if (!(await this.#write(found, run, state))) this.#noteHole(run);
