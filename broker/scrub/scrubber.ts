@@ -144,7 +144,10 @@ export class Scrubber {
       await this.#spend(SEGMENT_COST_BYTES);
       if (segment === undefined || segment.baseOffset >= logEnd) break;
       next = segment.endOffset;
-      await this.#attempt(log.folder, () => log.verifySegment(segment, { onBlock }));
+      await this.#attempt(log.folder, async () => {
+        const { gaps = [] } = (await log.verifySegment(segment, { onBlock })) ?? {};
+        if (gaps.some(({ start, end }) => start.offset === end.offset)) await log.repair.removeSurplus(segment);
+      });
       await onVerified(next);
       if (next >= logEnd) break;
     }

@@ -186,6 +186,13 @@ test("a missing first segment is refetched from a log start inside a batch", asy
   expect([one.log.damage.ranges, one.log.logStart, await one.values()]).toEqual([[], 5, VALUES.slice(4)]);
 });
 
+test("bytes after the last batch of a segment are removed without another replica", async () => {
+  const [one, intact] = await replicas(2);
+  await restart(one, () => rewriteFile(one, pathOf(10), (all) => Buffer.concat([all, Buffer.alloc(70, 7)])));
+  await one.during(one.log.repair.removeSurplus(one.log.segments[1]!));
+  expect(await one.files()).toEqual(await intact.files());
+});
+
 test("the damaged bytes are kept aside, and a full disk does not block repair", async () => {
   const [one, full, other] = await replicas();
   await one.damage(10);

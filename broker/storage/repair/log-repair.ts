@@ -1,9 +1,11 @@
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
-import type { Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, type Offset } from "#base/ids.ts";
 import { type OffsetRanges, overlaps, rangesWithin, withoutRange } from "#base/offset-ranges.ts";
+import { Turnstile } from "#base/turnstile.ts";
 import type { LogCompaction } from "../compaction/log-compaction.ts";
 import type { LogCore } from "../log-core.ts";
 import type { PartitionLog } from "../partition-log.ts";
+import type { Segment } from "../segment.ts";
 import { RepairAttempt, type RepairRequest, type RepairResult } from "./repair-attempt.ts";
 import { RepairOvertaken } from "./segment-editor.ts";
 import { type Supply, supply, type SupplyRequest } from "./supply.ts";
@@ -20,6 +22,7 @@ export class LogRepair {
   readonly #log: Pick<PartitionLog, "rebuildState" | "verifySegment">;
   /** Offsets that the last attempt wrote and that were still damaged afterwards, as on a bad sector. */
   #unwritable: OffsetRanges = [];
+  readonly #oneAtATime = new Turnstile(1);
 
   constructor(log: PartitionLog, core: LogCore) {
     this.#log = log;
@@ -40,8 +43,22 @@ export class LogRepair {
     return supply(this, request, highWatermark);
   }
 
-  /** Tries once to repair every damaged range. Attempts must not overlap. */
-  async attempt(request: RepairRequest): Promise<RepairOutcome> {
+  /** Tries once to repair every damaged range. */
+  attempt(request: RepairRequest): Promise<RepairOutcome> {
+    return this.#oneAtATime.pass(() => this.#attempt(request));
+  }
+
+  /** Removes the gaps without offsets, which no damaged range lists. A failure leaves them to the next scrub. */
+  async removeSurplus(segment: Segment): Promise<void> {
+    await this.#oneAtATime.pass(async () => {
+      if (!this.core.segments.includes(segment)) return;
+      const attempt = new RepairAttempt(this, { sources: [], highWatermark: FIRST_OFFSET, skip: [], unwritable: [] });
+      const error = await outcomeOf(() => attempt.removeSurplus(segment));
+      await outcomeOf(() => this.#verify([], attempt, { hasFailed: error !== null }));
+    });
+  }
+
+  async #attempt(request: RepairRequest): Promise<RepairOutcome> {
     const { ranges } = this.core.damage;
     const attempt = new RepairAttempt(this, { ...request, unwritable: this.#unwritable });
     const error = await outcomeOf(() => attempt.run(ranges));

@@ -88,6 +88,12 @@ export class RepairAttempt {
     if (failure !== null) throw failure;
   }
 
+  /** Removes the bytes of a segment that lie between or after its batches. */
+  async removeSurplus({ baseOffset, endOffset: to }: Segment): Promise<void> {
+    let found = await this.#locate({ from: baseOffset, to });
+    while (found !== null) found = await this.#locate({ from: found.gap.end.offset, to });
+  }
+
   /** Writes what the other replicas have of the gaps in the range. */
   async #fetch({ from, to }: OffsetRange): Promise<void> {
     for (let found = await this.#locate({ from, to }); found !== null; ) {
