@@ -392,6 +392,7 @@ export class Controller {
     active.comparison.onCommitted(changes);
     active.reassigner.onCommitted(changes);
     active.damagedLeaders.onCommitted(changes);
+    active.preferredLeaders.onCommitted(changes, { before, after: state });
     this.#options.onChange?.(delta.rows);
   }
 

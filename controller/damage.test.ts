@@ -26,6 +26,18 @@ describe("a damaged leader", () => {
     expect(cluster.row()).toMatchObject({ leader: 2, isr: [1, 2, 3] });
   });
 
+  test("leads again at once after its repair, and with the next period after another", async () => {
+    const cluster = await started();
+    const leaders: number[] = [];
+    for (const ranges of [[range(10, 20)], [], [range(30, 40)], []]) {
+      await report(cluster, 1, { ranges });
+      await cluster.pass(50);
+      leaders.push(cluster.row().leader);
+    }
+    await cluster.pass(5000);
+    expect([...leaders, cluster.row().leader]).toEqual([2, 1, 2, 2, 1]);
+  });
+
   test("is replaced as in a failover when the hand-over fails", async () => {
     const cluster = await started();
     cluster.broker(1).isObliging = false;

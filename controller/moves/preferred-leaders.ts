@@ -1,8 +1,11 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import type { BrokerId, Incarnation } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import { movesToPreferred } from "../machine/leader-moves.ts";
-import { clusterConfigOf, type State } from "../machine/state.ts";
+import type { Change } from "../machine/changes.ts";
+import { isDamaged } from "../machine/damage.ts";
+import type { Move } from "../machine/decision.ts";
+import { movesToPreferred, preferredStanding } from "../machine/leader-moves.ts";
+import { clusterConfigOf, partitionOf, type State } from "../machine/state.ts";
 import type { HandOvers } from "./hand-overs.ts";
 import { RestingPartitions } from "./resting-partitions.ts";
 
@@ -27,6 +30,8 @@ export class PreferredLeaders {
   readonly #logger: Logger;
   readonly #links: PreferredLeadersLinks;
   readonly #resting: RestingPartitions;
+  /** Partitions that were recently moved back right after a repair. */
+  readonly #repaired: RestingPartitions;
   /** When this controller first saw each broker's current process. */
   readonly #seen = new Map<BrokerId, { readonly incarnation: Incarnation; readonly atMs: number }>();
   #isRunning = false;
@@ -37,6 +42,7 @@ export class PreferredLeaders {
     this.#logger = ports.logger;
     this.#links = links;
     this.#resting = new RestingPartitions(ports.clock, REST_MS);
+    this.#repaired = new RestingPartitions(ports.clock, REST_MS);
   }
 
   start(): void {
@@ -45,6 +51,21 @@ export class PreferredLeaders {
 
   stop(): void {
     this.#timer?.cancel();
+  }
+
+  /** A repaired preferred replica leads again at once. If its disk keeps failing, it waits for the next period. */
+  onCommitted(changes: readonly Change[], { before, after }: { before: State; after: State }): void {
+    const moves: Move[] = [];
+    for (const change of changes) {
+      const old = change.kind === "partition" ? partitionOf(before, change.row) : null;
+      if (old === null || !isDamaged(old, old.replicas[0]!) || this.#repaired.has(old)) continue;
+      const row = partitionOf(after, old);
+      const standing = row === null ? null : preferredStanding(after, row);
+      if (standing?.kind === "couldLead") moves.push(standing.move);
+    }
+    if (moves.length === 0 || !clusterConfigOf(after).autoLeaderRebalanceEnable) return;
+    this.#repaired.add(moves);
+    void this.#move(after, moves);
   }
 
   /** Brokers that have run for so long that no client has the address of an earlier process cached. */
@@ -63,16 +84,20 @@ export class PreferredLeaders {
   async #run(): Promise<void> {
     const state = this.#links.state();
     if (this.#isRunning || !clusterConfigOf(state).autoLeaderRebalanceEnable) return;
+    this.#isRunning = true;
+    await this.#move(state, movesToPreferred(state));
+    this.#isRunning = false;
+  }
+
+  async #move(state: State, candidates: readonly Move[]): Promise<void> {
     const resolvable = this.#resolvableBrokers(state);
-    const moves = movesToPreferred(state)
+    const moves = candidates
       .filter((move) => resolvable.has(move.target))
       .filter((move) => !this.#resting.has(move))
       .filter((move) => this.#links.hasSession(move.leader) && this.#links.hasSession(move.target))
       .slice(0, Math.max(MOVES_MIN, state.holdings.partitionCount * MOVED_SHARE));
     if (moves.length === 0) return;
-    this.#isRunning = true;
     const moved = await this.#links.handOvers.run(moves);
-    this.#isRunning = false;
     this.#resting.afterMoves(moves, moved);
     const count = moved.filter((isMoved) => isMoved).length;
     if (count > 0) this.#logger.info("gave leadership back to preferred leaders", { partitions: count });

@@ -22,10 +22,12 @@ export class RestingPartitions {
 
   /** Has those rest that were not moved. @param isMoved  In the order of `moves`. */
   afterMoves(moves: readonly Move[], isMoved: readonly boolean[]): void {
+    this.add(moves.filter((_, index) => isMoved[index] === false));
+  }
+
+  add(moves: readonly Move[]): void {
     const nowMs = this.#clock.monotonic();
     for (const [key, untilMs] of this.#untilMs) if (untilMs <= nowMs) this.#untilMs.delete(key);
-    for (const [index, move] of moves.entries()) {
-      if (isMoved[index] === false) this.#untilMs.set(partitionKey(move), nowMs + this.#restMs);
-    }
+    for (const move of moves) this.#untilMs.set(partitionKey(move), nowMs + this.#restMs);
   }
 }
