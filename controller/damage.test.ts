@@ -154,7 +154,7 @@ describe("skipping damaged offsets", () => {
   });
 });
 
-test("a log conflict goes from the follower to the leader, and a loss is recorded before the follower truncates", async () => {
+test("a log conflict goes to the leader, and a loss is recorded before the follower truncates", async () => {
   const cluster = await started();
   await report(cluster, 1, { ranges: [range(10, 20)] });
   await cluster.pass(50);

@@ -49,7 +49,7 @@ function mayHaveInheritedCommits(
   if (epochStart <= commonEnd) return false;
   // The follower would have those records if they were committed.
   if (isCompleteIn(log.epochAt(commonEnd), conflict)) return false;
-  // They are the uncommitted end of an older copy if the follower has committed records of a later epoch in their place.
+  // They are the uncommitted end of an older copy if the follower has committed records of a later epoch there.
   return !(conflict.isCommitted && epochBefore(log, epochStart) < conflict.firstEpoch);
 }
 

@@ -1,14 +1,24 @@
 import type { Clock } from "#base/clock.ts";
-import { higherOffset, type LeaderEpoch, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
+import {
+  higherOffset,
+  type LeaderEpoch,
+  lowerOffset,
+  NO_OFFSET,
+  type Offset,
+  type PartitionIndex,
+  type TopicId,
+} from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { covers } from "#base/offset-ranges.ts";
 import { DAMAGE_FEATURE } from "#contract/features.ts";
 import type { LogConflict } from "#contract/log-conflict.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { PartitionLog } from "../storage/partition-log.ts";
 import type { ControllerLink } from "./cluster-view.ts";
 import { isCompleteIn } from "./completeness.ts";
-import type { FollowedPartition } from "./following.ts";
 import type { LeaderClaim } from "./frames.ts";
 import { epochBefore } from "./leader-epochs.ts";
+import type { ReplicaStart } from "./replica-start.ts";
 
 /** A report or its response may be lost. */
 const REPORT_AGAIN_MS = 1000;
@@ -21,15 +31,26 @@ export interface GuardPorts {
   onLogConflict?(): void;
 }
 
+export interface GuardedPartition {
+  readonly topic: string;
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+  readonly row: PartitionRow;
+  readonly log: PartitionLog;
+  readonly start: Pick<ReplicaStart, "advance" | "save">;
+  readonly highWatermark: Offset;
+  readonly completeFromEpoch: LeaderEpoch;
+}
+
 /** Keeps a follower from truncating records that may be committed, until the controller allows it (docs/adr/0043). */
 export class TruncationGuard {
   readonly #ports: GuardPorts;
-  readonly #partition: FollowedPartition;
+  readonly #partition: GuardedPartition;
   readonly #leaderEpoch: LeaderEpoch;
   #allowedFrom: Offset = NO_OFFSET;
   #reportedAtMs: number | null = null;
 
-  constructor(ports: GuardPorts, partition: FollowedPartition, leaderEpoch: LeaderEpoch) {
+  constructor(ports: GuardPorts, partition: GuardedPartition, leaderEpoch: LeaderEpoch) {
     this.#ports = ports;
     this.#partition = partition;
     this.#leaderEpoch = leaderEpoch;

@@ -204,7 +204,7 @@ export class Scenario {
     ];
   }
 
-  /** `conflict t-0 resigned follower=2 last=0 committed`: the verdict of the leader; `last` is the follower's last epoch. */
+  /** `conflict t-0 resigned follower=2 last=0 committed`: the leader's verdict; `last` is the follower's epoch. */
   #conflict(words: Words): Event {
     const row = this.#find(words.at(0));
     const follower = brokerId(Number(words.value("follower")));
