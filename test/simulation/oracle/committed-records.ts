@@ -38,8 +38,9 @@ function holdsUnlessDamaged(
   if (holds(facts, partition, { mirror, offset, id })) return true;
   const damage = partition.damage.get(broker);
   if (damage === undefined) return false;
+  if (damage.isMissing(offset) || damage.overwritten.has(offset)) return true;
   // The record that replaced a compacted one may be in a destroyed end of the log.
-  return damage.isMissing(offset) || (mirror?.idAt(offset) === GONE && damage.firstMissingFrom(mirror.end) !== null);
+  return mirror?.idAt(offset) === GONE && (damage.overwritten.size > 0 || damage.firstMissingFrom(mirror.end) !== null);
 }
 
 const expectedOn = (partition: PartitionFacts, broker: number): number =>
@@ -57,8 +58,9 @@ export function firstLacking(facts: Facts, partition: PartitionFacts, broker: nu
     const id = committed[offset];
     if (id !== undefined && !holdsUnlessDamaged(facts, partition, { broker, offset, id })) return offset;
   }
-  // Damage excuses a record only until the replica overwrites it.
-  if (mirror !== undefined) mirror.verifiedTo = Math.min(committed.length, mirror.end);
+  // Damage excuses a record only for a while.
+  const isExcused = (partition.damage.get(broker)?.overwritten.size ?? 0) > 0;
+  if (mirror !== undefined && !isExcused) mirror.verifiedTo = Math.min(committed.length, mirror.end);
   return null;
 }
 

@@ -26,10 +26,22 @@ export class DamagedRecords {
   readonly forged = new Set<string>();
   /** The log started here when it was damaged. An older copy starts earlier. */
   logStart = 0;
+  /** The highest leader epoch of a destroyed record. */
+  lastEpoch = -1;
   /** The process that was running during a fault may serve damaged record bytes (ADR 20) until this time. */
   windowEndMs = -1;
+  /**
+   * Destroyed offsets that now hold other records. A leader cannot detect every loss of its log end, and appends until
+   * a follower reports the conflict (ADR 43). It then has to leave the ISR.
+   */
+  readonly overwritten = new Set<number>();
   readonly #records = new Map<number, DamagedRecord>();
   #end = 0;
+
+  /** The process that leads or follows now was started after the last fault. */
+  get hasRecovered(): boolean {
+    return this.windowEndMs < Number.POSITIVE_INFINITY;
+  }
 
   /** No known record has this offset or a higher one. */
   get end(): number {
@@ -41,6 +53,7 @@ export class DamagedRecords {
       const offset = batch.baseOffset + place;
       this.#records.set(offset, { batch, id, isMissing: isMissing || this.isMissing(offset) });
     }
+    this.lastEpoch = Math.max(this.lastEpoch, batch.leaderEpoch);
     this.#end = Math.max(this.#end, batch.baseOffset + batch.count);
   }
 
@@ -75,27 +88,30 @@ export class DamagedRecords {
     }
   }
 
-  /**
-   * Compares the known records with the batches of the log. A batch of another leader epoch ends the known records.
-   * @returns the offset from which they were replaced; null if none were.
-   */
-  compare(batches: readonly MirroredBatch[]): number | null {
+  /** Compares the known records with the batches of the log. A batch of another leader epoch ends the known records. */
+  compare(batches: readonly MirroredBatch[]): void {
     for (const { baseOffset, count, leaderEpoch, isIntact } of batches) {
       for (let offset = baseOffset; offset < Math.min(baseOffset + count, this.#end); offset++) {
         const record = this.#records.get(offset);
         if (record === undefined) continue;
+        if (record.batch.leaderEpoch !== leaderEpoch) return this.#overwriteFrom(offset);
         record.isMissing = !isIntact;
-        if (record.batch.leaderEpoch === leaderEpoch) continue;
-        for (const known of this.#records.keys()) if (known >= offset) this.#records.delete(known);
-        this.#end = offset;
-        return offset;
       }
     }
-    return null;
+  }
+
+  #overwriteFrom(offset: number): void {
+    for (const [at, { isMissing }] of this.#records) {
+      if (at < offset) continue;
+      this.#records.delete(at);
+      if (isMissing) this.overwritten.add(at);
+    }
+    this.#end = offset;
   }
 
   /** The log ends at `offset`, and the replica knows it: the records that follow are lost like any unsynced records. */
   endAt(offset: number): void {
+    this.overwritten.clear();
     for (const [at, record] of this.#records) if (at >= offset) record.isMissing = false;
   }
 }

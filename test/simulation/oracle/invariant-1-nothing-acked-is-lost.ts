@@ -1,3 +1,4 @@
+import type { PartitionRow } from "#contract/rows.ts";
 import { checkMember, checkMembers, commit, excuse, firstLacking } from "./committed-records.ts";
 import { checkGone, holds } from "./compacted-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
@@ -70,8 +71,19 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
       }
     },
     rowCommitted(change) {
+      const { partition } = change;
+      for (const [broker, { overwritten }] of partition.damage) {
+        if (!partition.members.includes(broker)) overwritten.clear();
+      }
       checkElected(change);
-      checkMembers(facts, change.partition);
+      const lostFrom = undetectableLoss(partition, change.after);
+      if (lostFrom !== null) {
+        facts.counters.undetectableLosses++;
+        partition.emptiedCount++;
+        excuse(facts, partition, lostFrom);
+        tellExcused?.(partition, lostFrom);
+      }
+      checkMembers(facts, partition);
     },
     mirrorCleaned(partition, mirror, records) {
       for (const gone of records) {
@@ -90,7 +102,7 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
 /** A replica that restarted after the end of its log was destroyed leads with the log that it has recovered. */
 function endWhereRecovered(partition: PartitionFacts, broker: number): void {
   const damage = partition.damage.get(broker);
-  if (damage === undefined || damage.windowEndMs === Number.POSITIVE_INFINITY) return;
+  if (damage?.hasRecovered !== true) return;
   const reported = partition.row?.damaged?.find((one) => one.broker === broker)?.ranges.at(-1)?.to ?? 0;
   damage.endAt(Math.max(partition.mirrors.get(broker)?.end ?? 0, reported));
 }
@@ -101,4 +113,27 @@ function noteSkipped(facts: Facts, partition: PartitionFacts, what: { broker: nu
   partition.goneIn[offset] = batch.leaderEpoch;
   if (partition.destroyed.has(offset)) return;
   facts.fail(1, `${partition.name}: broker ${what.broker} skipped offset ${offset}, of which an intact copy existed`);
+}
+
+/**
+ * The limit of ADR 43: a leader has lost the end of its log without a trace, and can commit new records while no replica
+ * that has the lost records is in the ISR. Returns the first lost offset, once; otherwise null.
+ */
+function undetectableLoss(partition: PartitionFacts, row: PartitionRow): number | null {
+  const damage = partition.damage.get(row.leader);
+  if (damage === undefined || row.isr.length < row.minIsr) return null;
+  const end = partition.mirrors.get(row.leader)?.end ?? 0;
+  const from = Math.min(
+    damage.hasRecovered ? (damage.firstMissingFrom(end) ?? Number.POSITIVE_INFINITY) : Number.POSITIVE_INFINITY,
+    ...damage.overwritten,
+  );
+  if (from === Number.POSITIVE_INFINITY) return null;
+  const hasLonger = (broker: number): boolean => {
+    const mirror = partition.mirrors.get(broker);
+    const epoch = mirror?.batches[mirror.batchIndexOf(from)]?.leaderEpoch;
+    return epoch !== undefined && epoch <= damage.lastEpoch;
+  };
+  if (row.isr.some((broker) => broker !== row.leader && hasLonger(broker))) return null;
+  damage.endAt(end);
+  return from;
 }

@@ -142,8 +142,7 @@ export class VolumeWatch implements VolumeListener {
   #compareDamage(mirror: ReplicaMirror, fromOffset: number): void {
     const damage = this.#facts.partition(mirror.topicId, mirror.partition).damage.get(this.#broker);
     if (damage === undefined || damage.end <= fromOffset) return;
-    const replacedFrom = damage.compare(mirror.batches.slice(mirror.batchIndexOf(fromOffset)));
-    if (replacedFrom !== null) this.#events.changed(mirror, replacedFrom, true);
+    damage.compare(mirror.batches.slice(mirror.batchIndexOf(fromOffset)));
   }
 
   #rebuild(mirror: ReplicaMirror, isPowerLoss: boolean): void {
