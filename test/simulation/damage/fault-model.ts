@@ -91,13 +91,15 @@ export class FaultModel {
     if (this.#brokers[mirror.broker]?.isUp === true) damage.windowEndMs = Number.POSITIVE_INFINITY;
     this.#facts.counters.damagedBatches += destroyed.length;
     for (const batch of destroyed) damage.add(batch, mirror.idsOf(batch), { isMissing: true });
-    const genuine = new Set(mirror.batches.map(headerOf));
+    const genuine = new Map(mirror.batches.map((batch) => [headerOf(batch), batch.at]));
     for (const { file } of mirror.files) {
       const after = contentAfter(file);
       if (after === null || Buffer.compare(after, file.content) === 0) continue;
       for (const at of batchCandidates(after, 0)) {
         const batch = validBatchAt(after, at);
-        if (batch === null || genuine.has(headerOf(batch))) continue;
+        if (batch === null) continue;
+        damage.hasMisplacedBatch ||= (genuine.get(headerOf(batch)) ?? at) !== at;
+        if (genuine.has(headerOf(batch))) continue;
         damage.forged.add(headerOf(batch));
         if (destroyed.some(({ crc }) => crc === batch.crc)) partition.alteredHeaders.add(headerOf(batch));
       }

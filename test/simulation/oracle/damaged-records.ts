@@ -22,8 +22,10 @@ export const headerOf = ({ baseOffset, leaderEpoch, crc }: MirroredBatch): strin
  * replica may lack.
  */
 export class DamagedRecords {
-  /** See `headerOf`: batches that a fault has produced or misplaced. */
+  /** See `headerOf`: batches that a fault has produced, or copied from another log. */
   readonly forged = new Set<string>();
+  /** A misdirected write has copied one of the log's batches to another position. */
+  hasMisplacedBatch = false;
   /** The log started here when it was damaged. An older copy starts earlier. */
   logStart = 0;
   /** The highest leader epoch of a destroyed record. */

@@ -63,7 +63,7 @@ export class FileMirror {
   /** Finds the first batch after injected damage, and fills the gap before it. */
   #resume(bytes: Uint8Array, damage: DamagedRecords): MirroredBatch | null {
     const knownTo = damage.knownTo(this.end);
-    if (knownTo === this.end) return null;
+    if (knownTo === this.end && !damage.hasMisplacedBatch) return null;
     for (const at of batchCandidates(bytes, this.parsedBytes)) {
       const baseOffset = baseOffsetOf(bytes, at);
       const batch = baseOffset >= this.end && baseOffset <= knownTo ? validBatchAt(bytes, at) : null;
