@@ -7,7 +7,7 @@ import { FileNode, type FolderNode } from "../world/disk-nodes.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
 import type { SeededRandom } from "../world/random.ts";
 import type { DamagePlan } from "./damage-plan.ts";
-import { FaultModel, isPartOf } from "./fault-model.ts";
+import { FaultModel, isPartOf, keepsTopicIds } from "./fault-model.ts";
 import { type FileFault, type FileFaultName, fileFaults } from "./file-faults.ts";
 import { fileIn, folderIn, hasDamage, type Image, imageOf } from "./images.ts";
 
@@ -169,6 +169,7 @@ export class DamageFaults {
       other: random.pick([file, ...others.filter((other) => isLog(other.name) && other.sizeBytes > 0)]),
       olderCopy: isOwn ? olderCopy : null,
     });
+    if (!keepsTopicIds(slot.volume, file, mirror)) return;
     const contentAfter = (one: FileNode): Uint8Array | null => (one === file ? fault.content : one.content);
     if (mirror === null) this.#cluster.oracle.stateDamaged(slot.id);
     else if (!this.#model.admit([{ mirror, contentAfter }])) return;

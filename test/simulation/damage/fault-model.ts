@@ -1,11 +1,14 @@
+import { CHECKPOINTS_NAME } from "../../../broker/storage/directory/checkpoint-format.ts";
+import { METADATA_NAME } from "../../../broker/storage/file-names.ts";
 import { batchPositions } from "../../../broker/wire/record-batch.ts";
 import { headerOf } from "../oracle/damaged-records.ts";
 import type { Facts, PartitionFacts } from "../oracle/facts.ts";
 import { batchCandidates, validBatchAt } from "../oracle/file-mirror.ts";
 import type { MirroredBatch } from "../oracle/mirrored-batch.ts";
 import { isLog, isSwap, type ReplicaMirror } from "../oracle/replica-mirror.ts";
-import type { FileNode } from "../world/disk-nodes.ts";
+import { FileNode } from "../world/disk-nodes.ts";
 import type { BrokerSlot } from "../world/hosts.ts";
+import type { Volume } from "../world/volume.ts";
 import type { Image } from "./images.ts";
 
 /** The content that a file of a partition directory has after a fault; null if it is missing then. */
@@ -16,6 +19,8 @@ export interface ReplicaFault {
   readonly mirror: ReplicaMirror;
   readonly contentAfter: ContentAfter;
 }
+
+const TOPIC_ID_FILE_BYTES = 44;
 
 const sameBytes = (one: Uint8Array, other: Uint8Array, { at, sizeBytes }: MirroredBatch): boolean =>
   Buffer.compare(one.subarray(at, at + sizeBytes), other.subarray(at, at + sizeBytes)) === 0;
@@ -44,6 +49,26 @@ export function isPartOf(image: Image, mirror: ReplicaMirror): boolean {
 }
 
 /**
+ * A directory's topic id is in its `partition.metadata` and, from the first checkpoint on, in the checkpoint file. A
+ * broker sets aside a directory that has lost both copies, so only one of them may be damaged.
+ */
+export function keepsTopicIds(volume: Volume, file: FileNode, mirror: ReplicaMirror | null): boolean {
+  if (mirror === null) {
+    const folders = [...volume.root.entries.keys()].filter((name) => /-\d+$/.test(name));
+    const isIntact = (id: FileNode | null): boolean =>
+      id !== null && !id.isDamaged && id.sizeBytes >= TOPIC_ID_FILE_BYTES;
+    return file.name !== CHECKPOINTS_NAME || folders.every((name) => isIntact(volume.file(`${name}/${METADATA_NAME}`)));
+  }
+  if (file.name !== METADATA_NAME) return true;
+  const durable = volume.root.platter.get(CHECKPOINTS_NAME);
+  const line = `${mirror.folder.name} ${mirror.topicId} `;
+  return [durable, volume.file(CHECKPOINTS_NAME)].every(
+    (one) =>
+      one instanceof FileNode && !one.isDamaged && one.generation === 0 && Buffer.from(one.content).includes(line),
+  );
+}
+
+/**
  * The fault model: an intact copy of every record remains. A fault is admitted only if an in-sync or eligible leader
  * replica holds each record that the fault destroys. The kernel then happens to write that replica's dirty pages back,
  * so that a later power loss does not take the last copy.
@@ -66,7 +91,7 @@ export class FaultModel {
     for (const fault of faults) {
       const { mirror } = fault;
       if ([...mirror.folder.entries.keys()].some(isSwap)) return false;
-      if (this.#facts.isVolatile(mirror.topicId) || this.#partitionOf(mirror).isDeleted) continue;
+      if (this.#partitionOf(mirror).isDeleted) continue;
       for (const { baseOffset, count, leaderEpoch } of destroyedBy(fault)) {
         for (let offset = baseOffset; offset < baseOffset + count; offset++) {
           const keeper = this.#keeperOf(mirror, { offset, leaderEpoch });
