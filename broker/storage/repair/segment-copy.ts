@@ -1,5 +1,7 @@
 import { assert } from "#base/assert.ts";
-import { TidemarkError } from "#base/errors.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import type { Offset } from "#base/ids.ts";
+import { type ReadableFile, surveySegment, zeroingUnreadable } from "../damage/segment-survey.ts";
 import { CLEANED_SUFFIX, logName } from "../file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import type { LogFolder } from "../log-folder.ts";
@@ -11,6 +13,18 @@ export const SEGMENT_BYTES_MAX = 2 ** 31 - 1;
 const BLOCK_BYTES = 1024 * 1024;
 /** Synced piece by piece, so that no fsync delays those of other logs for long. */
 const UNSYNCED_BYTES_MAX = 16 * 1024 * 1024;
+
+/** The file as it is being copied: its bytes from `position` on are `chunk`. */
+function withBytes(file: ReadableFile, chunk: Uint8Array, position: number): ReadableFile {
+  return {
+    async read(target, from) {
+      const length = await zeroingUnreadable(file).read(target, from);
+      const [start, end] = [Math.max(from, position), Math.min(from + length, position + chunk.length)];
+      if (start < end) target.set(chunk.subarray(start - position, end - position), start - from);
+      return length;
+    },
+  };
+}
 
 /** A copy of a closed segment's file in which some byte ranges are replaced. Recovery deletes a leftover copy. */
 export class SegmentCopy {
@@ -61,17 +75,41 @@ export class SegmentCopy {
     return this.#writtenBytes;
   }
 
-  /** A read error fails the copy: bytes that cannot be read now may still be the only copy of their records. */
   async #copyUpTo(end: number): Promise<void> {
     while (this.#copiedTo < end) {
       const position = this.#copiedTo;
       const chunk = new Uint8Array(Math.min(BLOCK_BYTES, end - position));
       assertOpen(this.#log);
       // Bytes beyond the end of a short file stay zeros, and so remain a gap.
-      await this.#folder.shared.files.useExisting(this.#segment.path, (file) => file.read(chunk, position));
+      await this.#folder.shared.files.useExisting(this.#segment.path, (file) => this.#read(file, chunk, position));
       this.#copiedTo += chunk.length;
       await this.#add(chunk);
     }
+  }
+
+  /**
+   * Pages that cannot be read become zeros only if the segment has no gap beyond its known damage. Otherwise the read
+   * error fails the copy: the error may be transient, and the bytes may be the only copy of their records.
+   */
+  async #read(file: ReadableFile, chunk: Uint8Array, position: number): Promise<void> {
+    try {
+      await file.read(chunk, position);
+    } catch (error) {
+      if (!isTidemarkError(error) || error.code !== "DISK_FAILED") throw error;
+      await zeroingUnreadable(file).read(chunk, position);
+      if (!(await this.#hasOnlyKnownGaps(withBytes(file, chunk, position)))) throw error;
+    }
+  }
+
+  async #hasOnlyKnownGaps(file: ReadableFile): Promise<boolean> {
+    const { baseOffset, endOffset, writtenBytes } = this.#segment;
+    const { epochs, damage } = this.#log;
+    const expected = { sizeBytes: writtenBytes, endOffset, epochAt: (offset: Offset) => epochs.epochAt(offset) };
+    const gaps = await surveySegment(file, { start: { position: 0, offset: baseOffset }, expected });
+    return gaps.every(
+      ({ start, end }) =>
+        start.offset === end.offset || damage.ranges.some(({ from, to }) => from <= start.offset && end.offset <= to),
+    );
   }
 
   async #add(chunk: Uint8Array): Promise<void> {
