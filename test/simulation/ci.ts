@@ -74,6 +74,7 @@ class Tally {
     this.seeds++;
     this.events += events;
     for (const name of counterNames) this.total[name] += counters[name];
+    if (counters.outsideFaultModel > 0) return;
     if (virtualMs < LEAST_A_SEED.virtualMs) this.#fail(`seed ${seed} ran ${virtualMs} ms only`);
     if (counters.ackedRecords < LEAST_A_SEED.ackedRecords) this.#fail(`seed ${seed}: ${counters.ackedRecords} acked`);
     if (counters.faults < LEAST_A_SEED.faults) this.#fail(`seed ${seed}: ${counters.faults} faults`);

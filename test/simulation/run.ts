@@ -145,6 +145,7 @@ export class Run {
   }
 
   #isSound(toleratesBugs: boolean): boolean {
+    if (this.#facts.counters.outsideFaultModel > 0) return false;
     if (this.#facts.violation !== null || this.#oracle.misbehaviours.length > 0) return false;
     if (this.#cluster.bugs.length > 0 && toleratesBugs) this.#restartTheFallen();
     return toleratesBugs || this.#cluster.bugs.length === 0;

@@ -235,7 +235,7 @@ export class DamageFaults {
   #fail(slot: BrokerSlot, operation: Operation): void {
     const isOfSegment = this.#random.chance(0.7);
     this.#count(slot, `the next ${operation} of ${isOfSegment ? "a segment" : "any file"} fails`);
-    const matches = ({ name }: FileNode): boolean => !isOfSegment || isLog(name);
+    const matches = ({ name }: FileNode): boolean => (isOfSegment ? isLog(name) : name !== IDENTITY);
     for (let left = this.#random.pick([1, 1, 3]); left > 0; left--) slot.device.errors.push({ operation, matches });
   }
 

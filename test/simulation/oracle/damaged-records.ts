@@ -26,6 +26,8 @@ export class DamagedRecords {
   readonly forged = new Set<string>();
   /** A misdirected write has copied one of the log's batches to another position. */
   hasMisplacedBatch = false;
+  /** The replica has had a failed write or fsync, after which recovery does not trust the unsynced records. */
+  isTailDoubtful = false;
   /** The log started here when it was damaged. An older copy starts earlier. */
   logStart = 0;
   /** The highest leader epoch of a destroyed record. */

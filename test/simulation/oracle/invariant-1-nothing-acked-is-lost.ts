@@ -4,7 +4,7 @@ import { checkGone, holds } from "./compacted-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
 import { GONE } from "./record-names.ts";
-import type { GoneRecord } from "./replica-mirror.ts";
+import type { GoneRecord, ReplicaMirror } from "./replica-mirror.ts";
 
 /**
  * A record acked with acks=all is never lost while a replica that had it keeps its files. Checked where it is decided:
@@ -93,7 +93,8 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
       }
       if (partition.members.includes(mirror.broker)) checkMember(facts, partition, mirror.broker);
     },
-    mirrorChanged(partition, mirror) {
+    mirrorChanged(partition, mirror, fromOffset) {
+      if (discardsLastCopy(facts, partition, { mirror, fromOffset })) return facts.leaveFaultModel();
       if (partition.members.includes(mirror.broker)) checkMember(facts, partition, mirror.broker);
     },
   };
@@ -109,9 +110,9 @@ function endWhereRecovered(partition: PartitionFacts, broker: number): void {
 
 function noteSkipped(facts: Facts, partition: PartitionFacts, what: { broker: number; gone: GoneRecord }): void {
   const { offset, batch } = what.gone;
-  facts.counters.skippedRecords++;
   partition.goneIn[offset] = batch.leaderEpoch;
-  if (partition.destroyed.has(offset)) return;
+  if (partition.destroyed.has(offset)) return void facts.counters.skippedRecords++;
+  if (partition.isDeletedAt(offset)) return;
   facts.fail(1, `${partition.name}: broker ${what.broker} skipped offset ${offset}, of which an intact copy existed`);
 }
 
@@ -136,4 +137,26 @@ function undetectableLoss(partition: PartitionFacts, row: PartitionRow): number 
   if (row.isr.some((broker) => broker !== row.leader && hasLonger(broker))) return null;
   damage.endAt(end);
   return from;
+}
+
+/**
+ * The limit of ADR 8: without its page cache, recovery cannot tell damage above the recovery point from a torn write,
+ * and truncates there. The records after the damage are then lost on this replica, and may have no other copy.
+ */
+function discardsLastCopy(
+  facts: Facts,
+  partition: PartitionFacts,
+  what: { mirror: ReplicaMirror; fromOffset: number },
+) {
+  const { mirror, fromOffset } = what;
+  const damage = partition.damage.get(mirror.broker);
+  if (damage?.isMissing(fromOffset) !== true || partition.isDeleted) return false;
+  if (!damage.isTailDoubtful && !partition.torn.has(mirror.broker) && !facts.damagedBrokers.has(mirror.broker))
+    return false;
+  const others = [...partition.mirrors.values()].filter((other) => other !== mirror);
+  for (let offset = fromOffset; offset < mirror.endBefore; offset++) {
+    const hasCopy = others.some((other) => other.end > offset && !partition.isMissing(other.broker, offset));
+    if (!hasCopy && !damage.isMissing(offset)) return true;
+  }
+  return false;
 }

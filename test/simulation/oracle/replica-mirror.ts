@@ -39,6 +39,8 @@ export class ReplicaMirror {
   ids: number[] = [];
   /** All committed offsets below are known to be here. */
   verifiedTo = 0;
+  /** The end before the files were last read again. */
+  endBefore = 0;
   /** Another one after each change. */
   version = 0;
   /** The segment files that the batches were read from. */
@@ -108,6 +110,7 @@ export class ReplicaMirror {
    */
   rebuild(): Rebuilt {
     const before = { start: this.start, ids: this.ids, batches: this.batches };
+    this.endBefore = this.end;
     this.#readAll();
     const gone: GoneRecord[] = [];
     let same = Math.max(before.start, this.start);
