@@ -1,6 +1,6 @@
-import type { PartitionRow } from "#contract/rows.ts";
 import { checkMember, checkMembers, commit, excuse, firstLacking } from "./committed-records.ts";
 import { checkGone, holds } from "./compacted-records.ts";
+import { discardsLastCopy, endOverwritten, excuseUndetectableLoss } from "./damage-limits.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
 import { GONE } from "./record-names.ts";
@@ -71,26 +71,13 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
       }
     },
     rowCommitted(change) {
-      const { partition } = change;
-      for (const [broker, { overwritten }] of partition.damage) {
-        if (!partition.members.includes(broker)) overwritten.clear();
-      }
+      endOverwritten(change.partition);
       checkElected(change);
-      const lostFrom = undetectableLoss(partition, change.after);
-      if (lostFrom !== null) {
-        facts.counters.undetectableLosses++;
-        partition.emptiedCount++;
-        excuse(facts, partition, lostFrom);
-        tellExcused?.(partition, lostFrom);
-      }
-      checkMembers(facts, partition);
+      excuseUndetectableLoss(facts, change, tellExcused);
+      checkMembers(facts, change.partition);
     },
     mirrorCleaned(partition, mirror, records) {
-      for (const gone of records) {
-        if (!partition.isCompacted) noteSkipped(facts, partition, { broker: mirror.broker, gone });
-        // A repair copies what another replica has compacted, and that replica was checked.
-        else if (!partition.isMissing(mirror.broker, gone.offset)) checkGone(facts, partition, { mirror, gone });
-      }
+      for (const gone of records) checkRemoved(facts, partition, { mirror, gone });
       if (partition.members.includes(mirror.broker)) checkMember(facts, partition, mirror.broker);
     },
     mirrorChanged(partition, mirror, fromOffset) {
@@ -108,55 +95,22 @@ function endWhereRecovered(partition: PartitionFacts, broker: number): void {
   damage.endAt(Math.max(partition.mirrors.get(broker)?.end ?? 0, reported));
 }
 
-function noteSkipped(facts: Facts, partition: PartitionFacts, what: { broker: number; gone: GoneRecord }): void {
+function checkRemoved(
+  facts: Facts,
+  partition: PartitionFacts,
+  what: { mirror: ReplicaMirror; gone: GoneRecord },
+): void {
   const { offset, batch } = what.gone;
+  if (partition.isCompacted) {
+    // A repair copies what another replica has compacted, and that replica was checked.
+    if (!partition.isMissing(what.mirror.broker, offset)) checkGone(facts, partition, what);
+    return;
+  }
   partition.goneIn[offset] = batch.leaderEpoch;
   if (partition.destroyed.has(offset)) return void facts.counters.skippedRecords++;
   if (partition.isDeletedAt(offset)) return;
-  facts.fail(1, `${partition.name}: broker ${what.broker} skipped offset ${offset}, of which an intact copy existed`);
-}
-
-/**
- * The limit of ADR 43: a leader has lost the end of its log without a trace, and can commit new records while no replica
- * that has the lost records is in the ISR. Returns the first lost offset, once; otherwise null.
- */
-function undetectableLoss(partition: PartitionFacts, row: PartitionRow): number | null {
-  const damage = partition.damage.get(row.leader);
-  if (damage === undefined || row.isr.length < row.minIsr) return null;
-  const end = partition.mirrors.get(row.leader)?.end ?? 0;
-  const from = Math.min(
-    damage.hasRecovered ? (damage.firstMissingFrom(end) ?? Number.POSITIVE_INFINITY) : Number.POSITIVE_INFINITY,
-    ...damage.overwritten,
+  facts.fail(
+    1,
+    `${partition.name}: broker ${what.mirror.broker} skipped offset ${offset}, of which an intact copy existed`,
   );
-  if (from === Number.POSITIVE_INFINITY) return null;
-  const hasLonger = (broker: number): boolean => {
-    const mirror = partition.mirrors.get(broker);
-    const epoch = mirror?.batches[mirror.batchIndexOf(from)]?.leaderEpoch;
-    return epoch !== undefined && epoch <= damage.lastEpoch;
-  };
-  if (row.isr.some((broker) => broker !== row.leader && hasLonger(broker))) return null;
-  damage.endAt(end);
-  return from;
-}
-
-/**
- * The limit of ADR 8: without its page cache, recovery cannot tell damage above the recovery point from a torn write,
- * and truncates there. The records after the damage are then lost on this replica, and may have no other copy.
- */
-function discardsLastCopy(
-  facts: Facts,
-  partition: PartitionFacts,
-  what: { mirror: ReplicaMirror; fromOffset: number },
-) {
-  const { mirror, fromOffset } = what;
-  const damage = partition.damage.get(mirror.broker);
-  if (damage?.isMissing(fromOffset) !== true || partition.isDeleted) return false;
-  if (!damage.isTailDoubtful && !partition.torn.has(mirror.broker) && !facts.damagedBrokers.has(mirror.broker))
-    return false;
-  const others = [...partition.mirrors.values()].filter((other) => other !== mirror);
-  for (let offset = fromOffset; offset < mirror.endBefore; offset++) {
-    const hasCopy = others.some((other) => other.end > offset && !partition.isMissing(other.broker, offset));
-    if (!hasCopy && !damage.isMissing(offset)) return true;
-  }
-  return false;
 }

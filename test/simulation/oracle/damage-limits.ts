@@ -1,0 +1,72 @@
+import type { PartitionRow } from "#contract/rows.ts";
+import { excuse } from "./committed-records.ts";
+import type { Facts, PartitionFacts } from "./facts.ts";
+import type { Invariant, RowChange } from "./invariant.ts";
+import type { ReplicaMirror } from "./replica-mirror.ts";
+
+/* The documented cases in which damage loses records although it left an intact copy when it happened. */
+
+/** A replica that has left the ISR and the ELR must have the committed records again before it returns. */
+export function endOverwritten(partition: PartitionFacts): void {
+  for (const [broker, { overwritten }] of partition.damage) {
+    if (!partition.members.includes(broker)) overwritten.clear();
+  }
+}
+
+export function excuseUndetectableLoss(
+  facts: Facts,
+  { partition, after }: RowChange,
+  tell: Invariant["excused"],
+): void {
+  const lostFrom = undetectableLoss(partition, after);
+  if (lostFrom === null) return;
+  facts.counters.undetectableLosses++;
+  partition.emptiedCount++;
+  excuse(facts, partition, lostFrom);
+  tell?.(partition, lostFrom);
+}
+
+/**
+ * The limit of ADR 43: a leader has lost the end of its log without a trace, and can commit new records while no replica
+ * that has the lost records is in the ISR. Returns the first lost offset, once; otherwise null.
+ */
+function undetectableLoss(partition: PartitionFacts, row: PartitionRow): number | null {
+  const damage = partition.damage.get(row.leader);
+  if (damage === undefined || row.isr.length < row.minIsr) return null;
+  const end = partition.mirrors.get(row.leader)?.end ?? 0;
+  const from = Math.min(
+    damage.hasRecovered ? (damage.firstMissingFrom(end) ?? Number.POSITIVE_INFINITY) : Number.POSITIVE_INFINITY,
+    ...damage.overwritten,
+  );
+  if (from === Number.POSITIVE_INFINITY) return null;
+  const hasLonger = (broker: number): boolean => {
+    const mirror = partition.mirrors.get(broker);
+    const epoch = mirror?.batches[mirror.batchIndexOf(from)]?.leaderEpoch;
+    return epoch !== undefined && epoch <= damage.lastEpoch;
+  };
+  if (row.isr.some((broker) => broker !== row.leader && hasLonger(broker))) return null;
+  damage.endAt(end);
+  return from;
+}
+
+/**
+ * The limit of ADR 8: without its page cache, recovery cannot tell damage above the recovery point from a torn write,
+ * and truncates there. The records after the damage are then lost on this replica, and may have no other copy.
+ */
+export function discardsLastCopy(
+  facts: Facts,
+  partition: PartitionFacts,
+  what: { mirror: ReplicaMirror; fromOffset: number },
+) {
+  const { mirror, fromOffset } = what;
+  const damage = partition.damage.get(mirror.broker);
+  if (damage?.isMissing(fromOffset) !== true || partition.isDeleted) return false;
+  if (!damage.isTailDoubtful && !partition.torn.has(mirror.broker) && !facts.damagedBrokers.has(mirror.broker))
+    return false;
+  const others = [...partition.mirrors.values()].filter((other) => other !== mirror);
+  for (let offset = fromOffset; offset < mirror.endBefore; offset++) {
+    const hasCopy = others.some((other) => other.end > offset && !partition.isMissing(other.broker, offset));
+    if (!hasCopy && !damage.isMissing(offset)) return true;
+  }
+  return false;
+}
