@@ -105,6 +105,13 @@ test("a timestamp lookup fails if a damaged range may hold its result", async ()
   expect(await log.offsetForTimestamp(1030 as TimestampMs)).toMatchObject({ offset: 30 });
 });
 
+test("a timestamp lookup does not skip a lost first segment", async () => {
+  const fixture = new DamageableLog();
+  await fixture.fill(60);
+  const log = await fixture.restart("clean", () => fixture.disk.remove(fixture.pathOf(0)));
+  await expect(log.offsetForTimestamp(1005 as TimestampMs)).rejects.toMatchObject(CORRUPT);
+});
+
 test("truncation within a damaged range keeps the offsets below it, also over a restart", async () => {
   const fixture = new DamageableLog();
   const log = await fixture.fill(20);

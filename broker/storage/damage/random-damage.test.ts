@@ -1,6 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { isTidemarkError } from "#base/errors.ts";
 import { type Offset, type TimestampMs } from "#base/ids.ts";
+import type { OffsetRange } from "#base/offset-ranges.ts";
 import type { Random } from "#base/random.ts";
 import { baseOffsetOf, batchPositions, sizeBytesOf } from "../../wire/record-batch.ts";
 import { committedOf, shownOf } from "../testing/committed-reader.ts";
@@ -8,6 +9,7 @@ import { DamageableLog } from "../testing/damageable-log.ts";
 import { endOf, FOLDER, seededRandom } from "../testing/log-fixture.ts";
 
 const SEEDS = 60;
+const CHECKSUMS = `${FOLDER}/index-checksums`;
 const TIMES = [0, 1100, 1200, 1300, 1400, 1500, 1590, 5000] as TimestampMs[];
 
 const pickOf = <T>(random: Random, items: readonly T[]): T => items[Math.floor(random.next() * items.length)]!;
@@ -42,6 +44,30 @@ async function damage(fixture: DamageableLog, random: Random, path: string): Pro
   else fixture.unreadable = { path, position };
 }
 
+/** While the log runs or while it is stopped. Returns the offsets of the segment if the file is one, else null. */
+async function damageOneFile(fixture: DamageableLog, random: Random): Promise<OffsetRange | null> {
+  const names = (await fixture.disk.list(FOLDER)).filter((name) => /\.log$|index/.test(name));
+  const path = `${FOLDER}/${pickOf(random, names)}`;
+  const segment = fixture.log.segments.find((one) => one.path === path);
+  const range = segment === undefined ? null : { from: segment.baseOffset, to: segment.endOffset };
+  // A summary is used only for an unchanged directory and last segment.
+  const restart = pickOf(
+    random,
+    range === null ? (["clean", "summary", "crash"] as const) : (["clean", "crash"] as const),
+  );
+  const isStopped = random.next() < 0.5;
+  if (isStopped || random.next() < 0.7) {
+    await fixture.restart(restart, async () => {
+      if (path !== CHECKSUMS && random.next() < 0.3) await fixture.disk.remove(CHECKSUMS);
+      if (isStopped) await damage(fixture, random, path);
+    });
+  }
+  if (isStopped) return range;
+  await fixture.closeFiles();
+  await damage(fixture, random, path);
+  return range;
+}
+
 async function check(seed: number): Promise<void> {
   const random = seededRandom(seed);
   const fixture = new DamageableLog();
@@ -50,20 +76,10 @@ async function check(seed: number): Promise<void> {
   const [batches, committed] = [new Map(batchesOf(whole)), committedOf(whole)];
   const found = await Promise.all(TIMES.map((time) => fixture.log.offsetForTimestamp(time)));
   const newest = await fixture.log.offsetOfMaxTimestamp();
-  const names = (await fixture.disk.list(FOLDER)).filter((name) => /\.log$|index/.test(name));
-  const name = pickOf(random, names);
-  const isSegment = name.endsWith(".log");
-  const restart = pickOf(random, ["clean", "summary", "crash"] as const);
-  // What recovery does with a damaged segment has its own tests.
-  if (!isSegment && random.next() < 0.7)
-    await fixture.restart(restart, () => damage(fixture, random, `${FOLDER}/${name}`));
-  else {
-    const lose = () => (random.next() < 0.5 ? fixture.disk.remove(`${FOLDER}/index-checksums`) : undefined);
-    if (random.next() < 0.7) await fixture.restart(restart, name === "index-checksums" ? undefined : lose);
-    await fixture.closeFiles();
-    await damage(fixture, random, `${FOLDER}/${name}`);
-  }
+  const segment = await damageOneFile(fixture, random);
   const { log } = fixture;
+  // A log whose end is in doubt is compared with the other replicas before it is read.
+  if (segment !== null && fixture.recovery.isDamaged) return;
   expect(log.logEnd).toBe(logEnd);
   const checkTimes = async (): Promise<void> => {
     for (const [index, time] of TIMES.entries()) {
@@ -90,13 +106,11 @@ async function check(seed: number): Promise<void> {
   }
   await checkTimes();
   const { ranges } = log.damage;
-  if (!isSegment) expect(ranges).toEqual([]);
+  if (segment === null) expect(ranges).toEqual([]);
   const isDamaged = (at: number): boolean => ranges.some(({ from, to }) => from <= at && at < to);
   expect(failed.filter((at) => !isDamaged(at))).toEqual([]);
   // Damage stays within the file, and the reads have found all of it.
-  const segment = log.segments.find(({ path }) => path.endsWith(name));
-  for (const { from, to } of ranges)
-    expect([from >= segment!.baseOffset, to <= segment!.endOffset]).toEqual([true, true]);
+  for (const { from, to } of ranges) expect([from >= segment!.from, to <= segment!.to]).toEqual([true, true]);
   for (const one of log.segments) await log.verifySegment(one);
   expect(log.damage.ranges).toEqual(ranges);
   await log.close();

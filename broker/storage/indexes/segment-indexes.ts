@@ -46,6 +46,12 @@ export class SegmentIndexes {
     this.#log = log;
     this.#inheritedEnd = opened.recoveryPoint;
     this.#damagedAtOpen = opened.damaged ?? NO_ITEMS;
+    // Recovery creates an empty segment for lost records. Its empty indexes say nothing about them.
+    for (const segment of log.segments) {
+      if (segment.endOffset === segment.baseOffset) continue;
+      segment.indexState = "unchecked";
+      segment.abortedState = "unchecked";
+    }
   }
 
   get #checks(): Checks {
@@ -125,7 +131,10 @@ export class SegmentIndexes {
   /** False if the time index and `maxTimestamp` cover only the intact batches of a damaged segment. */
   async verifyTimes(segment: Segment): Promise<boolean> {
     await this.check(segment);
-    const isSettled = (): boolean => segment.areIndexesVerified || this.#hasTried(segment, segment.indexState);
+    const isDamaged = (): boolean =>
+      (this.#log.damage.firstFrom(segment.baseOffset)?.from ?? Number.POSITIVE_INFINITY) < segment.endOffset;
+    const isSettled = (): boolean =>
+      segment.areIndexesVerified || (isDamaged() && this.#hasTried(segment, segment.indexState));
     await this.#rebuildUnless(segment, isSettled);
     return segment.areIndexesVerified;
   }

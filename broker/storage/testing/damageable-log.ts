@@ -72,7 +72,7 @@ export class DamageableLog extends LogFixture {
   async restart(how: "clean" | "summary" | "crash", meanwhile: () => unknown = () => undefined): Promise<PartitionLog> {
     if (how !== "crash") await this.log.close();
     const summary = (how === "summary" ? await this.log.summary() : null) ?? undefined;
-    const { checkpoint } = this;
+    const checkpoint = { ...this.checkpoint, isVerified: true };
     this.disk.crash({ losesPageCache: false });
     await meanwhile();
     return await this.open({ checkpoint, isCleanStart: how !== "crash", summary });
