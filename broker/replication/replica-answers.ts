@@ -56,7 +56,7 @@ export interface ReadOptions {
   readonly diskBytesMax?: number;
   /** Of a follower, too, once it has met its leader; else of the leader only. */
   readonly ofFollower?: boolean;
-  /** For Kafka clients, which check CRCs themselves: recently verified batches are not verified again (docs/adr/0020). */
+  /** For Kafka clients, which can check CRCs: recently verified batches are not verified again (docs/adr/0020). */
   readonly skipsRecentCrc?: boolean;
   /** Consumers read below the high watermark; with read committed, below the last stable offset. */
   readonly upTo: "highWatermark" | "stable" | "logEnd";

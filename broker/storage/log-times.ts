@@ -127,7 +127,7 @@ export async function truncateSegment(
   }
 }
 
-/** The first record at or above `from` whose timestamp is at least `target`. Throws LOG_CORRUPT if it may be damaged. */
+/** The first record from `from` on whose timestamp is at least `target`. Throws LOG_CORRUPT if it may be damaged. */
 export async function offsetForTimestamp(
   log: TimedLog,
   { target, from }: { target: TimestampMs; from: Offset },

@@ -211,8 +211,8 @@ export class PartitionLog {
 
   /**
    * Verifies every written batch of a segment, adds its gaps to `damage`, removes the ranges that are readable again,
-   * and rebuilds its indexes if necessary. Safe beside all other operations. Null if the segment was truncated, replaced
-   * or removed meanwhile, or the log has closed or failed.
+   * and rebuilds its indexes if necessary. Safe beside all other operations. Null if the segment was truncated,
+   * replaced or removed meanwhile, or the log has closed or failed.
    */
   async verifySegment(segment: Segment, hooks: VerifyHooks = {}): Promise<VerifiedSegment | null> {
     return await verifySegment(this.#core, segment, hooks);

@@ -42,7 +42,10 @@ export interface CompactionRequest {
   readonly bytesPerSecond: number;
 }
 
-/** What a run did. `overtaken`: the log was cut, closed, found damaged or lost segments meanwhile, and the rest was dropped. */
+/**
+ * What a run did. `overtaken`: the log was cut, closed, found damaged or lost segments meanwhile, and the rest was
+ * dropped.
+ */
 export interface CompactionRun {
   readonly outcome: "done" | "overtaken";
   readonly readBytes: number;
@@ -152,8 +155,8 @@ export class LogCompaction {
 
   /**
    * Compacts what may be compacted. Damage is recorded in the log, and ends the run. Throws DISK_FULL or DISK_FAILED
-   * when files cannot be written, BAD_INPUT when there is no memory for the keys of one batch; the log is then as it was, or some segments are
-   * clean already.
+   * when files cannot be written, BAD_INPUT when there is no memory for the keys of one batch; the log is then as it
+   * was, or some segments are clean already.
    */
   async run(compactor: Compactor, request: CompactionRequest): Promise<CompactionRun> {
     const run = new Run(this.#log, { compactor, request, isOvertaken: this.#overtaking() });

@@ -8,6 +8,7 @@ import type { LogFolder } from "../log-folder.ts";
 import type { OffsetEntry } from "../offset-index.ts";
 import { missing } from "../open-files.ts";
 import type { Segment } from "../segment.ts";
+import { startOf } from "./indexed-place.ts";
 import type { LogDamage } from "./log-damage.ts";
 import {
   type Expected,
@@ -38,8 +39,6 @@ export type Location = { readonly batch: Place; readonly sizeBytes: number } | {
 const FOUND = new Error("the batch was found");
 
 export const rangeOf = ({ start, end }: Gap): OffsetRange => ({ from: start.offset, to: end.offset });
-
-export const startOf = (segment: Segment): Place => ({ position: 0, offset: segment.baseOffset });
 
 export const damagedError = ({ folder }: Pick<InspectedLog, "folder">, range: OffsetRange): TidemarkError =>
   new TidemarkError("LOG_CORRUPT", `offsets ${describeRanges([range])} of ${folder.path} are damaged and await repair`);

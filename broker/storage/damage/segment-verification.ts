@@ -1,10 +1,16 @@
 import { type OffsetRanges, rangesWithin, withoutRange } from "#base/offset-ranges.ts";
 import { logName } from "../file-names.ts";
-import { IndexRebuild } from "../indexes/index-rebuild.ts";
-import type { LogCore } from "../log-core.ts";
+import { IndexRebuild, type RebuiltLog } from "../indexes/index-rebuild.ts";
+import type { SegmentIndexes } from "../indexes/segment-indexes.ts";
+import type { LogTurns } from "../log-turns.ts";
 import type { Segment } from "../segment.ts";
 import { fileOf, isDamageError, rangeOf } from "./segment-inspector.ts";
 import type { Gap, ReadableFile, SurveyHooks } from "./segment-survey.ts";
+
+interface VerifiedLog extends RebuiltLog {
+  readonly indexes: SegmentIndexes;
+  readonly turns: LogTurns;
+}
 
 export interface VerifyHooks extends Pick<SurveyHooks, "onBlock"> {
   /** Names the caller in the log message about new damage. */
@@ -23,7 +29,7 @@ const OVERTAKEN = new Error("the segment was truncated, replaced or removed");
 
 /** See PartitionLog.verifySegment. */
 export async function verifySegment(
-  log: LogCore,
+  log: VerifiedLog,
   segment: Segment,
   hooks: VerifyHooks,
 ): Promise<VerifiedSegment | null> {
@@ -39,13 +45,13 @@ export async function verifySegment(
 
 /** Blocks truncation and swaps only during single steps, never while it is throttled. */
 class Verification {
-  readonly #log: LogCore;
+  readonly #log: VerifiedLog;
   readonly #segment: Segment;
   readonly #truncations: number;
   /** The segment, and those before it that were replayed. */
   readonly #read = new Set<Segment>();
 
-  constructor(log: LogCore, segment: Segment) {
+  constructor(log: VerifiedLog, segment: Segment) {
     this.#log = log;
     this.#segment = segment;
     this.#truncations = segment.truncations;

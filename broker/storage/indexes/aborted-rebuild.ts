@@ -1,6 +1,7 @@
 import type { Offset } from "#base/ids.ts";
 import { isTransactional, lastOffsetOf } from "../../wire/record-batch.ts";
-import { expectedOf, type InspectedLog, recordGap, startOf } from "../damage/segment-inspector.ts";
+import { startOf } from "../damage/indexed-place.ts";
+import { expectedOf, type InspectedLog, recordGap } from "../damage/segment-inspector.ts";
 import { type Expected, nextGap, type ReadableFile } from "../damage/segment-survey.ts";
 import { type AbortedTransaction, ProducerStates } from "../producers/producer-state.ts";
 import type { Segment } from "../segment.ts";
