@@ -1,7 +1,6 @@
 import type { Metrics } from "#base/metrics.ts";
 import { commonRanges, type OffsetRanges } from "#base/offset-ranges.ts";
 import { unreadableRanges } from "#contract/partition-damage.ts";
-import type { RepairFigures } from "../repair/repair-service.ts";
 import type { Replica } from "../replication/replica.ts";
 
 type MeasuredReplica = Pick<Replica, "damageReport" | "rowOrNull">;
@@ -12,6 +11,9 @@ export interface MeasuredDamage {
   readonly damageFoundCount: number;
   readonly logConflictCount: number;
 }
+
+/** What the metrics use of `RepairService.figures`. */
+type RepairFigures = Record<"repairedRanges" | "repairedBytes" | "failedAttempts" | "skippedRanges", number>;
 
 const offsetCount = (ranges: OffsetRanges): number => ranges.reduce((sum, { from, to }) => sum + to - from, 0);
 
