@@ -5,8 +5,8 @@ import { FakeBroker, TestCluster } from "./testing/cluster.ts";
 
 const range = (from: number, to: number) => ({ from, to });
 
-async function started(replicas = [1, 2, 3]): Promise<TestCluster> {
-  const cluster = new TestCluster();
+async function started(replicas = [1, 2, 3], config = {}): Promise<TestCluster> {
+  const cluster = new TestCluster({ config });
   await cluster.start(3);
   await cluster.createTopic("t", [replicas]);
   return cluster;
@@ -26,8 +26,8 @@ describe("a damaged leader", () => {
     expect(cluster.row()).toMatchObject({ leader: 2, isr: [1, 2, 3] });
   });
 
-  test("leads again at once after its repair, and with the next period after another", async () => {
-    const cluster = await started();
+  test.each(["true", "false"])("leads again at once, then with the next period (auto rebalance: %s)", async (value) => {
+    const cluster = await started([1, 2, 3], { "auto.leader.rebalance.enable": value });
     const leaders: number[] = [];
     for (const ranges of [[range(10, 20)], [], [range(30, 40)], []]) {
       await report(cluster, 1, { ranges });

@@ -1,5 +1,6 @@
+import type { PartitionName } from "#contract/control.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
-import type { BrokerId, Incarnation } from "#base/ids.ts";
+import { type BrokerId, type Incarnation, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Change } from "../machine/changes.ts";
 import { isDamaged } from "../machine/damage.ts";
@@ -30,6 +31,11 @@ export class PreferredLeaders {
   readonly #logger: Logger;
   readonly #links: PreferredLeadersLinks;
   readonly #resting: RestingPartitions;
+  /**
+   * Partitions whose preferred replica lost leadership through damage. It gets leadership back even without automatic
+   * rebalancing: an administrator who places leaders by hand did not ask for the first move either.
+   */
+  readonly #displaced = new Map<string, PartitionName>();
   /** Partitions that were recently moved back right after a repair. */
   readonly #repaired: RestingPartitions;
   /** When this controller first saw each broker's current process. */
@@ -57,15 +63,26 @@ export class PreferredLeaders {
   onCommitted(changes: readonly Change[], { before, after }: { before: State; after: State }): void {
     const moves: Move[] = [];
     for (const change of changes) {
-      const old = change.kind === "partition" ? partitionOf(before, change.row) : null;
-      if (old === null || !isDamaged(old, old.replicas[0]!) || this.#repaired.has(old)) continue;
-      const row = partitionOf(after, old);
-      const standing = row === null ? null : preferredStanding(after, row);
-      if (standing?.kind === "couldLead") moves.push(standing.move);
+      if (change.kind !== "partition") continue;
+      const { row } = change;
+      const preferred = row.replicas[0]!;
+      if (isDamaged(row, preferred) && row.leader !== preferred && partitionOf(before, row)?.leader === preferred) {
+        this.#displaced.set(partitionKey(row), { topicId: row.topicId, partition: row.partition });
+      }
+      if (this.#displaced.size === 0 || !this.#displaced.has(partitionKey(row))) continue;
+      moves.push(...this.#moveBack(after, row).filter((move) => !this.#repaired.has(move)));
     }
-    if (moves.length === 0 || !clusterConfigOf(after).autoLeaderRebalanceEnable) return;
+    if (moves.length === 0) return;
     this.#repaired.add(moves);
     void this.#move(after, moves);
+  }
+
+  /** The move that undoes a displacement, if it is possible now. */
+  #moveBack(state: State, name: PartitionName): Move[] {
+    const row = partitionOf(state, name);
+    const standing = row === null ? null : preferredStanding(state, row);
+    if (standing === null || standing.kind === "leads") this.#displaced.delete(partitionKey(name));
+    return standing?.kind === "couldLead" ? [standing.move] : [];
   }
 
   /** Brokers that have run for so long that no client has the address of an earlier process cached. */
@@ -83,9 +100,11 @@ export class PreferredLeaders {
 
   async #run(): Promise<void> {
     const state = this.#links.state();
-    if (this.#isRunning || !clusterConfigOf(state).autoLeaderRebalanceEnable) return;
+    const isRebalancing = clusterConfigOf(state).autoLeaderRebalanceEnable;
+    if (this.#isRunning || (!isRebalancing && this.#displaced.size === 0)) return;
     this.#isRunning = true;
-    await this.#move(state, movesToPreferred(state));
+    const movesBack = [...this.#displaced.values()].flatMap((name) => this.#moveBack(state, name));
+    await this.#move(state, isRebalancing ? movesToPreferred(state) : movesBack);
     this.#isRunning = false;
   }
 
