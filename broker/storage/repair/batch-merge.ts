@@ -29,7 +29,7 @@ export const hasTransactionalRecords = (batch: Uint8Array): boolean =>
 export const keyOf = ({ body, keyStart, keyEnd }: RecordCursor): string =>
   Buffer.from(body.buffer, body.byteOffset + keyStart, keyEnd - keyStart).toString("latin1");
 
-/** Visits the records of a data batch. Compaction leaves a batch with malformed records unchanged, and so does repair. */
+/** Visits the records of a data batch. Like compaction, repair leaves malformed records unchanged. */
 export function visitRecords(batch: Uint8Array, visit: (record: RecordCursor) => void): void {
   if (isControl(batch, 0) || recordsCountOf(batch, 0) === 0) return;
   unlessMalformed(() => {

@@ -4,7 +4,6 @@ import { type OffsetRanges, overlaps, rangesWithin, withoutRange } from "#base/o
 import { Turnstile } from "#base/turnstile.ts";
 import type { LogCompaction } from "../compaction/log-compaction.ts";
 import type { LogCore } from "../log-core.ts";
-import type { PartitionLog } from "../partition-log.ts";
 import type { Segment } from "../segment.ts";
 import { RepairAttempt, type RepairRequest, type RepairResult } from "./repair-attempt.ts";
 import { RepairOvertaken } from "./segment-editor.ts";
@@ -15,16 +14,22 @@ export interface RepairOutcome extends RepairResult {
   readonly error: TidemarkError | "overtaken" | null;
 }
 
+interface RebuildingLog {
+  readonly compaction: LogCompaction;
+  rebuildState(from: Offset, to: Offset): Promise<void>;
+  verifySegment(segment: Segment, hooks: { foundBy: string }): Promise<unknown>;
+}
+
 /** Both sides of repair for one log: it supplies other replicas, and fills its own gaps from them. */
 export class LogRepair {
   readonly core: LogCore;
   readonly compaction: LogCompaction;
-  readonly #log: Pick<PartitionLog, "rebuildState" | "verifySegment">;
+  readonly #log: RebuildingLog;
   /** Offsets that the last attempt wrote and that were still damaged afterwards, as on a bad sector. */
   #unwritable: OffsetRanges = [];
   readonly #oneAtATime = new Turnstile(1);
 
-  constructor(log: PartitionLog, core: LogCore) {
+  constructor(log: RebuildingLog, core: LogCore) {
     this.#log = log;
     this.core = core;
     this.compaction = log.compaction;

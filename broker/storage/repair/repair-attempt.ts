@@ -2,16 +2,16 @@ import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { type OffsetRange, type OffsetRanges, overlaps, rangesWithin, withRange } from "#base/offset-ranges.ts";
 import { emptyBatch } from "../../wire/record-batch.ts";
+import type { LogCompaction } from "../compaction/log-compaction.ts";
 import type { Gap, Place } from "../damage/segment-survey.ts";
 import type { LogCore } from "../log-core.ts";
 import { type Segment, segmentHolding } from "../segment.ts";
 import { type FetchedRun, GapFill, type Hole } from "./gap-fill.ts";
 import { findGap } from "./intact-read.ts";
-import type { LogRepair } from "./log-repair.ts";
 import { rewritePrefix } from "./prefix-rewrite.ts";
 import { SegmentEditor } from "./segment-editor.ts";
 import { type Receiver, SourceCursor } from "./source-cursor.ts";
-import type { Source } from "./supply.ts";
+import type { Source, Supply, SupplyRequest } from "./supply.ts";
 
 /** Fetched batches are written in steps of this size. */
 const STEP_BYTES = 8 * 1024 * 1024;
@@ -35,6 +35,13 @@ export interface RepairResult {
   skipped: OffsetRanges;
 }
 
+interface RepairedLog {
+  readonly core: LogCore;
+  readonly compaction: LogCompaction;
+  readonly isCompacted: boolean;
+  supply(request: SupplyRequest, highWatermark: Offset): Promise<Supply>;
+}
+
 interface AttemptRequest extends RepairRequest {
   /** Offsets that must not be written in place. */
   readonly unwritable: OffsetRanges;
@@ -49,7 +56,7 @@ interface Located {
 export class RepairAttempt {
   readonly result: RepairResult = { repaired: [], repairedBytes: 0, unavailable: [], skipped: [] };
   readonly editor: SegmentEditor;
-  readonly #repair: LogRepair;
+  readonly #repair: RepairedLog;
   readonly #log: LogCore;
   readonly #request: AttemptRequest;
   readonly #receiver: Receiver;
@@ -58,7 +65,7 @@ export class RepairAttempt {
   #written: { readonly segment: Segment; readonly next: Place } | null = null;
   #skippedElsewhere: OffsetRanges = [];
 
-  constructor(repair: LogRepair, request: AttemptRequest) {
+  constructor(repair: RepairedLog, request: AttemptRequest) {
     const log = repair.core;
     this.#repair = repair;
     this.#log = log;
