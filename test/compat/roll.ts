@@ -2,6 +2,7 @@ import { isDeepStrictEqual, parseArgs } from "node:util";
 import { type Admin, Kafka, logLevel } from "kafkajs";
 import { Lane } from "../e2e/lane.ts";
 import { releasedCheckout } from "./checkout.ts";
+import { churn, CHURN_CONFIG } from "./churn.ts";
 import { GroupMember } from "./group-member.ts";
 import { IdleShareGroup } from "./idle-share-group.ts";
 import { refusalOfPodOptions } from "./pods.ts";
@@ -12,7 +13,8 @@ import { RollingCluster, until } from "./rolling-cluster.ts";
  * `make compat-roll`: a cluster of released processes becomes one of today's, process by process, while idempotent
  * clients write. After each step topics are made and deleted, records deleted and offsets committed: whoever leads then
  * has followers, and a controller, of the other code. Transactions, KIP-848 groups and share groups are
- * advertised only while every process supports them. At the end everything acknowledged is there once and in order.
+ * advertised only while every process supports them. At the end everything acknowledged is there once and in order,
+ * and no process has reported damage.
  *
  * It starts from the newest release, or from `--from COMMIT`. `--order NAME` runs a single order.
  */
@@ -21,12 +23,14 @@ const TOPIC = "written";
 const LANES = [0, 1, 2];
 const ACKS_PER_STEP = 20;
 
-type Step = readonly [who: "supervisor" | "controller" | number, by: "today's" | "the released"];
+type Step = readonly [who: "supervisor" | "controller" | number, by: "today's" | "the released", signal?: "SIGKILL"];
 
 interface Order {
   readonly steps: readonly Step[];
   /** Today's processes speak TLS with each other. At the end plaintext is refused. */
   readonly speaksTls?: boolean;
+  /** Retention and compaction rewrite files after each step. */
+  readonly churns?: boolean;
 }
 
 const EVERYBODY: readonly Step[0][] = [0, 1, 2, "controller"];
@@ -38,7 +42,15 @@ const orders: Readonly<Record<string, Order>> = {
   "brokers first": { steps: today("supervisor", 0, 1, 2, "controller") },
   "controller first, and a broker back": { steps: [...today("controller", 2, 1, 0), [2, "the released"]] },
   "all of it, all back, and all again": {
-    steps: [...today(...EVERYBODY), ...back("controller", 2, 1, 0), ...today(...EVERYBODY)],
+    steps: [
+      ...today(...EVERYBODY),
+      ...back("controller", 2),
+      [1, "the released", "SIGKILL"],
+      ...back(0),
+      [0, "today's", "SIGKILL"],
+      ...today(1, 2, "controller"),
+    ],
+    churns: true,
   },
   "brokers first, to TLS": { speaksTls: true, steps: today(0, 1, 2, "controller") },
   "controller first, to TLS, and a broker back on the way": {
@@ -166,11 +178,11 @@ async function expectNoWayBack(kafka: Kafka, cluster: RollingCluster, step: numb
   await cluster.replace(2, "today's");
 }
 
-async function roll(released: string, { steps: order, speaksTls = false }: Order): Promise<number> {
+async function roll(released: string, { steps: order, speaksTls = false, churns = false }: Order): Promise<number> {
   const cluster = new RollingCluster(released, { speaksTls });
   const onExit = (): void => cluster.dispose();
   process.once("exit", onExit);
-  await cluster.start();
+  await cluster.start(churns ? CHURN_CONFIG : null);
   const { bootstrap } = cluster;
   const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING, retry: { retries: 20 } });
   const admin = kafka.admin();
@@ -187,9 +199,9 @@ async function roll(released: string, { steps: order, speaksTls = false }: Order
   const releasedFeatures = (await cluster.toldFeatures()).flat();
   const hasAllFeatures = FEATURES.every((feature) => releasedFeatures.includes(feature));
   const todays = new Set<Step[0]>();
-  for (const [step, [who, by]] of order.entries()) {
+  for (const [step, [who, by, signal]] of order.entries()) {
     if (who === "supervisor") await cluster.adopt();
-    else await cluster.replace(who, by);
+    else await cluster.replace(who, by, signal);
     if (by === "today's") todays.add(who);
     else todays.delete(who);
     const isUpgraded = EVERYBODY.every((one) => todays.has(one));
@@ -203,6 +215,7 @@ async function roll(released: string, { steps: order, speaksTls = false }: Order
       groupOffset = step;
       await expectGroup(admin, member, groupOffset);
     } else if (groupOffset !== null) await again(() => expectOffset(admin, "modern", groupOffset!));
+    if (churns) await churn(kafka, cluster, step);
     await advanced(lanes);
   }
   // Where the others speak TLS alone, a released broker does not get as far as the controller's reason.
@@ -221,6 +234,7 @@ async function roll(released: string, { steps: order, speaksTls = false }: Order
   await expectOffset(admin, "shop", order.length);
   const topics = (await admin.listTopics()).filter((topic) => topic.startsWith("made-"));
   check("topics that were made and not deleted", topics, [`made-${order.length - 1}`]);
+  check("damage that was reported", cluster.damageLines, []);
   for (const one of [admin, deleter]) await one.disconnect();
   process.off("exit", onExit);
   cluster.dispose();

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
+import { createInterface } from "node:readline";
 import { isDeepStrictEqual } from "node:util";
 import { NODE_FLAGS } from "#contract/node-flags.ts";
 import { apiVersions } from "../../broker/wire/apis/18-api-versions.ts";
@@ -19,6 +20,8 @@ const FORMER_PLACES: Readonly<Record<string, string>> = {
   "controller/main.ts": "operator/controller-main.ts",
 };
 const STEP_LIMIT_MS = 60_000;
+/** Log lines of a process that has found damage. */
+const DAMAGE = /damaged|was cut at recovery|are gone|cannot be (opened|read)|storage error/i;
 
 /** Looks again until `condition` holds; throws, naming what did not come, when it never does. */
 export async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
@@ -32,6 +35,8 @@ export async function until(what: string, condition: () => boolean | Promise<boo
 /** A cluster that the released command started, whose processes are replaced by today's one after the other. */
 export class RollingCluster {
   readonly folder = mkdtempSync(path.join(tmpdir(), "tidemark-roll-"));
+  /** What today's processes have logged of damage. */
+  readonly damageLines: string[] = [];
   readonly #released: string;
   readonly #speaksTls: boolean;
   readonly #children = new Map<"controller" | number, ChildProcess>();
@@ -45,8 +50,14 @@ export class RollingCluster {
   }
 
   /** The supervisor ends once all are up: it would start again what it had. Its processes go on. */
-  async start(): Promise<void> {
+  async start(config: Readonly<Record<string, string>> | null = null): Promise<void> {
     const args = [this.#releasedProgram("cli/main.ts"), "up", "--data", this.folder, "--port", "0"];
+    if (config !== null) {
+      const file = `${this.folder}.yaml`;
+      const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "roll" } };
+      writeFileSync(file, JSON.stringify({ ...cluster, spec: { replicas: 3, config } }));
+      args.push("-f", file);
+    }
     const node = path.join(this.#released, "node_modules/.bin/node");
     const up = spawn(node, args, { cwd: this.#released, stdio: ["ignore", "pipe", "pipe"] });
     this.#supervisor = up;
@@ -124,17 +135,24 @@ export class RollingCluster {
     if (!isDeepStrictEqual(before, after)) throw new Error(`\`tidemark up\` started anew what ran: ${up.err}`);
   }
 
-  /** Stops a process in good order, and starts one of the other code with the very options that it had. */
-  async replace(who: "controller" | number, by: "today's" | "the released"): Promise<void> {
+  /** Stops a process with `signal`, and starts one of the other code with the very options that it had. */
+  async replace(
+    who: "controller" | number,
+    by: "today's" | "the released",
+    signal: NodeJS.Signals = "SIGTERM",
+  ): Promise<void> {
     const entry = who === "controller" ? this.#file.controller : this.#file.brokers[who];
     const pid = this.#children.get(who)?.pid ?? entry?.pid ?? 0;
-    if (isAlive(pid)) process.kill(pid, "SIGTERM");
+    if (isAlive(pid)) process.kill(pid, signal);
     await until(`${who} has stopped`, () => !isAlive(pid));
     const name = typeof who === "number" ? `${by} broker ${who}` : `${by} ${who}`;
     const [program, options] = who === "controller" ? ["controller/main.ts", who] : ["broker/main.ts", `broker-${who}`];
     const file = by === "today's" ? path.join(TODAY, program) : this.#releasedProgram(program);
     const args = [...NODE_FLAGS, file, this.#optionsOf(options, by)];
-    const child = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
+    const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
+    createInterface({ input: child.stdout }).on("line", (line) => {
+      if (by === "today's" && DAMAGE.test(line)) this.damageLines.push(`${name}: ${line}`);
+    });
     let fault = "";
     let hasEnded = false;
     child.stderr.on("data", (chunk: Buffer) => (fault += chunk.toString()));
@@ -184,6 +202,7 @@ export class RollingCluster {
     for (const pid of [controller?.pid, ...brokers.map((broker) => broker.pid)]) {
       if (pid !== null && pid !== undefined && isAlive(pid)) process.kill(pid, "SIGKILL");
     }
+    rmSync(`${this.folder}.yaml`, { force: true });
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
 }
