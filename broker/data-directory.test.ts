@@ -280,6 +280,13 @@ describe("earlier processes", () => {
     expect((await directory.start({ host: { ...HOST, directoryId: "3" } })).folder.predecessors).toEqual([]);
   });
 
+  test("are unknown after an I/O error, also if io-error is lost", async () => {
+    const directory = new Directory();
+    await (await directory.start()).folder.markIoError();
+    await directory.disk.remove("io-error");
+    expect((await directory.start()).folder.predecessors).toEqual([]);
+  });
+
   test("do not make a crash look clean with their old clean-stop", async () => {
     const directory = await Directory.written();
     await directory.start();

@@ -276,6 +276,9 @@ export class DataFolder {
   async markIoError(): Promise<void> {
     [this.#hasIoErrorMark, this.#isIoErrorMarkThere] = [true, true];
     await replaceFile(this.#disk, IO_ERROR_NAME, new TextEncoder().encode("a write or sync failed here\n"));
+    // A second record, in case that file is lost: a directory without earlier processes does not count as intact.
+    this.#checkpoints.update({ processes: [] });
+    await this.#checkpoints.save();
   }
 
   /** Resolves when nothing is being written any more. */

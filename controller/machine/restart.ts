@@ -28,14 +28,16 @@ export function remainderOf(record: BrokerRecord, registration: Registration, ro
   );
   if (isDamaged) return "notWhole";
   if (registration.cleanStopOf === record.incarnation) return "whole";
-  if (registration.hasIoErrorMark) return "notWhole";
-  const { predecessors } = registration;
-  const predecessor = predecessors?.find((one) => isProcessOf(record, one));
-  if (predecessors !== undefined && predecessor === undefined) return "notWhole";
+  if (registration.hasIoErrorMark || isOlderCopy(record, registration)) return "notWhole";
+  const predecessor = registration.predecessors?.find((one) => isProcessOf(record, one));
   const isSameHost = registration.bootId === record.bootId && registration.device === record.device;
   const isSameMount = predecessor?.hasPageCache ?? registration.mountId === record.mountId;
   return (isSameHost && isSameMount) || row.synced ? "whole" : "notWhole";
 }
+
+/** Whether the data directory of a new process does not name the registered one. */
+export const isOlderCopy = (record: BrokerRecord, { cleanStopOf, predecessors }: Registration): boolean =>
+  cleanStopOf !== record.incarnation && predecessors?.some((one) => isProcessOf(record, one)) === false;
 
 const isProcessOf = (record: BrokerRecord, { incarnation }: Predecessor): boolean =>
   incarnation === null ? !can(record, RECORDS_INCARNATION) : incarnation === record.incarnation;

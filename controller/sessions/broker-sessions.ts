@@ -20,6 +20,7 @@ import type { Change } from "../machine/changes.ts";
 import { isDamaged } from "../machine/damage.ts";
 import type { Answer } from "../machine/decision.ts";
 import { judgeKeptVersion } from "../machine/kept-version.ts";
+import { isOlderCopy } from "../machine/restart.ts";
 import { movesAwayFrom } from "../machine/leader-moves.ts";
 import { type BrokerRecord, partitionsWhere } from "../machine/state.ts";
 import type { HandOvers } from "../moves/hand-overs.ts";
@@ -236,6 +237,11 @@ export class BrokerSessions {
     this.#options.handOvers.onSessionLost(registration.brokerId);
     const { queue } = this.#options;
     const before = queue.state.brokers.get(registration.brokerId);
+    const isRestart = before?.storageId === registration.storageId && before.incarnation !== registration.incarnation;
+    if (isRestart && !registration.hasIoErrorMark && isOlderCopy(before, registration)) {
+      const fields = { broker: registration.brokerId };
+      this.#logger.warn("a broker's data directory is a copy or is outdated; its replicas leave the ISR", fields);
+    }
     queue.submit({ kind: "brokerRegistered", registration }, (answer) => {
       this.#onRegistered(session, registration, answer);
       // After a takeover all brokers register as they were, and nothing follows from that.

@@ -14,8 +14,8 @@ const VALUE_BYTES = 600;
 const RECORDS = 12;
 
 /** Writes to two topics, and waits until retention and compaction have removed most of it from every replica. */
-export async function churn(kafka: Kafka, cluster: RollingCluster, step: number): Promise<void> {
-  if (step === 0) await createTopics(kafka);
+export async function churn(kafka: Kafka, cluster: RollingCluster): Promise<void> {
+  await createTopics(kafka);
   const producer = kafka.producer();
   await producer.connect();
   const messages = [{ key: "key", value: "v".repeat(VALUE_BYTES) }];
@@ -31,6 +31,7 @@ export async function churn(kafka: Kafka, cluster: RollingCluster, step: number)
   );
 }
 
+/** Does nothing if the topics exist. */
 async function createTopics(kafka: Kafka): Promise<void> {
   const admin = kafka.admin();
   await admin.connect();

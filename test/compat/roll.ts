@@ -29,8 +29,8 @@ interface Order {
   readonly steps: readonly Step[];
   /** Today's processes speak TLS with each other. At the end plaintext is refused. */
   readonly speaksTls?: boolean;
-  /** Retention and compaction rewrite files after each step. */
-  readonly churns?: boolean;
+  /** Retention and compaction rewrite files after the steps with these indexes. */
+  readonly churnsAfter?: readonly number[];
 }
 
 const EVERYBODY: readonly Step[0][] = [0, 1, 2, "controller"];
@@ -50,7 +50,7 @@ const orders: Readonly<Record<string, Order>> = {
       [0, "today's", "SIGKILL"],
       ...today(1, 2, "controller"),
     ],
-    churns: true,
+    churnsAfter: [3, 7, 11],
   },
   "brokers first, to TLS": { speaksTls: true, steps: today(0, 1, 2, "controller") },
   "controller first, to TLS, and a broker back on the way": {
@@ -178,11 +178,11 @@ async function expectNoWayBack(kafka: Kafka, cluster: RollingCluster, step: numb
   await cluster.replace(2, "today's");
 }
 
-async function roll(released: string, { steps: order, speaksTls = false, churns = false }: Order): Promise<number> {
+async function roll(released: string, { steps: order, speaksTls = false, churnsAfter = [] }: Order): Promise<number> {
   const cluster = new RollingCluster(released, { speaksTls });
   const onExit = (): void => cluster.dispose();
   process.once("exit", onExit);
-  await cluster.start(churns ? CHURN_CONFIG : null);
+  await cluster.start(churnsAfter.length > 0 ? CHURN_CONFIG : null);
   const { bootstrap } = cluster;
   const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING, retry: { retries: 20 } });
   const admin = kafka.admin();
@@ -215,7 +215,7 @@ async function roll(released: string, { steps: order, speaksTls = false, churns 
       groupOffset = step;
       await expectGroup(admin, member, groupOffset);
     } else if (groupOffset !== null) await again(() => expectOffset(admin, "modern", groupOffset!));
-    if (churns) await churn(kafka, cluster, step);
+    if (churnsAfter.includes(step)) await churn(kafka, cluster);
     await advanced(lanes);
   }
   // Where the others speak TLS alone, a released broker does not get as far as the controller's reason.

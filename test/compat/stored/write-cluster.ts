@@ -15,10 +15,11 @@ import { BATCH_RECORDS, COMPACTED, type Stored, type StoredProducer, worldOf } f
 
 /*
  * Writes stopped.tar.gz and killed.tar.gz, the data folders of one cluster, with what clients saw in them. Run it in a
- * checkout of the release whose files they are to be.
+ * checkout of the release whose files they are to be. An argument names a subdirectory to write them to.
  */
 
 const HERE = import.meta.dirname;
+const TARGET = path.join(HERE, process.argv[2] ?? "");
 const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"];
 const site = new Site();
 const run = async (args: string[], input?: string): Promise<string> => {
@@ -156,9 +157,9 @@ async function keep(name: string, producers: readonly StoredProducer[], end: () 
   await end();
   // Logs are no data, and options files are written at each start.
   const left = ["--exclude=./logs", "--exclude=./run"];
-  execFileSync("tar", ["-czf", path.join(HERE, `${name}.tar.gz`), "-C", site.folder, ...left, "."]);
+  execFileSync("tar", ["-czf", path.join(TARGET, `${name}.tar.gz`), "-C", site.folder, ...left, "."]);
   const seen: Stored = { writtenAtMs: Date.now(), clusterId, producers, world };
-  writeFileSync(path.join(HERE, `${name}.json`), `${JSON.stringify(seen)}\n`);
+  writeFileSync(path.join(TARGET, `${name}.json`), `${JSON.stringify(seen)}\n`);
 }
 
 async function killAll(up: Run): Promise<void> {
