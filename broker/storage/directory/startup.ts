@@ -29,7 +29,7 @@ export function ownerAtStart(
     const file = `'${`${path}/${META_NAME}`.replaceAll("'", "'\\''")}'`;
     throw new TidemarkError(
       "LOG_CORRUPT",
-      `${META_NAME} is damaged, and no other file names the owner of the data directory; if the directory belongs to broker ${brokerId} of this cluster, run: rm ${file}`,
+      `meta.properties is damaged, and no other file names the owner of the data directory; if the directory belongs to broker ${brokerId} of this cluster, run: rm ${file}`,
     );
   }
   return { clusterId, brokerId, storageId: random.id() as StorageId };
