@@ -184,7 +184,7 @@ describe("with both copies of a checkpoint damaged", () => {
     expect((await directory.start()).found).toEqual([INTACT, UNKNOWN]);
   });
 
-  test("lost checksums do not pass for an older version, and are reported until the broker has registered", async () => {
+  test("lost checksums do not pass for an older version, and are reported until a registration", async () => {
     const directory = await Directory.written();
     for (const file of ["checkpoints", "checkpoints.crc", CANARY]) await directory.disk.remove(file);
     await directory.edit(LOG_STARTS, "t 1 2", "t 1 3");
@@ -252,7 +252,7 @@ describe("earlier processes", () => {
     ["a new container", { mountId: "8" }, true],
     ["a remount with the same mount id", { superblockId: "ext4:2" }, false],
     ["a reboot", { bootId: "other" }, false],
-  ])("keep or lose their page cache over %s, also behind a process that never registered", async (_, other, isKept) => {
+  ])("and their page cache after %s, also behind a process that never registered", async (_, other, isKept) => {
     const directory = new Directory();
     await directory.start();
     const host = { ...HOST, ...other };

@@ -19,7 +19,7 @@ import {
   checkpointForRecovery,
   hasImpossibleStart,
 } from "./storage/directory/opened-checkpoint.ts";
-import { readOrDamaged } from "./storage/directory/stored-file.ts";
+import { readOrDamaged } from "#ports/stored-file.ts";
 import { isDamagedCopy } from "./storage/directory/topic-id.ts";
 import { DAMAGE_NAME, METADATA_NAME } from "./storage/file-names.ts";
 import type { LogConfig } from "./storage/log-config.ts";

@@ -164,7 +164,7 @@ export class RunningBroker {
 
   /**
    * The processes of the cluster may talk to each other without TLS (`security.inter.broker.protocol`). Before the
-   * controller has sent any metadata, what an earlier process stored says so. If that is damaged, plaintext is rejected.
+   * controller has sent any metadata, what an earlier process stored says so. If that is damaged, they may not.
    */
   get allowsPlaintext(): boolean {
     const { image, setup, metadata } = this.#base;

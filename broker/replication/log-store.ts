@@ -60,7 +60,7 @@ export interface LogStore {
   open(name: StoredName, config: LogConfig, options?: ReopenOptions): Promise<StoredPartition>;
   /** Stores that a write or fsync of this log failed, for the next process. */
   markFailed(name: StoredName): Promise<void>;
-  /** Recovers a failed log that is closed, once the controller knows of the failure. Null while the disk still fails. */
+  /** Recovers a failed log that is closed, once the controller knows of the failure. Null while the disk fails. */
   reopen(name: StoredName, config: LogConfig, options?: ReopenOptions): Promise<StoredPartition | null>;
   /** Removes the folder of a log that was closed. */
   remove(name: StoredName): Promise<void>;

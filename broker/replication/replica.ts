@@ -455,7 +455,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     return isSettled ? "settled" : "restless";
   }
 
-  /** Runs `work` between role changes and truncations. Skips it before the first row, which brings the topic's config. */
+  /** Runs `work` between role changes and truncations. Skips it until a row has brought the topic's config. */
   maintain(work: () => Promise<unknown>): Promise<void> {
     return new Promise((resolve) => {
       this.#queue.run(async () => {

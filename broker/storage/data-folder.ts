@@ -10,7 +10,6 @@ import {
 import { type Logger, silent } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import { SharedRun } from "#base/shared-run.ts";
-import type { PartitionName, Predecessor } from "#contract/control.ts";
 import { type Disk, replaceFile, undisturbed } from "#ports/disk.ts";
 import type { HostIdentity } from "#ports/host-identity.ts";
 import { CLOSED_LOGS_NAME, ClosedLogs, type SummarizedLog } from "./closed-logs.ts";
@@ -20,15 +19,21 @@ import {
   CANARY_NAME,
   checkDirectoryFiles,
   CLEAN_STOP_NAME,
-  type FileProblem,
   judgeDirectory,
   type Judgement,
   readDirectoryFiles,
 } from "./directory/directory-files.ts";
-import { type DirectoryState, lastIncarnationOf, stateOnHost, withProcess } from "./directory/directory-state.ts";
+import {
+  type DirectoryState,
+  type EarlierProcess,
+  type StoredPartitionName,
+  lastIncarnationOf,
+  stateOnHost,
+  withProcess,
+} from "./directory/directory-record.ts";
 import { encodeMetaProperties, META_NAME } from "./directory/meta-properties.ts";
 import { checkOwner, ownerAtStart, stateAtStart } from "./directory/startup.ts";
-import { readOrDamaged, textOf } from "./directory/stored-file.ts";
+import { type FileProblem, readOrDamaged, textOf } from "#ports/stored-file.ts";
 import { isDamagedCopy } from "./directory/topic-id.ts";
 import { DAMAGE_NAME, METADATA_NAME } from "./file-names.ts";
 import type { LogSummary } from "./log-summary.ts";
@@ -92,7 +97,7 @@ export class DataFolder {
   /** The incarnation that left the folder with everything synced; null when the last one did not. */
   readonly cleanStopOf: Incarnation | null;
   /** The processes that ran in this directory before this one; see `Registration.predecessors`. */
-  readonly predecessors: readonly Predecessor[];
+  readonly predecessors: readonly EarlierProcess[];
   /** Both copies of the checkpoints are damaged: a partition without a verified checkpoint may be incomplete. */
   readonly hasLostCheckpoints: boolean;
   readonly #disk: Disk;
@@ -160,7 +165,7 @@ export class DataFolder {
   }
 
   /** Partitions that may be incomplete, and that no controller has been told of yet. */
-  get unreported(): readonly PartitionName[] {
+  get unreported(): readonly StoredPartitionName[] {
     return this.#checkpoints.state.unreported;
   }
 
@@ -181,7 +186,7 @@ export class DataFolder {
     this.#isIoErrorMarkThere = this.#hasIoErrorMark;
     for (const name of names) if (name.endsWith(DELETE_SUFFIX) && name !== CANARY_NAME) await this.#removeDoomed(name);
     for (const folder of this.#notOpened) if (!present.has(folder)) this.#notOpened.delete(folder);
-    const gone: PartitionName[] = [];
+    const gone: StoredPartitionName[] = [];
     for (const [folder, { topicId }] of this.#checkpoints.entries()) {
       if (present.has(folder)) continue;
       this.#checkpoints.delete(folder);
@@ -363,7 +368,7 @@ export class DataFolder {
   }
 
   /** The partitions may lack records that this broker has acknowledged. Stored until a registration has reported it. */
-  noteIncomplete(partitions: readonly PartitionName[]): void {
+  noteIncomplete(partitions: readonly StoredPartitionName[]): void {
     if (partitions.length === 0) return;
     const all = new Map([...this.unreported, ...partitions].map((one) => [partitionKey(one), one]));
     this.#checkpoints.update({ unreported: [...all.values()] });

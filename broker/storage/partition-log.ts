@@ -490,7 +490,7 @@ export class PartitionLog {
     return end;
   }
 
-  /** Removes the segments that end at or below `end`, which a checkpoint has as the log start. Resolves to their count. */
+  /** Removes the segments that end at or below `end`, which is stored as the log start. Resolves to their count. */
   async removeSegmentsBelow(end: Offset): Promise<number> {
     return await this.#core.turns.run(() => this.#removeBelow(lowerOffset(end, this.logStart)));
   }

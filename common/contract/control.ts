@@ -90,7 +90,7 @@ export interface Registration extends Able {
   readonly metadataVersion: MetadataVersion | null;
   /** `Registered.writer` of that metadata. Absent: the broker needs a snapshot. */
   readonly metadataWriter?: string | undefined;
-  /** In place of `metadataVersion`, for a copy without a checksum. A controller uses it only if nothing else is left. */
+  /** In place of `metadataVersion`, for a copy without a checksum. A controller weighs it against other evidence. */
   readonly unverifiedMetadataVersion?: MetadataVersion;
   /** See `Heartbeat`. */
   readonly lacksOauthKeys?: boolean;

@@ -2,7 +2,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { readRecord } from "#base/checked-record.ts";
 import type { Offset } from "#base/ids.ts";
 import { type Disk, replaceFile } from "#ports/disk.ts";
-import { readOrDamaged } from "../directory/stored-file.ts";
+import { readOrDamaged } from "#ports/stored-file.ts";
 import { CHECKED_SUFFIX, EPOCHS_NAME, METADATA_NAME, snapshotName, SUPERSEDED_NAME } from "../file-names.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogCore } from "../log-core.ts";

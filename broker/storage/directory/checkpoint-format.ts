@@ -1,9 +1,9 @@
 import { crc32c } from "#base/crc32c.ts";
 import type { Offset, TopicId } from "#base/ids.ts";
 import { type Check, list, nullable, object, text, whole } from "#base/shape.ts";
-import { type DirectoryState, directoryStateShape } from "./directory-state.ts";
+import { type DirectoryState, directoryStateShape } from "./directory-record.ts";
 import { type Mark, MARKS } from "./kafka-checkpoint.ts";
-import { textOf } from "./stored-file.ts";
+import { textOf } from "#ports/stored-file.ts";
 
 /*
  * The two checksummed files at the top of a data directory (docs/adr/0008). Each line is its CRC-32C in eight
@@ -72,7 +72,8 @@ export function encodeCheckpoints(head: Header, entries: ReadonlyMap<string, Par
   const body = checkedLines(
     Array.from(entries, ([folder, one]) => {
       const offsets = `${one.recoveryPoint} ${one.logStart} ${one.highWatermark} ${one.cleanedEnd}`;
-      return `${folder} ${one.topicId ?? "-"} ${offsets} ${one.isVerified ? "v" : "-"}${one.isStartConfirmed ? "c" : "-"}`;
+      const flags = `${one.isVerified ? "v" : "-"}${one.isStartConfirmed ? "c" : "-"}`;
+      return `${folder} ${one.topicId ?? "-"} ${offsets} ${flags}`;
     }),
   );
   return [checkedLines([JSON.stringify({ format: FORMAT, ...head, bodyCrc: crc32c(body) })]), body];

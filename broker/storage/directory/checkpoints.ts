@@ -9,7 +9,7 @@ import {
   type PartitionCheckpoint,
 } from "./checkpoint-format.ts";
 import { CANARY_NAME, type Judgement } from "./directory-files.ts";
-import type { DirectoryState } from "./directory-state.ts";
+import type { DirectoryState } from "./directory-record.ts";
 import { encodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "./kafka-checkpoint.ts";
 
 const isSame = (one: PartitionCheckpoint, other: PartitionCheckpoint): boolean =>

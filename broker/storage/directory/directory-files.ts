@@ -10,15 +10,15 @@ import {
   decodeChecksums,
   type PartitionCheckpoint,
 } from "./checkpoint-format.ts";
-import { type DirectoryState, lastIncarnationOf, type Owner } from "./directory-state.ts";
+import { type DirectoryState, lastIncarnationOf, type Owner } from "./directory-record.ts";
 import { decodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from "./kafka-checkpoint.ts";
 import { decodeMetaProperties, META_NAME, type MetaProperties } from "./meta-properties.ts";
-import { readOrDamaged, textOf } from "./stored-file.ts";
+import { type FileProblem, readOrDamaged, textOf } from "#ports/stored-file.ts";
 
 export const CLEAN_STOP_NAME = "clean-stop";
 /**
- * An empty file. At their start, versions without checksummed checkpoints remove every name that ends in `-delete`: while
- * this file exists, none of them has run.
+ * An empty file. At their start, versions without checksummed checkpoints remove every name that ends in `-delete`:
+ * while this file exists, none of them has run.
  */
 export const CANARY_NAME = "older-versions-delete";
 
@@ -33,11 +33,6 @@ const FILE_NAMES = [
 
 /** The content of the files that `judgeDirectory` looks at, by name. A missing file has no entry. */
 export type DirectoryFiles = ReadonlyMap<string, Uint8Array>;
-
-export interface FileProblem {
-  readonly file: string;
-  readonly problem: string;
-}
 
 /** What the files at the top of a data directory establish. */
 export interface Judgement {

@@ -1,5 +1,5 @@
 import type { Offset } from "#base/ids.ts";
-import { textOf } from "./stored-file.ts";
+import { textOf } from "#ports/stored-file.ts";
 
 const LINE = /^(\S+) (\d+) (\d{1,16})$/;
 

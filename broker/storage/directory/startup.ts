@@ -2,7 +2,7 @@ import { TidemarkError } from "#base/errors.ts";
 import type { BrokerId, StorageId } from "#base/ids.ts";
 import type { Random } from "#base/random.ts";
 import type { Judgement } from "./directory-files.ts";
-import { type DirectoryState, newState, type Owner, withProcess } from "./directory-state.ts";
+import { type DirectoryState, newState, type Owner, withProcess } from "./directory-record.ts";
 import { MARKS } from "./kafka-checkpoint.ts";
 import { META_NAME } from "./meta-properties.ts";
 
@@ -29,7 +29,8 @@ export function ownerAtStart(
     const file = `'${`${path}/${META_NAME}`.replaceAll("'", "'\\''")}'`;
     throw new TidemarkError(
       "LOG_CORRUPT",
-      `meta.properties is damaged, and no other file names the owner of the data directory; if the directory belongs to broker ${brokerId} of this cluster, run: rm ${file}`,
+      `meta.properties is damaged, and no other file names the owner of the data directory; ` +
+        `if the directory belongs to broker ${brokerId} of this cluster, run: rm ${file}`,
     );
   }
   return { clusterId, brokerId, storageId: random.id() as StorageId };

@@ -8,6 +8,8 @@ import { brokerId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { LogFolders } from "../../../broker/log-folders.ts";
+import { checkMetadataFiles } from "../../../broker/control/metadata-file.ts";
+import { judgeDirectory, readDirectoryFiles } from "../../../broker/storage/directory/directory-files.ts";
 import { DataFolder } from "../../../broker/storage/data-folder.ts";
 import { defaultLogConfig } from "../../../broker/storage/log-config.ts";
 import type { PartitionLog } from "../../../broker/storage/partition-log.ts";
@@ -55,7 +57,7 @@ const batchAt = ({ id, epoch }: StoredProducer, baseSequence: number): Buffer =>
     { producer: { id, epoch, baseSequence } },
   );
 
-describe.each(["stopped", "killed", "2a462ab/stopped"])("the stored cluster %s", (name) => {
+describe.each(["stopped", "killed", "2a462ab/stopped", "0.2.0/killed"])("the stored cluster %s", (name) => {
   test("opens with every record, offset, commit and setting", async () => {
     const site = copyOf(name);
     expect(existsSync(path.join(site.folder, "controller", "snapshot"))).toBe(true);
@@ -82,4 +84,16 @@ describe.each(["stopped", "killed", "2a462ab/stopped"])("the stored cluster %s",
       await log.close();
     }
   });
+});
+
+test.each(["0.2.0/stopped", "0.2.0/killed"])("the checksums of the stored cluster %s are valid", async (name) => {
+  const site = copyOf(name);
+  for (const broker of [0, 1, 2]) {
+    const disk = new NodeDisk(path.join(site.folder, `broker-${broker}`));
+    const found = judgeDirectory(await readDirectoryFiles(disk));
+    expect(found).toMatchObject({ meta: "verified", hasOlderVersionRun: false, hasLostCheckpoints: false });
+    expect([...found.problems, ...(await checkMetadataFiles(disk))]).toEqual([]);
+    expect(found.checkpoints.get("trimmed-0")).toMatchObject({ isVerified: true, isStartConfirmed: true });
+    await (await openLog(site.folder, broker, storedOf(name).writtenAtMs)).close();
+  }
 });

@@ -1,5 +1,11 @@
-import { isTidemarkError } from "#base/errors.ts";
-import type { Disk } from "#ports/disk.ts";
+import { isTidemarkError } from "../base/errors.ts";
+import type { Disk } from "./disk.ts";
+
+/** What a check has found wrong with a file. */
+export interface FileProblem {
+  readonly file: string;
+  readonly problem: string;
+}
 
 const UNREADABLE = new Uint8Array([0]);
 

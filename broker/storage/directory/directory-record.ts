@@ -1,11 +1,20 @@
-import type { BrokerId, Incarnation, StorageId } from "#base/ids.ts";
+import type { BrokerId, Incarnation, PartitionIndex, StorageId, TopicId } from "#base/ids.ts";
 import { flag, list, nullable, object, optional, text, whole } from "#base/shape.ts";
-import type { PartitionName, Predecessor } from "#contract/control.ts";
-import { partitionName } from "#contract/row-shapes.ts";
 import type { HostIdentity } from "#ports/host-identity.ts";
 
 /** Processes that start and never register make the list grow. The oldest entry and the newest ones are kept. */
 const PROCESSES_MAX = 16;
+
+export interface StoredPartitionName {
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+}
+
+/** A process that ran in the directory. The registration sends it as a `Predecessor`. */
+export interface EarlierProcess {
+  readonly incarnation: Incarnation | null;
+  readonly hasPageCache?: boolean;
+}
 
 /** Whose a data directory is. */
 export interface Owner {
@@ -19,7 +28,7 @@ export interface Owner {
 export interface DirectoryState {
   readonly owner: Owner;
   /** The processes that ran here, oldest first, from the last one that is known to have registered. */
-  readonly processes: readonly Predecessor[];
+  readonly processes: readonly EarlierProcess[];
   /** Identifies the page cache of the last process; see `pageCacheOf`. */
   readonly pageCache: string | null;
   /** See HostIdentity. */
@@ -27,7 +36,7 @@ export interface DirectoryState {
   /** Partition directories that the last process did not open: its clean stop says nothing about them. */
   readonly notOpened: readonly string[];
   /** Partitions that may be incomplete, and that no controller has been told of yet. */
-  readonly unreported: readonly PartitionName[];
+  readonly unreported: readonly StoredPartitionName[];
   /** A second copy of that setting from the cluster's metadata; null if unknown. */
   readonly isPlaintextRefused: boolean | null;
 }
@@ -38,7 +47,7 @@ export const directoryStateShape = object({
   pageCache: nullable(text),
   directoryId: nullable(text),
   notOpened: list(text),
-  unreported: list(object(partitionName)),
+  unreported: list(object({ topicId: text, partition: whole(0) })),
   isPlaintextRefused: nullable(flag),
 });
 
@@ -56,7 +65,7 @@ export const newState = (owner: Owner): DirectoryState => ({
 export const pageCacheOf = ({ bootId, device, mountId, superblockId }: HostIdentity): string =>
   `${bootId} ${device} ${superblockId ?? mountId}`;
 
-export function withProcess(processes: readonly Predecessor[], next: Predecessor): readonly Predecessor[] {
+export function withProcess(processes: readonly EarlierProcess[], next: EarlierProcess): readonly EarlierProcess[] {
   const all = [...processes.filter(({ incarnation }) => incarnation !== next.incarnation), next];
   return all.length > PROCESSES_MAX ? all.toSpliced(1, 1) : all;
 }
