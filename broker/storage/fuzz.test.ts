@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { fuzz } from "./testing/fuzz.ts";
+import { fuzz, fuzzDamage } from "./testing/fuzz.ts";
 
 /** Seeds that once broke something, each with what it was. */
 const seeds: Readonly<Record<number, string>> = {
@@ -16,5 +16,12 @@ test.each(Object.entries(seeds))("the log of seed %s lives: %s", async (seed) =>
 test("random lives end as promised", async () => {
   for (let seed = 100_000; seed < 100_060; seed++) {
     await expect(fuzz(seed).catch((error: unknown) => `seed ${seed}: ${String(error)}`)).resolves.toBeUndefined();
+  }
+});
+
+test("damage between a stop and a start is noticed, and costs no intact batch", async () => {
+  // 60: a missing first segment had no aborted transactions. 1414: a known damaged epoch was adopted.
+  for (const seed of [60, 1414, ...Array.from({ length: 100 }, (_, index) => 100_000 + index)]) {
+    await expect(fuzzDamage(seed).catch((error: unknown) => `seed ${seed}: ${String(error)}`)).resolves.toBeUndefined();
   }
 });

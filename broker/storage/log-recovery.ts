@@ -31,7 +31,7 @@ import type { KnownProducers } from "./producers/producer-rebuild.ts";
 import { replayProducers } from "./producers/producer-replay.ts";
 import { ProducerStates } from "./producers/producer-state.ts";
 import { type EpochEvidence, voteOnEpochs } from "./recovery/epoch-vote.ts";
-import { createSegment, loadLogFiles, putFilesAway } from "./recovery/log-files.ts";
+import { createLostSegment, createSegment, loadLogFiles, putFilesAway } from "./recovery/log-files.ts";
 import { type Cut, readSuperseded } from "./recovery/log-marks.ts";
 import { gapsAtEnd, truncateFile } from "./recovery/segment-end.ts";
 import { epochEvidence, epochsWithin, readStoredEpochs, type StoredEpochs } from "./recovery/stored-epochs.ts";
@@ -235,7 +235,7 @@ class LogRecovery {
     if (origin >= this.#firstOffset) return;
     const segment = this.#folder.newSegment(higherOffset(start, origin), this.#options.clock.now());
     segment.endOffset = this.#firstOffset;
-    this.#segments.unshift(await createSegment(this.#folder, segment));
+    this.#segments.unshift(await createLostSegment(this.#folder, segment));
   }
 
   /** After a clean stop: false unless the last segment ends at the recovery point and has its last index entries. */
@@ -278,10 +278,11 @@ class LogRecovery {
 
   /** Scans what the checkpoint does not vouch for, and decides where the log ends. */
   async #recoverTail(evidence: Evidence): Promise<void> {
-    const canKeep = ({ from, to }: OffsetRange): boolean =>
-      to <= this.#durableEnd || this.#storedDamaged.some((stored) => stored.from <= from && to <= stored.to);
+    const wasDamaged = ({ from, to }: OffsetRange): boolean =>
+      this.#storedDamaged.some((stored) => stored.from <= from && to <= stored.to);
+    const canKeep = (range: OffsetRange): boolean => range.to <= this.#durableEnd || wasDamaged(range);
     const scan = await this.#scan({ from: evidence.knownEnd, evidence, canKeep }, this.#trusted);
-    const vote = voteOnEpochs(scan.stretches, evidence, canKeep);
+    const vote = voteOnEpochs(scan.stretches, evidence, { canKeep, wasDamaged });
     this.#epochs = vote.epochs;
     const cut = scan.stretches[vote.keptCount];
     const end = cut?.from ?? this.#active.endOffset;
@@ -336,7 +337,7 @@ class LogRecovery {
 
   /** The offsets up to the recovery point are not used again: appends go to a new segment. */
   async #keepDamagedEnd(last: Segment, end: Offset): Promise<void> {
-    if (!last.isOnDisk) await createSegment(this.#folder, last);
+    if (!last.isOnDisk) await createLostSegment(this.#folder, last);
     last.endOffset = this.#trusted;
     const next = this.#folder.newSegment(this.#trusted, this.#options.clock.now());
     this.#segments.push(await createSegment(this.#folder, next));

@@ -20,6 +20,8 @@ export interface EpochEvidence {
   readonly knownEnd: Offset;
   /** What a file says that could not be verified, or that covers the unsynced tail. */
   readonly recorded: LeaderEpochCache | null;
+  /** `recorded` has a valid checksum, although it may be out of date. */
+  readonly isChecked: boolean;
   /** Every epoch below this offset was recorded, although the record may have been lost or damaged since. */
   readonly recordedEnd: number;
   /** From this offset on, `recorded` has a valid checksum and is up to date. */
@@ -36,12 +38,14 @@ export interface EpochVote {
   readonly isDoubtful: boolean;
 }
 
-/** `canKeep`: whether the log may continue after these unreadable offsets. */
-export function voteOnEpochs(
-  stretches: readonly Stretch[],
-  evidence: EpochEvidence,
-  canKeep: (range: OffsetRange) => boolean,
-): EpochVote {
+export interface VoteRules {
+  /** Whether the log may continue after these unreadable offsets. */
+  canKeep(range: OffsetRange): boolean;
+  /** Whether an earlier process has found these offsets damaged. */
+  wasDamaged(range: OffsetRange): boolean;
+}
+
+export function voteOnEpochs(stretches: readonly Stretch[], evidence: EpochEvidence, rules: VoteRules): EpochVote {
   const epochs = evidence.known.copy();
   epochs.truncateFromEnd(evidence.knownEnd);
   const damaged: OffsetRange[] = [];
@@ -54,10 +58,10 @@ export function voteOnEpochs(
       previous: epochs.latest,
       next: () => stretches.find((one, at) => at > index && one.epoch !== null && one.epoch >= epochs.latest)?.epoch,
     });
-    if (verdict === "wrong") continue;
+    if (verdict === "wrong" || (verdict === "doubtful" && rules.wasDamaged(stretch))) continue;
     if (keptCount < index) {
       const hole = { from: stretches[keptCount]!.from, to: from };
-      if (!canKeep(hole)) break;
+      if (!rules.canKeep(hole)) break;
       if (!assignWithin(epochs, { hole, nextEpoch: epoch }, evidence)) {
         // Offsets before the first epoch may stay without one. Elsewhere they would get that of their predecessor.
         if (epochs.size > 0) break;
@@ -74,13 +78,15 @@ export function voteOnEpochs(
 
 function judge(
   { epoch, from, batches }: Stretch & { epoch: LeaderEpoch },
-  { recorded, recordedEnd, reliableFrom }: EpochEvidence,
+  { recorded, isChecked, recordedEnd, reliableFrom }: EpochEvidence,
   neighbours: { previous: LeaderEpoch; next(): LeaderEpoch | null | undefined },
 ): "right" | "doubtful" | "wrong" {
   // Damage does not change two batches in the same way.
   if (batches > 1 || recorded?.epochAt(from) === epoch) return "right";
   if (from >= reliableFrom) return "wrong";
   const next = neighbours.next() ?? null;
+  // An epoch begins at the same offset in every log, so a record of the next batch's epoch is not out of date.
+  if (isChecked && next !== null && next !== epoch && recorded?.epochAt(from) === next) return "wrong";
   if (epoch === neighbours.previous || epoch === next) return "right";
   if (next !== null && epoch > next) return "wrong";
   if (from >= recordedEnd) return "right";

@@ -49,6 +49,13 @@ export async function putFilesAway({ shared }: LogFolder, segments: readonly Seg
   }
 }
 
+/** Creates the empty file of a segment whose records are missing. Its indexes are then as unknown as its records. */
+export async function createLostSegment(folder: LogFolder, segment: Segment): Promise<Segment> {
+  segment.indexState = "unchecked";
+  segment.abortedState = "unchecked";
+  return await createSegment(folder, segment);
+}
+
 /** Creates a segment's file, durably, so that the files say where the segment before it ends. */
 export async function createSegment(folder: LogFolder, segment: Segment): Promise<Segment> {
   await folder.prepare(segment);

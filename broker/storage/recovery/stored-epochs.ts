@@ -46,6 +46,7 @@ export async function epochEvidence(
   const range = { from: segments[0]!.baseOffset, to: trusted };
   const tail = {
     recorded: copy ?? checkpoint,
+    isChecked: copy !== null,
     recordedEnd: hasPageCache && copy !== null ? Infinity : trusted,
     reliableFrom: hasPageCache && copy !== null ? trusted : Infinity,
   };
@@ -55,7 +56,9 @@ export async function epochEvidence(
   for (const known of [copy, checkpoint]) {
     if (known === null || !(await agreesWithLog(folder, known, log))) continue;
     const isCopyStale = known !== copy && copy !== null;
-    const rest = isCopyStale ? { recorded: known, recordedEnd: trusted, reliableFrom: Infinity } : tail;
+    const rest = isCopyStale
+      ? { recorded: known, isChecked: false, recordedEnd: trusted, reliableFrom: Infinity }
+      : tail;
     return { ...rest, known, knownEnd: trusted, isVerified: false };
   }
   return { ...tail, known: new LeaderEpochCache(), knownEnd: lowerOffset(range.from, trusted), isVerified: false };

@@ -1,3 +1,4 @@
+import { liveWithDamage } from "./damaged-life.ts";
 import { seededRandom } from "./log-fixture.ts";
 import { liveAtRandom } from "./log-life.ts";
 
@@ -17,11 +18,16 @@ export const fuzz = async (seed: number): Promise<void> => {
   await liveAtRandom(seededRandom(seed), configs[seed % configs.length]!);
 };
 
+/** The same for a life with damage between a stop and a start. */
+export const fuzzDamage = (seed: number): Promise<void> =>
+  liveWithDamage(seededRandom(seed), configs[seed % configs.length]!);
+
 if (import.meta.main) {
   const [seeds, first] = process.argv.slice(2).map(Number);
   for (let seed = first ?? 1; seed < (first ?? 1) + (seeds ?? 1000); seed++) {
     try {
       await fuzz(seed);
+      await fuzzDamage(seed);
     } catch (error) {
       process.stdout.write(`seed ${seed}: ${Error.isError(error) ? error.stack : String(error)}\n`);
       process.exit(1);
