@@ -450,7 +450,7 @@ class LogRecovery {
     return cut;
   }
 
-  /** They may be made of records that a crash has since replaced. Durably: a snapshot says that its records are synced. */
+  /** A crash may have replaced their records. Durably, because a snapshot says that its records are synced. */
   async #dropSnapshotsAbove(recoveryPoint: Offset): Promise<void> {
     if ((this.#snapshots.at(-1) ?? 0) <= recoveryPoint) return;
     while ((this.#snapshots.at(-1) ?? 0) > recoveryPoint) await this.#folder.removeSnapshot(this.#snapshots.pop()!);
