@@ -30,12 +30,15 @@ function bytesUpTo(descriptor: number, position: number): Buffer | null {
   return readSync(descriptor, bytes, 0, bytes.length, position + 1 - bytes.length) === bytes.length ? bytes : null;
 }
 
-/** The regular files below `directory` that are not empty. */
+/** A broker never reads these again. */
+const DISCARDED = /\.(deleted|damaged)$/;
+
+/** The regular files below `directory` that are neither empty nor discarded. */
 export function filesIn(directory: string): string[] {
   const files: string[] = [];
   const visit = (file: string): void => {
     const stats = statSync(file, { throwIfNoEntry: false });
-    if (stats?.isFile() === true && stats.size > 0) files.push(file);
+    if (stats?.isFile() === true && stats.size > 0 && !DISCARDED.test(file)) files.push(file);
     if (stats?.isDirectory() !== true) return;
     try {
       for (const name of readdirSync(file).sort()) visit(path.join(file, name));
