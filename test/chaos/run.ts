@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { makeTopic } from "../../bench/system.ts";
 import type { Command } from "../conformance/program.ts";
 import { clientFaults, strike } from "../histories/faults.ts";
@@ -18,6 +19,8 @@ import { storedReplicaFailures } from "./stored-replicas.ts";
 const LONG_MINUTES = 10;
 /** The first part of a long run, in which one broker and the controller are never restarted. */
 const SURVIVORS_SHARE = 0.7;
+/** Added after each fault of a long run, because restarts cost more CPU time than the clients do. */
+const LONG_REST_MS = 8000;
 
 export interface Plan {
   readonly minutes: number;
@@ -74,7 +77,7 @@ export async function run(cluster: ChaosCluster, { plan, random, client }: RunOp
       strike([{ ...processFaults(cluster, survivors), ...network }, damage.faults(survivors), clientFaults(workers)], {
         random: random.split(`until ${share}`),
         endMs: startMs + share * plan.minutes * 60_000,
-        settle: () => cluster.untilHealthy(),
+        settle: () => cluster.untilHealthy().then(() => sleep(plan.isLong ? LONG_REST_MS : 0)),
       });
     const first = plan.isLong ? await phase(longLived, SURVIVORS_SHARE) : [];
     return [...first, ...(await phase([], 1))];
