@@ -1,10 +1,28 @@
 import type { Offset } from "#base/ids.ts";
 import { type OffsetRange, overlaps } from "#base/offset-ranges.ts";
-import type { LogCore } from "../log-core.ts";
+import type { Clock } from "#base/clock.ts";
+import type { LogDamage } from "../damage/log-damage.ts";
+import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
+import type { LogFolder } from "../log-folder.ts";
 import type { Segment } from "../segment.ts";
 import type { KnownProducers } from "./producer-rebuild.ts";
 import { type ProducerReplay, replayProducers } from "./producer-replay.ts";
 import { type AbortedTransaction, ProducerStates } from "./producer-state.ts";
+
+interface RebuiltLog {
+  producers: ProducerStates;
+  readonly isClosed: boolean;
+  readonly clock: Clock;
+  readonly folder: LogFolder;
+  readonly segments: readonly Segment[];
+  readonly epochs: LeaderEpochCache;
+  readonly damage: LogDamage;
+  readonly ends: { readonly writtenEnd: Offset; readonly logEnd: Offset };
+  readonly persistence: { readonly snapshots: readonly Offset[] };
+  readonly aborted: { cutTo(end: Offset): void };
+  readonly indexes: { verifyAborted(segment: Segment): Promise<unknown> };
+  whenWritten(offset: Offset): Promise<void>;
+}
 
 type Found = [Segment, AbortedTransaction][];
 
@@ -12,7 +30,7 @@ type Found = [Segment, AbortedTransaction][];
  * Replays the log again if its producer state has a gap, and replaces that state. Runs in a turn of the log, beside
  * appends. If another damaged range follows, the new state has its gap there.
  */
-export async function closeStateGap(log: LogCore): Promise<void> {
+export async function closeStateGap(log: RebuiltLog): Promise<void> {
   const old = log.producers;
   if (old.gap === null || log.isClosed) return;
   const { states, upTo } = await stateAtOrBelow(log, old.gap.at);
@@ -46,7 +64,7 @@ export async function closeStateGap(log: LogCore): Promise<void> {
 }
 
 /** Whether the damaged range that caused a gap in the producer state was repaired or deleted. */
-export function canCloseStateGap(log: LogCore): boolean {
+export function canCloseStateGap(log: RebuiltLog): boolean {
   const { gap } = log.producers;
   if (gap === null) return false;
   const range = log.damage.firstFrom(gap.at);
@@ -54,21 +72,21 @@ export function canCloseStateGap(log: LogCore): boolean {
 }
 
 /** Rebuilds the `.txnindex` files for `range` that were lost with its records. Runs in a turn of the log. */
-export async function rebuildAborted(log: LogCore, range: OffsetRange): Promise<void> {
+export async function rebuildAborted(log: RebuiltLog, range: OffsetRange): Promise<void> {
   for (const segment of [...log.segments]) {
     const isAffected = overlaps(range, { from: segment.baseOffset, to: segment.endOffset });
     if (isAffected && !log.isClosed) await log.indexes.verifyAborted(segment);
   }
 }
 
-async function stateAtOrBelow(log: LogCore, to: Offset): Promise<KnownProducers> {
+async function stateAtOrBelow(log: RebuiltLog, to: Offset): Promise<KnownProducers> {
   const from = log.segments[0]!.baseOffset;
   const range = { from, to, supersededEnd: await log.folder.readSuperseded(), nowMs: log.clock.now() };
   const snapshot = await log.folder.newestSnapshot(log.persistence.snapshots, range);
   return snapshot ?? { states: new ProducerStates(), upTo: from };
 }
 
-async function replay(log: LogCore, what: Pick<ProducerReplay, "known" | "endOffset" | "onAborted">): Promise<void> {
+async function replay(log: RebuiltLog, what: Pick<ProducerReplay, "known" | "endOffset" | "onAborted">): Promise<void> {
   const { epochs, folder } = log;
   const all = { ...what, segments: [...log.segments], epochs, nowMs: log.clock.now() };
   const { skipped } = await replayProducers(folder.shared, all);
