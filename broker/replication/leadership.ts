@@ -7,6 +7,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { type Alignment, alignmentOf } from "./alignment.ts";
 import { type BrokersView, brokerEpochOf, type ControllerLink } from "./cluster-view.ts";
+import { isCompleteIn } from "./completeness.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { highWatermarkMembers, nextHighWatermark } from "./high-watermark.ts";
 import {
@@ -75,6 +76,7 @@ export interface LedPartition {
   readonly log: PartitionLog;
   readonly start: { readonly confirmed: Offset };
   readonly highWatermark: Offset;
+  readonly completeFromEpoch: LeaderEpoch;
   raiseHighWatermark(to: Offset): void;
   /** A follower's counted log end moved. */
   onProgress(): void;
@@ -112,12 +114,14 @@ export class Leadership {
   #followers: readonly Follower[] = NO_ITEMS;
   #isr: IsrState;
   #pausedUntilMs = 0;
+  #isEndConfirmed: boolean;
 
   constructor(ports: LeaderPorts, partition: LedPartition) {
     this.#ports = ports;
     this.#partition = partition;
     this.epoch = partition.row.leaderEpoch;
     this.epochStart = partition.log.logEnd;
+    this.#isEndConfirmed = this.epoch === 0 || isCompleteIn((this.epoch - 1) as LeaderEpoch, partition);
     this.#isr = committedIsr(partition.row.isr);
     this.deletion = new RecordDeletion(ports, this, partition.start.confirmed);
     this.#addFollowers();
@@ -221,7 +225,18 @@ export class Leadership {
 
   /** Everything that was in the log when this epoch began is committed. Before that the latest offset is not known. */
   get isReady(): boolean {
-    return this.#partition.highWatermark >= this.epochStart;
+    return this.#partition.highWatermark >= this.epochStart && this.isEndConfirmed;
+  }
+
+  /**
+   * The log is known to have every committed record. A leader that has restarted may have lost the end of its log
+   * unnoticed, until its in-sync followers have compared their logs with it (docs/adr/0043).
+   */
+  get isEndConfirmed(): boolean {
+    this.#isEndConfirmed ||= this.#partition.row.isr.every(
+      (broker) => broker === this.#ports.me || (this.progressOf(broker)?.logEnd ?? null) !== null,
+    );
+    return this.#isEndConfirmed;
   }
 
   /** A follower opens the partition in this epoch; when aligned, `target` is pushed to from its log end on. */

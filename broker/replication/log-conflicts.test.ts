@@ -55,6 +55,15 @@ describe("a leader that has lost committed records", () => {
     for (const id of [1, 2, 3]) expect(cluster.log(id).content).toEqual(ALL);
   });
 
+  test("reports no log end before its in-sync followers have compared their logs", async () => {
+    await committed();
+    for (const id of [2, 3]) await cluster.kill(id);
+    await leadsWithShortLog([1, 2, 3]);
+    const read = await cluster.replica(1).read(3 as Offset, { maxBytes: 1000, upTo: "highWatermark" });
+    expect(read).toMatchObject({ kind: "refused", errorCode: kafkaErrors.OFFSET_NOT_AVAILABLE });
+    expect(cluster.replica(1).isReadyAsLeader).toBe(false);
+  });
+
   test("resigns although the follower does not know that they are committed", async () => {
     await committed();
     for (const id of [2, 3]) await cluster.kill(id);

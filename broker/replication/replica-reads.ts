@@ -13,6 +13,7 @@ interface ReadReplica {
   readonly highWatermark: Offset;
   readonly lastStableOffset: Offset;
   readonly isLeading: boolean;
+  readonly leadership: { readonly isEndConfirmed: boolean } | null;
   /** The disk does not give back what was written. */
   reportUnreadable(error: TidemarkError): void;
 }
@@ -58,7 +59,7 @@ export class ReplicaReads {
   /**
    * Whole batches from the one that holds `from` on; in the same turn when memory has them. Those in front that have no
    * records are left out while a record follows. Empty between the bound and the log end; OFFSET_OUT_OF_RANGE beyond,
-   * but OFFSET_NOT_AVAILABLE of a follower, whose leader may have more; KAFKA_STORAGE_ERROR where the disk does not
+   * but OFFSET_NOT_AVAILABLE where another replica may have more; KAFKA_STORAGE_ERROR where the disk does not
    * give back what was written. Reads up to "stable" also say which of the transactions in them were aborted.
    */
   read(from: Offset, options: ReadOptions): ReadResult | Promise<ReadResult> {
@@ -66,8 +67,10 @@ export class ReplicaReads {
     if (!isLeading && !(options.ofFollower === true && this.#hasMetLeader))
       return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
     if (from < log.logStart) return this.#refused(kafkaErrors.OFFSET_OUT_OF_RANGE);
-    if (from > log.logEnd)
-      return this.#refused(isLeading ? kafkaErrors.OFFSET_OUT_OF_RANGE : kafkaErrors.OFFSET_NOT_AVAILABLE);
+    if (from > log.logEnd) {
+      const isEndKnown = isLeading && this.#replica.leadership?.isEndConfirmed === true;
+      return this.#refused(isEndKnown ? kafkaErrors.OFFSET_OUT_OF_RANGE : kafkaErrors.OFFSET_NOT_AVAILABLE);
+    }
     const isStable = options.upTo === "stable";
     const committedEnd = isStable ? this.#replica.lastStableOffset : highWatermark;
     const endOffset = options.upTo === "logEnd" ? log.logEnd : committedEnd;
