@@ -159,7 +159,7 @@ class LogRecovery {
     await this.#loadMarks();
     const stored = await readStoredEpochs(folder, names);
     await this.#restoreFirstSegment(stored);
-    if (this.#hasFailed && !this.#isClean) await rewriteTail(folder, this.#segments, this.#trusted);
+    if (this.#hasFailed && !this.#isClean) await this.#rewriteUnsynced();
     const { hasPageCache = false } = this.#options;
     const log = { segments: this.#segments, trusted: this.#trusted, hasPageCache };
     const evidence = await epochEvidence(folder, stored, log);
@@ -168,6 +168,16 @@ class LogRecovery {
     await this.#checkEnds(isReady ? this.#segments.length - 1 : firstScanned(this.#segments, evidence.knownEnd));
     await (isReady ? this.#replayAll() : this.#recoverTail(evidence));
     return await this.#finish(stored);
+  }
+
+  /** The fsync that failed may also have been that of a repair, below the recovery point. */
+  async #rewriteUnsynced(): Promise<void> {
+    await rewriteTail(this.#folder, this.#segments, this.#trusted);
+    for (const [index, segment] of this.#segments.entries()) {
+      const offsets = { from: segment.baseOffset, to: this.#segments[index + 1]?.baseOffset ?? NO_END };
+      const [first] = rangesWithin(this.#storedDamaged, offsets);
+      if (first !== undefined && first.from < this.#trusted) await rewriteTail(this.#folder, [segment], first.from);
+    }
   }
 
   async #loadFiles(names: readonly string[]): Promise<void> {
@@ -227,7 +237,9 @@ class LogRecovery {
 
   /** The log start is never inferred from missing files. */
   async #restoreFirstSegment({ checkpoint, copy }: StoredEpochs): Promise<void> {
-    const start = this.#options.checkpoint?.isVerified === true ? this.#storedStart : null;
+    // A log start is checkpointed before records are deleted, so a log that is newer than the checkpoint has none.
+    const isNew = this.#options.checkpoint === null && copy !== null;
+    const start = isNew ? FIRST_OFFSET : this.#options.checkpoint?.isVerified === true ? this.#storedStart : null;
     if (start === null || start >= this.#firstOffset) return;
     // A follower that restarts its log at its leader's log start first empties its epochs, and checkpoints later.
     const epochs = checkpoint ?? copy;

@@ -129,11 +129,30 @@ async function nextIntact(
     for (let magic = block.indexOf(MAGIC_V2, MAGIC_AT); magic >= 0; magic = block.indexOf(MAGIC_V2, magic + 1)) {
       if (!isPlausible(block, magic - MAGIC_AT, search)) continue;
       const found = await resumesAt(file, from + magic - MAGIC_AT, search);
-      if (found !== null) return found;
+      if (found !== null && (await leavesPage(file, found, expected))) return found;
     }
     await hooks.onBlock?.(block.length);
   }
   return null;
+}
+
+/**
+ * Whether valid batches continue from `start` beyond its page, or to the end of the file. A misdirected write can fill a
+ * page with valid batches of another partition, whose offsets and epochs may fit by chance.
+ */
+async function leavesPage(file: ReadableFile, start: Place, { sizeBytes }: Expected): Promise<boolean> {
+  const pageEnd = start.position - (start.position % PAGE_BYTES) + PAGE_BYTES;
+  let { position, offset } = start;
+  while (position <= pageEnd && position < sizeBytes) {
+    const header = await readAt(file, position, BATCH_HEADER_BYTES);
+    const batchBytes = header.length === BATCH_HEADER_BYTES ? sizeBytesOf(header, 0) : 0;
+    if (batchBytes < BATCH_HEADER_BYTES || batchBytes > Math.min(BATCH_BYTES_MAX, sizeBytes - position)) return false;
+    const batch = await readAt(file, position, batchBytes);
+    if (batch.length < batchBytes || baseOffsetOf(batch, 0) !== offset || !hasValidCrc(batch, 0)) return false;
+    position += batchBytes;
+    offset = plusRecords(lastOffsetOf(batch, 0), 1);
+  }
+  return true;
 }
 
 function isPlausible(bytes: Uint8Array, at: number, { bad, expected }: { bad: Place; expected: Expected }): boolean {

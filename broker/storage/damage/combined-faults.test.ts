@@ -1,0 +1,54 @@
+import { expect, test } from "@jest/globals";
+import { offset } from "#base/ids.ts";
+import { logName } from "../file-names.ts";
+import { DamagedLog } from "../testing/damaged-logs.ts";
+import { FOLDER } from "../testing/log-fixture.ts";
+
+const PAGE_BYTES = 4096;
+const FIRST = `${FOLDER}/${logName(offset(0))}`;
+
+async function logOf(value: string, config = {}): Promise<DamagedLog> {
+  const [one] = (await DamagedLog.replicas(1, config)) as [DamagedLog];
+  for (let at = 0; at < 40; at++) one.append([value.repeat(300)]);
+  await one.during(one.log.flush());
+  return one;
+}
+
+test("batches of another partition in a misdirected page are damage, although their offsets fit", async () => {
+  const [one, other] = [await logOf("a"), await logOf("b")];
+  const foreign = (await other.batches()).filter(({ position }) => position > PAGE_BYTES + 500).slice(0, 3);
+  const page = new Uint8Array(PAGE_BYTES);
+  page.set(other.disk.contentOf(FIRST)!.subarray(foreign[0]!.position, foreign[2]!.position + 100), 7);
+  const file = (await one.disk.open(FIRST))!;
+  await file.write([page], PAGE_BYTES);
+  await one.scrub();
+  expect(one.log.damage.ranges).toHaveLength(1);
+  expect(one.log.damage.firstFrom(foreign[0]!.from)!.from).toBeLessThan(foreign[0]!.from);
+});
+
+test("a first segment that is lost before the log's first checkpoint is damage, not a log start", async () => {
+  const one = await logOf("a", { segmentBytes: 4000 });
+  const { endOffset } = one.log.segments[0]!;
+  await one.during(one.log.close());
+  await one.disk.remove(FIRST);
+  await one.reopen({ checkpoint: null });
+  expect([one.log.logStart, one.log.damage.ranges]).toEqual([0, [{ from: 0, to: endOffset }]]);
+});
+
+test("recovery writes repaired batches again whose fsync has failed", async () => {
+  const [one, intact] = [await logOf("a", { segmentBytes: 4000 }), await logOf("a", { segmentBytes: 4000 })];
+  await one.damage(2);
+  const { checkpoint } = one;
+  const steps: string[] = [];
+  one.disk.onStep = (step) => {
+    steps.push(step);
+    if (step.startsWith(`write ${FIRST}`)) one.disk.failNextSync = true;
+  };
+  expect((await one.repairFrom([intact])).error).toMatchObject({ code: "DISK_FAILED" });
+  await one.during(one.log.close({ isDoomed: true }));
+  steps.length = 0;
+  one.disk.onStep = (step) => void steps.push(step);
+  one.disk.failNextSync = false;
+  await one.reopen({ checkpoint, hasFailed: true });
+  expect(steps).toContain(`write ${FIRST} 0`);
+});
