@@ -6,9 +6,6 @@ import type { Invariant, ReadBatch } from "./invariant.ts";
 import { GONE } from "./record-names.ts";
 import { isLog, type ReplicaMirror } from "./replica-mirror.ts";
 
-/** The files that the scrub verifies, or that a broker rewrites when it finds them damaged. */
-const SCRUBBED = /\.(log|index|timeindex|txnindex)$/;
-
 /**
  * Damage is contained: no client receives an offset or a leader epoch that no leader wrote, no replica copies a damaged
  * header, and only damaged replicas report damage. Invariants 1, 2 and 6 cover record contents, and deleted and aborted
@@ -70,6 +67,19 @@ function noteFailureKnown(mirror: ReplicaMirror | undefined): void {
   for (const file of filesOf(mirror)) file.isDropKnown ||= file.dropped.length > 0;
 }
 
+/** Recovery rebuilds the indexes above the recovery point, so the broker may keep their entries in memory. */
+function isSyncedIndex(mirror: ReplicaMirror | undefined, name: string): boolean {
+  const checkpoint = mirror?.folder.parent?.entries.get("recovery-point-offset-checkpoint");
+  if (mirror === undefined || !name.endsWith("index") || !(checkpoint instanceof FileNode)) return false;
+  const prefix = `${mirror.folder.name.replace(/-(\d+)$/, " $1")} `;
+  const line = Buffer.from(checkpoint.content)
+    .toString()
+    .split("\n")
+    .find((one) => one.startsWith(prefix));
+  const segment = mirror.files.find(({ start }) => start === Number(name.slice(0, 20)));
+  return segment !== undefined && segment.end < Number(line?.slice(prefix.length) ?? 0);
+}
+
 /** Describes the damage that remains in a partition; null if every replica is intact. */
 export function notRepaired(partition: PartitionFacts, row: PartitionRow): string | null {
   if ((row.damaged?.length ?? 0) > 0) return `${partition.name} lists damage: ${JSON.stringify(row.damaged)}`;
@@ -78,7 +88,9 @@ export function notRepaired(partition: PartitionFacts, row: PartitionRow): strin
     if ((mirror?.start ?? 0) > partition.goneTo) return `${partition.name} lacks its first segment on broker ${broker}`;
     const gap = mirror?.batches.find(({ isIntact }) => !isIntact);
     if (gap !== undefined) return `${partition.name} lacks offset ${gap.baseOffset} on broker ${broker}`;
-    const file = filesOf(mirror).find(({ name, isDamaged }) => isDamaged && SCRUBBED.test(name));
+    const file = filesOf(mirror).find(
+      ({ name, isDamaged }) => isDamaged && (isLog(name) || isSyncedIndex(mirror, name)),
+    );
     if (file !== undefined) return `${partition.name} has a damaged ${file.name} on broker ${broker}`;
     if (mirror?.hasOtherBytes === true) return `${partition.name} has bytes outside batches on broker ${broker}`;
   }
