@@ -292,4 +292,46 @@ export const plants: readonly Plant[] = [
     story: "records whose release was being written are never handed out again",
     needs: "sharers",
   },
+  {
+    name: "epoch-unchecked-on-read",
+    replaces: "broker/storage/batch-take.ts",
+    story: "a read does not compare a batch's leader epoch with the log's epochs",
+    needs: "damage",
+  },
+  {
+    name: "log-start-from-files",
+    replaces: "broker/storage/log-recovery.ts",
+    story: "recovery infers the log start offset from the first segment file",
+    needs: "damage",
+  },
+  {
+    name: "truncation-unguarded",
+    replaces: "broker/replication/truncation-guard.ts",
+    story: "a follower truncates committed records without a lossy election",
+    needs: "damage",
+  },
+  {
+    name: "retried-fsync-trusted",
+    replaces: "broker/storage/recovery/tail-rewrite.ts",
+    story: "after a failed fsync, recovery syncs again and rewrites nothing",
+    needs: "damage",
+  },
+  {
+    name: "txnindex-trusted",
+    replaces: "broker/storage/indexes/index-checksums.ts",
+    story: "a .txnindex is used without a look at its checksum",
+    needs: ["damage", "copiers"],
+  },
+  {
+    name: "stale-directory-intact",
+    replaces: "controller/machine/restart.ts",
+    story: "a broker whose directory is an older copy stays in the ISR",
+    needs: "damage",
+  },
+  {
+    name: "repair-accepts-any-epoch",
+    replaces: "broker/storage/repair/source-cursor.ts",
+    story: "repair accepts a batch of another leader epoch",
+    needs: "damage",
+  },
 ];

@@ -1,0 +1,7 @@
+import type { rewriteTail as original } from "../../../broker/storage/recovery/tail-rewrite.ts";
+
+export const rewriteTail: typeof original = async (folder, segments) => {
+  for (const { path, isEmpty } of segments) {
+    if (!isEmpty) await folder.shared.files.useExisting(path, (file) => file.sync());
+  }
+};
