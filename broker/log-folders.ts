@@ -203,6 +203,7 @@ export class LogFolders implements LogStore {
       folder,
       topicId,
       checkpoint,
+      isNewerThanCheckpoint: known === null && !this.#folder.hasLostCheckpoints,
       shared,
     });
     this.#folder.noteOpened(folder, { isOpen: true });

@@ -63,6 +63,7 @@ export interface RecoveryOptions {
   readonly isIdKnown?: boolean;
   readonly hasPageCache?: boolean;
   readonly hasFailed?: boolean;
+  readonly isNewerThanCheckpoint?: boolean;
 }
 
 /** What recovery found and did. */
@@ -238,7 +239,7 @@ class LogRecovery {
   /** The log start is never inferred from missing files. */
   async #restoreFirstSegment({ checkpoint, copy }: StoredEpochs): Promise<void> {
     // A log start is checkpointed before records are deleted, so a log that is newer than the checkpoint has none.
-    const isNew = this.#options.checkpoint === null && copy !== null;
+    const isNew = this.#options.isNewerThanCheckpoint === true && copy !== null;
     const start = isNew ? FIRST_OFFSET : this.#options.checkpoint?.isVerified === true ? this.#storedStart : null;
     if (start === null || start >= this.#firstOffset) return;
     // A follower that restarts its log at its leader's log start first empties its epochs, and checkpoints later.

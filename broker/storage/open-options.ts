@@ -26,6 +26,8 @@ export interface OpenOptions {
   readonly hasPageCache?: boolean;
   /** A write or fsync of this log failed: the page cache may hold bytes that the disk does not. Omitted: false. */
   readonly hasFailed?: boolean;
+  /** The checkpoint files are intact, and do not list this log yet. */
+  readonly isNewerThanCheckpoint?: boolean;
   /** What the last clean stop left of this log, whose folder is unchanged since: then no file is read. */
   readonly summary?: LogSummary | undefined;
   /** Bounds shared by all logs of a broker; a private one when left out. */

@@ -31,7 +31,7 @@ test("a first segment that is lost before the log's first checkpoint is damage, 
   const { endOffset } = one.log.segments[0]!;
   await one.during(one.log.close());
   await one.disk.remove(FIRST);
-  await one.reopen({ checkpoint: null });
+  await one.reopen({ checkpoint: null, isNewerThanCheckpoint: true });
   expect([one.log.logStart, one.log.damage.ranges]).toEqual([0, [{ from: 0, to: endOffset }]]);
 });
 

@@ -37,7 +37,12 @@ export class LogFixture {
   }
 
   async open(
-    options: Partial<Pick<OpenOptions, "checkpoint" | "isCleanStart" | "summary" | "hasPageCache" | "hasFailed">> = {},
+    options: Partial<
+      Pick<
+        OpenOptions,
+        "checkpoint" | "isCleanStart" | "summary" | "hasPageCache" | "hasFailed" | "isNewerThanCheckpoint"
+      >
+    > = {},
   ): Promise<PartitionLog> {
     const disk = this.disk.mount();
     this.#mounted = disk;
@@ -54,6 +59,7 @@ export class LogFixture {
       summary: options.summary,
       hasPageCache: options.hasPageCache ?? false,
       hasFailed: options.hasFailed ?? false,
+      isNewerThanCheckpoint: options.isNewerThanCheckpoint ?? false,
       shared: this.shared,
     });
     this.log = log;
