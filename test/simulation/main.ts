@@ -49,7 +49,8 @@ async function main(): Promise<void> {
   replaceModule("broker/transactions/transaction-state.ts", new URL("./world/worn-ids.ts", import.meta.url));
   const planted = values.plant === undefined ? null : (await import("./plants/hook.ts")).plant(values.plant);
   const needs = values.with ?? [planted?.needs ?? []].flat();
-  const isDense = needs.includes("damage");
+  // A plant that does not need disk faults runs without them, so that nothing else can pass for the plant.
+  const damage = needs.includes("damage") ? "dense" : planted === null ? "some" : "none";
   const wanted = needs.filter((kind) => kind !== "damage");
   const { clientsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
@@ -64,7 +65,7 @@ async function main(): Promise<void> {
     if (!wanted.every((kind) => clientsOf(seed).some((one) => one === kind))) continue;
     const result = await runSeed(seed, {
       trace: values.trace ? print : null,
-      isDense,
+      damage,
       toleratesBugs: values.plant !== undefined,
     });
     count++;

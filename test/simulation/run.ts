@@ -7,7 +7,7 @@ import { type Counters, Facts, type Loss, type Violation } from "./oracle/facts.
 import { checkAtEnd, notHealed } from "./oracle/at-end.ts";
 import { WorkGoesOn } from "./oracle/invariant-18-work-goes-on.ts";
 import { Oracle } from "./oracle/oracle.ts";
-import { planOf, type RunPlan } from "./plan.ts";
+import { type DamageMode, planOf, type RunPlan } from "./plan.ts";
 import { Reassignments } from "./reassignments.ts";
 import { SimulatedSharers } from "./sharers.ts";
 import { TopicChanges } from "./topic-changes.ts";
@@ -34,8 +34,7 @@ const EVENTS_MAX = 1_500_000;
 
 export interface RunOptions {
   readonly trace: ((line: string) => void) | null;
-  /** See `DENSE`. */
-  readonly isDense: boolean;
+  readonly damage: DamageMode;
 }
 
 export interface RunResult {
@@ -74,8 +73,8 @@ export class Run {
   constructor(seed: number, options: RunOptions) {
     this.#seed = seed;
     const random = new SeededRandom(seed, "run");
-    this.#plan = planOf(random.split("plan"), options);
-    this.#least = options.isDense ? DENSE : ORDINARY;
+    this.#plan = planOf(random.split("plan"), options.damage);
+    this.#least = options.damage === "dense" ? DENSE : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
     this.#scheduler = scheduler;
     this.#facts = new Facts(() => Math.round(scheduler.nowUs / 1000));

@@ -1,4 +1,5 @@
 import type { PartitionRow } from "#contract/rows.ts";
+import { DAMAGE_NAME } from "../../../broker/storage/file-names.ts";
 import { excuse } from "./committed-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
@@ -60,9 +61,12 @@ export function discardsLastCopy(
 ) {
   const { mirror, fromOffset } = what;
   const damage = partition.damage.get(mirror.broker);
-  if (damage?.isMissing(fromOffset) !== true || partition.isDeleted) return false;
-  if (!damage.isTailDoubtful && !partition.torn.has(mirror.broker) && !facts.damagedBrokers.has(mirror.broker))
-    return false;
+  if (damage === undefined || partition.isDeleted) return false;
+  if ((damage.firstMissingFrom(mirror.start) ?? Number.POSITIVE_INFINITY) > fromOffset) return false;
+  const { broker, folder } = mirror;
+  if (!damage.isTailDoubtful && !partition.torn.has(broker) && !facts.damagedBrokers.has(broker)) return false;
+  // Recovery has stored that the replica is incomplete, and the registration will report it.
+  if (folder.entries.has(DAMAGE_NAME) && partition.members.includes(broker)) facts.unsettled.add(broker);
   const others = [...partition.mirrors.values()].filter((other) => other !== mirror);
   for (let offset = fromOffset; offset < mirror.endBefore; offset++) {
     const hasCopy = others.some((other) => other.end > offset && !partition.isMissing(other.broker, offset));
