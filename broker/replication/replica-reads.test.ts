@@ -11,7 +11,13 @@ test("only a read that asks for it skips the CRC of a recent batch, and damage i
   fixture.corruptBatch(5);
   const reported: unknown[] = [];
   const marks = { highWatermark: log.logEnd, lastStableOffset: log.logEnd };
-  const replica = { log, ...marks, isLeading: true, reportUnreadable: (error: unknown) => void reported.push(error) };
+  const replica = {
+    log,
+    ...marks,
+    isLeading: true,
+    leadership: { isEndConfirmed: true },
+    reportUnreadable: (error: unknown) => void reported.push(error),
+  };
   const reads = new ReplicaReads(replica, { bytesOut: 0 } as TopicTraffic);
   const options = { maxBytes: 1, upTo: "highWatermark" } as const;
   expect(await reads.read(offset(5), { ...options, skipsRecentCrc: true })).toMatchObject({ kind: "records" });

@@ -79,6 +79,7 @@ export class SimulatedConsumer {
   #near = -1;
   #isBusy = false;
   #topicId = "";
+  #rewindTo = Number.POSITIVE_INFINITY;
 
   constructor(name: string, client: ClusterClient, options: ConsumerOptions) {
     this.name = name;
@@ -94,6 +95,11 @@ export class SimulatedConsumer {
     this.#tick();
   }
 
+  /** The next fetch from this partition starts at `offset`, unless the consumer has not read that far. */
+  rewind({ topicId, partition }: { topicId: string; partition: number }, offset: number): void {
+    if (topicId === this.#topicId && partition === this.#options.partition) this.#rewindTo = offset;
+  }
+
   #tick(): void {
     this.#next();
     this.#client.process.clock.after(250, () => this.#tick());
@@ -107,6 +113,8 @@ export class SimulatedConsumer {
       this.#topicId = view.topicId;
       this.position = 0;
     }
+    this.position = Math.min(this.position, this.#rewindTo);
+    this.#rewindTo = Number.POSITIVE_INFINITY;
     const broker = this.#near < 0 ? view.leader : this.#near;
     const connection = this.#client.connection(broker);
     if (connection !== null) {

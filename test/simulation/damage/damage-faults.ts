@@ -174,6 +174,36 @@ export class DamageFaults {
     if (mirror === null) this.#cluster.oracle.stateDamaged(slot.id);
     else if (!this.#model.admit([{ mirror, contentAfter }])) return;
     this.#apply(slot, file, fault);
+    if (mirror !== null && /^\d/.test(file.name)) this.#readAgain(mirror, Number(file.name.slice(0, 20)));
+  }
+
+  /** Consumers follow the log end, so only a rewind makes them meet damage before the scrub does. */
+  #readAgain(mirror: ReplicaMirror, offset: number): void {
+    for (const delayMs of [0, this.#random.between(100, 3000)]) {
+      this.#later(delayMs, () => {
+        if (!this.#isOver) for (const consumer of this.#client.consumers) consumer.rewind(mirror, offset);
+      });
+    }
+  }
+
+  /** A leader loses its last batches and restarts while no controller runs, so that it leads again. */
+  protected loseLogEnd(slot: BrokerSlot): void {
+    const cluster = this.#cluster;
+    const { activeController, controllers } = cluster;
+    cluster.crashController(activeController);
+    cluster.crashBroker(slot);
+    for (const mirror of this.#mirrorsOn(slot)) {
+      const { file, batches = [] } = mirror.files.at(-1) ?? {};
+      const first = batches.at(-this.#random.between(1, 3));
+      if (file === undefined || first?.isIntact !== true) continue;
+      const content = file.content.slice(0, first.at);
+      if (!this.#model.admit([{ mirror, contentAfter: (one) => (one === file ? content : one.content) }])) continue;
+      this.#apply(slot, file, { description: `loses the offsets from ${first.baseOffset} on`, content });
+    }
+    this.#later(5, () => cluster.startBroker(slot));
+    this.#later(200, () => {
+      if (!cluster.activeController.isUp) cluster.startController(controllers.indexOf(cluster.activeController));
+    });
   }
 
   #apply(slot: BrokerSlot, file: FileNode, { description, content, unreadablePage }: FileFault): void {

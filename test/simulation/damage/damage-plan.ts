@@ -6,6 +6,7 @@ const kindWeights = {
   partitionFile: 4,
   abortedIndex: 2,
   brokerFile: 3,
+  loseLogEnd: 1,
   loseDirectory: 1,
   revertDirectory: 1,
   revertVolume: 1,
