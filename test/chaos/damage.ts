@@ -9,9 +9,10 @@ const FILES_MAX = 4;
 const POLL_MS = 250;
 /** A loaded machine delays the scrub, so a damaged segment fails the run only after this many periods. */
 const SCRUB_PERIODS_MAX = 15;
+/** How long the scrub gets for the other files, not all of which it verifies. */
+const OTHER_FILES_PERIODS = { beforeRestart: 2, afterRestart: 8 };
 
 const isSegment = (file: string): boolean => kindOf(file) === ".log";
-const isIndex = (file: string): boolean => kindOf(file).endsWith("index");
 
 /** Damages files of one broker, and waits until that damage is gone before it damages another broker. */
 export class Damage {
@@ -41,9 +42,9 @@ export class Damage {
         const broker = random.pick(brokers);
         const files = filesIn(broker.options.directory);
         const bytes = this.#inflict(survivors.includes(broker) ? files.filter(isSegment) : files, random);
-        await this.#untilScrubbed(bytes);
+        await this.#untilScrubbed(bytes, OTHER_FILES_PERIODS.beforeRestart);
         if (!bytes.some((byte) => byte.isPresent)) return;
-        // A broker reads its other files only when it starts.
+        // A broker reads some files only when it starts.
         await broker.restart(random.pick(["SIGKILL", "SIGTERM"] as const));
         await this.#afterRestart(broker, bytes);
       },
@@ -63,7 +64,7 @@ export class Damage {
   }
 
   async #afterRestart(broker: Member, bytes: readonly DamagedByte[]): Promise<void> {
-    await this.#untilScrubbed(bytes);
+    await this.#untilScrubbed(bytes, OTHER_FILES_PERIODS.afterRestart);
     if (!bytes.some((byte) => byte.isPresent)) return;
     await broker.restart("SIGTERM", async () => {
       const left = bytes.filter((byte) => byte.isPresent);
@@ -80,13 +81,13 @@ export class Damage {
   }
 
   /** Only time in which the cluster is healthy counts: other faults delay the scrub and the repair. */
-  async #untilScrubbed(bytes: readonly DamagedByte[]): Promise<void> {
+  async #untilScrubbed(bytes: readonly DamagedByte[], otherFilesPeriods: number): Promise<void> {
     for (let waitedMs = 0; ; waitedMs += POLL_MS) {
       const left = bytes.filter((byte) => byte.isPresent);
       await this.#cluster.untilHealthy();
       const periods = waitedMs / this.#scrubIntervalMs;
       const segment = left.find(({ file }) => isSegment(file));
-      if (segment === undefined && (periods >= 2 || !left.some(({ file }) => isIndex(file)))) return;
+      if (segment === undefined && (left.length === 0 || periods >= otherFilesPeriods)) return;
       if (periods >= SCRUB_PERIODS_MAX) throw new Error(`not found by the scrub: ${segment?.toString()}`);
       await sleep(POLL_MS);
     }
