@@ -42,7 +42,10 @@ export function orderOfProducers(facts: Facts): Invariant {
     const logStart = partition.mirrors.get(partition.row?.leader ?? -1)?.start ?? 0;
     const isForgotten = known === undefined || (partition.hasLost && known.endOffset <= logStart);
     // As in Kafka, a replica that was copied after retention removed every batch of a producer accepts any sequence.
-    const isRetired = partition.hasRetention && known !== undefined && known.endOffset <= logStart;
+    const isRetired =
+      partition.hasRetention &&
+      known !== undefined &&
+      partition.mirrors.values().some(({ copiedFrom }) => known.endOffset <= copiedFrom);
     const expected = isRetired ? batch.baseSequence : isForgotten ? first : known.sequence;
     if (batch.baseSequence !== expected && !facts.isVolatile(partition.topicId)) {
       const what = `sequence ${batch.baseSequence} where ${expected} must come, offset ${batch.baseOffset}`;

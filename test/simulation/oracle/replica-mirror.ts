@@ -34,6 +34,8 @@ export class ReplicaMirror {
   readonly partition: number;
   /** Offset of the first record that the files hold. */
   start = 0;
+  /** The log was copied from this offset on, so the replica never saw the batches below it. */
+  copiedFrom = 0;
   batches: MirroredBatch[] = [];
   /** By offset − start. */
   ids: number[] = [];
@@ -112,6 +114,7 @@ export class ReplicaMirror {
     const before = { start: this.start, ids: this.ids, batches: this.batches };
     this.endBefore = this.end;
     this.#readAll();
+    if (this.start > this.endBefore) this.copiedFrom = this.start;
     const gone: GoneRecord[] = [];
     let same = Math.max(before.start, this.start);
     for (; same < this.end; same++) {
