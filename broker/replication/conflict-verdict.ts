@@ -54,7 +54,7 @@ function mayHaveInheritedCommits(
 }
 
 /**
- * The leader cannot read any of the records that it would defend, and takes them for older than the follower's. They
+ * The leader cannot read any of the records that it would defend, and considers them older than the follower's. They
  * are the follower's records: the leader has lost the start of their epoch with them.
  */
 function isOnlyDamageInDispute(leader: LeaderInConflict, conflict: LogConflict, commonEnd: Offset): boolean {

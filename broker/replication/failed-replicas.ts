@@ -50,6 +50,7 @@ export class FailedReplicas {
   readonly #host: FailureHost;
   readonly #logs: LogStore;
   readonly #failures = new Map<Replica, Failure>();
+  /** Oldest first, so that a disk with thousands of failed replicas does not cause a scan for each. */
   readonly #backoffs = new Map<string, { delayMs: number; atMs: number }>();
   #count = 0;
   #isStopped = false;
@@ -133,8 +134,12 @@ export class FailedReplicas {
   /** Each failure costs the partition a leader epoch, so a disk that keeps failing is retried less and less often. */
   #nextDelayMs(replica: Replica): number {
     const atMs = this.#host.clock.monotonic();
-    for (const [key, backoff] of this.#backoffs) if (atMs - backoff.atMs > BACKOFF_RESET_MS) this.#backoffs.delete(key);
+    for (const [key, backoff] of this.#backoffs) {
+      if (atMs - backoff.atMs <= BACKOFF_RESET_MS) break;
+      this.#backoffs.delete(key);
+    }
     const last = this.#backoffs.get(partitionKey(replica));
+    this.#backoffs.delete(partitionKey(replica));
     const delayMs = last === undefined ? REOPEN_MS_MIN : Math.min(2 * last.delayMs, REOPEN_MS_MAX);
     this.#backoffs.set(partitionKey(replica), { delayMs, atMs });
     return delayMs;

@@ -239,6 +239,11 @@ export class Leadership {
     return this.#isEndConfirmed;
   }
 
+  /** An in-sync follower may still report a longer log. False below minIsr, where no request could commit. */
+  get mayResign(): boolean {
+    return !this.isEndConfirmed && this.#partition.row.isr.length >= this.#partition.row.minIsr;
+  }
+
   /** A follower opens the partition in this epoch; when aligned, `target` is pushed to from its log end on. */
   opened(
     broker: BrokerId,

@@ -129,6 +129,32 @@ describe("a leader that has lost committed records", () => {
   });
 });
 
+describe("a restarted leader", () => {
+  function produceWithAcks1(): { errorCode: number | null } {
+    const outcome: { errorCode: number | null } = { errorCode: null };
+    const appended = cluster.append(1, "new");
+    if (appended.kind !== "appended") throw new Error("the leader rejected the record");
+    cluster.replica(1).whenWritten(appended.lastOffset, { timeoutMs: 30_000 }, (code) => (outcome.errorCode = code));
+    return outcome;
+  }
+
+  test.each([
+    ["a longer log", 2, kafkaErrors.NOT_LEADER_OR_FOLLOWER],
+    ["the same log", 3, kafkaErrors.NONE],
+  ])("responds to acks=1 only after it has compared an in-sync follower with %s", async (_, logEnd, errorCode) => {
+    await committed();
+    cluster.separate(1, 2);
+    await cluster.kill(3);
+    await leadsWithShortLog([1, 2], logEnd);
+    const produced = produceWithAcks1();
+    await cluster.clock.advance(50);
+    expect(produced.errorCode).toBeNull();
+    cluster.join(1, 2);
+    await cluster.clock.advance(1000);
+    expect(produced.errorCode).toBe(errorCode);
+  });
+});
+
 describe("a healthy leader", () => {
   test("has uncommitted records truncated without the controller", async () => {
     await committed();

@@ -242,11 +242,11 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
 
   /**
    * For acks=1. Calls `done` with 0 once the leader's own log may acknowledge everything up to `lastOffset`, otherwise
-   * as `whenCommitted`. While another broker may lead already, the record could be lost with this log: then `done` gets
-   * 0 only once it is committed.
+   * as `whenCommitted`. While another broker may lead already, or this leader may have to resign, the record could be
+   * lost with this log: then `done` gets 0 only once it is committed.
    */
   whenWritten(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
-    if (this.#handOver?.isUndecided) this.whenCommitted(lastOffset, options, done);
+    if (this.#handOver?.isUndecided || this.leadership?.mayResign) this.whenCommitted(lastOffset, options, done);
     else if (this.log.ackableEnd > lastOffset) done(0);
     else if (this.#role.kind !== "leader") done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
     else (this.#writeWaiters ??= new CommitWaiters(this.#host.deadlines)).add(lastOffset, options, done);
@@ -540,7 +540,7 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     });
   }
 
-  /** Takes the replica offline for good; see FailedReplicas. Resolves when its files are closed. */
+  /** Takes the replica offline permanently; see FailedReplicas. Resolves when its files are closed. */
   fail({ id, error }: { id: string; error: unknown }): Promise<void> {
     this.#failure = id;
     this.log.fail(error);

@@ -76,9 +76,9 @@ export class TruncationGuard {
     const [firstEpoch, lastEpoch] = [log.epochAt(first), epochBefore(log, log.logEnd)];
     const isCommitted = highWatermark > first;
     if (!isCommitted) {
-      const isGivenUp = (row.lossyEpoch ?? -1) > lastEpoch;
+      const isDiscarded = (row.lossyEpoch ?? -1) > lastEpoch;
       // A follower that is behind the leader's log start could not hide the deleted records if it were elected.
-      if (isCompleteIn(firstEpoch, leader) || isGivenUp || highWatermark < leader.logStart) return true;
+      if (isCompleteIn(firstEpoch, leader) || isDiscarded || highWatermark < leader.logStart) return true;
     }
     start.advance(lowerOffset(leader.logStart, from));
     const epochs = { leaderEpoch: this.#leaderEpoch, epochBefore: epochBefore(log, from), firstEpoch, lastEpoch };

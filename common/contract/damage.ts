@@ -33,7 +33,7 @@ export interface DamagedReplica extends ReplicaDamage {
   readonly broker: BrokerId;
 }
 
-/** An administrator gives up records that no replica can read. The controller sends this to every replica. */
+/** An administrator discards records that no replica can read. The controller sends this to every replica. */
 export interface SkipDamaged {
   readonly type: "skipDamaged";
   readonly topicId: TopicId;

@@ -8,7 +8,7 @@ export const LEADER_CHECK_FEATURE = "leader-check";
 export const GROUP_CONFIGS_FEATURE = "group-configs";
 /** Of both sides of a control stream: rows come in pieces, and a returning broker gets only what has changed. */
 export const PIECES_FEATURE = "pieces";
-/** Of a controller: it accepts reports of damaged replicas (`replicaDamage`) and resolves log conflicts. */
+/** The process supports reports of damaged replicas (`replicaDamage`) and log conflicts. */
 export const DAMAGE_FEATURE = "damage";
 
 /**

@@ -3,7 +3,7 @@ import { commonRanges, describeRanges, type OffsetRanges, withoutRange } from ".
 import { REPORTED_RANGES_MAX } from "./damage.ts";
 import type { PartitionRow } from "./rows.ts";
 
-/* What the damage reports in a partition's row add up to. */
+/* Summaries of the damage reports in a partition's row. */
 
 type Row = Pick<PartitionRow, "replicas" | "isr" | "damaged">;
 

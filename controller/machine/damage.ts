@@ -3,7 +3,7 @@ import { areSameRanges, commonRanges, type OffsetRanges } from "#base/offset-ran
 import { type DamagedReplica, REPORTED_RANGES_MAX, type ReplicaDamage } from "#contract/damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 
-/* What a partition's row says about damaged and failed replicas. */
+/* Reads and updates the damaged and failed replicas in a partition's row. */
 
 export const INTACT: ReplicaDamage = { ranges: [] };
 
@@ -31,7 +31,7 @@ export function damageOfReplicas(row: PartitionRow): PartitionRow["damaged"] {
 export const damagedOnAll = (row: PartitionRow, brokers: readonly BrokerId[]): OffsetRanges =>
   brokers.map((broker) => damageOf(row, broker).ranges).reduce(commonRanges);
 
-/** `row.damaged` with this state of one replica; the very same list when it says that already. */
+/** `row.damaged` with this state of one replica; returns the same array if nothing changes. */
 export function withDamage(row: PartitionRow, broker: BrokerId, damage: ReplicaDamage): PartitionRow["damaged"] {
   const ranges = bounded(damage.ranges);
   const unavailable = bounded(damage.unavailable ?? []);

@@ -35,7 +35,7 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
   return isSame ? row : compactRow({ ...next, partitionEpoch: partitionEpoch(row.partitionEpoch + 1) });
 }
 
-/** Omits the optional fields that say nothing, so that the rows of healthy partitions share one shape. */
+/** Omits the empty optional fields, so that the rows of healthy partitions share one shape. */
 function tidied(row: PartitionRow): PartitionRow {
   if (!("damaged" in row || "lossyEpoch" in row)) return row;
   const { damaged: _, lossyEpoch, ...rest } = row;

@@ -16,7 +16,7 @@ export function decideConflictChecked(state: State, event: Extract<Event, { kind
     const next = afterResignation(state, row, conflict);
     return decided([{ kind: "partition", row: next }], { kind: "moved", isMoved: next.leader !== broker });
   }
-  // Records that an earlier lossy election gave up are counted already.
+  // Records that an earlier lossy election discarded are already counted.
   const isNewLoss = verdict === "superseded" && conflict.isCommitted && (row.lossyEpoch ?? -1) <= conflict.lastEpoch;
   const next = isNewLoss ? revised(row, { lossyEpoch: row.leaderEpoch }) : row;
   return decided(next === row ? [] : [{ kind: "partition", row: next }], { kind: "truncate" });

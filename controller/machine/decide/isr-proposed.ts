@@ -27,7 +27,7 @@ export function decideIsrProposed(state: State, event: Extract<Event, { kind: "i
   const problem = memberProblem(state, row, proposal);
   if (problem !== null) return refuse(problem);
   const isr = proposal.isr.map((member) => member.broker);
-  // Once all replicas are in sync, none has records that the lossy election gave up.
+  // Once all replicas are in sync, none has records that the lossy election discarded.
   const isComplete = row.lossyEpoch !== undefined && row.replicas.every((replica) => isr.includes(replica));
   const settled = { ...row, ...settleMembership(row, { isr }), ...(isComplete ? { lossyEpoch: undefined } : {}) };
   const next = revised(row, completed(row, settled, minInsyncReplicasOf(state, topic)));

@@ -22,7 +22,7 @@ export function decideLogEndsReported(state: State, event: Extract<Event, { kind
   }
   const best = greatestEnd(row, ends);
   if (best === null) return decided([]);
-  // The new leader's disk may fail again and for good. Until minIsr is reached, an equal log has all that is committed.
+  // The new leader's disk may fail permanently. Until minIsr is reached, an equal log has every committed record.
   const isEqual = (broker: BrokerId): boolean =>
     ends.some((end) => end.broker === broker && end.lastEpoch === best.lastEpoch && end.logEnd === best.logEnd);
   const led = ledAlone(row, best.broker);
@@ -30,7 +30,7 @@ export function decideLogEndsReported(state: State, event: Extract<Event, { kind
   return decided([{ kind: "partition", row: row.minIsr > 1 && elr.length > 0 ? { ...led, elr } : led }]);
 }
 
-/** Answers of the processes that are registered now; what an earlier process or a failed replica said is void. */
+/** Responses of the registered processes. Those of an earlier process or of a failed replica are ignored. */
 export const currentEnds = (state: State, row: PartitionRow, ends: readonly ReplicaEnd[]): ReplicaEnd[] =>
   ends.filter(({ broker, brokerEpoch }) => {
     const record = state.brokers.get(broker);
