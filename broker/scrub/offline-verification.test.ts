@@ -4,6 +4,7 @@ import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { LogFolders } from "../log-folders.ts";
 import { DataFolder } from "../storage/data-folder.ts";
+import { CHECKPOINTS_NAME, CHECKSUMS_NAME } from "../storage/directory/checkpoint-format.ts";
 import { defaultLogConfig } from "../storage/log-config.ts";
 import { batchOf, seededRandom, TOPIC_ID } from "../storage/testing/log-fixture.ts";
 import { MemoryDisk } from "../storage/testing/memory-disk.ts";
@@ -86,4 +87,15 @@ test("the scrub of a running log leaves none of its other files damaged", async 
   await log.stateFiles.repair();
   await stop();
   expect(await verify()).toEqual([]);
+});
+
+test("records are verified even if no file names the owner of the directory", async () => {
+  const { disk, stop, flip, verify } = await directory();
+  await stop();
+  for (const name of [CHECKPOINTS_NAME, CHECKSUMS_NAME]) await disk.remove(name);
+  await (await disk.open("meta.properties"))!.truncate(5);
+  await flip(segment(0, ".log"), 2500);
+  const findings = await verify();
+  expect(findings).toContainEqual(expect.objectContaining({ path: "meta.properties" }));
+  expect(findings).toContainEqual(expect.objectContaining({ problem: "offsets 2 are damaged" }));
 });

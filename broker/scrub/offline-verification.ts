@@ -13,6 +13,7 @@ import { LogFolders } from "../log-folders.ts";
 import type { StoredPartition } from "../replication/log-store.ts";
 import { DataFolder, folderOf } from "../storage/data-folder.ts";
 import { judgeDirectory, readDirectoryFiles } from "../storage/directory/directory-files.ts";
+import { META_NAME } from "../storage/directory/meta-properties.ts";
 
 export interface Finding {
   /** A file or a partition directory, relative to the data directory. */
@@ -39,7 +40,7 @@ export async function verifyBrokerDirectory(ports: {
 }): Promise<Verification> {
   const { clock, random } = ports;
   const disk = new OverlayDisk(ports.disk);
-  const { owner, problems, checkpoints } = judgeDirectory(await readDirectoryFiles(disk));
+  const { owner, meta, problems, checkpoints } = judgeDirectory(await readDirectoryFiles(disk));
   const findings: Finding[] = [...problems, ...(await checkMetadataFiles(disk))].map(({ file, problem }) => ({
     path: file,
     problem,
@@ -47,6 +48,8 @@ export async function verifyBrokerDirectory(ports: {
   const brokerId = owner?.brokerId ?? (0 as BrokerId);
   const rows = await new MetadataFile(disk, new MetadataImage()).load(silent);
   const expected = [...checkpoints.keys()];
+  // A broker would not start without knowing the owner. The file is among the findings, and the logs can be verified.
+  if (owner === null && meta === "damaged") await disk.remove(META_NAME);
   const folder = await DataFolder.open({ disk, random, brokerId, clusterId: owner?.clusterId ?? "unknown" });
   const names = new Set(await disk.list(""));
   const logs = new LogFolders({ disk, clock, logger: silent }, folder, { mayLeaveOut: true });
