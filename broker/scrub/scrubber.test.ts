@@ -1,4 +1,5 @@
 import { expect, test } from "@jest/globals";
+import { offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { logName } from "../storage/file-names.ts";
 import { FOLDER, LogFixture } from "../storage/testing/log-fixture.ts";
@@ -51,6 +52,17 @@ test("the scrub keeps to its limit on the read rate, and a restart continues its
   await clock.advance(HOUR_MS / 2);
   expect(second.figures.bytesRead).toBeLessThan(log.sizeBytes);
   expect(first.figures.bytesRead + second.figures.bytesRead).toBeGreaterThanOrEqual(log.sizeBytes);
+});
+
+test("a segment that is truncated during its verification is verified again in the same pass", async () => {
+  const { log, clock, start, flip } = await scrubbed({ intervalMs: HOUR_MS, bytesPerSecondMax: 1024 });
+  await flip();
+  const { figures } = start();
+  const before = log.segments[0]!.sizeBytes + log.segments[1]!.sizeBytes;
+  while (figures.bytesRead <= before) await clock.advance(500);
+  await Promise.all([log.truncateTo(offset(8)), clock.advance(1)]);
+  await clock.advance(HOUR_MS / 2);
+  expect(log.damage.ranges).toEqual([{ from: 6, to: 7 }]);
 });
 
 test("a restart between two passes does not start a new one", async () => {

@@ -13,6 +13,8 @@ const BYTES_PER_SECOND_MIN = 1024 * 1024;
 const SEGMENT_COST_BYTES = 16 * 1024;
 /** How often the configuration is read while the scrub is idle, and how often its progress is stored. */
 const CHECK_MS = 60_000;
+/** A segment that keeps changing must not delay the other logs. */
+const SEGMENT_ATTEMPTS_MAX = 3;
 /** Shorter pauses are added up. */
 const PAUSE_MS_MIN = 2;
 
@@ -139,27 +141,36 @@ export class Scrubber {
       await this.#spend(sizeBytes);
     };
     const { logEnd } = log;
-    for (let next = from; !log.isClosed; ) {
+    for (let next = from, attempts = 0; !log.isClosed; ) {
       const segment = log.segments.find(({ endOffset }) => endOffset > next);
       await this.#spend(SEGMENT_COST_BYTES);
       if (segment === undefined || segment.baseOffset >= logEnd) break;
-      next = segment.endOffset;
-      await this.#attempt(log.folder, async () => {
-        const { gaps = [] } = (await log.verifySegment(segment, { onBlock })) ?? {};
-        if (gaps.some(({ start, end }) => start.offset === end.offset)) await log.repair.removeSurplus(segment);
+      const { endOffset } = segment;
+      const isDone = await this.#attempt(log.folder, async () => {
+        const verified = await log.verifySegment(segment, { onBlock });
+        if (verified?.gaps.some(({ start, end }) => start.offset === end.offset)) {
+          await log.repair.removeSurplus(segment);
+        }
+        return verified !== null;
       });
+      // A truncation interrupts the verification, and leaves the rest of the segment unverified.
+      if (isDone === false && ++attempts < SEGMENT_ATTEMPTS_MAX) continue;
+      attempts = 0;
+      next = endOffset;
       await onVerified(next);
       if (next >= logEnd) break;
     }
     if (!log.isClosed) await this.#attempt(log.folder, () => log.stateFiles.repair());
   }
 
-  async #attempt(folder: string, verify: () => Promise<unknown>): Promise<void> {
+  /** Null if the disk has failed. */
+  async #attempt<T>(folder: string, verify: () => Promise<T>): Promise<T | null> {
     try {
-      await verify();
+      return await verify();
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
       if (!this.#isStopped) this.#ports.logger.warn("the scrub cannot verify a file", { folder, why: error.message });
+      return null;
     }
   }
 
