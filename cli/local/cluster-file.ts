@@ -97,7 +97,7 @@ export function readClusterFile(file: string): ClusterFile | null {
 /** One of the two copies of the identity. */
 interface StoredIdentity {
   readonly identity: Identity;
-  /** Increases with every change. Null: the file has no checksum, because 0.1.0 or a person wrote it. */
+  /** Increases with every change. Null: the file has no checksum, because 0.1.0 wrote it or it was edited. */
   readonly revision: number | null;
 }
 

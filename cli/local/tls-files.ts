@@ -62,7 +62,7 @@ export function authoritiesOf(data: string): string | null {
 /**
  * Creates authority and certificate, or renews what is about to expire. Running processes read the
  * new files. Damaged files are replaced.
- * @param options.checksKey  false while a person may be replacing certificate and key, one after the other.
+ * @param options.checksKey  false while an administrator may be replacing certificate and key, one after the other.
  * @returns true if no CA was intact: clients must be given the new CA certificate.
  * @throws TidemarkError DISK_FULL, DISK_FAILED
  */

@@ -52,6 +52,13 @@ describe("identity.json", () => {
     expect(readIdentity(at("identity.json"))).toEqual(secure);
   });
 
+  test("a copy from before 0.1.0 secured the cluster does not open it", () => {
+    writeIdentity(at("identity.json"), open);
+    writeFileSync(at("client.properties"), "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\n");
+    rmSync(at("identity.json"));
+    expect(start(false)).toEqual(secure);
+  });
+
   test("without any copy, the error names the command that rebuilds it from the brokers' directories", () => {
     expect(start(false)).toBeNull();
     for (const [id, clusterId] of ["abd", "abc", "abc"].entries()) {

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { TidemarkError } from "#base/errors.ts";
 import { PASSWORD_FILE } from "../local/client-file.ts";
-import { IDENTITY_FILE, type Identity, isIdentityDamaged, readIdentity } from "../local/cluster-file.ts";
+import { CLIENT_FILE, IDENTITY_FILE, type Identity, isIdentityDamaged, readIdentity } from "../local/cluster-file.ts";
 import { readText } from "../local/files.ts";
 
 export const CLUSTER_NAME_DEFAULT = "local";
@@ -41,9 +41,14 @@ export function identityOf(start: Start): Identity | null {
     const says = `${folder} has the data of Cluster ${identity.name}, not of ${name}; give another --data`;
     throw new TidemarkError("FOLDER_OF_ANOTHER_CLUSTER", says);
   }
-  if (isIdentityDamaged(file)) start.say(`warning: ${file} is missing, damaged or out of date; restoring its copy`);
-  return identity;
+  if (!isIdentityDamaged(file)) return identity;
+  start.say(`warning: ${file} is missing, damaged or out of date; restoring its copy`);
+  // Version 0.1.0 does not update the copy, and may have secured the cluster after a rollback.
+  return identity.security === undefined && hadAuthentication(folder) ? { ...identity, isSecure: true } : identity;
 }
+
+/** Whether clients had to authenticate when the cluster last ran. Every version rewrites this file at its start. */
+const hadAuthentication = (folder: string): boolean => /^sasl\./m.test(readText(path.join(folder, CLIENT_FILE)) ?? "");
 
 /** Null if no broker has stored a cluster id. The ports are chosen again. */
 function rebuiltIdentity({ folder, name }: Start): Identity | null {
@@ -59,6 +64,6 @@ function rebuiltIdentity({ folder, name }: Start): Identity | null {
     name: name ?? CLUSTER_NAME_DEFAULT,
     ports: { controller: 0, kafka: new Array<number>(Math.max(...brokers.map(Number)) + 1).fill(0), http: [], api: [] },
     // A cluster that has had an admin user must not come back open.
-    ...(existsSync(path.join(folder, PASSWORD_FILE)) ? { isSecure: true } : {}),
+    ...(existsSync(path.join(folder, PASSWORD_FILE)) || hadAuthentication(folder) ? { isSecure: true } : {}),
   };
 }
