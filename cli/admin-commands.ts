@@ -83,7 +83,7 @@ function topicsCommand(): Command {
 }
 
 const skipDamagedCommand = (): Command =>
-  command("skip-damaged", "give up the records of a partition that are damaged on every replica")
+  command("skip-damaged", "skip the records of a partition that are damaged on every replica; this cannot be undone")
     .argument("<topic>", "name of the topic")
     .requiredOption("--partition <n>", "number of the partition", wholeNumber(0, 2 ** 31 - 1))
     .option("--offsets <ranges>", "confirm the offsets that are lost, as --dry-run prints them: 10-19,25")

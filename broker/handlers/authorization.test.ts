@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from "@jest/globals";
-import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
-import { NO_TOPIC_ID } from "#base/ids.ts";
+import type { BrokerId, PartitionEpoch, PartitionIndex, TopicId } from "#base/ids.ts";
+import { NO_TOPIC_ID, offset } from "#base/ids.ts";
 import { type AclRow, type Operation, type ResourceType } from "#contract/acls.ts";
 import type { AuthorizationMode } from "../security/access-control.ts";
-import { idOf, TestBroker } from "../testing/test-broker.ts";
+import { idOf, partitionRow, TestBroker } from "../testing/test-broker.ts";
 import type { TestClient } from "../testing/test-client.ts";
 import { produce } from "../wire/apis/00-produce.ts";
 import { fetch } from "../wire/apis/01-fetch.ts";
@@ -26,6 +26,7 @@ import { alterConfigs } from "../wire/apis/33-alter-configs.ts";
 import { describeLogDirs } from "../wire/apis/35-describe-log-dirs.ts";
 import { createPartitions } from "../wire/apis/37-create-partitions.ts";
 import { deleteGroups } from "../wire/apis/42-delete-groups.ts";
+import { describeDamage } from "../wire/apis/32000-describe-damage.ts";
 import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
 import { electLeaders } from "../wire/apis/43-elect-leaders.ts";
 import { listPartitionReassignments } from "../wire/apis/46-list-partition-reassignments.ts";
@@ -81,6 +82,15 @@ describe("a topic that a client may not see", () => {
       [null, 100, idOf(9)],
     ]);
     expect(broker.asked).toEqual([]);
+  });
+
+  test("is omitted from DescribeDamage", async () => {
+    const damaged = [{ broker: 2 as BrokerId, ranges: [{ from: offset(1), to: offset(2) }] }];
+    const changed = { damaged, partitionEpoch: 8 as PartitionEpoch };
+    broker.apply({ partitions: [1, 2].map((id) => ({ ...partitionRow({ name: "", id }, 0), ...changed })) });
+    const described = async (topic: string | null): Promise<string[]> =>
+      (await client.request(describeDamage, 0, { topic })).partitions.map((one) => one.topic);
+    expect([await described(null), await described(SECRET)]).toEqual([["open"], []]);
   });
 
   test("is hidden by every other request that names topics, too", async () => {

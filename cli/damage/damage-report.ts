@@ -58,7 +58,7 @@ export function damageLines(damaged: readonly DamagedPartition[], options: Clien
       .flatMap((one) => [
         "",
         `${one.topic}-${one.partition} has no intact copy of offsets ${describeRanges(one.noIntactCopy)}.`,
-        "To give up these records, run:",
+        "To skip these records permanently, run:",
         `  ${skipCommand(one, options)}`,
       ]),
   ];

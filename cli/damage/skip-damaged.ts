@@ -21,14 +21,14 @@ export interface SkipOptions extends ClientOptions {
 /** How long the replicas may take to report that they have skipped the offsets. */
 const SKIP_MS_MAX = 30_000;
 
-/** `tidemark topics skip-damaged`: gives up the records that no replica can read. `--offsets` confirms which. */
+/** `tidemark topics skip-damaged`: skips the records that no replica can read. `--offsets` confirms which. */
 export async function skipDamaged(topic: string, options: SkipOptions): Promise<void> {
   const at = { topic, partition: options.partition };
   const name = `${topic}-${options.partition}`;
   await AdminClient.with(options, async (client) => {
     const lost = await rangesOf(client, at, { validateOnly: true });
     const found = `${name} has no intact copy of offsets ${describeRanges(lost)}`;
-    const advice = `to give up these records, run \`${skipCommand({ ...at, noIntactCopy: lost }, options)}\``;
+    const advice = `to skip these records permanently, run \`${skipCommand({ ...at, noIntactCopy: lost }, options)}\``;
     if (options.dryRun === true) {
       return print(options.output, { json: { ...at, ranges: lost, skipped: false }, rows: [[`${found}; ${advice}`]] });
     }

@@ -19,7 +19,7 @@ export function intactOf(health: PartitionHealth, options: { cluster: ObjectName
     const offsets = describeRanges(firstLoss.ranges.slice(0, 3)) + (firstLoss.ranges.length > 3 ? ", …" : "");
     const message =
       `No replica can read offsets ${offsets} of ${firstLoss.topic}-${firstLoss.partition}. ` +
-      `To give up these records, run \`${command.join(" ")}\`.` +
+      `To skip these records permanently, run \`${command.join(" ")}\`.` +
       (noIntactCopy.count > 1 ? ` Affected: ${named(noIntactCopy)}.` : "");
     return found("False", "NoIntactCopy", message);
   }
