@@ -247,7 +247,13 @@ const cli: readonly Room[] = [
   { path: "cli/damage", may: commands, door: commandDoor },
   {
     path: "cli/verify",
-    may: ["common", "cli/terminal", "broker/scrub/offline-verification", "controller/store/store-files"],
+    may: [
+      "common",
+      "cli/terminal",
+      "cli/local/cluster-file",
+      "broker/scrub/offline-verification",
+      "controller/store/store-files",
+    ],
     door: "a stopped directory is read by the code that reads it when its process runs",
   },
   { path: "cli/groups", may: commands, door: commandDoor },
