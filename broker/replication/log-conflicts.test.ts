@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
+import { buildBatch } from "../wire/record-batch-builder.ts";
 import type { MemoryStore } from "./testing/memory-store.ts";
 import { TestCluster } from "./testing/test-cluster.ts";
 
@@ -62,6 +63,18 @@ describe("a leader that has lost committed records", () => {
     const read = await cluster.replica(1).read(3 as Offset, { maxBytes: 1000, upTo: "highWatermark" });
     expect(read).toMatchObject({ kind: "refused", errorCode: kafkaErrors.OFFSET_NOT_AVAILABLE });
     expect(cluster.replica(1).isReadyAsLeader).toBe(false);
+  });
+
+  test("makes a producer retry whose previous batch it may have lost", async () => {
+    await committed();
+    for (const id of [2, 3]) await cluster.kill(id);
+    await leadsWithShortLog([1, 2, 3]);
+    cluster.log(1).producers.check = () => ({ kind: "refused", errorCode: kafkaErrors.OUT_OF_ORDER_SEQUENCE_NUMBER });
+    const batch = buildBatch([{ key: null, value: "d", timestamp: 0 }], {
+      producer: { id: 1, epoch: 0, baseSequence: 3 },
+    });
+    const result = cluster.replica(1).append(batch, { acks: -1, nowMs: 0 });
+    expect(result).toMatchObject({ errorCode: kafkaErrors.NOT_LEADER_OR_FOLLOWER });
   });
 
   test("resigns although the follower does not know that they are committed", async () => {

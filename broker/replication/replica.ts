@@ -181,7 +181,11 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     if (leadership === null) return NOT_LEADER;
     const obstacle = this.#obstacle(options.acks);
     if (obstacle !== null) return obstacle;
-    return checkProducer(this, batch, options) ?? this.#append(leadership, batch, options.nowMs);
+    const result = checkProducer(this, batch, options);
+    // The producer's previous batch may be among records that this log has lost and a follower still has.
+    const isGap = result?.kind === "refused" && result.errorCode === kafkaErrors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    if (isGap && !leadership.isEndConfirmed) return NOT_LEADER;
+    return result ?? this.#append(leadership, batch, options.nowMs);
   }
 
   /**
