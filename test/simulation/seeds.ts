@@ -14,6 +14,12 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 237, story: "a log kept records of its own that ended just where what was left of the leader's began" },
   { seed: 871, story: "a coordinator that was cut off and replaced told a copier an old position" },
   { seed: 1708, story: "the same, to a copier that looked its position up again" },
+  { seed: 13, isDense: true, story: "repair could never copy a segment that had an unreadable page" },
+  { seed: 27, isDense: true, story: "a leader that had lost its log end rejected a producer's next sequence" },
+  { seed: 131, isDense: true, story: "batches of another partition in a misdirected page passed for intact records" },
+  { seed: 133, isDense: true, story: "a first segment that was lost before the first checkpoint became the log start" },
+  { seed: 134, isDense: true, story: "repaired batches whose fsync had failed stayed in the page cache only" },
+  { seed: 153, isDense: true, story: "a coordinator that had lost its log end returned an old committed offset" },
 ];
 
 /** Seeds that break an invariant which does not hold yet. CI leaves them out. */

@@ -40,8 +40,10 @@ export const placeOf = ({ leaderEpoch, offset }: Pick<WrittenRecord, "leaderEpoc
 /**
  * Whether the last record of a key may be gone, and the key with it: a tombstone in its time, or one that went for a
  * record which is among what is listed as lost. Whoever copied the compacted log had nothing else of the key then.
+ * Repair also writes placeholders for records below the log start.
  */
 export function mayBeGone(partition: PartitionFacts, last: WrittenRecord): boolean {
+  if (partition.damage.size > 0 && partition.isDeletedAt(last.offset)) return true;
   const place = placeOf(last);
   return partition.expired.has(place) || (partition.supersededBy.get(place) ?? -1) >= partition.lostFrom;
 }
