@@ -45,6 +45,9 @@ const LEAST_OF_2000: Partial<Counters> = {
   epochOverflows: 100,
   heldLocks: 5000,
   readOfFollowers: 500_000,
+  diskFaults: 5000,
+  damagedBatches: 20_000,
+  failedReplicas: 500,
 };
 /** What each seed must have by itself. */
 const LEAST_A_SEED = { virtualMs: 60_000, ackedRecords: 2000, faults: 10 } as const;

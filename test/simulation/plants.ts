@@ -39,12 +39,13 @@ async function main(names: readonly string[]): Promise<void> {
   const jobs = wanted.map((plant) => async () => {
     const finding = await findPlant(plant);
     process.stdout.write(`${plant.name} (${plant.story}): ${finding.found ?? "NOT FOUND"}\n`);
+    // Recorded at once: the search is long, and an interrupted one is then not repeated.
+    if (finding.found !== null) foundAt[plant.name] = Number(BREAKS.exec(finding.found)?.[1]);
+    const known = plants.map(({ name }) => name);
+    writeFileSync(FOUND_AT, `${JSON.stringify(foundAt, known, 2)}\n`);
     return finding;
   });
   const findings = await inParallel(jobs, availableParallelism());
-  for (const { name, found } of findings) if (found !== null) foundAt[name] = Number(BREAKS.exec(found)?.[1]);
-  const known = plants.map(({ name }) => name);
-  writeFileSync(FOUND_AT, `${JSON.stringify(foundAt, known, 2)}\n`);
   const missed = findings.filter(({ found }) => found === null);
   process.stdout.write(`${findings.length - missed.length} of ${findings.length} planted bugs found\n`);
   if (missed.length > 0 || findings.length === 0) process.exitCode = 1;
