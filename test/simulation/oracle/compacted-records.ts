@@ -26,7 +26,8 @@ export function holds(
   const held = mirror?.idAt(offset);
   if (held === id) return true;
   if (mirror === undefined || held !== GONE) return false;
-  if (!partition.isCompacted) return partition.destroyed.has(offset) || partition.isDeletedAt(offset);
+  if (partition.damage.size > 0 && partition.isDeletedAt(offset)) return true;
+  if (!partition.isCompacted) return partition.destroyed.has(offset);
   if (standingOf(partition, partition.goneIn[offset] ?? -1, offset) === "nothing") return true;
   const last = lastOfKeys(facts, partition, mirror).get(facts.contents.record(id)?.key ?? "");
   if (last === undefined) return false;
