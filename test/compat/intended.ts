@@ -135,6 +135,16 @@ export const corrected: readonly Corrected[] = [
     test: "operator/adapters/kubernetes/lease-election.test.ts",
   },
   {
+    title: "A damaged `identity.json` does not change the cluster",
+    reason: "One flipped bit or an older copy changed the cluster's id or removed its security.",
+    test: "cli/up/damaged-files.test.ts",
+  },
+  {
+    title: "The controller protects its files",
+    reason: "A controller went on writing to a deleted journal, and a damaged one could not be recovered.",
+    test: "controller/store/file-store.test.ts",
+  },
+  {
     title: "startCluster follows its file",
     reason: "It overrode the file, whose Topics then failed.",
     test: "package/start-cluster.test.ts",
