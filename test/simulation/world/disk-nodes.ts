@@ -175,7 +175,8 @@ export class FileNode {
     this.sizeBytes = this.#platterBytes;
     this.#cache = this.#platter.slice(0, this.#platterBytes);
     this.dropped = NO_RANGES;
-    this.#overwrite(this.sizeBytes, Number.POSITIVE_INFINITY);
+    this.#damaged = without(this.#damaged, { from: this.sizeBytes, to: Number.POSITIVE_INFINITY });
+    this.#unreadable = this.#unreadable.filter(({ from }) => from < this.sizeBytes);
   }
 
   #toPlatter(change: Change, isKept: () => boolean): void {
