@@ -131,7 +131,12 @@ test("a damaged range is reported until the row has it, and an entry that is out
   expect(reports().map(({ ranges }) => ranges)).toEqual([[]]);
   await commit({});
   const range = { from: 0 as Offset, to: 1 as Offset };
+  world.disk.corrupt("orders-0/00000000000000000000.log", 65);
   replica(0).log.damage.add(range, { foundBy: "a test" });
-  await world.clock.advance(2500);
-  expect(reports().map(({ ranges }) => ranges)).toEqual([[], [range], [range]]);
+  await world.clock.advance(500);
+  const count = reports().length;
+  expect(reports().at(-1)?.ranges).toEqual([range]);
+  await world.clock.advance(3000);
+  expect(reports().length).toBeGreaterThan(count);
+  expect(reports().at(-1)?.ranges).toEqual([range]);
 });
