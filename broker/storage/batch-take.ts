@@ -41,7 +41,7 @@ export type Taken =
       readonly start: number;
       readonly end: number;
       readonly nextOffset: Offset;
-      /** Size of the batch at `end`; 0 when its header is not in the block, or makes no sense. */
+      /** Size of the batch at `end`; 0 when its header is not in the block, or is invalid. */
       readonly nextBytes: number;
       /** The batch at `end` is damaged. */
       readonly isNextBad: boolean;
@@ -52,7 +52,7 @@ export type Taken =
 
 const BAD: Taken = { kind: "bad" };
 
-/** The batches of `block` that a read may have. Their offsets continue, and their epochs and CRCs are verified. */
+/** The batches of `block` that a read may return. Their offsets are contiguous, and their epochs and CRCs are verified. */
 export function takeBatches(block: Uint8Array, limits: TakeLimits): Taken {
   const { from } = limits.wanted;
   let at = 0;

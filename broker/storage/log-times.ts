@@ -20,7 +20,7 @@ import type { TimeEntry } from "./time-index.ts";
 /** Small enough not to take a block of the pool. */
 const SEARCH_BYTES = 128 * 1024;
 
-/** The timestamps of a log's segments. The callers run in a turn of the log or in `stable`. */
+/** The timestamps of a log's segments. The callers run in `runInterruptibly` or in `stable`. */
 export interface TimedLog extends ReadLog {
   readonly reader: LogReader;
 }

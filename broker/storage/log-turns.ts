@@ -1,28 +1,38 @@
 import { assert } from "#base/assert.ts";
+import { TidemarkError } from "#base/errors.ts";
 import { DONE } from "#base/nothing.ts";
+
+/** Thrown by `LogTurns.checkInterrupt`. */
+export const INTERRUPTED = new Error("the log is being truncated, swapped or closed");
+
+interface TurnLog {
+  readonly failure: unknown;
+  readonly isClosed?: boolean;
+}
 
 /** Work on one log's files that must not overlap (flushes, cuts, retention, swaps), and reads that notice it. */
 export class LogTurns {
-  readonly #log: { readonly failure: unknown };
+  readonly #log: TurnLog;
   #turn: Promise<unknown> = DONE;
   /** +1 whenever records or their places change: what a reader found before is then worthless. */
   #generation = 0;
   /** +1 whenever segments at the start were removed: a read that failed may have looked for one of them. */
   #removals = 0;
-  #isCutting = false;
+  /** Resolves when the truncation in progress has ended; null if there is none. */
+  #cutEnded: Promise<void> | null = null;
   #isSwapping = false;
   /** Looks under way, and the swap that waits for the last of them. */
   #looks = 0;
   #onUnlooked: (() => void) | null = null;
 
   /** `failure`: what has broken the log, null while nothing has. */
-  constructor(log: { readonly failure: unknown }) {
+  constructor(log: TurnLog) {
     this.#log = log;
   }
 
   /** Records at the end are being removed: nothing may be appended. */
   get isCutting(): boolean {
-    return this.#isCutting;
+    return this.#cutEnded !== null;
   }
 
   /** Another number whenever `stable` would look again. */
@@ -40,6 +50,24 @@ export class LogTurns {
     return result;
   }
 
+  /** As `run`, for work that may call `checkInterrupt`. Null if it was interrupted. */
+  async runInterruptibly<T>(work: () => Promise<T>): Promise<T | null> {
+    try {
+      return await this.run(work);
+    } catch (error) {
+      if (error !== INTERRUPTED) throw error;
+      return null;
+    }
+  }
+
+  /**
+   * Aborts long work in `stable` or `runInterruptibly` that would delay a truncation, a swap or the closing of the log.
+   * `stable` retries the work afterwards.
+   */
+  checkInterrupt(): void {
+    if (this.isCutting || this.#isSwapping || this.#log.isClosed === true) throw INTERRUPTED;
+  }
+
   /** Resolves when all that was asked before is done. */
   async idle(): Promise<void> {
     await this.#turn;
@@ -47,15 +75,17 @@ export class LogTurns {
 
   /** Runs `work`, which removes records, once `idle` has resolved, its turn has come, and nobody looks at the files. */
   async cut(idle: () => Promise<void>, work: () => Promise<void>): Promise<void> {
-    assert(!this.#isCutting, "a log is cut by one at a time");
-    this.#isCutting = true;
+    assert(!this.isCutting, "a log is cut by one at a time");
+    const ended = Promise.withResolvers<void>();
+    this.#cutEnded = ended.promise;
     this.#generation++;
     try {
       await idle();
       await this.run(() => this.swap(work));
     } finally {
       this.#generation++;
-      this.#isCutting = false;
+      this.#cutEnded = null;
+      ended.resolve();
     }
   }
 
@@ -90,10 +120,16 @@ export class LogTurns {
         const found = await this.#counted(look);
         if (generation === this.#generation) return found;
       } catch (error) {
-        if (generation === this.#generation && removals === this.#removals) throw error;
+        if (error === INTERRUPTED) await this.#afterInterrupt();
+        else if (generation === this.#generation && removals === this.#removals) throw error;
       }
-      if (this.#isCutting) await this.#turn;
+      if (this.isCutting) await this.#turn;
     }
+  }
+
+  async #afterInterrupt(): Promise<void> {
+    if (this.#log.isClosed === true) throw new TidemarkError("DISK_FAILED", "the log was closed during a read");
+    await this.#cutEnded;
   }
 
   async #counted<T>(look: () => Promise<T>): Promise<T> {

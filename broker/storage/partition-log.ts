@@ -178,7 +178,7 @@ export class PartitionLog {
   /** Rebuilds producer state, `.txnindex` files and snapshots after a range was repaired. Safe beside appends. */
   async rebuildState(from: Offset, to: Offset = this.logEnd): Promise<void> {
     await this.#core.turns.run(() => closeStateGap(this.#core));
-    await this.#core.turns.run(() => rebuildAborted(this.#core, { from, to }));
+    await this.#core.turns.runInterruptibly(() => rebuildAborted(this.#core, { from, to }));
     if (!this.#core.isClosed) await this.flush();
   }
 
@@ -212,7 +212,7 @@ export class PartitionLog {
   /**
    * Verifies every written batch of a segment, adds its gaps to `damage`, removes the ranges that are readable again,
    * and rebuilds its indexes if necessary. Safe beside all other operations. Null if the segment was truncated,
-   * replaced or removed meanwhile, or the log has closed or failed.
+   * replaced or removed meanwhile, if the index rebuild was interrupted, or if the log has closed or failed.
    */
   async verifySegment(segment: Segment, hooks: VerifyHooks = {}): Promise<VerifiedSegment | null> {
     return await verifySegment(this.#core, segment, hooks);
@@ -469,7 +469,7 @@ export class PartitionLog {
     if (options.producerIdExpirationMs !== undefined) {
       this.#core.producers.expire({ nowMs: options.nowMs, expirationMs: options.producerIdExpirationMs });
     }
-    const end = await this.#core.turns.run(() => this.#expire(options));
+    const end = await this.#core.turns.runInterruptibly(() => this.#expire(options));
     if (end !== null && this.keptStart < end) await this.flush();
     return end;
   }

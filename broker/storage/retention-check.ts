@@ -4,7 +4,7 @@ import type { Segment } from "./segment.ts";
 
 type Times = Pick<RetentionSegment, "maxTimestampMs" | "modifiedMs">;
 
-/** How many of the oldest segments may go. Every timestamp and size that justifies a deletion is verified first. */
+/** How many of the oldest segments can be deleted. Timestamps and sizes that justify a deletion are verified first. */
 export async function countDeletable(log: TimedLog, limits: RetentionLimits): Promise<number> {
   const { retentionMs, retentionBytes, nowMs } = limits;
   const segments = [...log.segments];

@@ -118,7 +118,7 @@ export class LogCompaction {
   /** Null when nothing that could be compacted is dirty. Throws LOG_CORRUPT. */
   async dirtiness(now: { lastStableOffset: Offset; nowMs: number }): Promise<Dirtiness | null> {
     // In its turn: segments that are looked at stay where they are.
-    return await this.#log.turns.run(async () =>
+    return await this.#log.turns.runInterruptibly(async () =>
       this.#log.isClosed || isDamaged(this.#log) ? null : await this.#dirtinessNow(now),
     );
   }
@@ -161,7 +161,8 @@ export class LogCompaction {
   async run(compactor: Compactor, request: CompactionRequest): Promise<CompactionRun> {
     const run = new Run(this.#log, { compactor, request, isOvertaken: this.#overtaking() });
     try {
-      const cleanable = await this.#log.turns.run(() => this.#cleanable(request));
+      const cleanable = await this.#log.turns.runInterruptibly(() => this.#cleanable(request));
+      if (cleanable === null) return { ...run.result(), outcome: "overtaken" };
       // What supersedes is on the platter before what it supersedes goes.
       await this.#log.flush();
       const keysEnd = await run.findKeys(cleanable, this.#cleanedEnd);
@@ -195,7 +196,7 @@ export class LogCompaction {
 }
 
 /**
- * No part of a damaged log is compacted: a tombstone could go whose record the repair then brings back, and a damaged
+ * No part of a damaged log is compacted: repair could restore a record whose tombstone was removed, and a damaged
  * range may hide the end of a transaction.
  */
 const isDamaged = ({ damage, producers }: CompactedLog): boolean => damage.ranges.length > 0 || producers.gap !== null;

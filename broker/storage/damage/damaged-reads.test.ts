@@ -63,6 +63,32 @@ describe("a read", () => {
     expect(fixture.failures).toEqual([]);
   });
 
+  test("finds that an open, unsynced segment file was replaced by an older copy", async () => {
+    const fixture = new DamageableLog();
+    const log = await fixture.fill(5);
+    const path = fixture.pathOf(0);
+    const older = fixture.disk.contentOf(path)!.slice();
+    fixture.append(["unsynced"]);
+    await fixture.clock.advance(0);
+    expect(log.segments[0]!.isUnsynced).toBe(true);
+    await fixture.disk.remove(path);
+    await (await fixture.disk.open(path, { create: true }))!.write([older], 0);
+    await log.verifySegment(log.segments[0]!);
+    expect(log.damage.ranges).toEqual([{ from: 5, to: 6 }]);
+  });
+
+  test("records no gap that a truncation removed during the verification", async () => {
+    const fixture = new DamageableLog();
+    const log = await fixture.fill(5);
+    fixture.corruptBatch(4);
+    let blocks = 0;
+    const onBlock = async (): Promise<void> => {
+      if (++blocks === 2) await log.truncateTo(offset(2));
+    };
+    expect(await log.verifySegment(log.segments[0]!, { onBlock })).toBeNull();
+    expect(log.damage.ranges).toEqual([]);
+  });
+
   test("fails the log if its directory has vanished", async () => {
     const fixture = new DamageableLog();
     await fixture.fill(10);

@@ -97,7 +97,7 @@ export function recordGap(log: InspectedLog, segment: Segment, found: { gap: Gap
   const { gap, foundBy } = found;
   const isCurrent = !log.isClosed && log.failure === null && log.segments.includes(segment);
   if (gap.start.offset === gap.end.offset || !isCurrent) return;
-  // Damage is seldom alone.
+  // Other parts of the segment may be damaged too, so no read may skip the CRC.
   segment.verifiedAtWrite = null;
   segment.verifiedAtRead = null;
   const others = segment.resumes.filter(({ offset }) => offset <= gap.start.offset || offset > gap.end.offset);

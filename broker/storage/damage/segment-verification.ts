@@ -1,15 +1,14 @@
 import { type OffsetRanges, rangesWithin, withoutRange } from "#base/offset-ranges.ts";
-import { logName } from "../file-names.ts";
+import type { Disk } from "#ports/disk.ts";
 import { IndexRebuild, type RebuiltLog } from "../indexes/index-rebuild.ts";
 import type { SegmentIndexes } from "../indexes/segment-indexes.ts";
-import type { LogTurns } from "../log-turns.ts";
+import { INTERRUPTED } from "../log-turns.ts";
 import type { Segment } from "../segment.ts";
 import { fileOf, isDamageError, rangeOf } from "./segment-inspector.ts";
 import type { Gap, ReadableFile, SurveyHooks } from "./segment-survey.ts";
 
 interface VerifiedLog extends RebuiltLog {
   readonly indexes: SegmentIndexes;
-  readonly turns: LogTurns;
 }
 
 export interface VerifyHooks extends Pick<SurveyHooks, "onBlock"> {
@@ -43,6 +42,14 @@ export async function verifySegment(
   }
 }
 
+/** The size of the file that has this path now; 0 if there is none. */
+async function sizeAt(disk: Disk, path: string): Promise<number> {
+  const file = await disk.open(path, { create: false });
+  const sizeBytes = file?.sizeBytes ?? 0;
+  await file?.close();
+  return sizeBytes;
+}
+
 /** Blocks truncation and swaps only during single steps, never while it is throttled. */
 class Verification {
   readonly #log: VerifiedLog;
@@ -71,9 +78,14 @@ class Verification {
       await this.#reopen();
       await log.indexes.check(segment);
       for (const file of segment.indexFiles) await file.load();
-      return await IndexRebuild.start(log, segment, { foundBy });
+      return await IndexRebuild.start(log, segment, { foundBy, isInterruptible: true });
     });
-    await rebuild.survey({ fileOf: (one) => this.#fileOf(one), ...(onBlock === undefined ? {} : { onBlock }) });
+    const afterBlock = async (sizeBytes: number): Promise<void> => {
+      await onBlock?.(sizeBytes);
+      // A gap that was found before a truncation must not be recorded after it.
+      if (this.isOvertaken) throw OVERTAKEN;
+    };
+    await rebuild.survey({ fileOf: (one) => this.#fileOf(one), onBlock: afterBlock });
     await this.#step(() =>
       log.indexes.exclusively(segment, async () => {
         this.#removeReadable(known, rebuild);
@@ -86,12 +98,11 @@ class Verification {
 
   /** Open files and cached indexes would hide what has happened in the directory. */
   async #reopen(): Promise<void> {
-    const { folder } = this.#log;
-    const { files, indexes } = folder.shared;
-    const { path, baseOffset, isUnsynced } = this.#segment;
-    // A file with unsynced writes stays open unless it has lost its name.
-    const hasVanished = isUnsynced && !(await folder.list()).includes(logName(baseOffset));
-    await (hasVanished ? files.forget(path) : files.putAway(path));
+    const { disk, files, indexes } = this.#log.folder.shared;
+    const { path, writtenBytes, isUnsynced } = this.#segment;
+    // A file with unsynced writes stays open, unless it was deleted or replaced by a shorter one.
+    const isReplaced = isUnsynced && (await sizeAt(disk, path)) < writtenBytes;
+    await (isReplaced ? files.forget(path) : files.putAway(path));
     for (const file of this.#segment.indexFiles) {
       indexes.forget(file);
       await files.putAway(file.path);
@@ -116,7 +127,9 @@ class Verification {
     let result: Promise<T> | null = null;
     const value = await this.#log.turns.stable(async () => {
       if (this.isOvertaken) throw OVERTAKEN;
-      result ??= work();
+      result ??= work().catch((error: unknown) => {
+        throw error === INTERRUPTED ? OVERTAKEN : error;
+      });
       return await result;
     });
     if (this.isOvertaken) throw OVERTAKEN;

@@ -7,6 +7,7 @@ import { startOf } from "../damage/indexed-place.ts";
 import { expectedOf, fileOf, recordGap } from "../damage/segment-inspector.ts";
 import { type Expected, type Gap, nextGap, type Place, type ReadableFile } from "../damage/segment-survey.ts";
 import type { LogConfig } from "../log-config.ts";
+import type { LogTurns } from "../log-turns.ts";
 import type { AbortedTransaction } from "../producers/producer-state.ts";
 import type { Segment } from "../segment.ts";
 import { type ReplayedLog, replayAborted } from "./aborted-rebuild.ts";
@@ -15,6 +16,7 @@ import { batchPlaceOf, IndexAudit, IndexBuilder, type IndexContents } from "./in
 export interface RebuiltLog extends ReplayedLog {
   readonly config: LogConfig;
   readonly logger: Logger;
+  readonly turns: LogTurns;
   /** The `.txnindex` entries of markers at or above this offset may be missing or wrong. */
   readonly abortedEnd: number;
   whenWritten(offset: Offset): Promise<void>;
@@ -24,6 +26,12 @@ export interface RebuiltLog extends ReplayedLog {
 export interface SurveyAccess {
   fileOf(segment: Segment): ReadableFile;
   onBlock?: (sizeBytes: number) => Promise<void>;
+}
+
+interface RebuildOptions {
+  readonly foundBy: string;
+  /** See LogTurns.checkInterrupt. */
+  readonly isInterruptible: boolean;
 }
 
 const hasOffsets = ({ start, end }: Gap): boolean => start.offset < end.offset;
@@ -39,26 +47,28 @@ export class IndexRebuild {
   readonly #builder: IndexBuilder;
   readonly #audit: IndexAudit;
   readonly #wasClosed: boolean;
+  readonly #isInterruptible: boolean;
   #hasMarker = false;
   /** Where the survey continues. */
   #place: Place;
   /** The aborted transactions of the surveyed part; null: a damaged range hides some. */
   #replayed: { readonly aborted: AbortedTransaction[] | null } | null = null;
 
-  static async start(log: RebuiltLog, segment: Segment, { foundBy }: { foundBy: string }): Promise<IndexRebuild> {
+  static async start(log: RebuiltLog, segment: Segment, options: RebuildOptions): Promise<IndexRebuild> {
     const wasClosed = segment !== log.segments.at(-1);
     const offsets = await segment.offsetIndex.file.entries();
     const times = await segment.timeIndex.file.entries();
-    return new IndexRebuild(log, segment, { foundBy, wasClosed, offsets, times });
+    return new IndexRebuild(log, segment, { ...options, wasClosed, offsets, times });
   }
 
   private constructor(
     log: RebuiltLog,
     segment: Segment,
-    start: IndexContents & { foundBy: string; wasClosed: boolean },
+    start: IndexContents & RebuildOptions & { wasClosed: boolean },
   ) {
     this.#log = log;
     this.#wasClosed = start.wasClosed;
+    this.#isInterruptible = start.isInterruptible;
     this.segment = segment;
     this.#foundBy = start.foundBy;
     const { baseOffset } = segment;
@@ -73,7 +83,10 @@ export class IndexRebuild {
   }
 
   get #directAccess(): SurveyAccess {
-    return { fileOf: (segment) => fileOf(this.#log, segment) };
+    const onBlock = async (): Promise<void> => {
+      if (this.#isInterruptible) this.#log.turns.checkInterrupt();
+    };
+    return { fileOf: (segment) => fileOf(this.#log, segment), onBlock };
   }
 
   /** Reads what is written by now, and records the gaps. */
@@ -154,17 +167,19 @@ export class IndexRebuild {
     if (segment.areIndexesVerified) return;
     // A segment that has rolled since the start got its last time index entry after the indexes were read.
     const wrong = this.#audit.wrongFiles({ isClosed: this.#wasClosed });
-    // The indexes of a damaged segment cannot be judged, and those of an incomplete rebuild are known to differ.
-    if (isComplete && segment.indexState !== "incomplete") {
-      if (offsetIndex.file.isDamaged || wrong.includes(".index")) this.wrongFiles.push(".index");
-      if (timeIndex.file.isDamaged || wrong.includes(".timeindex")) this.wrongFiles.push(".timeindex");
-    }
     let { position } = this.#place;
     for (const batch of appended) {
       this.#builder.add(batch, position);
       position += batch.sizeBytes;
     }
     const { offsets, times } = this.#builder.finish();
+    // The indexes of a damaged segment cannot be judged, and those of an incomplete rebuild are known to differ.
+    if (isComplete && segment.indexState !== "incomplete") {
+      // A large segment has no entry if it is a single batch, or if `index.interval.bytes` is large.
+      const isDamaged = offsetIndex.file.isDamaged && offsets.length > 0;
+      if (isDamaged || wrong.includes(".index")) this.wrongFiles.push(".index");
+      if (timeIndex.file.isDamaged || wrong.includes(".timeindex")) this.wrongFiles.push(".timeindex");
+    }
     offsetIndex.file.replace(offsets);
     timeIndex.replace(times);
     segment.maxTimestamp = this.#builder.maxTimestamp;

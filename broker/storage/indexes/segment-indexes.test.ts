@@ -1,10 +1,10 @@
 import { describe, expect, test } from "@jest/globals";
-import { offset, type TimestampMs } from "#base/ids.ts";
+import { leaderEpoch, offset, type TimestampMs } from "#base/ids.ts";
 import { committedOf, shownOf } from "../testing/committed-reader.ts";
 import { DamageableLog } from "../testing/damageable-log.ts";
-import { FOLDER, seededRandom } from "../testing/log-fixture.ts";
+import { batchOf, FOLDER, seededRandom } from "../testing/log-fixture.ts";
 import { applyRetention } from "../testing/retention.ts";
-import { sizesOfReads } from "../testing/watched-reads.ts";
+import { holdFirstRead, sizesOfReads } from "../testing/watched-reads.ts";
 
 const CHECKSUMS = `${FOLDER}/index-checksums`;
 const RESTARTS = ["clean", "summary", "crash"] as const;
@@ -15,6 +15,13 @@ function transact(fixture: DamageableLog, id: number, { isCommit }: { isCommit?:
   const options = { producer: { id, epoch: 0, baseSequence: sequence++ }, isTransactional: true };
   fixture.append([`of ${id}`], options);
   if (isCommit !== undefined) fixture.end({ producerId: id, isCommit });
+}
+
+/** Appends 2.5 MB. Copying one batch is much faster than building many. */
+function appendLarge({ log }: DamageableLog): void {
+  const batch = batchOf(["x".repeat(20_000)]);
+  const stamp = { leaderEpoch: leaderEpoch(0), nowMs: 0 };
+  for (let at = 0; at < 125; at++) log.appendAsLeader(new Uint8Array(batch), stamp);
 }
 
 async function expectOnlyCommitted(fixture: DamageableLog): Promise<void> {
@@ -55,6 +62,64 @@ test.each([".index", ".timeindex", ".txnindex"])("verification rebuilds a damage
   fixture.disk.corrupt(path, 7);
   expect(await log.verifySegment(segment)).toEqual({ gaps: [], wrongFiles: [suffix] });
   expect(fixture.disk.contentOf(path)).toEqual(before);
+});
+
+test("an index that recovery derived again is not taken for damaged", async () => {
+  const fixture = new DamageableLog();
+  await fixture.fill(5);
+  await fixture.restart("clean");
+  const checkpoint = { ...fixture.checkpoint, isVerified: true };
+  for (let at = 0; at < 30; at++) fixture.append([String(at)]);
+  await fixture.settle();
+  fixture.disk.crash({ losesPageCache: false });
+  const log = await fixture.open({ checkpoint });
+  expect(await log.verifySegment(log.segments[0]!)).toEqual({ gaps: [], wrongFiles: [] });
+});
+
+test("the empty index of a large segment is not reported if it is right", async () => {
+  const fixture = new DamageableLog({ segmentBytes: 1 << 30, indexIntervalBytes: 1 << 30 });
+  await fixture.open();
+  appendLarge(fixture);
+  const log = await fixture.restart("clean", () => fixture.disk.remove(CHECKSUMS));
+  expect(await log.verifySegment(log.segments[0]!)).toEqual({ gaps: [], wrongFiles: [] });
+});
+
+describe("an index rebuild is interrupted", () => {
+  /** A segment of several blocks without checksums, and a hold on the first read of its rebuild. */
+  async function unverified() {
+    const fixture = new DamageableLog({ segmentBytes: 1 << 30, retentionMs: 1000 });
+    await fixture.open();
+    appendLarge(fixture);
+    const log = await fixture.restart("clean", () => fixture.disk.remove(CHECKSUMS));
+    await fixture.closeFiles();
+    const reads = sizesOfReads(fixture.disk, ".log");
+    const [held, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    holdFirstRead(fixture.disk, ".log", { hold: held.resolve, isReleased: released.promise });
+    const blocks = (): number => reads.filter((sizeBytes) => sizeBytes === 1 << 20).length;
+    return { log, isHeld: held.promise, release: released.resolve, blocks };
+  }
+
+  test("by a truncation, and the timestamp lookup is retried", async () => {
+    const { log, isHeld, release, blocks } = await unverified();
+    const lookup = log.offsetOfMaxTimestamp();
+    await isHeld;
+    const truncation = log.truncateTo(offset(0));
+    release();
+    await truncation;
+    expect(await lookup).toBeNull();
+    expect(blocks()).toBe(1);
+  });
+
+  test("by closing the log, and retention deletes nothing", async () => {
+    const { log, isHeld, release, blocks } = await unverified();
+    const expiry = log.expireSegments({ highWatermark: log.logEnd, nowMs: 9000 });
+    await isHeld;
+    const closing = log.close({ isDoomed: true });
+    release();
+    await closing;
+    expect(await expiry).toBeNull();
+    expect(blocks()).toBe(1);
+  });
 });
 
 describe("aborted records stay hidden", () => {

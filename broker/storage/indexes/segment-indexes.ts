@@ -16,12 +16,14 @@ import { IndexRebuild, type RebuiltLog } from "./index-rebuild.ts";
 
 /** A segment of this size without an index entry has lost its `.index`. */
 const UNINDEXED_BYTES_MAX = 1024 * 1024;
+/** A log with at most this many segments reads its checksum file again instead of keeping it in memory. */
+const UNCACHED_SEGMENTS_MAX = 4;
 
-/** What a log needs once one of its indexes was checked. Most logs of a broker never get that far. */
+/** The state of a log's index checks. Created at first use, so that idle logs use no memory for it. */
 class Checks {
   /** The content of the checksum file, by base offset. */
   stored: Promise<Map<Offset, SegmentChecksums>> | null = null;
-  /** The end of the last queued write of the checksum file. */
+  /** The end of the last queued write of the checksum file; null if none is queued. */
   storing: Promise<unknown> | null = null;
   /** The end of the last queued check or rebuild of each segment. */
   readonly busy = new Map<Segment, Promise<unknown>>();
@@ -32,7 +34,8 @@ class Checks {
 /**
  * Decides whether the indexes of a log's segments can be used, and rebuilds them otherwise (docs/adr/0020). An index is
  * verified if this process derived it from the log, or if it matches its stored checksum. Callers must keep the log's
- * files from being swapped: they run in a turn of the log or in `stable`.
+ * files from being swapped: they run in a turn of the log or in `stable`. `verifyTimes` and `verifyAborted` may read
+ * a whole intact segment, so they can be interrupted (LogTurns.checkInterrupt).
  */
 export class SegmentIndexes {
   readonly #log: RebuiltLog;
@@ -57,6 +60,15 @@ export class SegmentIndexes {
   get #checks(): Checks {
     this.#lazyChecks ??= new Checks();
     return this.#lazyChecks;
+  }
+
+  #releaseIfIdle(): void {
+    const { segments } = this.#log;
+    const checks = this.#lazyChecks;
+    if (checks === null || checks.storing !== null || checks.busy.size > 0) return;
+    if (segments.length > UNCACHED_SEGMENTS_MAX) return;
+    const isIncomplete = segments.some((one) => one.indexState === "incomplete" || one.abortedState === "incomplete");
+    if (!isIncomplete) this.#lazyChecks = null;
   }
 
   /** Compares a segment's indexes with their stored checksums, once. Reads no records. */
@@ -84,13 +96,10 @@ export class SegmentIndexes {
     const isVerified = isSame && (segment.maxTimestamp?.timestampMs ?? -2) >= storedMax!.timestampMs;
     segment.indexState = isVerified ? "verified" : "unverified";
     // Reads confirm every entry that they use, so only an offset index that is certainly wrong delays them.
-    const checksum = isWhole && !this.#isActive(segment) ? stored.indexes?.offsets : undefined;
+    // From the recovery point on, recovery may have indexed other batches than the process that stored the checksum.
+    const checksum = isWhole && segment.endOffset < this.#inheritedEnd ? stored.indexes?.offsets : undefined;
     const isWrong = !isPlausible || lacksEntries || (checksum !== undefined && !beginsWith(contents.offsets, checksum));
     if (!isVerified && isWrong) offsetIndex.file.isDamaged = true;
-  }
-
-  #isActive(segment: Segment): boolean {
-    return segment === this.#log.segments.at(-1);
   }
 
   /** Checksums that cover every entry which this process has not derived itself; null if there are none. */
@@ -125,7 +134,8 @@ export class SegmentIndexes {
   /** Prepares the offset index for lookups whose results the caller confirms against the log. */
   async prepareOffsets(segment: Segment): Promise<void> {
     await this.check(segment);
-    await this.#rebuildUnless(segment, () => !segment.offsetIndex.file.isDamaged);
+    // Truncation needs the offset index itself.
+    await this.#rebuildUnless(segment, () => !segment.offsetIndex.file.isDamaged, { isInterruptible: false });
   }
 
   /** False if the time index and `maxTimestamp` cover only the intact batches of a damaged segment. */
@@ -152,11 +162,11 @@ export class SegmentIndexes {
     return state === "incomplete" && this.#checks.triedWith.get(segment) === this.#log.damage.ranges;
   }
 
-  async #rebuildUnless(segment: Segment, isSettled: () => boolean): Promise<void> {
+  async #rebuildUnless(segment: Segment, isSettled: () => boolean, { isInterruptible = true } = {}): Promise<void> {
     if (isSettled()) return;
     await this.exclusively(segment, async () => {
       if (isSettled()) return;
-      const rebuild = await IndexRebuild.start(this.#log, segment, { foundBy: "index rebuild" });
+      const rebuild = await IndexRebuild.start(this.#log, segment, { foundBy: "index rebuild", isInterruptible });
       await rebuild.survey();
       await this.finish(rebuild);
     });
@@ -188,6 +198,7 @@ export class SegmentIndexes {
       return await result;
     } finally {
       if (busy.get(segment) === done) busy.delete(segment);
+      this.#releaseIfIdle();
     }
   }
 
@@ -205,8 +216,14 @@ export class SegmentIndexes {
   async store(): Promise<void> {
     const checks = this.#checks;
     const turn = checks.storing?.then(() => this.#store()) ?? this.#store();
-    checks.storing = turn.catch(() => undefined); // the caller gets the error
-    await turn;
+    const done = turn.catch(() => undefined); // the caller gets the error
+    checks.storing = done;
+    try {
+      await turn;
+    } finally {
+      if (checks.storing === done) checks.storing = null;
+      this.#releaseIfIdle();
+    }
   }
 
   async #store(): Promise<void> {
