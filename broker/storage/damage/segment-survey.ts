@@ -137,8 +137,8 @@ async function nextIntact(
 }
 
 /**
- * Whether valid batches continue from `start` beyond its page, or to the end of the file. A misdirected write can fill a
- * page with valid batches of another partition, whose offsets and epochs may fit by chance.
+ * Whether valid batches continue from `start` beyond its page, or to the end of the file. A misdirected write can fill
+ * a page with valid batches of another partition, whose offsets and epochs may fit by chance.
  */
 async function leavesPage(file: ReadableFile, start: Place, { sizeBytes }: Expected): Promise<boolean> {
   const pageEnd = start.position - (start.position % PAGE_BYTES) + PAGE_BYTES;

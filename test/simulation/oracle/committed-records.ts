@@ -46,7 +46,7 @@ function holdsUnlessDamaged(
 const expectedOn = (partition: PartitionFacts, broker: number): number =>
   Math.max(expectedFrom(partition, partition.mirrors.get(broker)), partition.damage.get(broker)?.logStart ?? 0);
 
-/** First committed offset that the files of a replica do not hold, apart from injected damage; null if there is none. */
+/** First committed offset that the files of a replica lack, apart from injected damage; null if there is none. */
 export function firstLacking(facts: Facts, partition: PartitionFacts, broker: number): number | null {
   const { committed } = partition;
   const mirror = partition.mirrors.get(broker);

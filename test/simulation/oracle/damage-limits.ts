@@ -28,8 +28,8 @@ export function excuseUndetectableLoss(
 }
 
 /**
- * The limit of ADR 43: a leader has lost the end of its log without a trace, and can commit new records while no replica
- * that has the lost records is in the ISR. Returns the first lost offset, once; otherwise null.
+ * The limit of ADR 43: a leader has lost the end of its log without a trace, and can commit new records while no
+ * replica that has the lost records is in the ISR. Returns the first lost offset, once; otherwise null.
  */
 function undetectableLoss(partition: PartitionFacts, row: PartitionRow): number | null {
   const damage = partition.damage.get(row.leader);

@@ -111,7 +111,7 @@ test("the operations of a process that ended never complete", async () => {
   expect(isDone).toBe(false);
 });
 
-test("a failed fsync drops the dirty pages: reads still see them, and a retry succeeds without writing them", async () => {
+test("a failed fsync drops the dirty pages: reads see them, and a retry does not write them", async () => {
   const one = world();
   const file = await create(one, "a.log");
   await one.settle(one.disk.syncFolder(""));
