@@ -1,6 +1,10 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
+import { type LeaderEpoch, offset, type PartitionIndex } from "#base/ids.ts";
 import { CoordinatorScene } from "./testing/coordinator-scene.ts";
+import { idOf } from "./testing/test-broker.ts";
+import { initializeShareGroupState } from "./wire/apis/83-initialize-share-group-state.ts";
+import { readShareGroupState } from "./wire/apis/84-read-share-group-state.ts";
 
 const HEAP_BYTES = 2 ** 30;
 
@@ -18,4 +22,24 @@ test("coordinators serve nothing while their partitions are damaged, and load th
   disk.fails = false;
   await scene.pass(1100);
   expect(await requests(scene)).toEqual([0, 0]);
+});
+
+test("the share coordinator serves nothing while its partition is damaged, and loads it after the repair", async () => {
+  const state = {
+    partition: 0 as PartitionIndex,
+    leaderEpoch: 0 as LeaderEpoch,
+    stateEpoch: 1,
+    startOffset: offset(7),
+  };
+  const request = { groupId: "group", topics: [{ topicId: idOf(1), partitions: [state] }] };
+  const earlier = await CoordinatorScene.start(HEAP_BYTES);
+  await earlier.settled(earlier.client.request(initializeShareGroupState, 0, request));
+  const disk = { fails: true };
+  const scene = await CoordinatorScene.start(HEAP_BYTES, earlier, disk);
+  const read = async () =>
+    (await scene.settled(scene.client.request(readShareGroupState, 0, request))).results[0]?.partitions[0];
+  expect(await read()).toMatchObject({ errorCode: kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS });
+  disk.fails = false;
+  await scene.pass(1100);
+  expect(await read()).toMatchObject({ errorCode: 0, startOffset: 7 });
 });

@@ -248,7 +248,7 @@ export const isPlaceholder = (bytes: Uint8Array, at: number): boolean =>
   recordsCountOf(bytes, at) === 0 && producerIdOf(bytes, at) < 0;
 
 /**
- * Whether the batch is a placeholder for damaged records that were given up, not for records that compaction removed.
+ * Whether the batch is a placeholder for damaged records that were skipped, not for records that compaction removed.
  * The delete horizon flag marks it: it means nothing to Kafka in a batch without records.
  */
 export const isSkipped = (bytes: Uint8Array, at: number): boolean =>

@@ -1,6 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { TidemarkError } from "#base/errors.ts";
-import type { LeaderEpoch } from "#base/ids.ts";
+import { FIRST_OFFSET, type LeaderEpoch } from "#base/ids.ts";
+import { covers } from "#base/offset-ranges.ts";
 import type { Random } from "#base/random.ts";
 import { buildBatch } from "../../wire/record-batch-builder.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
@@ -15,6 +16,8 @@ type Write = readonly [key: string, value: string | null];
 /** Replicas with the same history that compact at different times, and a model of what was committed. */
 class Scenario {
   readonly #logs: readonly DamagedLog[];
+  /** Never compacted or damaged, and no source for repair: a truncated replica catches up from it. */
+  readonly #leader: DamagedLog;
   readonly #random: Random;
   /** The committed records by offset. */
   readonly #committed = new Map<number, Write>();
@@ -22,8 +25,9 @@ class Scenario {
   readonly #sequences = new Map<number, number>();
   #nowMs = 1_000_000;
 
-  constructor(logs: readonly DamagedLog[], random: Random) {
+  constructor(logs: readonly DamagedLog[], leader: DamagedLog, random: Random) {
     this.#logs = logs;
+    this.#leader = leader;
     this.#random = random;
   }
 
@@ -41,7 +45,7 @@ class Scenario {
     const baseSequence = this.#sequences.get(producerId ?? -1) ?? 0;
     const options =
       producerId === null ? {} : { producer: { id: producerId, epoch: 0, baseSequence }, isTransactional: true };
-    for (const { log } of this.#logs) {
+    for (const { log } of [...this.#logs, this.#leader]) {
       log.appendAsLeader(buildBatch(records, options), { leaderEpoch: 0 as LeaderEpoch, nowMs: this.#nowMs });
     }
     if (producerId === null) return writes.forEach(([at, write]) => this.#committed.set(at, write));
@@ -53,7 +57,7 @@ class Scenario {
     const writes = this.#open.get(producerId);
     if (writes === undefined) return;
     const isCommit = this.below(2) === 0;
-    for (const one of this.#logs) one.end({ producerId, isCommit });
+    for (const one of [...this.#logs, this.#leader]) one.end({ producerId, isCommit });
     for (const [at, write] of isCommit ? writes : []) this.#committed.set(at, write);
     this.#open.delete(producerId);
   }
@@ -81,13 +85,25 @@ class Scenario {
   async damage(): Promise<void> {
     for (const one of this.#logs) {
       const taken = this.#logs.flatMap(({ log }) => log.damage.ranges);
-      // After a crash, damage in the last batches leaves the log end unknown: replication handles that, not repair.
-      const batches = (await one.batches()).slice(0, -2);
+      const batches = await one.batches();
       const starts = [this.below(batches.length), this.below(batches.length)];
       const chosen = starts.flatMap((start) => batches.slice(start, start + 1 + this.below(5)));
       const free = chosen.filter(({ from, to }) => taken.every((range) => to <= range.from || range.to <= from));
       await one.damage(...free.map(({ from }) => from));
     }
+  }
+
+  /** What replication does for a replica that is possibly incomplete. */
+  async catchUp(one: DamagedLog): Promise<void> {
+    const { log } = one;
+    if (log.compaction.hasHole) await one.during(log.resetTo(FIRST_OFFSET));
+    await this.#leader.written();
+    const files = await this.#leader.files();
+    for (const { path, position, sizeBytes, from } of await this.#leader.batches()) {
+      if (from >= log.logEnd) log.appendAsFollower(files.get(path)!.slice(position, position + sizeBytes));
+    }
+    await one.during(log.flush());
+    expect(log.logEnd).toBe(this.#leader.log.logEnd);
   }
 
   /** A consumer sees only committed records, and ends up with the model's value of every key. */
@@ -105,7 +121,8 @@ class Scenario {
 
 /** The power fails at some step of the attempt. */
 async function interrupt(one: DamagedLog, logs: readonly DamagedLog[], random: Random): Promise<void> {
-  const { checkpoint } = one;
+  const checkpoint = { ...one.checkpoint, isVerified: true };
+  const [{ logEnd }, damaged] = [one.log, one.log.damage.ranges];
   let left = Math.floor(random.next() * 60);
   one.disk.onStep = () => {
     if (left-- !== 0) return;
@@ -116,18 +133,26 @@ async function interrupt(one: DamagedLog, logs: readonly DamagedLog[], random: R
   one.disk.onStep = () => undefined;
   if (left >= 0) return;
   await one.reopen({ checkpoint });
+  // If the unsynced copy of the leader epochs is lost too, recovery truncates a damaged log end (docs/adr/0008).
+  const truncated = { from: one.log.logEnd, to: logEnd };
+  if (truncated.from < logEnd) expect([one.recovery.isDamaged, covers(damaged, truncated)]).toEqual([true, true]);
   await one.scrub();
 }
 
-test.each(Array.from({ length: SEEDS }, (_, seed) => seed + 1))(
+// In seed 64, recovery truncates a damaged log end.
+test.each([...new Set([...Array.from({ length: SEEDS }, (_, seed) => seed + 1), 64])])(
   "replicas that compacted differently and are all damaged end up with the committed state (seed %d)",
   async (seed) => {
     const logs = await DamagedLog.replicas(3, CONFIG);
     const random = seededRandom(seed);
-    const scenario = new Scenario(logs, random);
+    const scenario = new Scenario(logs, (await DamagedLog.replicas(1, CONFIG))[0]!, random);
     await scenario.live(50);
     await scenario.damage();
-    if (seed % 2 === 0) await interrupt(logs[scenario.below(3)]!, logs, random);
+    if (seed % 2 === 0) {
+      const one = logs[scenario.below(3)]!;
+      await interrupt(one, logs, random);
+      if (one.recovery.isDamaged) await scenario.catchUp(one);
+    }
     for (const one of [...logs, ...logs]) await one.repairFrom(logs);
     expect(logs.flatMap(({ log }) => log.damage.ranges)).toEqual([]);
     for (const one of logs) await scenario.check(one);
@@ -154,4 +179,21 @@ test("a replica takes no compacted batches from a source that relies on records 
   one.appendKeyed([["a", "new"]]);
   await one.repairFrom([ahead]);
   expect([await one.values(), one.log.compaction.supersededEnd]).toEqual([["old", "old", "new"], 4]);
+});
+
+test("aborted records that local compaction had removed from a gap do not become visible", async () => {
+  const [one, other] = (await DamagedLog.replicas(2, { ...CONFIG, segmentBytes: 100 })) as [DamagedLog, DamagedLog];
+  const options = { producer: { id: 1, epoch: 0, baseSequence: 0 }, isTransactional: true };
+  for (const replica of [one, other]) {
+    const batch = buildBatch([{ key: "a", value: "aborted", timestamp: 1 }], options);
+    replica.log.appendAsLeader(batch, { leaderEpoch: 0 as LeaderEpoch, nowMs: 1 });
+    replica.end({ producerId: 1, isCommit: false });
+    for (const key of ["b", "c"]) replica.appendKeyed([[key, "plain"]]);
+    await replica.written();
+  }
+  await one.during(one.compact());
+  const expected = await one.committed();
+  await one.damage(0);
+  await one.repairFrom([other]);
+  expect([one.log.damage.ranges, await one.committed()]).toEqual([[], expected]);
 });

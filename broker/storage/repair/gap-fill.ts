@@ -54,14 +54,17 @@ function nextOffset(found: readonly Found[], range: OffsetRange): Offset {
 export class GapFill {
   readonly #peers: readonly SourceCursor[];
   readonly #isCompacted: boolean;
+  /** Below this offset, local compaction may have removed aborted records together with their `.txnindex` entry. */
+  readonly #supersededEnd: Offset;
   /** The end of the last batch after the gap from which local compaction has removed records; 0 if there is none. */
   #removedEnd = 0 as Offset;
   /** By key, the offset of the last tombstone after the gap that the local log no longer has. */
   readonly #tombstones = new Map<string, number>();
 
-  constructor(peers: readonly SourceCursor[], { isCompacted }: { isCompacted: boolean }) {
+  constructor(peers: readonly SourceCursor[], local: { isCompacted: boolean; supersededEnd: Offset }) {
     this.#peers = peers;
-    this.#isCompacted = isCompacted;
+    this.#isCompacted = local.isCompacted;
+    this.#supersededEnd = local.supersededEnd;
   }
 
   /** The local log has removed records after the gap, so the fetched records may have been removed from it too. */
@@ -142,11 +145,12 @@ export class GapFill {
     const rules = { copies, isDeleted: this.#tombstones.size > 0 ? isDeleted : undefined };
     const batch = withoutDeadValues(fullestOf(withHeader), rules);
     const offset = baseOffsetOf(batch, 0);
-    const compactedEnd = this.#peers.reduce((most, peer) => higherOffset(most, peer.supersededEnd), this.#removedEnd);
+    const localEnd = higherOffset(this.#removedEnd, this.#supersededEnd);
+    const compactedEnd = this.#peers.reduce((most, peer) => higherOffset(most, peer.supersededEnd), localEnd);
     if (!hasTransactionalRecords(batch) || offset >= compactedEnd) return batch;
     // Its marker or its `.txnindex` entry may be gone.
     const independent = resolved(batch, outcomeOf(copies));
-    return independent === batch && offset < this.#removedEnd ? null : independent;
+    return independent === batch && offset < localEnd ? null : independent;
   }
 }
 

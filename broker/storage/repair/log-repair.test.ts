@@ -1,6 +1,7 @@
-import { expect, test } from "@jest/globals";
+import { expect, jest, test } from "@jest/globals";
 import { TidemarkError } from "#base/errors.ts";
 import { offset } from "#base/ids.ts";
+import { describeRanges } from "#base/offset-ranges.ts";
 import { logName } from "../file-names.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { FOLDER, seededRandom } from "../testing/log-fixture.ts";
@@ -193,7 +194,7 @@ test("bytes after the last batch of a segment are removed without another replic
   expect(await one.files()).toEqual(await intact.files());
 });
 
-test("the damaged bytes are kept aside, and a full disk does not block repair", async () => {
+test("the damaged bytes are quarantined, and a full disk does not block repair", async () => {
   const [one, full, other] = await replicas();
   await one.damage(10);
   const damaged = one.disk.contentOf(pathOf(10))!.slice(0, (await one.batches())[0]!.sizeBytes);
@@ -207,7 +208,7 @@ test("the damaged bytes are kept aside, and a full disk does not block repair", 
   expect([await full.values(), full.failures]).toEqual([VALUES, []]);
 });
 
-test("a skip gives up only what no replica has, with the leader epochs of those offsets", async () => {
+test("a skip discards only what no replica has, with the leader epochs of those offsets", async () => {
   const [one, other] = await replicas(2);
   await one.damage(10, 12, 14);
   await other.damage(12, 14);
@@ -250,14 +251,47 @@ test.each([true, false])(
   },
 );
 
-test("a transaction whose marker was lost before a replay does not stay open after a skip", async () => {
-  const [one] = (await DamagedLog.replicas(1, {})) as [DamagedLog];
-  one.append(["aborted"], { producer: { id: 7, epoch: 0, baseSequence: 0 }, isTransactional: true });
-  const marker = one.end({ producerId: 7, isCommit: false });
-  for (const value of ["x", "y", "z"]) one.append([value]);
-  await one.damage(marker);
-  await one.during(one.log.truncateTo(offset(4)));
-  expect(one.log.stateGapAt).toBe(marker);
+/** The marker at offset 2 is damaged on both replicas. The first has replayed its log since, and lost the outcome. */
+async function withLostMarker({ isCommit }: { isCommit: boolean }) {
+  const logs = (await DamagedLog.replicas(2, {})) as [DamagedLog, DamagedLog];
+  for (const one of logs) {
+    one.append(["a", "b"], { producer: { id: 7, epoch: 0, baseSequence: 0 }, isTransactional: true });
+    const marker = one.end({ producerId: 7, isCommit });
+    for (const value of ["x", "y", "z"]) one.append([value]);
+    await one.damage(marker);
+  }
+  await logs[0].during(logs[0].log.truncateTo(offset(5)));
+  expect(logs[0].log.stateGapAt).toBe(2);
+  return logs;
+}
+
+test("a skip removes a transaction whose outcome no replica knows, and logs its offsets", async () => {
+  const [one] = await withLostMarker({ isCommit: false });
+  const logged = jest.spyOn(one.log.repair.core.logger, "error");
   await one.repairFrom([], one.log.damage.ranges);
-  expect(await one.committed()).toEqual(["2:x", "3:y"]);
+  expect(await one.committed()).toEqual(["3:x", "4:y"]);
+  const fields = expect.objectContaining({ producerId: 7, offsets: describeRanges([range(0, 2)]) });
+  expect(logged).toHaveBeenCalledWith(expect.stringContaining("removed intact records"), fields);
+  logged.mockRestore();
+});
+
+test.each([
+  { isCommit: true, hasSkipped: false },
+  { isCommit: true, hasSkipped: true },
+  { isCommit: false, hasSkipped: false },
+])("a skip takes the outcome of a transaction from another replica (%o)", async ({ isCommit, hasSkipped }) => {
+  const [one, other] = await withLostMarker({ isCommit });
+  if (hasSkipped) await other.repairFrom([one], other.log.damage.ranges);
+  await one.repairFrom([other], one.log.damage.ranges);
+  expect(await one.committed()).toEqual([...(isCommit ? ["0:a", "1:b"] : []), "3:x", "4:y"]);
+});
+
+test("a gap that is larger than a segment is refetched into several segments", async () => {
+  const [one, intact] = await replicas(2);
+  await DAMAGE["two missing segments"]!(one);
+  expect([one.log.damage.ranges, one.log.segments.length]).toEqual([[range(10, 30)], 2]);
+  await one.repairFrom([intact]);
+  await restart(one, async () => undefined);
+  expect(one.log.segments.map(({ baseOffset }) => baseOffset)).toEqual([0, 10, 20, 30]);
+  expect([one.log.damage.ranges, await one.values()]).toEqual([[], VALUES]);
 });

@@ -1,12 +1,12 @@
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
-import type { OffsetRange } from "#base/offset-ranges.ts";
+import { describeRanges, type OffsetRange, type OffsetRanges, withRange } from "#base/offset-ranges.ts";
 import { baseOffsetOf, isPlaceholder, lastOffsetOf, producerIdOf } from "../../wire/record-batch.ts";
 import { withoutRecords } from "../../wire/record-filter.ts";
 import { logName } from "../file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import { ProducerStates } from "../producers/producer-state.ts";
 import type { Segment } from "../segment.ts";
-import { hasTransactionalRecords, outcomeOf, resolved, withoutDeadValues } from "./batch-merge.ts";
+import { hasTransactionalRecords, type Outcome, outcomeOf, resolved, withoutDeadValues } from "./batch-merge.ts";
 import { askAll, copiesIn } from "./gap-fill.ts";
 import { readIntact } from "./intact-read.ts";
 import { keepAside } from "./quarantine.ts";
@@ -20,13 +20,20 @@ export interface PrefixRewrite {
   readonly log: LogCore;
   readonly editor: SegmentEditor;
   readonly local: SourceCursor;
-  /** The replicas to compare with; none if only transactions have to be resolved. */
+  /** The other replicas. Their responses must include the outcomes of transactions. */
   readonly peers: readonly SourceCursor[];
   readonly gap: OffsetRange;
-  /** The gap is being given up: a transaction whose outcome is unknown counts as aborted. */
+  /** The gap is being skipped: only transactions are resolved, and an unknown outcome is treated as an abort. */
   readonly isFinal: boolean;
   /** Awaited before each segment is replaced. */
   beforeSwap(): Promise<void>;
+}
+
+interface RewriteState {
+  /** By producer id, the first offset of the transaction that is open at the gap. */
+  readonly open: ReadonlyMap<number, Offset>;
+  /** By producer id, the offsets that were removed because no replica knows the outcome of their transaction. */
+  readonly removed: Map<number, OffsetRanges>;
 }
 
 /**
@@ -44,10 +51,19 @@ export async function rewritePrefix(job: PrefixRewrite): Promise<void> {
     await log.persistence.dropSnapshotsWithin({ from: plusRecords(firstOpen, 1), to: gap.to });
     await log.folder.shared.disk.syncFolder(log.folder.path);
   });
-  const from = job.peers.length > 0 ? 0 : firstOpen;
+  const from = job.isFinal ? firstOpen : 0;
   for (const segment of [...log.segments]) {
     if (segment.endOffset <= from || segment.baseOffset >= gap.from) continue;
-    await rewriteSegment(job, segment, (batch) => rewritten(job, batch, open));
+    const state: RewriteState = { open, removed: new Map() };
+    await rewriteSegment(job, segment, (batch) => rewritten(job, batch, state));
+    for (const [producerId, ranges] of state.removed) {
+      log.logger.error("removed intact records of a transaction whose marker may have been skipped", {
+        folder: log.folder.path,
+        producerId,
+        offsets: describeRanges(ranges),
+        skippedOffsets: describeRanges([gap]),
+      });
+    }
   }
 }
 
@@ -67,17 +83,27 @@ async function openTransactionsAt({ log, local, gap: { from: end } }: PrefixRewr
   return new Map(open.map(({ producerId, openSince }) => [producerId, openSince]));
 }
 
-async function rewritten(job: PrefixRewrite, batch: Uint8Array, open: Map<number, Offset>): Promise<Uint8Array> {
+async function rewritten(job: PrefixRewrite, batch: Uint8Array, { open, removed }: RewriteState): Promise<Uint8Array> {
   if (isPlaceholder(batch, 0)) return batch;
   const range = { from: baseOffsetOf(batch, 0), to: job.gap.from };
-  const copies = copiesIn(await askAll(job.peers, range));
+  const producerId = producerIdOf(batch, 0);
+  const copies = job.isFinal ? [] : copiesIn(await askAll(job.peers, range));
   const live = withoutDeadValues(batch, { copies });
-  if (!hasTransactionalRecords(live) || range.from < (open.get(producerIdOf(batch, 0)) ?? Infinity)) return live;
+  if (!hasTransactionalRecords(live) || range.from < (open.get(producerId) ?? Infinity)) return live;
   const outcome = outcomeOf([...copiesIn([await job.local.at(range)]), ...copies]);
   if (outcome !== "unknown" || !job.isFinal) return resolved(live, outcome);
-  const fields = { folder: job.log.folder.path, producerId: producerIdOf(batch, 0), offset: range.from };
-  job.log.logger.warn("removed a batch of a transaction whose marker may be among the skipped records", fields);
+  const elsewhere = await outcomeElsewhere(job, range);
+  if (elsewhere !== "unknown") return resolved(live, elsewhere);
+  const offsets = { from: range.from, to: plusRecords(lastOffsetOf(batch, 0), 1) };
+  removed.set(producerId, withRange(removed.get(producerId) ?? [], offsets));
   return withoutRecords(live, 0);
+}
+
+/** A replica that saw the marker before it was damaged still knows the outcome. */
+async function outcomeElsewhere({ peers }: PrefixRewrite, range: OffsetRange): Promise<Outcome> {
+  const outcome = outcomeOf(copiesIn(await askAll(peers, range)));
+  // A replica for which the transaction is open may not have replicated the marker yet.
+  return outcome === "open" ? "unknown" : outcome;
 }
 
 async function rewriteSegment(

@@ -21,7 +21,7 @@ export interface RepairRequest {
   /** All other replicas of the partition, in the order in which they are asked. */
   readonly sources: readonly Source[];
   readonly highWatermark: Offset;
-  /** The offsets that an administrator has given up. */
+  /** The offsets that an administrator has chosen to skip. */
   readonly skip: OffsetRanges;
 }
 
@@ -77,7 +77,7 @@ export class RepairAttempt {
       highWatermark: request.highWatermark,
       epochAt: (offset) => log.epochs.epochAt(offset),
     };
-    // Asked for only if needed: a source may have to verify its transaction indexes first.
+    // Requested only if needed: a source may have to verify its transaction indexes first.
     const withTransactions = repair.isCompacted;
     this.#peers = request.sources.map((source) => new SourceCursor(source, this.#receiver, { withTransactions }));
   }
@@ -91,7 +91,7 @@ export class RepairAttempt {
         failure ??= error;
       });
     }
-    await this.#giveUp();
+    await this.#skipHoles();
     if (failure !== null) throw failure;
   }
 
@@ -111,8 +111,9 @@ export class RepairAttempt {
   }
 
   async #fill(first: Located, { from, to }: OffsetRange): Promise<void> {
-    const { isCompacted } = this.#repair;
-    const state = { fill: new GapFill(this.#peers, { isCompacted }), isPrefixReady: false };
+    const { isCompacted, compaction } = this.#repair;
+    const fill = new GapFill(this.#peers, { isCompacted, supersededEnd: compaction.supersededEnd });
+    const state = { fill, isPrefixReady: false };
     let isCompared = !isCompacted;
     for (let found: Located | null = first, at = from; found !== null && at < to; ) {
       const { segment, gap } = found;
@@ -157,8 +158,8 @@ export class RepairAttempt {
     return true;
   }
 
-  /** Fills holes with placeholders: those that were deleted, and those that an administrator has given up. */
-  async #giveUp(): Promise<void> {
+  /** Fills holes with placeholders: those that were deleted, and those that an administrator has chosen to skip. */
+  async #skipHoles(): Promise<void> {
     const isEverySourceUp = this.#peers.every(({ isDown }) => !isDown);
     const skip = (isEverySourceUp ? this.#skippedElsewhere : []).reduce(withRange, this.#request.skip);
     const { logStart } = this.#log.ends;
@@ -193,7 +194,9 @@ export class RepairAttempt {
   }
 
   async #rewritePrefix(gap: OffsetRange, { isFinal }: { isFinal: boolean }): Promise<void> {
-    const peers = isFinal ? [] : this.#peers;
+    const withOutcomes = (source: Source) => new SourceCursor(source, this.#receiver, { withTransactions: true });
+    const isUp = (_: Source, index: number): boolean => !this.#peers[index]!.isDown;
+    const peers = isFinal ? this.#request.sources.filter(isUp).map(withOutcomes) : this.#peers;
     const beforeSwap = (): Promise<void> => this.#relyOnSources();
     this.#written = null;
     await rewritePrefix({ log: this.#log, editor: this.editor, local: this.#local(), peers, gap, isFinal, beforeSwap });

@@ -31,7 +31,7 @@ export interface Receiver {
 export type Found = { readonly end: Offset } & (
   | ({ readonly kind: "copy" } & Copy)
   /**
-   * `skipped`: an administrator gave the records up. `ahead`: the replica removed records because of later records
+   * `skipped`: an administrator skipped the records. `ahead`: the replica removed records because of later records
    * that the receiver does not have yet.
    */
   | { readonly kind: "missing" | "skipped" | "ahead" }
