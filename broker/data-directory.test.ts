@@ -324,6 +324,17 @@ describe("a partition directory", () => {
     expect(await directory.disk.list("t-1")).toContain("00000000000000000000.log");
     expect((await open(true)).log.logEnd).toBe(0);
   });
+
+  test("that is opened late and has lost records gets a lower high watermark before any append", async () => {
+    const directory = await Directory.written();
+    directory.unreadable.add("t-1");
+    const { logs } = await directory.start();
+    directory.unreadable.clear();
+    for (const name of await directory.disk.list("t-1"))
+      if (name.startsWith("0")) await directory.disk.remove(`t-1/${name}`);
+    await logs.open(nameOf(1), defaultLogConfig);
+    expect(directory.text("replication-offset-checkpoint")).toContain("t 1 2\n");
+  });
 });
 
 test("a running broker rewrites a damaged file", async () => {

@@ -138,11 +138,18 @@ export class LogFolders implements LogStore {
   }
 
   async open(name: StoredName, config: LogConfig, options: ReopenOptions = {}): Promise<StoredPartition> {
+    const stored = await this.#openAfterStart(name, config, options);
+    // After a crash, a high watermark above the recovered log end would mark new records as committed.
+    if (stored.isDamaged) await this.#folder.writeCheckpoints([]);
+    return stored;
+  }
+
+  async #openAfterStart(name: StoredName, config: LogConfig, options: ReopenOptions): Promise<StoredPartition> {
     const hasFailed = this.#failedSinceMs.has(folderOf(name.topic, name.partition));
     try {
       return await this.#openOrReplace(name, { config, isCleanStart: false, hasFailed }, options);
     } catch (error) {
-      // A first I/O error stops the broker if the controller still counts on this replica.
+      // A first I/O error stops the broker if the controller still relies on this replica.
       const isHarmless = hasFailed || options.mayDiscard === true;
       if (!isTidemarkError(error) || error.code !== "DISK_FAILED" || !isHarmless) throw error;
       throw new TidemarkError("LOG_CORRUPT", error.message, { cause: error });
@@ -230,7 +237,7 @@ export class LogFolders implements LogStore {
     let stored: StoredPartition | null = null;
     try {
       stored = await this.#openOrReplace(name, { config, isCleanStart: false, hasFailed: true }, options);
-      // Recovery may have lowered the checkpoint, which must be durable before other records take those offsets.
+      // Recovery may have lowered the checkpoint, which must be durable before other records reuse those offsets.
       await this.#folder.writeCheckpoints([]);
       await this.#ports.disk.remove(`${folder}/${DAMAGE_NAME}`);
       this.#ports.logger.info("a replica is online again after a storage error", { folder });

@@ -8,7 +8,7 @@ import { SavedStart } from "./saved-start.ts";
 
 /** DeleteRecords names the high watermark by this offset. */
 const TO_HIGH_WATERMARK = -1 as Offset;
-/** How long a leader asks its in-sync followers to take a log start that has just been confirmed. */
+/** How long a leader asks its in-sync followers to apply a log start that has just been confirmed. */
 const CONFIRMED_TIMEOUT_MS = 30_000;
 
 /** The replica that a log start belongs to. */
@@ -91,7 +91,7 @@ export class ReplicaStart implements CheckpointedStart {
     return isHigher;
   }
 
-  /** Takes the leader's log start. Returns whether the log start moved. */
+  /** Applies the leader's log start. Returns whether the log start moved. */
   follow(offset: Offset): boolean {
     const { log } = this.#replica;
     const isDoubtful = log.logStart === this.#recovered && this.#confirmed < log.logStart;
@@ -133,8 +133,8 @@ export class ReplicaStart implements CheckpointedStart {
   async resetLog(offset: Offset): Promise<void> {
     const { log } = this.#replica;
     try {
-      // Recovery takes a first segment above the stored log start for damage, so the log start is stored first. The
-      // records go before that: a restart would otherwise count them as committed, because they are below the start.
+      // Recovery treats a first segment above the stored log start as damage, so the log start is stored first. The
+      // records are removed before that: a restart would treat records below the log start as committed.
       if (offset > log.copyStart) {
         if (log.logEnd > log.copyStart) await log.resetTo(log.copyStart);
         this.#restartAt = offset;

@@ -82,7 +82,7 @@ export interface DataFolderOptions {
   /** "" accepts the directory of any cluster. */
   readonly clusterId: string;
   readonly brokerId: BrokerId;
-  /** Omitted: no page cache counts as survived. */
+  /** If omitted, the page cache is assumed to be lost. */
   readonly host?: HostIdentity;
   /** Of the directory, for messages. */
   readonly path?: string | undefined;
@@ -164,7 +164,7 @@ export class DataFolder {
     return !this.#hasIoErrorMark && this.predecessors.at(-1)?.hasPageCache === true;
   }
 
-  /** Partitions that may be incomplete, and that no controller has been told of yet. */
+  /** Partitions that may be incomplete, and that have not been reported to a controller yet. */
   get unreported(): readonly StoredPartitionName[] {
     return this.#checkpoints.state.unreported;
   }

@@ -165,7 +165,7 @@ export class LogPersistence {
     if (end < this.#recoveryPoint) this.#recoveryPoint = end;
   }
 
-  /** Producer state after a cut: as of the newest snapshot left, and read on from there past damaged ranges. */
+  /** Producer state after a truncation: the newest remaining snapshot, and a replay that skips damaged ranges. */
   async rebuildProducers(
     current: KnownProducers,
     segments: readonly Segment[],

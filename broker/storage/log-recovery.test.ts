@@ -8,6 +8,7 @@ import type { LogConfig } from "./log-config.ts";
 import type { Checkpoint } from "./log-recovery.ts";
 import { copyDirectory, putFile, restoreDirectory } from "./testing/file-damage.ts";
 import { batchOf, FOLDER, LogFixture } from "./testing/log-fixture.ts";
+import { applyRetention } from "./testing/retention.ts";
 
 /** Every batch has one record of three bytes. */
 const BATCH_BYTES = 71;
@@ -249,4 +250,34 @@ test("after a failed write the unflushed tail is written again and synced", asyn
   const path = `${FOLDER}/${segment(0)}`;
   expect(steps.filter((step) => step.includes(path))).toEqual([`write ${path} 0`, `sync ${path}`]);
   expect(stateOf(fixture)).toEqual({ end: 3, damaged: [], isIncomplete: false });
+});
+
+test("a kill after retention has emptied the log keeps the last leader epoch and the producer state", async () => {
+  const fixture = await logOf(2, { retentionMs: 1 });
+  await fixture.log.flush();
+  await append(fixture, 2, 3);
+  let checkpoint = verified(0);
+  await applyRetention(fixture.log, {
+    highWatermark: offset(4),
+    nowMs: fixture.clock.now() + 3_600_000,
+    storeStart: () => (checkpoint = verified(0, fixture.checkpoint)),
+  });
+  await afterKill(fixture, checkpoint);
+  const { logStart, logEnd, lastEpoch, producers } = fixture.log;
+  expect([logStart, logEnd, lastEpoch, producers.size]).toEqual([4, 4, 3, 1]);
+});
+
+describe("an interrupted write of the copy of the epochs is not reported as damage", () => {
+  test("if the file is empty", async () => {
+    const fixture = await logOf(1);
+    await putFile(fixture.disk, `${EPOCHS}.checked`, new Uint8Array());
+    expect(await fixture.log.stateFiles.damagedOn(fixture.disk)).toEqual([]);
+  });
+
+  test("if the log has no records", async () => {
+    const fixture = await logOf(0);
+    await putFile(fixture.disk, `${EPOCHS}.checked`, new Uint8Array(30));
+    await afterKill(fixture);
+    expect(await fixture.log.stateFiles.damagedOn(fixture.disk)).toEqual([]);
+  });
 });

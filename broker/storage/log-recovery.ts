@@ -148,7 +148,7 @@ class LogRecovery {
     return this.#segments[0]!.baseOffset;
   }
 
-  /** An earlier start, or a failed write, left the mark, and no controller has been told since. */
+  /** A write has failed, or the `damaged` file has not been reported to a controller yet. */
   get #hasFailed(): boolean {
     return this.#options.hasFailed === true || this.#names.has(DAMAGE_NAME);
   }
@@ -211,7 +211,7 @@ class LogRecovery {
     await this.#loadSuperseded(higherOffset(recoveryPoint, this.#active.baseOffset));
   }
 
-  /** A snapshot is written after the records below it are synced. A cut may not have removed its snapshots yet. */
+  /** A snapshot is written after the records below it are synced. An interrupted truncation leaves old snapshots. */
   get #flushedEnd(): Offset {
     return this.#names.has(CUT_NAME) ? FIRST_OFFSET : (this.#snapshots.at(-1) ?? FIRST_OFFSET);
   }
@@ -379,11 +379,11 @@ class LogRecovery {
     this.#storedDamaged = this.#damaged;
   }
 
-  /** Before anything is cut: a start that dies after the cut must still be able to tell. */
+  /** Runs before any truncation, so that a crash after the truncation does not hide it from the next start. */
   async #noteIncomplete(): Promise<void> {
     if (this.#isIncomplete) return;
     this.#isIncomplete = true;
-    // A start that finds the mark does not trust the page cache, and keeps only the gaps that were stored.
+    // A start that finds the `damaged` file does not trust the page cache, and keeps only the gaps that were stored.
     await this.#storeDamaged();
     // A write that a full disk interrupted must not keep the broker from starting.
     await unlessFull(this.#folder.markDamaged());
@@ -438,7 +438,7 @@ class LogRecovery {
       areEpochsDirty: this.#options.hasFailed === true || !epochs.equals(stored.checkpoint ?? new LeaderEpochCache()),
       cutUntil: cut?.until ?? null,
       cutLogStart: cut?.logStart ?? FIRST_OFFSET,
-      // Records above a cut were written after it, and are not compacted.
+      // Records above a truncation point were written later, and are not compacted.
       cleanedEnd: lowerOffset(checkpoint?.cleanedEnd ?? FIRST_OFFSET, recoveryPoint),
       supersededEnd: this.#supersededEnd,
       damaged: this.#damaged.length === 0 ? NO_ITEMS : this.#damaged,
@@ -447,8 +447,8 @@ class LogRecovery {
   }
 
   /**
-   * The broker's checkpoint may name offsets that the log has lost. A mark says so before other records take these
-   * offsets.
+   * The broker's checkpoint may name offsets that the log has lost. `cut-checkpoint` records that before other
+   * records reuse these offsets.
    */
   async #rememberCut(recoveryPoint: Offset): Promise<Cut | null> {
     const checkpointed = this.#options.checkpoint?.recoveryPoint ?? FIRST_OFFSET;
@@ -463,17 +463,18 @@ class LogRecovery {
     return cut;
   }
 
-  /** A crash may have replaced their records. Durably, because a snapshot says that its records are synced. */
+  /** Their records may have been replaced. The removal is synced, because a snapshot implies synced records. */
   async #dropSnapshotsAbove(recoveryPoint: Offset): Promise<void> {
     if ((this.#snapshots.at(-1) ?? 0) <= recoveryPoint) return;
     while ((this.#snapshots.at(-1) ?? 0) > recoveryPoint) await this.#folder.removeSnapshot(this.#snapshots.pop()!);
     await this.#folder.shared.disk.syncFolder(this.#folder.path);
   }
 
-  /** If this process is killed, the next one takes the copy to be up to date. */
+  /** If this process is killed, the next process assumes that the copy is up to date. */
   async #renewEpochsCopy({ copy }: StoredEpochs, epochs: LeaderEpochCache): Promise<void> {
     const bounds = { from: this.#firstOffset, to: this.#active.endOffset };
-    if (epochsWithin(copy ?? new LeaderEpochCache(), bounds).equals(epochs)) return;
+    const isTorn = copy === null && this.#names.has(EPOCHS_NAME + CHECKED_SUFFIX);
+    if (!isTorn && epochsWithin(copy ?? new LeaderEpochCache(), bounds).equals(epochs)) return;
     await this.#folder.remove(EPOCHS_NAME + CHECKED_SUFFIX);
     await unlessFull(this.#folder.writeEpochsCopy(epochs));
   }

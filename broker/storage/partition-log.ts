@@ -463,14 +463,15 @@ export class PartitionLog {
 
   /**
    * Moves the log start past the segments that retention.ms, retention.bytes or `deletedEnd` (default: the log start)
-   * let go, and resolves to their end; null if there are none. `keptStart` is then at least that offset.
+   * let go, and resolves to their end; null if there are none. `keptStart` and `recoveryPoint` are then not below it.
    */
   async expireSegments(options: ExpiryOptions): Promise<Offset | null> {
     if (options.producerIdExpirationMs !== undefined) {
       this.#core.producers.expire({ nowMs: options.nowMs, expirationMs: options.producerIdExpirationMs });
     }
     const end = await this.#core.turns.runInterruptibly(() => this.#expire(options));
-    if (end !== null && this.keptStart < end) await this.flush();
+    // Recovery rebuilds leader epochs and producer state from the records above the checkpointed recovery point.
+    if (end !== null && (this.keptStart < end || this.recoveryPoint < end)) await this.flush();
     return end;
   }
 
@@ -483,7 +484,7 @@ export class PartitionLog {
     if (count === 0 || this.#core.turns.isCutting || this.#core.isClosed) return null;
     if (count === this.#core.segments.length) this.#core.roll();
     const end = this.#core.segments[count]!.baseOffset;
-    // No newer record replaces an expired one, so nothing has to be synced before this log start is stored.
+    // No newer record replaces an expired one, so the records above this log start need not be synced first.
     const isKept = this.keptStart === this.logStart;
     this.advanceLogStart(end);
     if (isKept) this.#ends.keepStart(this.logStart);

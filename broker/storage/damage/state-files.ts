@@ -71,9 +71,12 @@ function topicIdFile({ folder }: LogCore): StateFile {
   };
 }
 
-/** Older versions write no copy with a checksum, and leave an existing one out of date. Neither is damage. */
+/**
+ * Older versions write no copy with a checksum, and leave an existing one out of date. A crash can leave an unsynced
+ * copy empty. None of this is damage.
+ */
 const isIntactCopy = (content: Uint8Array | null): boolean =>
-  content === null || readRecord(content, 0).kind === "record";
+  content === null || content.length === 0 || readRecord(content, 0).kind === "record";
 
 function epochFiles({ epochs, persistence, segments }: LogCore): StateFile[] {
   const synced = { from: segments[0]!.baseOffset, to: persistence.recoveryPoint };

@@ -16,7 +16,7 @@ export interface EarlierProcess {
   readonly hasPageCache?: boolean;
 }
 
-/** Whose a data directory is. */
+/** The owner of a data directory. */
 export interface Owner {
   /** "" until the directory belongs to a cluster. */
   readonly clusterId: string;
@@ -35,7 +35,7 @@ export interface DirectoryState {
   readonly directoryId: string | null;
   /** Partition directories that the last process did not open: its clean stop says nothing about them. */
   readonly notOpened: readonly string[];
-  /** Partitions that may be incomplete, and that no controller has been told of yet. */
+  /** Partitions that may be incomplete, and that have not been reported to a controller yet. */
   readonly unreported: readonly StoredPartitionName[];
   /** A second copy of that setting from the cluster's metadata; null if unknown. */
   readonly isPlaintextRefused: boolean | null;

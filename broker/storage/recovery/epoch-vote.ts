@@ -18,7 +18,7 @@ export interface EpochEvidence {
   /** Correct below `knownEnd`. */
   readonly known: LeaderEpochCache;
   readonly knownEnd: Offset;
-  /** What a file says that could not be verified, or that covers the unsynced tail. */
+  /** Stored epochs that could not be verified, or that cover the unsynced tail. */
   readonly recorded: LeaderEpochCache | null;
   /** `recorded` has a valid checksum, although it may be out of date. */
   readonly isChecked: boolean;

@@ -13,11 +13,11 @@ import { CHECKED_SUFFIX } from "../file-names.ts";
 const FORMAT = 1;
 const UNLIMITED = offset(Number.MAX_SAFE_INTEGER);
 
-/** Nothing at or above `cutAt` counts as synced, until everything below `until` was synced again. */
+/** A truncation. Offsets from `cutAt` on are treated as unsynced until all offsets below `until` are synced again. */
 export interface Cut {
   readonly cutAt: Offset;
   readonly until: Offset;
-  /** The highest log start before the cut. A checkpoint with a higher one was written after the cut. */
+  /** The highest log start before the truncation. A checkpoint with a higher log start was written after it. */
   readonly logStart: Offset;
 }
 
@@ -42,7 +42,7 @@ async function readMark(disk: Disk, path: string, count: number): Promise<Mark> 
   return { text: values.length === count && values.every(Number.isSafeInteger) ? (values as Offset[]) : [], copy };
 }
 
-/** The copy goes first: by itself it would bring the mark back. */
+/** The copy is removed first: without the original, the copy would restore the value. */
 export async function removeMark(disk: Disk, path: string): Promise<void> {
   await disk.remove(path + CHECKED_SUFFIX);
   await disk.remove(path);
@@ -52,11 +52,11 @@ export async function writeCut(disk: Disk, path: string, { cutAt, until, logStar
   await writeMark(disk, path, { text: [cutAt, until], copy: [cutAt, until, logStart] });
 }
 
-/** Null if there was no cut. */
+/** Null if no truncation is recorded. */
 export async function readCut(disk: Disk, path: string): Promise<Cut | null> {
   const { text, copy } = await readMark(disk, path, 2);
   if (text === null) return null;
-  // A damaged mark without a copy still says that there was a cut: then nothing counts as synced.
+  // A damaged file without a copy still shows that the log was truncated: all offsets are then treated as unsynced.
   const [copyCutAt, copyUntil, logStart = UNLIMITED] = copy ?? [];
   const [cutAt = copyCutAt ?? offset(0), until = copyUntil ?? UNLIMITED] = text;
   return { cutAt: lowerOffset(cutAt, copyCutAt ?? cutAt), until: higherOffset(until, copyUntil ?? until), logStart };

@@ -40,7 +40,7 @@ async function lastEntry({ shared }: Pick<LogFolder, "shared">, segment: Segment
   return entry === missing ? null : entry;
 }
 
-/** Durably truncates a segment's file at `position`, and keeps the bytes aside. Resolves to their number. */
+/** Durably truncates a segment's file at `position`, and quarantines the removed bytes. Resolves to their number. */
 export async function truncateFile(folder: LogFolder, segment: Segment, position: number): Promise<number> {
   await keepAside(folder, { name: logName(segment.baseOffset), from: position });
   const cutBytes = await folder.shared.files.useExisting(segment.path, async (file) => {

@@ -104,7 +104,7 @@ class TailScan {
     return { start: start.offset, stretches: this.#stretches, damaged: this.#damaged, readBytes: this.#readBytes };
   }
 
-  /** Takes a segment back to its last index entry below `trusted`, or to its start. */
+  /** Rewinds a segment to its last index entry below `trusted`, or to its start. */
   async #rewind(segment: Segment, trusted: Offset): Promise<Place> {
     const isIndexed = segment.isOnDisk && trusted > segment.baseOffset;
     const indexed = isIndexed ? await orUnreadable(this.#rewindIndexes(segment, trusted), null) : null;
