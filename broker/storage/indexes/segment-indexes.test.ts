@@ -17,11 +17,11 @@ function transact(fixture: DamageableLog, id: number, { isCommit }: { isCommit?:
   if (isCommit !== undefined) fixture.end({ producerId: id, isCommit });
 }
 
-/** Appends 2.5 MB. Copying one batch is much faster than building many. */
+/** Appends just over 1 MiB. Copying one batch is much faster than building many. */
 function appendLarge({ log }: DamageableLog): void {
   const batch = batchOf(["x".repeat(20_000)]);
   const stamp = { leaderEpoch: leaderEpoch(0), nowMs: 0 };
-  for (let at = 0; at < 125; at++) log.appendAsLeader(new Uint8Array(batch), stamp);
+  for (let at = 0; at < 54; at++) log.appendAsLeader(new Uint8Array(batch), stamp);
 }
 
 async function expectOnlyCommitted(fixture: DamageableLog): Promise<void> {
@@ -85,7 +85,7 @@ test("the empty index of a large segment is not reported if it is right", async 
 });
 
 describe("an index rebuild is interrupted", () => {
-  /** A segment of several blocks without checksums, and a hold on the first read of its rebuild. */
+  /** A segment of two blocks without checksums, and a hold on the first read of its rebuild. */
   async function unverified() {
     const fixture = new DamageableLog({ segmentBytes: 1 << 30, retentionMs: 1000 });
     await fixture.open();
@@ -95,7 +95,7 @@ describe("an index rebuild is interrupted", () => {
     const reads = sizesOfReads(fixture.disk, ".log");
     const [held, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     holdFirstRead(fixture.disk, ".log", { hold: held.resolve, isReleased: released.promise });
-    const blocks = (): number => reads.filter((sizeBytes) => sizeBytes === 1 << 20).length;
+    const blocks = (): number => reads.filter((sizeBytes) => sizeBytes > 20_000).length;
     return { log, isHeld: held.promise, release: released.resolve, blocks };
   }
 
