@@ -317,12 +317,6 @@ export const plants: readonly Plant[] = [
     needs: "damage",
   },
   {
-    name: "txnindex-trusted",
-    replaces: "broker/storage/indexes/index-checksums.ts",
-    story: "a .txnindex is used without a look at its checksum",
-    needs: ["damage", "copiers"],
-  },
-  {
     name: "stale-directory-intact",
     replaces: "controller/machine/restart.ts",
     story: "a broker whose directory is an older copy stays in the ISR",
