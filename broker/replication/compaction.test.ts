@@ -224,6 +224,22 @@ describe("a follower that compacted", () => {
     expect(content.size).toBe((await contentOf(1)).size);
   });
 
+  test("keeps its records while its leader is damaged, and is copied again after the repair", async () => {
+    await started([1, 2, 3], 2);
+    await produce(1, 40);
+    await compact(2);
+    await cluster.kill(2);
+    await cluster.commit({ isr: [1, 3], damaged: [{ broker: 1, ranges: [{ from: 0, to: 1 }] }] } as never);
+    const names = (await storeOf(2).disk.list("orders-0")).filter((name) => name.endsWith(".log"));
+    for (const name of names.slice(-3)) await storeOf(2).disk.remove(`orders-0/${name}`);
+    await cluster.startBroker(2);
+    await cluster.clock.advance(500);
+    expect(cluster.replica(2).log.compaction.hasHole).toBe(true);
+    await cluster.commit({ damaged: [] });
+    await cluster.clock.advance(500);
+    await checkContent(2, 40);
+  });
+
   test("is cut below its end where nothing was compacted, and keeps the rest", async () => {
     await started([1, 2]);
     await produce(1, 40);

@@ -1,3 +1,4 @@
+import { emptyForCopy, whenToCopyAgain } from "./compacted-copy.ts";
 import { NO_ITEMS } from "#base/nothing.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { ReplicaDamage } from "#contract/damage.ts";
@@ -5,7 +6,7 @@ import { reportOf } from "./damage-reports.ts";
 import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TidemarkError } from "#base/errors.ts";
-import { FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, type Offset, type PartitionIndex, type TopicId } from "#base/ids.ts";
+import { type LeaderEpoch, NO_EPOCH, type Offset, type PartitionIndex, type TopicId } from "#base/ids.ts";
 import type { HandOver, HandOverVoid, IsrRefused } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { endMarker, type TransactionEnd } from "../wire/end-marker.ts";
@@ -305,7 +306,8 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     this.completeFromEpoch = completeFromAfterRow(this.completeFromEpoch, { me: this.#host.me, current, next: row });
     this.stir();
     if (current !== null && row.leader === this.#host.me) countIsrChange(this.#traffic, current.isr, row.isr);
-    if (current !== null && current.leaderEpoch === row.leaderEpoch && current.leader === row.leader) {
+    const mayCopyNow = this.role === "offline" && whenToCopyAgain(this, this.#host.me) === "now";
+    if (current !== null && current.leaderEpoch === row.leaderEpoch && current.leader === row.leader && !mayCopyNow) {
       this.leadership?.onRow(row);
     } else {
       this.#leaveRole({ isStillLeader: current?.leader === this.#host.me && row.leader === this.#host.me });
@@ -345,12 +347,13 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
   /** Takes the role that the newest row gives. Rows that were replaced before their turn came are skipped. */
   #enterRole(): void | Promise<void> {
     if (this.#isClosed || this.#role.kind !== "opening") return;
-    if (this.#mustCopyAnew) return this.#empty().then(() => this.#enterRole());
+    const copy = whenToCopyAgain(this, this.#host.me);
+    if (copy === "now") return emptyForCopy(this, this.#host.logger).then(() => this.#enterRole());
     this.stir();
     const { row } = this;
     if (row.leader === this.#host.me && this.#mayLead(row)) return this.#lead(row);
     this.#failWaiters();
-    if (row.leader < 0 || row.leader === this.#host.me) this.#role = { kind: "offline" };
+    if (row.leader < 0 || row.leader === this.#host.me || copy === "later") this.#role = { kind: "offline" };
     else this.#follow(row);
   }
 
@@ -385,20 +388,6 @@ export class Replica implements LedPartition, FollowedPartition, LogListener {
     this.log.forgetEmptyEpochs();
     this.log.setTailBytesMax(0);
     this.#host.follow(following);
-  }
-
-  /** The log lacks, for some keys, both the newest record and the ones that compaction removed for it. */
-  get #mustCopyAnew(): boolean {
-    const { leader } = this.row;
-    return leader >= 0 && leader !== this.#host.me && this.log.compaction.hasHole;
-  }
-
-  async #empty(): Promise<void> {
-    const { topic, partition, log } = this;
-    const fields = { topic, partition, logEnd: log.logEnd, supersededEnd: log.compaction.supersededEnd };
-    this.#host.logger.warn("a compacted log has lost its end and is copied anew", fields);
-    await log.resetTo(FIRST_OFFSET);
-    await this.lowerHighWatermark();
   }
 
   configure(config: LogConfig): void {

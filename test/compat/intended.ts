@@ -145,6 +145,11 @@ export const corrected: readonly Corrected[] = [
     test: "controller/store/file-store.test.ts",
   },
   {
+    title: "Followers keep records that their leader lost",
+    reason: "A leader whose files had lost their end made healthy replicas truncate committed records.",
+    test: "broker/replication/log-conflicts.test.ts",
+  },
+  {
     title: "startCluster follows its file",
     reason: "It overrode the file, whose Topics then failed.",
     test: "package/start-cluster.test.ts",
