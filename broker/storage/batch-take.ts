@@ -52,7 +52,7 @@ export type Taken =
 
 const BAD: Taken = { kind: "bad" };
 
-/** The batches of `block` that a read may return. Their offsets are contiguous, and their epochs and CRCs are verified. */
+/** The batches of `block` that a read may return. Their offsets, epochs and CRCs are verified. */
 export function takeBatches(block: Uint8Array, limits: TakeLimits): Taken {
   const { from } = limits.wanted;
   let at = 0;
