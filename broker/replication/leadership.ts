@@ -114,6 +114,7 @@ export class Leadership {
   #followers: readonly Follower[] = NO_ITEMS;
   #isr: IsrState;
   #pausedUntilMs = 0;
+  readonly #wasComplete: boolean;
   #isEndConfirmed: boolean;
 
   constructor(ports: LeaderPorts, partition: LedPartition) {
@@ -121,7 +122,8 @@ export class Leadership {
     this.#partition = partition;
     this.epoch = partition.row.leaderEpoch;
     this.epochStart = partition.log.logEnd;
-    this.#isEndConfirmed = this.epoch === 0 || isCompleteIn((this.epoch - 1) as LeaderEpoch, partition);
+    this.#wasComplete = this.epoch === 0 || isCompleteIn((this.epoch - 1) as LeaderEpoch, partition);
+    this.#isEndConfirmed = this.#wasComplete;
     this.#isr = committedIsr(partition.row.isr);
     this.deletion = new RecordDeletion(ports, this, partition.start.confirmed);
     this.#addFollowers();
@@ -237,6 +239,11 @@ export class Leadership {
       (broker) => broker === this.#ports.me || (this.progressOf(broker)?.logEnd ?? null) !== null,
     );
     return this.#isEndConfirmed;
+  }
+
+  /** An in-sync follower or an absent eligible leader replica may have committed records beyond the end. */
+  get mayBeShort(): boolean {
+    return !this.isEndConfirmed || (!this.#wasComplete && this.#partition.row.elr.length > 0);
   }
 
   /** An in-sync follower may still report a longer log. False below minIsr, where no request could commit. */

@@ -65,6 +65,15 @@ describe("a leader that has lost committed records", () => {
     expect(cluster.replica(1).isReadyAsLeader).toBe(false);
   });
 
+  test("lets no consumer reset its offset while an eligible leader replica is away", async () => {
+    await committed();
+    for (const id of [2, 3]) await cluster.kill(id);
+    await leadsWithShortLog([1]);
+    await cluster.commit({ elr: [2] } as never);
+    const read = await cluster.replica(1).read(3 as Offset, { maxBytes: 1000, upTo: "highWatermark" });
+    expect(read).toMatchObject({ kind: "refused", errorCode: kafkaErrors.OFFSET_NOT_AVAILABLE });
+  });
+
   test("makes a producer retry whose previous batch it may have lost", async () => {
     await committed();
     for (const id of [2, 3]) await cluster.kill(id);

@@ -15,7 +15,7 @@ test("only a read that asks for it skips the CRC of a recent batch, and damage i
     log,
     ...marks,
     isLeading: true,
-    leadership: { isEndConfirmed: true },
+    leadership: { mayBeShort: false },
     reportUnreadable: (error: unknown) => void reported.push(error),
   };
   const reads = new ReplicaReads(replica, { bytesOut: 0 } as TopicTraffic);

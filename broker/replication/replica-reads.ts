@@ -13,7 +13,7 @@ interface ReadReplica {
   readonly highWatermark: Offset;
   readonly lastStableOffset: Offset;
   readonly isLeading: boolean;
-  readonly leadership: { readonly isEndConfirmed: boolean } | null;
+  readonly leadership: { readonly mayBeShort: boolean } | null;
   /** The disk does not give back what was written. */
   reportUnreadable(error: TidemarkError): void;
 }
@@ -68,7 +68,7 @@ export class ReplicaReads {
       return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
     if (from < log.logStart) return this.#refused(kafkaErrors.OFFSET_OUT_OF_RANGE);
     if (from > log.logEnd) {
-      const isEndKnown = isLeading && this.#replica.leadership?.isEndConfirmed === true;
+      const isEndKnown = isLeading && this.#replica.leadership?.mayBeShort === false;
       return this.#refused(isEndKnown ? kafkaErrors.OFFSET_OUT_OF_RANGE : kafkaErrors.OFFSET_NOT_AVAILABLE);
     }
     const isStable = options.upTo === "stable";
