@@ -14,6 +14,7 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 237, story: "a log kept records of its own that ended just where what was left of the leader's began" },
   { seed: 871, story: "a coordinator that was cut off and replaced told a copier an old position" },
   { seed: 1708, story: "the same, to a copier that looked its position up again" },
+  { seed: 141, story: "a lone leader that had lost its log end made a consumer reset its offset" },
   { seed: 13, isDense: true, story: "repair could never copy a segment that had an unreadable page" },
   { seed: 27, isDense: true, story: "a leader that had lost its log end rejected a producer's next sequence" },
   { seed: 131, isDense: true, story: "batches of another partition in a misdirected page passed for intact records" },
@@ -23,4 +24,6 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
 ];
 
 /** Seeds that break an invariant which does not hold yet. CI leaves them out. */
-export const leftOut: readonly { readonly seed: number; readonly story: string }[] = [];
+export const leftOut: readonly { readonly seed: number; readonly story: string }[] = [
+  { seed: 61, story: "a replaced leader that does not know it yet delivers a record that a share group has finished" },
+];
