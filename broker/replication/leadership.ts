@@ -241,9 +241,10 @@ export class Leadership {
     return this.#isEndConfirmed;
   }
 
-  /** An in-sync follower or an absent eligible leader replica may have committed records beyond the end. */
+  /** An in-sync follower, or an absent replica that was in sync last, may have committed records beyond the end. */
   get mayBeShort(): boolean {
-    return !this.isEndConfirmed || (!this.#wasComplete && this.#partition.row.elr.length > 0);
+    const { elr, lost } = this.#partition.row;
+    return !this.isEndConfirmed || (!this.#wasComplete && elr.length + lost.length > 0);
   }
 
   /** An in-sync follower may still report a longer log. False below minIsr, where no request could commit. */

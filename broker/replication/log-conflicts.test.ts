@@ -65,11 +65,11 @@ describe("a leader that has lost committed records", () => {
     expect(cluster.replica(1).isReadyAsLeader).toBe(false);
   });
 
-  test("lets no consumer reset its offset while an eligible leader replica is away", async () => {
+  test.each(["elr", "lost"])("lets no consumer reset its offset while a replica in %s is away", async (list) => {
     await committed();
     for (const id of [2, 3]) await cluster.kill(id);
     await leadsWithShortLog([1]);
-    await cluster.commit({ elr: [2] } as never);
+    await cluster.commit({ [list]: [2] });
     const read = await cluster.replica(1).read(3 as Offset, { maxBytes: 1000, upTo: "highWatermark" });
     expect(read).toMatchObject({ kind: "refused", errorCode: kafkaErrors.OFFSET_NOT_AVAILABLE });
   });
