@@ -77,7 +77,7 @@ export function voteOnEpochs(stretches: readonly Stretch[], evidence: EpochEvide
 }
 
 function judge(
-  { epoch, from, batches }: Stretch & { epoch: LeaderEpoch },
+  { epoch, from, to, batches }: Stretch & { epoch: LeaderEpoch },
   { recorded, isChecked, recordedEnd, reliableFrom }: EpochEvidence,
   neighbours: { previous: LeaderEpoch; next(): LeaderEpoch | null | undefined },
 ): "right" | "doubtful" | "wrong" {
@@ -87,6 +87,8 @@ function judge(
   const next = neighbours.next() ?? null;
   // An epoch begins at the same offset in every log, so a record of the next batch's epoch is not out of date.
   if (isChecked && next !== null && next !== epoch && recorded?.epochAt(from) === next) return "wrong";
+  // Damage to an unchecked record would hardly move the start of the epoch by exactly one batch.
+  if (epoch === next && recorded?.startOf(epoch) === to) return "wrong";
   if (epoch === neighbours.previous || epoch === next) return "right";
   if (next !== null && epoch > next) return "wrong";
   if (from >= recordedEnd) return "right";
