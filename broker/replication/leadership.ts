@@ -114,7 +114,8 @@ export class Leadership {
   #followers: readonly Follower[] = NO_ITEMS;
   #isr: IsrState;
   #pausedUntilMs = 0;
-  readonly #wasComplete: boolean;
+  /** This process has held the log since the epoch of its last record, so no record can have gone unnoticed. */
+  readonly #isEndKnown: boolean;
   #isEndConfirmed: boolean;
 
   constructor(ports: LeaderPorts, partition: LedPartition) {
@@ -122,8 +123,9 @@ export class Leadership {
     this.#partition = partition;
     this.epoch = partition.row.leaderEpoch;
     this.epochStart = partition.log.logEnd;
-    this.#wasComplete = this.epoch === 0 || isCompleteIn((this.epoch - 1) as LeaderEpoch, partition);
-    this.#isEndConfirmed = this.#wasComplete;
+    this.#isEndConfirmed = this.epoch === 0 || isCompleteIn((this.epoch - 1) as LeaderEpoch, partition);
+    const lastEpoch = Math.max(0, epochBefore(partition.log, this.epochStart)) as LeaderEpoch;
+    this.#isEndKnown = this.epoch === 0 || isCompleteIn(lastEpoch, partition);
     this.#isr = committedIsr(partition.row.isr);
     this.deletion = new RecordDeletion(ports, this, partition.start.confirmed);
     this.#addFollowers();
@@ -244,7 +246,7 @@ export class Leadership {
   /** An in-sync follower, or an absent replica that was in sync last, may have committed records beyond the end. */
   get mayBeShort(): boolean {
     const { elr, lost } = this.#partition.row;
-    return !this.isEndConfirmed || (!this.#wasComplete && elr.length + lost.length > 0);
+    return !this.isEndConfirmed || (!this.#isEndKnown && elr.length + lost.length > 0);
   }
 
   /** An in-sync follower may still report a longer log. False below minIsr, where no request could commit. */
