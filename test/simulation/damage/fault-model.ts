@@ -124,7 +124,9 @@ export class FaultModel {
         const batch = validBatchAt(after, at);
         if (batch === null) continue;
         damage.hasMisplacedBatch ||= (genuine.get(headerOf(batch)) ?? at) !== at;
-        if (genuine.has(headerOf(batch))) continue;
+        // The mirror ends at earlier damage, so it may not list a genuine batch that this fault left unchanged.
+        const before = validBatchAt(file.content, at);
+        if (genuine.has(headerOf(batch)) || (before !== null && headerOf(before) === headerOf(batch))) continue;
         damage.forged.add(headerOf(batch));
         if (destroyed.some(({ crc }) => crc === batch.crc)) partition.alteredHeaders.add(headerOf(batch));
       }
