@@ -8,9 +8,10 @@ import { say } from "../figures/context.ts";
 import { root } from "../jars.ts";
 import { leadersOf } from "../log-ends.ts";
 import { describeMachine, nowMs, sleep } from "../machine.ts";
+import { recordBatch } from "../requests.ts";
 import { summarise } from "../statistics.ts";
 import { p99Of, SteadyProducer } from "../steady-batches.ts";
-import { killStartedAtExit, makeTopic, type Running } from "../system.ts";
+import { killStartedAtExit, makeTopic, produceSurely, type Running, withConnection } from "../system.ts";
 import { tidemarkSystem } from "../tidemark-system.ts";
 import { damageOneBatch, fillPartition } from "./damaged-partition.ts";
 
@@ -23,7 +24,9 @@ const NO_SCRUB = { "log.scrub.interval.ms": "-1" };
 const CONTINUOUS_SCRUB = { "log.scrub.interval.ms": "1000" };
 
 async function withCluster<T>(config: Record<string, string>, use: (running: Running) => Promise<T>): Promise<T> {
-  const running = await tidemarkSystem.start(FOLDER, { config, keepsData: true });
+  // The steady producer does not follow a leader that moves after the restart.
+  const fixedLeaders = { ...config, "auto.leader.rebalance.enable": "false" };
+  const running = await tidemarkSystem.start(FOLDER, { config: fixedLeaders, keepsData: true });
   try {
     return await use(running);
   } finally {
@@ -34,6 +37,8 @@ async function withCluster<T>(config: Record<string, string>, use: (running: Run
 async function produceP99(running: Running): Promise<number> {
   await makeTopic(running.brokers[0]!, { name: "steady", partitions: 1 });
   const [leader] = await leadersOf(running, "steady");
+  const batch = recordBatch({ count: 1, valueBytes: 10, timestampMs: Date.now() });
+  await withConnection(leader!, (connection) => produceSurely(connection, { topic: "steady", partition: 0, batch }));
   const producer = new SteadyProducer({
     topic: "steady",
     leader: leader!,
