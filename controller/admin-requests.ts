@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { partitionIndex, type TopicId, topicId } from "#base/ids.ts";
 import { below, type Random } from "#base/random.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
-import { isDamaged } from "./machine/damage.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
 import type { Answer, Move } from "./machine/decision.ts";
 import type { Event, PartitionEnds } from "./machine/events.ts";
 import { preferredStanding } from "./machine/leader-moves.ts";

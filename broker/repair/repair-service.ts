@@ -2,7 +2,7 @@ import type { Clock, Timer } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import { describeRanges, type OffsetRanges, rangesWithin, withRange } from "#base/offset-ranges.ts";
+import { commonRanges, covers, describeRanges, type OffsetRanges, withRange } from "#base/offset-ranges.ts";
 import type { SkipDamaged } from "#contract/damage.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
 import type { ClusterView } from "../replication/cluster-view.ts";
@@ -82,7 +82,7 @@ export class RepairService {
       const fresh = { timer: null, backoffMs: 0, isDue: false, tried: [], skip: [], problem: "" };
       this.#jobs.set(replica, { state: "queued", ...fresh });
       this.#clock.soon(() => this.#startQueued());
-    } else if (!ranges.every((range) => job.tried.some(({ from, to }) => from <= range.from && range.to <= to))) {
+    } else if (!ranges.every((range) => covers(job.tried, range))) {
       this.#hurry(job);
     }
   }
@@ -107,7 +107,7 @@ export class RepairService {
     const replica = this.#host.replicas.get(topicId, partition);
     const job = replica && this.#jobs.get(replica);
     if (replica === undefined || job === undefined) return;
-    job.skip = replica.log.damage.ranges.flatMap((range) => rangesWithin(ranges, range)).reduce(withRange, job.skip);
+    job.skip = commonRanges(ranges, replica.log.damage.ranges).reduce(withRange, job.skip);
     this.#hurry(job);
   }
 
@@ -162,7 +162,7 @@ export class RepairService {
     const { log, highWatermark } = replica;
     job.tried = log.damage.ranges;
     const outcome = await log.repair.attempt({ sources, highWatermark, skip: job.skip });
-    job.skip = log.damage.ranges.flatMap((range) => rangesWithin(job.skip, range));
+    job.skip = commonRanges(job.skip, log.damage.ranges);
     if (this.#state === "running") this.#report(replica, job, outcome);
   }
 
@@ -187,7 +187,7 @@ export class RepairService {
   #report(replica: Replica, job: Job, { repaired, repairedBytes, skipped, unavailable, error }: RepairOutcome): void {
     const { topic, partition, log } = replica;
     const { figures } = this;
-    const remains = log.damage.ranges.some((range) => rangesWithin(job.tried, range).length > 0);
+    const remains = commonRanges(job.tried, log.damage.ranges).length > 0;
     figures.repairedRanges += repaired.length;
     figures.repairedBytes += repairedBytes;
     figures.skippedRanges += skipped.length;

@@ -1,5 +1,6 @@
 import { type BrokerId, FIRST_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 
@@ -18,7 +19,7 @@ interface CompactedReplica {
 /** `later`: the leader is damaged, and this log may hold the only intact copy of those records. */
 export function whenToCopyAgain({ row, log }: CompactedReplica, me: BrokerId): "never" | "now" | "later" {
   if (row.leader < 0 || row.leader === me || !log.compaction.hasHole) return "never";
-  return row.damaged?.some(({ broker }) => broker === row.leader) === true ? "later" : "now";
+  return isDamaged(row, row.leader) ? "later" : "now";
 }
 
 export async function emptyForCopy(replica: CompactedReplica, logger: Logger): Promise<void> {

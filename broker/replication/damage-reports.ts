@@ -1,13 +1,13 @@
 import type { Clock, Timer } from "#base/clock.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
-import { areSameRanges, type OffsetRanges, rangesWithin } from "#base/offset-ranges.ts";
+import { areSameRanges, commonRanges, type OffsetRanges } from "#base/offset-ranges.ts";
 import { REPORTED_RANGES_MAX, type ReplicaDamage } from "#contract/damage.ts";
 import { DAMAGE_FEATURE } from "#contract/features.ts";
+import { damageOf, INTACT } from "#contract/partition-damage.ts";
 import type { ClusterView, ControllerLink } from "./cluster-view.ts";
 
 /** A report that the partition's row does not reflect after this time is sent again. */
 const RESEND_MS = 3000;
-const INTACT: ReplicaDamage = { ranges: [] };
 
 export interface ReportedReplica {
   readonly topicId: TopicId;
@@ -69,8 +69,7 @@ export class DamageReports {
 
   #isInRow({ topicId, partition, damageReport }: ReportedReplica): boolean {
     const { cluster, me } = this.#host;
-    const stored = cluster.partition(topicId, partition)?.damaged?.find(({ broker }) => broker === me) ?? INTACT;
-    return isSameDamage(stored, damageReport);
+    return isSameDamage(damageOf(cluster.partition(topicId, partition), me), damageReport);
   }
 
   #send(replica: ReportedReplica): void {
@@ -101,7 +100,7 @@ const isSameDamage = (one: ReplicaDamage, other: ReplicaDamage): boolean =>
 export function reportOf(ranges: OffsetRanges, unavailable: OffsetRanges): ReplicaDamage {
   if (ranges.length === 0) return INTACT;
   // Never widened: an administrator may skip these offsets.
-  const stillUnavailable = ranges.flatMap((range) => rangesWithin(unavailable, range)).slice(0, REPORTED_RANGES_MAX);
+  const stillUnavailable = commonRanges(unavailable, ranges).slice(0, REPORTED_RANGES_MAX);
   return { ranges: bounded(ranges), ...(stillUnavailable.length > 0 && { unavailable: stillUnavailable }) };
 }
 

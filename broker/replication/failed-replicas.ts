@@ -3,6 +3,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerEpoch, type BrokerId, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { DAMAGE_FEATURE } from "#contract/features.ts";
+import { damageOf } from "#contract/partition-damage.ts";
 import type { ClusterView, ControllerLink } from "./cluster-view.ts";
 import type { LogStore } from "./log-store.ts";
 import type { Replica } from "./replica.ts";
@@ -94,8 +95,8 @@ export class FailedReplicas {
     const failure = this.#failures.get(replica);
     if (failure === undefined || failure.isConfirmed) return;
     const { cluster, me } = this.#host;
-    const stored = cluster.partition(replica.topicId, replica.partition)?.damaged?.find(({ broker }) => broker === me);
-    if (stored?.failure !== replica.damageReport.failure) return;
+    const stored = damageOf(cluster.partition(replica.topicId, replica.partition), me);
+    if (stored.failure !== replica.damageReport.failure) return;
     failure.isConfirmed = true;
     this.#reopenLater(replica, failure);
   }

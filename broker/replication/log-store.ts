@@ -1,4 +1,5 @@
 import type { BrokerId, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
@@ -32,7 +33,7 @@ export interface ReopenOptions {
 /** Whether an intact leader has every committed record, and no election depends on the replica of `broker`. */
 export function isRedundant(row: PartitionRow | undefined, broker: BrokerId): boolean {
   if (row === undefined || row.leader < 0 || row.isr.includes(broker) || row.elr.includes(broker)) return false;
-  return row.damaged?.some((replica) => replica.broker === row.leader) !== true;
+  return !isDamaged(row, row.leader);
 }
 
 /** The log start of a replica, as its checkpoint gets it. */

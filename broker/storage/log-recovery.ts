@@ -3,6 +3,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset, offset } from "#base/ids.ts";
 import { NO_ITEMS } from "#base/nothing.ts";
 import {
+  covers,
   areSameRanges,
   type OffsetRange,
   type OffsetRanges,
@@ -291,8 +292,7 @@ class LogRecovery {
 
   /** Scans what the checkpoint does not vouch for, and decides where the log ends. */
   async #recoverTail(evidence: Evidence): Promise<void> {
-    const wasDamaged = ({ from, to }: OffsetRange): boolean =>
-      this.#storedDamaged.some((stored) => stored.from <= from && to <= stored.to);
+    const wasDamaged = (range: OffsetRange): boolean => covers(this.#storedDamaged, range);
     const canKeep = (range: OffsetRange): boolean => range.to <= this.#durableEnd || wasDamaged(range);
     const scan = await this.#scan({ from: evidence.knownEnd, evidence, canKeep }, this.#trusted);
     const vote = voteOnEpochs(scan.stretches, evidence, { canKeep, wasDamaged });

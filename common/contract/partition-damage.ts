@@ -1,14 +1,28 @@
 import type { BrokerId } from "../base/ids.ts";
 import { commonRanges, describeRanges, type OffsetRanges, withoutRange } from "../base/offset-ranges.ts";
-import { REPORTED_RANGES_MAX } from "./damage.ts";
+import { REPORTED_RANGES_MAX, type ReplicaDamage } from "./damage.ts";
 import type { PartitionRow } from "./rows.ts";
 
 /* Summaries of the damage reports in a partition's row. */
 
 type Row = Pick<PartitionRow, "replicas" | "isr" | "damaged">;
 
-const rangesOn = (row: Row, broker: BrokerId): OffsetRanges =>
-  row.damaged?.find((entry) => entry.broker === broker)?.ranges ?? [];
+export const INTACT: ReplicaDamage = { ranges: [] };
+
+export const damageOf = (row: Row | undefined, broker: BrokerId): ReplicaDamage =>
+  row?.damaged?.find((entry) => entry.broker === broker) ?? INTACT;
+
+/** The replica cannot read some of its offsets, or has failed. */
+export const isDamaged = (row: Row, broker: BrokerId): boolean => damageOf(row, broker) !== INTACT;
+
+/** The replica is offline until its broker has reopened it. It neither leads nor joins the ISR. */
+export const hasFailed = (row: Row, broker: BrokerId): boolean => damageOf(row, broker).failure !== undefined;
+
+/** The offsets that none of these replicas can read. @param brokers  at least one. */
+export const damagedOnAll = (row: Row, brokers: readonly BrokerId[]): OffsetRanges =>
+  brokers.map((broker) => rangesOn(row, broker)).reduce(commonRanges);
+
+const rangesOn = (row: Row, broker: BrokerId): OffsetRanges => damageOf(row, broker).ranges;
 
 /**
  * The offsets that every replica reports as damaged. An intact replica outside the ISR may be waiting behind the damage
@@ -18,7 +32,7 @@ export function unreadableRanges(row: Row): OffsetRanges {
   if (row.damaged === undefined) return [];
   const holders = row.replicas.filter((broker) => row.isr.includes(broker) || rangesOn(row, broker).length > 0);
   if (holders.length === 0) return [];
-  let ranges = holders.map((broker) => rangesOn(row, broker)).reduce(commonRanges);
+  let ranges = damagedOnAll(row, holders);
   for (const { broker, ranges: own, unavailable = [] } of row.damaged) {
     if (!holders.includes(broker)) continue;
     // The last range of a full report may cover intact records. A later request gets to it.
@@ -32,8 +46,7 @@ export function unreadableRanges(row: Row): OffsetRanges {
 export function rangesOnlyOn(row: Row, broker: BrokerId): OffsetRanges {
   const others = row.isr.filter((member) => member !== broker);
   if (row.damaged === undefined || others.length === 0) return [];
-  const damaged = others.map((member) => rangesOn(row, member)).reduce(commonRanges);
-  return rangesOn(row, broker).reduce(withoutRange, damaged);
+  return rangesOn(row, broker).reduce(withoutRange, damagedOnAll(row, others));
 }
 
 /** `waiting`: another replica may have the records, but the last repair attempt did not get them. */

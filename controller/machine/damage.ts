@@ -1,20 +1,10 @@
 import type { BrokerId } from "#base/ids.ts";
-import { areSameRanges, commonRanges, type OffsetRanges } from "#base/offset-ranges.ts";
+import { areSameRanges, type OffsetRanges } from "#base/offset-ranges.ts";
 import { type DamagedReplica, REPORTED_RANGES_MAX, type ReplicaDamage } from "#contract/damage.ts";
+import { damageOf } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 
-/* Reads and updates the damaged and failed replicas in a partition's row. */
-
-export const INTACT: ReplicaDamage = { ranges: [] };
-
-export const damageOf = (row: PartitionRow, broker: BrokerId): ReplicaDamage =>
-  row.damaged?.find((entry) => entry.broker === broker) ?? INTACT;
-
-/** The replica cannot read some of its offsets, or has failed. */
-export const isDamaged = (row: PartitionRow, broker: BrokerId): boolean => damageOf(row, broker) !== INTACT;
-
-/** The replica is offline until its broker has reopened it. It neither leads nor joins the ISR. */
-export const hasFailed = (row: PartitionRow, broker: BrokerId): boolean => damageOf(row, broker).failure !== undefined;
+/* Updates the damaged and failed replicas in a partition's row. */
 
 /** An older controller keeps the entries of brokers that it removes from the assignment. */
 export const listsFormerReplicas = ({ damaged, replicas }: PartitionRow): boolean =>
@@ -26,10 +16,6 @@ export function damageOfReplicas(row: PartitionRow): PartitionRow["damaged"] {
   const entries = row.damaged?.filter(({ broker }) => row.replicas.includes(broker));
   return entries?.length === 0 ? undefined : entries;
 }
-
-/** The offsets that none of these replicas can read. @param brokers  at least one. */
-export const damagedOnAll = (row: PartitionRow, brokers: readonly BrokerId[]): OffsetRanges =>
-  brokers.map((broker) => damageOf(row, broker).ranges).reduce(commonRanges);
 
 /** `row.damaged` with this state of one replica; returns the same array if nothing changes. */
 export function withDamage(row: PartitionRow, broker: BrokerId, damage: ReplicaDamage): PartitionRow["damaged"] {

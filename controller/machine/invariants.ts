@@ -1,9 +1,9 @@
 import { assert } from "#base/assert.ts";
 import { type BrokerId, NO_BROKER, type TopicId } from "#base/ids.ts";
 import { REPORTED_RANGES_MAX } from "#contract/damage.ts";
+import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type Change, SINGLE_KINDS } from "./changes.ts";
-import { hasFailed, isDamaged } from "./damage.ts";
 import { partitionsWhere, type BrokerRecord, partitionOf, type State } from "./state.ts";
 
 /** States what must hold between the state and the changes about to be committed to it. A break ends the process. */

@@ -1,6 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { isDamaged } from "./damage.ts";
 import type { Move } from "./decision.ts";
 import { partitionsWhere, hasLeader, isAvailable, type State } from "./state.ts";
 

@@ -1,6 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
+import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { hasFailed } from "./damage.ts";
 import { hasLeader, isAlive, type State } from "./state.ts";
 
 /** True when no replica is known to have every committed record: the replicas' logs must be compared. */

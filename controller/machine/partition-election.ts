@@ -1,7 +1,8 @@
 import { type BrokerId, type LeaderEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
 import { compactRow, isSameList } from "#contract/packed-partitions.ts";
+import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { damageOfReplicas, hasFailed, isDamaged } from "./damage.ts";
+import { damageOfReplicas } from "./damage.ts";
 import { type Membership, settleMembership } from "./elr.ts";
 
 /** What an election has to know of the brokers. */

@@ -1,7 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import { withoutRange } from "#base/offset-ranges.ts";
+import { damagedOnAll, damageOf, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { damagedOnAll, damageOf, isDamaged } from "./damage.ts";
 import { settleMembership } from "./elr.ts";
 import { minIsrOf, withMinIsr } from "./min-isr.ts";
 import { needsComparison } from "./offline-partitions.ts";

@@ -1,9 +1,9 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { type BrokerId, type Offset, partitionKey } from "#base/ids.ts";
 import type { LogEnds, PartitionName, QueryLogEnds } from "#contract/control.ts";
+import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
-import { hasFailed } from "../machine/damage.ts";
 import type { Event, PartitionEnds, ReplicaEnd } from "../machine/events.ts";
 import { canReportEnd, needsComparison, waitsFor } from "../machine/offline-partitions.ts";
 import { clusterConfigOf, partitionOf, partitionsWhere, type State } from "../machine/state.ts";

@@ -3,8 +3,8 @@ import { type BrokerId, type Offset, offset } from "#base/ids.ts";
 import { commonRanges, type OffsetRanges, withRange } from "#base/offset-ranges.ts";
 import type { AdminRequest, AdminResponse, PartitionName } from "#contract/control.ts";
 import { REPORTED_RANGES_MAX, type SkipDamaged } from "#contract/damage.ts";
+import { damageOf, hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { damageOf, hasFailed } from "../machine/damage.ts";
 import { partitionOf, type State, topicByName } from "../machine/state.ts";
 
 type Response = Extract<AdminResponse, { kind: "skipDamaged" }>;

@@ -13,11 +13,11 @@ import {
   type ToBroker,
   type ToController,
 } from "#contract/control.ts";
+import { isDamaged } from "#contract/partition-damage.ts";
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
 import type { Change } from "../machine/changes.ts";
-import { isDamaged } from "../machine/damage.ts";
 import type { Answer } from "../machine/decision.ts";
 import { judgeKeptVersion } from "../machine/kept-version.ts";
 import { isOlderCopy } from "../machine/restart.ts";

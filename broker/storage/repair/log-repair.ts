@@ -1,6 +1,6 @@
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { FIRST_OFFSET, type Offset } from "#base/ids.ts";
-import { type OffsetRanges, overlaps, rangesWithin, withoutRange } from "#base/offset-ranges.ts";
+import { commonRanges, type OffsetRanges, overlaps, withoutRange } from "#base/offset-ranges.ts";
 import { Turnstile } from "#base/turnstile.ts";
 import type { LogCompaction } from "../compaction/log-compaction.ts";
 import type { LogCore } from "../log-core.ts";
@@ -68,8 +68,7 @@ export class LogRepair {
     const attempt = new RepairAttempt(this, { ...request, unwritable: this.#unwritable });
     const error = await outcomeOf(() => attempt.run(ranges));
     const verifyError = await outcomeOf(() => this.#verify(ranges, attempt, { hasFailed: error !== null }));
-    const stillDamaged = (some: OffsetRanges): OffsetRanges =>
-      this.core.damage.ranges.flatMap((range) => rangesWithin(some, range));
+    const stillDamaged = (some: OffsetRanges): OffsetRanges => commonRanges(some, this.core.damage.ranges);
     const { result } = attempt;
     this.#unwritable = stillDamaged(result.repaired);
     return { ...result, unavailable: stillDamaged(result.unavailable), error: error ?? verifyError };

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { Offset } from "#base/ids.ts";
+import { covers } from "#base/offset-ranges.ts";
 import { type ReadableFile, surveySegment, zeroingUnreadable } from "../damage/segment-survey.ts";
 import { CLEANED_SUFFIX, logName } from "../file-names.ts";
 import type { LogCore } from "../log-core.ts";
@@ -107,8 +108,7 @@ export class SegmentCopy {
     const expected = { sizeBytes: writtenBytes, endOffset, epochAt: (offset: Offset) => epochs.epochAt(offset) };
     const gaps = await surveySegment(file, { start: { position: 0, offset: baseOffset }, expected });
     return gaps.every(
-      ({ start, end }) =>
-        start.offset === end.offset || damage.ranges.some(({ from, to }) => from <= start.offset && end.offset <= to),
+      ({ start, end }) => start.offset === end.offset || covers(damage.ranges, { from: start.offset, to: end.offset }),
     );
   }
 

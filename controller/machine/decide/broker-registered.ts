@@ -1,9 +1,10 @@
 import { type BrokerEpoch, brokerEpoch } from "#base/ids.ts";
 import { CONTRACT_VERSION, type Registration } from "#contract/control.ts";
+import { damageOf, INTACT } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
-import { damageOf, INTACT, withDamage } from "../damage.ts";
+import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";

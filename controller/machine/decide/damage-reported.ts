@@ -1,7 +1,8 @@
 import type { BrokerId } from "#base/ids.ts";
+import { damageOf } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { circumstancesOf } from "../circumstances.ts";
-import { damageOf, withDamage } from "../damage.ts";
+import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";

@@ -1,7 +1,7 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { IsrProposal } from "#contract/control.ts";
+import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { hasFailed } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import { settleMembership } from "../elr.ts";
 import type { Event } from "../events.ts";

@@ -1,6 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
+import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { hasFailed, isDamaged } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event, ReplicaEnd } from "../events.ts";
 import { canReportEnd, needsComparison, waitsFor } from "../offline-partitions.ts";
