@@ -87,7 +87,7 @@ test("a clean stop leaves a journal without updates", async () => {
   expect(await nextProcess()).toEqual(image.asUpdate());
 });
 
-test("a journal whose snapshot is damaged is not used, and one that was removed is begun anew", async () => {
+test("a journal whose snapshot is damaged is not used, and one that was removed is created again", async () => {
   const { disk, image, tell, nextProcess } = await brokerWith(600);
   disk.corrupt(JOURNAL, 100);
   const next = new MetadataFile(disk, new MetadataImage());

@@ -12,8 +12,8 @@ export type Role =
   | { readonly kind: "offline" };
 
 /**
- * A row replaces the one in force only if the controller made it later: late and repeated rows change nothing, and
- * epochs never fall.
+ * A row replaces the current row only if the controller created it later: late and repeated rows change nothing,
+ * and epochs never decrease.
  */
 export function acceptsRow({ current, next }: { current: PartitionRow | null; next: PartitionRow }): boolean {
   if (current === null) return true;

@@ -38,7 +38,7 @@ export class PlayedController implements Network {
   }
 
   async probe(): Promise<never> {
-    throw new Error("brokers probe nobody");
+    throw new Error("brokers do not send probes");
   }
 
   async post(): Promise<null> {

@@ -52,7 +52,7 @@ function tidied(row: PartitionRow): PartitionRow {
  * The one arithmetic of a partition: what follows for its row from a new membership and from who is alive. The leader
  * stays when it can. Otherwise the first replica in assignment order that is alive and in the ISR leads; if the ISR is
  * empty one of the eligible ones, alone in sync; if there is none, and only where unclean elections are allowed, any
- * that is alive; else nobody, and the partition waits. In each group an intact replica comes before a damaged one.
+ * that is alive; otherwise the partition is offline. In each group an intact replica comes before a damaged one.
  *
  * @returns the row to commit; the very same object when nothing changes.
  */
