@@ -170,7 +170,7 @@ describe("failure detection", () => {
     await cluster.start(3);
     await cluster.createTopic("t", [[1, 2, 3]]);
     await cluster.pass(500);
-    // All timers fall due at once, with nothing read in between.
+    // All timers fire at once, with nothing read in between.
     cluster.clock.jump(20_000);
     await cluster.pass(3000);
     expect(cluster.row()).toMatchObject({ leader: 1, isr: [1, 2, 3] });
@@ -184,10 +184,10 @@ describe("failure detection", () => {
     cluster.broker(3).process = "silent";
     await cluster.pass(1000);
     cluster.broker(2).process = "silent";
-    // The tick at which broker 3 is over asks broker 2; the answer is out when everything stops.
+    // The tick at which broker 3 expires probes broker 2; the response is in flight when the pause starts.
     await cluster.pass(2770);
     cluster.clock.jump(20_000);
-    // Timers fall due before anything is read.
+    // Timers fire before anything is read.
     await cluster.clock.advance(1);
     expect(cluster.metadata.state.brokers.get(brokerId(1))?.isFenced).toBe(false);
   });

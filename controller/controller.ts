@@ -50,55 +50,55 @@ import {
 import { type TakenOver, Takeover } from "./takeover.ts";
 import { type ControllerView, viewOf } from "./view.ts";
 
-/** Why a controller ended by itself: another took over, or `error`, after which the process must end. */
+/** Why a controller stopped on its own: another took over, or `error`, after which the process must exit. */
 export type ControllerEnd = { readonly kind: "deposed" } | { readonly kind: "failed"; readonly error: unknown };
 
 export interface ControllerOptions {
-  /** "" = the store's, or, in a new store, one of its own making. */
+  /** If "", the id in the store is used, or a generated id for a new store. */
   readonly clusterId: string;
-  /** Where brokers reach this controller; asked once it is about to be announced. */
+  /** Where brokers reach this controller. Called when the controller is about to be announced. */
   readonly address: () => Address;
-  /** What the brokers are started with: Kafka's keys. Validated by the caller. */
+  /** The brokers' static configuration, with Kafka's keys. Validated by the caller. */
   readonly config: ConfigMap;
-  /** A person says to go on although the store is missing or older than what brokers were told. */
+  /** An administrator has requested recovery: the store is missing or older than the metadata that brokers have. */
   readonly isRecovering?: boolean;
-  /** A recovery waits for these brokers if the store names none. */
+  /** A recovery waits for these brokers if the store lists none. */
   readonly expectedBrokers?: readonly BrokerId[] | undefined;
   /**
-   * Whether a process of this cluster can be where the store says that a broker is. The store may have come with a copy
-   * of a folder, and name the brokers of the original. Left out: always.
+   * Whether a broker's stored address can belong to this cluster. The store may be part of a copied directory, and list
+   * the brokers of the original cluster. If omitted, every address can.
    */
   readonly isPlaceOfOurs?: (broker: BrokerRecord) => boolean;
-  /** Undefined: this controller does not speak TLS with brokers. */
+  /** If undefined, this controller does not use TLS with brokers. */
   readonly tls?: ControllerTls;
-  /** Least time between two looks whether the store is still this controller's. Left out: a second. */
+  /** Minimum time between two checks that this controller still owns the store. Default: one second. */
   readonly claimLookMs?: (() => number) | undefined;
   /** How long clients may resolve a restarted broker to its old address; it leads again after that. Default: 0. */
   readonly clientDnsCacheMs?: number | undefined;
   readonly onEnd: (end: ControllerEnd) => void;
-  /** After each commit, with its rows. With null: it has begun or ceased to decide. */
+  /** Called after each commit with its rows, and with null when the controller becomes active or inactive. */
   readonly onChange?: (rows: MetadataRows | null) => void;
-  /** Every administrative request passes here. The host may answer in the controller's place. */
+  /** Wraps every administrative request. The host may respond instead of the controller. */
   readonly aroundAdmin?: (request: AdminRequest, decide: () => Promise<AdminResponse>) => Promise<AdminResponse>;
 }
 
-/** When processes are to refuse plaintext from each other. */
+/** Decides when inter-broker and controller connections must reject plaintext. */
 export interface ControllerTls {
-  /** Every process that may replace this controller speaks TLS, too. */
+  /** Whether every process that may replace this controller uses TLS too. */
   isSpokenByAll(): Promise<boolean>;
-  /** All processes must have spoken TLS for this long: until then an upgrade can be taken back. */
+  /** All processes must have used TLS for this long: until then an upgrade can be rolled back. */
   readonly settleMs: number;
 }
 
-/** Paths of POST requests that people and tools send. */
+/** Paths of POST requests from administrators and tools. */
 export const ADMIN_PATH = "/v1/admin";
 
-/** Brokers that have not dialled since a takeover are told again; the store is asked whether it is still ours. */
+/** Interval for re-announcing to brokers that have not connected since a takeover, and for checking the claim. */
 const WATCH_MS = 1000;
-/** Partitions that one line of a log names. */
+/** Maximum number of partitions that one log line lists. */
 const NAMED_MAX = 20;
 
-/** Everything that exists once the store was claimed. */
+/** The components that exist once the store has been claimed. */
 interface Active {
   readonly queue: DecisionQueue;
   readonly sessions: BrokerSessions;
@@ -112,8 +112,8 @@ interface Active {
 }
 
 /**
- * The cluster's controller: claims the metadata store, watches over the brokers, decides through the machine, and says
- * nothing before it is committed. It may be killed at any time; the next one goes on from the store.
+ * The cluster's controller. It claims the metadata store, monitors the brokers, decides through the state machine, and
+ * publishes nothing before it is committed. It may be killed at any time; its successor continues from the store.
  */
 export class Controller {
   readonly exchangeServer: ExchangeServer;
@@ -127,7 +127,7 @@ export class Controller {
   #claimDueAtMs = Number.NEGATIVE_INFINITY;
   #config: ConfigMap;
   #blockedBy: MetadataProblem | null = null;
-  /** When every process spoke TLS for the first time; null while one does not. */
+  /** Since when every process has used TLS; null while any process does not. */
   #tlsSinceMs: number | null = null;
   /** Since this process took over. */
   #uncleanElections = 0;
@@ -153,7 +153,7 @@ export class Controller {
   }
 
   /**
-   * Claims the store and begins to decide. Waits for as long as the store cannot be reached.
+   * Claims the store and becomes active. Waits for as long as the store is unreachable.
    * @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER, STORE_CORRUPT, REFUSED when another controller was faster.
    */
   start(): Promise<void> {
@@ -161,8 +161,8 @@ export class Controller {
   }
 
   /**
-   * A person says to go on although the store is missing or older than what brokers were told: asks the brokers for the
-   * newest metadata that they kept, and goes on from it. Resolves when it decides again.
+   * Called by an administrator when the store is missing or older than the brokers' metadata. Queries the brokers for
+   * the newest metadata that they stored, and continues from it. Resolves when the controller is active again.
    * @throws TidemarkError like `start`
    */
   async recover(): Promise<void> {
@@ -186,13 +186,13 @@ export class Controller {
     if (taken !== null && !this.#isEnded) this.#activate(taken);
   }
 
-  /** Decides nothing more, and prepares the store for the controller of another process. `stop` has to follow. */
+  /** Becomes inactive, and prepares the store for the controller of another process. Call `stop` afterwards. */
   async retire(): Promise<void> {
     this.#end();
     await this.#ports.store.handOn?.();
   }
 
-  /** Ends all sessions; brokers go on serving. */
+  /** Closes all sessions; brokers keep serving. */
   async stop(): Promise<void> {
     this.#end();
     await this.#ports.store.close();
@@ -202,7 +202,7 @@ export class Controller {
     return statusOf(this.#state(), this.#runtime());
   }
 
-  /** It has taken over, and every broker has a stream or is lost. */
+  /** Whether the takeover is complete, and every broker has a stream or is lost. */
   get areBrokersBack(): boolean {
     return this.#active?.detector.isAwaiting === false;
   }
@@ -227,18 +227,18 @@ export class Controller {
     };
   }
 
-  /** The brokers are started with another configuration from now on. Validated by the caller. */
+  /** Replaces the brokers' static configuration. Validated by the caller. */
   configure(config: ConfigMap): void {
     this.#config = config;
     this.#active?.queue.configure(config);
   }
 
-  /** Something else says that this broker's process has ended. */
+  /** An external source reports that this broker's process has exited. */
   suspect(broker: BrokerId): void {
     void this.#active?.detector.suspect(broker);
   }
 
-  /** The processes of the cluster may talk to each other without TLS. */
+  /** Whether the processes of the cluster may connect to each other without TLS. */
   get allowsPlaintext(): boolean {
     const state = this.#active?.queue.state;
     return state === undefined || !clusterConfigOf(state).isPlaintextRefused;
@@ -350,7 +350,7 @@ export class Controller {
     this.#ports.logger.info("took over as controller", { clusterId: state.clusterId, controllerEpoch: epoch });
     const registered = [...state.brokers.values()].filter(({ isFenced }) => !isFenced);
     const elsewhere = registered.filter((broker) => !this.#hasClusterAddress(broker));
-    // In one decision, and before anybody registers: nobody is ever told their addresses.
+    // In one decision and before any broker registers, so that their addresses are never published.
     if (elsewhere.length > 0) {
       const reason = "its address no longer belongs to this cluster";
       this.#onLost(elsewhere.map(({ id: broker, incarnation }) => ({ broker, incarnation, reason })));
@@ -358,7 +358,7 @@ export class Controller {
     for (const { id: broker, incarnation, http } of registered.filter((one) => !elsewhere.includes(one))) {
       detector.presume({ broker, incarnation, http });
     }
-    // Before any broker is heard: what the settings of this start change, and what a predecessor left half-done.
+    // Before any broker's message: applies this start's settings, and completes a predecessor's unfinished work.
     queue.review();
     this.#announce([...state.brokers.keys()]);
     this.#options.onChange?.(null);
@@ -423,12 +423,12 @@ export class Controller {
     active.sessions.broadcast(encodeLine({ type: "controllerHeartbeat", version }));
   }
 
-  /** A standing claim is looked at now and then: a predecessor that was paused must notice, though it has no work. */
+  /** Checks the claim on the store periodically: a paused predecessor must notice a takeover even when it is idle. */
   async #watch(): Promise<void> {
     const active = this.#active;
     if (active === null) return;
     const { state } = active.queue;
-    // An announcement makes a broker of an earlier release begin its registration anew.
+    // An announcement makes a broker of an earlier release restart its registration.
     const present = active.sessions.present();
     const absent = [...state.brokers.values()].filter((broker) => !broker.isFenced && !present.has(broker.id));
     this.#announce(absent.map((broker) => broker.id));
@@ -445,7 +445,7 @@ export class Controller {
     if (this.#active === active) this.#fall({ kind: "deposed" });
   }
 
-  /** Makes the processes refuse plaintext from each other, once all have spoken TLS for a while. */
+  /** Makes the processes reject plaintext from each other, once all have used TLS for a while. */
   async #endPlaintext({ queue }: Active): Promise<void> {
     const { tls } = this.#options;
     if (tls === undefined || tlsOnlyRequest(queue.state) === null) {
@@ -484,7 +484,7 @@ export class Controller {
     }
   }
 
-  /** A broker was told more than the store knows: either another controller is active, or the store was set back. */
+  /** A broker has newer metadata than the store: either another controller is active, or the store was rolled back. */
   async #onAhead(reason: string, reported: MetadataVersion): Promise<void> {
     const active = this.#active;
     if (active === null) return;
@@ -500,7 +500,7 @@ export class Controller {
         "controller halted: metadata is missing, corrupt or stale; no leader elections until it is recovered",
         { reason },
       );
-      // A store that knows of no topic was not set back: it is another one.
+      // A store without any topic was not rolled back: it is a different store.
       const kind = state.topics.size === 0 ? "lost" : "rolledBack";
       this.#blockedBy = { kind, reason, newestReported: reported };
       this.#options.onChange?.(null);

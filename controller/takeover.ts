@@ -15,23 +15,23 @@ import { type Loaded, usedEpochOf } from "./store/metadata-store.ts";
 
 export interface TakeoverOptions {
   readonly committer: Committer;
-  /** "" = the store's, or, in a new store, a random one. */
+  /** If "", the id in the store is used, or a random id for a new store. */
   readonly clusterId: string;
-  /** A recovery waits for these brokers if the store names none. */
+  /** A recovery waits for these brokers if the store lists none. */
   readonly expectedBrokers: readonly BrokerId[];
-  /** What the brokers are started with. */
+  /** The brokers' static configuration. */
   readonly config: () => ConfigMap;
 }
 
-/** What a controller goes on from. */
+/** The state from which a new controller continues. */
 export interface TakenOver {
   readonly state: State;
   readonly changes: ChangeIndex;
 }
 
 /**
- * Makes this controller the one that may write the metadata store: it writes a higher controller epoch into it, and
- * every later write of an earlier controller fails.
+ * Makes this controller the only writer of the metadata store. It writes a higher controller epoch to the store, which
+ * fences every later write of an earlier controller.
  */
 export class Takeover {
   readonly #ports: ControllerPorts;
@@ -44,15 +44,15 @@ export class Takeover {
     this.#options = options;
   }
 
-  /** Asks brokers for lost metadata at this moment; null when it does not. */
+  /** The running recovery of lost metadata from the brokers; null when none is running. */
   get recovery(): MetadataRecovery | null {
     return this.#recovery;
   }
 
   /**
-   * Waits for as long as the store cannot be reached.
-   * @param options.isRecovering  The metadata in the store was lost or set back: the brokers' newest counts.
-   * @returns null when it was stopped.
+   * Waits for as long as the store is unreachable.
+   * @param options.isRecovering  The stored metadata was lost or rolled back: the brokers' newest copy is used.
+   * @returns null if the takeover was stopped.
    * @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER, STORE_CORRUPT, REFUSED when another controller was faster.
    */
   async run({ isRecovering }: { isRecovering: boolean }): Promise<TakenOver | null> {
@@ -80,7 +80,7 @@ export class Takeover {
     this.#recovery?.stop();
   }
 
-  /** Null when it was stopped meanwhile. */
+  /** Null if the takeover was stopped meanwhile. */
   async #askBrokers(loaded: Loaded): Promise<Recovery | null> {
     const { logger } = this.#ports;
     const state = stateOf(loaded.state, loaded.version, this.#options.config());
@@ -104,7 +104,7 @@ export class Takeover {
     const naming = this.#clusterChanges(loaded.state.clusterId, recovery);
     const epoch = nextEpoch(usedEpochOf(loaded), recovery);
     const recovered = recovery === null ? [] : recoveredChanges(before, { kept: recovery.kept?.rows ?? null, epoch });
-    // After a recovery, versions that brokers were told before it say nothing about this store.
+    // Versions that brokers received before a recovery are unrelated to this store.
     const history = recovery === null ? withEnd(before.history, loaded.version) : { floor: epoch, ends: [] };
     const changes: Change[] = [...naming, ...recovered, { kind: "history", history }];
     const version: MetadataVersion = { controllerEpoch: epoch, sequence: 0 };
@@ -117,7 +117,7 @@ export class Takeover {
     return { ...apply(before, changes, version), staticConfig: this.#options.config() };
   }
 
-  /** Names a new store's cluster. */
+  /** The changes that set the cluster id of a new store. */
   #clusterChanges(stored: string, recovery: Recovery | null): Change[] {
     const clusterId = this.#options.clusterId === "" ? (recovery?.clusterId ?? "") : this.#options.clusterId;
     if (stored === "") return [{ kind: "cluster", clusterId: clusterId === "" ? this.#ports.random.id() : clusterId }];
@@ -129,7 +129,7 @@ export class Takeover {
   }
 }
 
-/** Above every epoch that the store knows, and after a recovery far above those that brokers were told. */
+/** Higher than every epoch in the store, and after a recovery far higher than the epochs that brokers received. */
 const nextEpoch = (stored: number, recovery: Recovery | null): ControllerEpoch =>
   recovery === null
     ? controllerEpoch(stored + 1)

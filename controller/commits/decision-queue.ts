@@ -18,30 +18,28 @@ interface Task {
 }
 
 export interface QueueHandlers {
-  /** After each commit, before any answer that follows from it. */
+  /** Called after each commit, before any response that depends on it. */
   onCommitted(changes: readonly Change[], states: { before: State; after: State }): void;
   /** Another controller took over. */
   onDeposed(): void;
-  /** The store failed for good, or an invariant broke: the process must end. */
+  /** The store failed permanently, or an invariant was violated: the process must exit. */
   onFatal(error: unknown): void;
 }
 
-/** Events that share one write, at most. */
+/** Maximum number of events in one write. */
 const BATCH_MAX = 1000;
-/** After deciding for so long the queue lets the event loop read heartbeats. */
+/** After deciding for this long, the queue yields so that the event loop can read heartbeats. */
 const SLICE_MS = 20;
-/**
- * An event that must not be lost is decided again after this, while the store refuses it. The wait doubles each time.
- */
+/** Delay before an event that must not be lost is retried after the store rejected it. It doubles each time. */
 const POSTPONED_MS_MIN = 500;
 const POSTPONED_MS_MAX = 10_000;
-/** After several refusals in a row the queue pauses before the next write. */
+/** After several consecutive rejections, the queue pauses before the next write. */
 const PAUSE_MS_MAX = 1000;
 const REFUSALS_AT_ONCE = 3;
 
 /**
- * Events whose sender gets an answer and can ask again. All others are facts that are reported once, such as the death
- * of a broker: they are kept until the store takes them.
+ * Events whose sender gets a response and can retry. All other events are facts that are reported only once, such as
+ * the death of a broker: the queue keeps them until the store accepts them.
  */
 const ASKED: ReadonlySet<Event["kind"]> = new Set([
   "brokerRegistered",
@@ -72,13 +70,13 @@ const ASKED: ReadonlySet<Event["kind"]> = new Set([
 const subjectOf = (event: Event): string =>
   event.kind === "damageReported" ? `${event.broker} ${partitionKey(event.report)}` : JSON.stringify(event);
 
-/** The outcome of a write. `closed`: this controller decides nothing more. */
+/** The outcome of a write. `closed`: this controller is no longer active. */
 type Written = "committed" | "closed" | { readonly refused: string };
 
 /**
- * The controller's only queue of events. It decides them, commits the changes, and only then answers. Events that
- * arrive during a write are decided together and share the next one. When the store refuses a write, the queue halves
- * it until the event at fault stands alone, so that it holds up no other.
+ * The controller's only event queue. It decides events, commits the changes, and only then responds. Events that arrive
+ * during a write are decided together and share the next write. When the store rejects a write, the queue halves the
+ * batch until the offending event is isolated, so that it does not block other events.
  */
 export class DecisionQueue {
   readonly #committer: Committer;
@@ -87,11 +85,11 @@ export class DecisionQueue {
   #tasks: Task[] = [];
   #isRunning = false;
   #isClosed = false;
-  /** Events that may share the next write. */
+  /** The number of events that may share the next write. */
   #together = BATCH_MAX;
-  /** In a row. */
+  /** Consecutive writes that the store rejected. */
   #refusals = 0;
-  /** Events that the store refused and that must not be lost, by their content. */
+  /** Events that the store rejected and that must not be lost, keyed by their content. */
   readonly #postponed = new Map<string, Task>();
   #postponedMs = POSTPONED_MS_MIN;
   #retry: Timer | null = null;
@@ -105,29 +103,29 @@ export class DecisionQueue {
     this.#handlers = options.handlers;
   }
 
-  /** What is committed. */
+  /** The committed state. */
   get state(): State {
     return this.#state;
   }
 
-  /** Why the store refuses an event that must not be lost; null when it refuses none. */
+  /** Why the store rejects an event that must not be lost; null when there is no such event. */
   get refusal(): string | null {
     return this.#refusal;
   }
 
-  /** Takes over the configuration that brokers are started with. It is not committed; every controller is given it. */
+  /** Sets the brokers' static configuration. It is not committed: every controller receives it from its host. */
   configure(staticConfig: ConfigMap): void {
     this.#state = { ...this.#state, staticConfig };
     this.review();
   }
 
-  /** Has every row looked at for what no longer fits. One look, after all events so far, serves all who ask. */
+  /** Re-evaluates every row against the current state. One pass, after all queued events, serves all callers. */
   review(): void {
     this.#tasks = this.#tasks.filter(({ event }) => event.kind !== "circumstancesChanged");
     this.submit({ kind: "circumstancesChanged" });
   }
 
-  /** `done` gets the answer once everything that led to it is durable; null when this controller decides no more. */
+  /** `done` gets the result once all changes that led to it are durable; null if this controller is inactive. */
   submit(event: Event, done: (answer: Answer | null) => void = () => {}): void {
     if (this.#isClosed) {
       done(null);
@@ -140,7 +138,7 @@ export class DecisionQueue {
     queueMicrotask(() => void this.#run());
   }
 
-  /** Nothing is decided any more; what waits is answered with null. */
+  /** Stops deciding events. Queued events get null as their result. */
   close(): void {
     this.#isClosed = true;
     this.#retry?.cancel();
@@ -176,7 +174,7 @@ export class DecisionQueue {
       if (task === undefined) break;
       const { commits, answer } = decide(draft, task.event);
       if (commits.length > 1) {
-        // Several commits must keep their order, so they are decided alone, on the committed state.
+        // Multiple commits must keep their order, so their event is decided alone, on the committed state.
         if (answered.length > 0) break;
         this.#tasks.shift();
         return await this.#commitEach(commits, { task, answer });
@@ -192,7 +190,7 @@ export class DecisionQueue {
     try {
       if (changes.length > 0) written = await this.#commit(changes);
     } finally {
-      // Also when the store failed for good: the sender must not wait for ever.
+      // This includes a permanent failure of the store: the sender must not wait forever.
       if (typeof written !== "object") {
         for (const { task, answer } of answered) task.done(written === "committed" ? answer : null);
       }
@@ -217,7 +215,7 @@ export class DecisionQueue {
     if (typeof written === "object") await this.#onRefused([{ task }], written.refused);
   }
 
-  /** The store refused a write. At least one of its events is at fault. */
+  /** The store rejected a write. At least one of its events is the cause. */
   async #onRefused(refused: readonly { readonly task: Task }[], reason: string): Promise<void> {
     this.#refusals++;
     const [first] = refused;

@@ -2,7 +2,7 @@ import type { BrokerId } from "#base/ids.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 
-/** Who may lead a partition, now or once it is back. */
+/** The replicas that may lead a partition, now or when their broker returns. */
 export interface Membership {
   readonly isr: readonly BrokerId[];
   readonly elr: readonly BrokerId[];
@@ -10,20 +10,21 @@ export interface Membership {
 }
 
 export interface IsrChange {
-  /** The new in-sync replicas, before those of the two lists below are taken out. */
+  /** The new in-sync replicas, before the brokers of the two lists below are removed. */
   readonly isr: readonly BrokerId[];
   /** Brokers that lost their page cache: they may lack records that they had acknowledged. */
   readonly notWhole?: readonly BrokerId[];
-  /** Brokers that came back with an empty disk, or left the cluster. */
+  /** Brokers that returned with an empty disk, or left the cluster. */
   readonly gone?: readonly BrokerId[];
 }
 
 /**
- * The eligible leader replicas after a change of the ISR. While the ISR is smaller than minIsr, the high watermark
- * stands still. A replica that leaves the ISR in that time still has everything that was committed, so it may lead.
+ * Computes the eligible leader replicas after a change of the ISR. While the ISR is smaller than minIsr, the high
+ * watermark does not advance. A replica that leaves the ISR during that time still has every committed record, so it
+ * may lead.
  *
- * @returns isr, elr and lost, each in assignment order.
- * Source: KIP-966. Invariant: with at least minIsr replicas in the ISR, elr and lost are empty.
+ * @returns isr, elr and lost, each in assignment order. Source: KIP-966. Invariant: with at least minIsr replicas in
+ *   the ISR, elr and lost are empty.
  */
 export function settleMembership(row: PartitionRow, change: IsrChange): Membership {
   const notWhole = change.notWhole ?? NO_BROKERS;

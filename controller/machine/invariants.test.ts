@@ -13,7 +13,7 @@ function ledByOne(): { state: State; row: PartitionRow } {
   return { state: scenario.state, row: partitionOf(scenario.state, row)! };
 }
 
-/** The reason for which the next row is not committed; null when it is. */
+/** The reason why the next row is not committed; null when it is committed. */
 function breakOf(changed: Partial<PartitionRow>): string | null {
   const { state, row } = ledByOne();
   const next = { ...row, partitionEpoch: partitionEpoch(row.partitionEpoch + 1), ...changed };

@@ -6,7 +6,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { type Change, SINGLE_KINDS } from "./changes.ts";
 import { partitionsWhere, type BrokerRecord, partitionOf, type State } from "./state.ts";
 
-/** States what must hold between the state and the changes about to be committed to it. A break ends the process. */
+/** Asserts the invariants between the state and the changes about to be committed. A violation stops the process. */
 export function checkInvariants(before: State, changes: readonly Change[]): void {
   for (const single of SINGLE_KINDS) {
     assert(changes.filter(({ kind }) => kind === single).length <= 1, `a commit has at most one change of ${single}`);
@@ -94,7 +94,7 @@ function checkStep(before: PartitionRow | null, after: PartitionRow, name: strin
   assert(after.leaderEpoch > before.leaderEpoch, `${name}: a leader change bumps the leader epoch`);
 }
 
-/** Only steps are checked: an older controller ignores `damaged`, and may have left any row. */
+/** Only transitions are checked: an older controller ignores `damaged`, and may have left a row in any state. */
 function checkDamageStep(before: PartitionRow, after: PartitionRow, name: string): void {
   const isEligible = (broker: BrokerId): boolean => after.isr.includes(broker) || after.elr.includes(broker);
   for (const broker of after.replicas.filter((replica) => hasFailed(after, replica))) {
@@ -120,7 +120,7 @@ function checkBroker(before: BrokerRecord | null, after: BrokerRecord): void {
   assert(after.epoch > before.epoch, `broker ${after.id}: another process has another epoch`);
 }
 
-/** `earlier`: what the same commit changes before. */
+/** `earlier`: the preceding changes of the same commit. */
 function checkRemoval(
   before: State,
   id: BrokerId,

@@ -8,9 +8,9 @@ export const needsComparison = (row: PartitionRow): boolean =>
   !hasLeader(row) && row.isr.length === 0 && row.elr.length === 0;
 
 /**
- * The brokers that an offline partition waits for. As long as ISR or ELR have members, one of these is enough.
- * Otherwise all replicas that lost their page cache must come back. When every member came back with an empty disk, all
- * replicas must, and the longest log leads. A failed replica is back when its broker has reopened it.
+ * The brokers that an offline partition waits for. While the ISR or ELR has members, one member is enough. Otherwise
+ * all replicas that lost their page cache must return. If every member returned with an empty disk, all replicas must
+ * return, and the longest log is elected. A failed replica has returned when its broker has reopened it.
  */
 export function waitsFor(state: State, row: PartitionRow): BrokerId[] {
   if (hasLeader(row)) return [];

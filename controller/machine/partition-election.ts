@@ -5,10 +5,10 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { damageOfReplicas } from "./damage.ts";
 import { type Membership, settleMembership } from "./elr.ts";
 
-/** What an election has to know of the brokers. */
+/** What an election needs to know about the brokers. */
 export interface Circumstances {
   isAlive(broker: BrokerId): boolean;
-  /** It is shutting down: it is elected only when no other replica can lead. */
+  /** Whether the broker is shutting down. Such a broker is elected only when no other replica can lead. */
   isLeaving(broker: BrokerId): boolean;
   /** `unclean.leader.election.enable` of the topic. */
   readonly isUncleanAllowed: boolean;
@@ -16,7 +16,7 @@ export interface Circumstances {
 
 export const nextLeaderEpoch = (row: PartitionRow): LeaderEpoch => leaderEpoch(row.leaderEpoch + 1);
 
-/** The changed row under its next partition epoch, or the very same row when nothing differs. */
+/** The changed row with its next partition epoch, or the same object when nothing differs. */
 export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "partitionEpoch">>): PartitionRow {
   const next = tidied({ ...row, ...changed });
   const isSame =
@@ -49,12 +49,12 @@ function tidied(row: PartitionRow): PartitionRow {
 }
 
 /**
- * The one arithmetic of a partition: what follows for its row from a new membership and from who is alive. The leader
- * stays when it can. Otherwise the first replica in assignment order that is alive and in the ISR leads; if the ISR is
- * empty one of the eligible ones, alone in sync; if there is none, and only where unclean elections are allowed, any
- * that is alive; otherwise the partition is offline. In each group an intact replica comes before a damaged one.
+ * Computes a partition's row from a new membership and the live brokers. The leader stays if it can. Otherwise the
+ * first replica in assignment order that is alive and in the ISR leads. If the ISR is empty, an ELR member leads as the
+ * only in-sync replica. If there is none and unclean elections are allowed, any live replica leads. Otherwise the
+ * partition is offline. In each group, intact replicas are preferred to damaged ones.
  *
- * @returns the row to commit; the very same object when nothing changes.
+ * @returns the row to commit; the same object when nothing changes.
  */
 export function elect(row: PartitionRow, membership: Membership, circumstances: Circumstances): PartitionRow {
   const { isr, elr, lost } = membership;
@@ -66,12 +66,12 @@ export function elect(row: PartitionRow, membership: Membership, circumstances: 
     if (fromElr !== null) {
       return ledBy(row, fromElr, settleMembership({ ...row, isr, elr, lost }, { isr: [fromElr] }));
     }
-    // A replica that is only being added may be empty. Only a person may elect it.
+    // A replica that is still being added may be empty. Only an administrator may elect it.
     const originals = row.replicas.filter((broker) => !row.adding.includes(broker));
     const fromAll = circumstances.isUncleanAllowed ? firstAlive(row, originals, circumstances) : null;
     if (fromAll !== null) return ledAlone(row, fromAll);
   }
-  // A new epoch, so that followers and clients refuse the old leader.
+  // A new epoch, so that followers and clients reject the old leader.
   const epoch = row.leader === NO_BROKER ? row.leaderEpoch : nextLeaderEpoch(row);
   return revised(row, { leader: NO_BROKER, leaderEpoch: epoch, isr, elr, lost });
 }
@@ -79,7 +79,7 @@ export function elect(row: PartitionRow, membership: Membership, circumstances: 
 const ledBy = (row: PartitionRow, leader: BrokerId, { isr, elr, lost }: Membership): PartitionRow =>
   revised(row, { leader, leaderEpoch: nextLeaderEpoch(row), isr, elr, lost });
 
-/** Makes a replica the leader that may lack acknowledged records. Its log is the partition's log from then on. */
+/** Elects a replica that may lack acknowledged records. Its log is authoritative from then on. */
 export function ledAlone(row: PartitionRow, leader: BrokerId): PartitionRow {
   const epoch = nextLeaderEpoch(row);
   return revised(row, {

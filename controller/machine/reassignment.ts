@@ -10,11 +10,11 @@ import { hasLeader } from "./state.ts";
 
 export const isReassigning = ({ adding, removing }: PartitionRow): boolean => adding.length + removing.length > 0;
 
-/** The assignment that a partition has, or is on its way to. The preferred leader comes first. */
+/** The assignment that a partition has, or is being reassigned to. The preferred leader comes first. */
 export const targetOf = ({ replicas, removing }: PartitionRow): BrokerId[] =>
   replicas.filter((broker) => !removing.includes(broker));
 
-/** The assignment that a partition has, or goes back to when its reassignment is cancelled. */
+/** The assignment that a partition has, or reverts to when its reassignment is cancelled. */
 export const originalOf = ({ replicas, adding }: PartitionRow): BrokerId[] =>
   replicas.filter((broker) => !adding.includes(broker));
 
@@ -22,8 +22,8 @@ export const isSameAssignment = (a: readonly BrokerId[], b: readonly BrokerId[])
   a.length === b.length && a.every((broker, index) => broker === b[index]);
 
 /**
- * Takes replicas out of the assignment. The partition gets a new leader epoch even when its leader stays: if one of
- * them is added again while it still deletes its data, what it reported earlier must not count.
+ * Removes replicas from the assignment. The partition gets a new leader epoch even when its leader stays: if a replica
+ * is added again while it is still deleting its data, its earlier reports must be ignored.
  */
 function withoutReplicas(row: PartitionRow, out: readonly BrokerId[]): PartitionRow {
   if (out.length === 0) return row;
@@ -40,22 +40,21 @@ function withoutReplicas(row: PartitionRow, out: readonly BrokerId[]): Partition
   };
 }
 
-/** Why a partition cannot get the target that was asked for. */
+/** Why a partition cannot get the requested target. */
 export type RetargetProblem =
-  /** The leader would leave at once. It has to hand over first. */
+  /** The leader would be removed immediately. It must transfer leadership first. */
   | "leaderWouldGo"
   /** No replica that is known to have every record would be left. */
   | "nobodyWouldBeLeft"
-  /** A replica that would leave at once may have the only intact copy of some records. */
+  /** A replica that would be removed immediately may have the only intact copy of some records. */
   | "repairPending";
 
 /**
- * The row under another target: what it lacks is added, what it has no use for leaves once the target is in sync.
- * Replicas that an earlier reassignment was adding and that the new target does not name go at once. A cancellation is
- * the same with the original assignment as target.
+ * The row with a new target. Missing replicas are added, and surplus replicas are removed once the target is in sync.
+ * Replicas that an earlier reassignment was adding and that the new target does not list are removed immediately. A
+ * cancellation is a reassignment with the original assignment as its target.
  *
- * @param target  ≥ 1 brokers, each once.
- * Source: KIP-455.
+ * @param target  ≥ 1 brokers, each once. Source: KIP-455.
  */
 export function retargeted(
   row: PartitionRow,
@@ -76,7 +75,7 @@ export function retargeted(
   return revised(row, completed(row, next, minInsyncReplicas));
 }
 
-/** Whether the last who surely have everything are not among those that go. */
+/** Whether a replica that is known to have every committed record remains after `out` is removed. */
 function canSpare(row: PartitionRow, out: readonly BrokerId[]): boolean {
   if (needsComparison(row)) return false;
   const eligible = row.isr.length > 0 ? row.isr : row.elr;
@@ -84,8 +83,8 @@ function canSpare(row: PartitionRow, out: readonly BrokerId[]): boolean {
 }
 
 /**
- * Whether repair may still need replicas that were being added. One that waits behind a range which no replica could
- * supply is not needed, so its reassignment can be cancelled.
+ * Whether repair may still need replicas that were being added. A replica that is stuck behind a range which no replica
+ * could supply is not needed, so its reassignment can be cancelled.
  */
 function mayHoldOnlyCopy(row: PartitionRow, out: readonly BrokerId[]): boolean {
   const staying = (row.isr.length > 0 ? row.isr : row.elr).filter((broker) => !out.includes(broker));
@@ -96,7 +95,7 @@ function mayHoldOnlyCopy(row: PartitionRow, out: readonly BrokerId[]): boolean {
   return (out.some(isIntactMember) ? atRisk : unavailable.reduce(withoutRange, atRisk)).length > 0;
 }
 
-/** Membership in assignment order, as `settleMembership` gives it. */
+/** Membership in assignment order, as `settleMembership` returns it. */
 function inOrder(before: PartitionRow, after: PartitionRow): PartitionRow {
   const members = { ...before, replicas: after.replicas };
   return { ...after, ...settleMembership(members, { isr: before.isr }) };
@@ -108,8 +107,8 @@ function sized(row: PartitionRow, minInsyncReplicas: number): PartitionRow {
 }
 
 /**
- * Every replica of the target is in sync. Only a hand-over may be left to do. While a replica of the target is damaged,
- * no replica is removed: the repair may need it.
+ * Whether every replica of the target is in sync. Only a leadership transfer may remain. While a replica of the target
+ * is damaged, no replica is removed: the repair may need it.
  */
 export const isTargetInSync = (row: PartitionRow): boolean =>
   isReassigning(row) &&
@@ -117,10 +116,10 @@ export const isTargetInSync = (row: PartitionRow): boolean =>
   targetOf(row).every((broker) => row.isr.includes(broker) && (row.removing.length === 0 || !isDamaged(row, broker)));
 
 /**
- * The row after the last step of its reassignment, if that can be made: the whole target is in sync and one of it
- * leads. A leader that is to go hands over first, so that not even a record sent with acks=1 is lost.
+ * The row after the last step of its reassignment, if that step is possible: the entire target is in sync and includes
+ * the leader. A departing leader transfers leadership first, so that not even a record sent with acks=1 is lost.
  *
- * @param before  The committed row, of which `after` is the next: a leader epoch that it begins is not begun twice.
+ * @param before  The committed row that `after` succeeds. If `after` starts a leader epoch, no second one is started.
  */
 export function completed(before: PartitionRow, after: PartitionRow, minInsyncReplicas: number): PartitionRow {
   const isDone = isTargetInSync(after) && !after.removing.includes(after.leader);

@@ -7,7 +7,7 @@ import { type Seat, seatsOf } from "./placement.ts";
 import { isReassigning, retargeted, targetOf } from "./reassignment.ts";
 import { allPartitions, partitionsWhere, type State } from "./state.ts";
 
-/** Moves in one plan that levels brokers. The next plan is made once these are done. */
+/** Maximum number of moves in one rebalance plan. The next plan is computed when these moves are complete. */
 const LEVELLED_MAX = 1000;
 
 interface Partition {
@@ -15,12 +15,12 @@ interface Partition {
   readonly row: PartitionRow;
 }
 
-/** A partition that is to go elsewhere. */
+/** A partition that is to be reassigned. */
 export interface Relocation extends Partition {
   readonly target: readonly BrokerId[];
 }
 
-/** What has to move, in order, and how many partitions no broker can take at the moment. */
+/** The moves, in order, and the number of partitions that no broker can accept at the moment. */
 export interface RelocationPlan {
   readonly relocations: readonly Relocation[];
   readonly unplaced: number;
@@ -28,7 +28,7 @@ export interface RelocationPlan {
 
 export const NO_PLAN: RelocationPlan = { relocations: [], unplaced: 0 };
 
-/** Begins the first moves of a plan, so that at most `countMax` reassignments run at the same time. */
+/** Starts the first moves of a plan, so that at most `countMax` reassignments run at the same time. */
 export function begin(
   state: State,
   plan: RelocationPlan,
@@ -37,10 +37,10 @@ export function begin(
   const underWay = partitionsWhere(state, isReassigning).length;
   const changes: Change[] = [];
   for (const { topic, row, target } of plan.relocations) {
-    // One that is on its way already takes no further place.
+    // A partition that is already being reassigned needs no additional slot.
     if (underWay + changes.length >= countMax && !isReassigning(row)) continue;
     const next = retargeted(row, target, minInsyncReplicasOf(state, topic));
-    // One that cannot be sent elsewhere now is looked at again.
+    // A partition that cannot be retargeted now is considered again later.
     if (typeof next !== "string" && next !== row) changes.push({ kind: "partition", row: next });
   }
   return { changes, underWay, remaining: underWay + plan.relocations.length + plan.unplaced };
@@ -48,15 +48,13 @@ export function begin(
 
 const isDraining = (state: State, broker: BrokerId): boolean => state.brokers.get(broker)?.isDraining ?? false;
 
-/**
- * Why a broker cannot be drained; null when it can. The brokers that stay must hold as many replicas as all hold now.
- */
+/** Why a broker cannot be drained; null when it can. The remaining brokers must be able to hold all replicas. */
 export function drainProblem(state: State, broker: BrokerId): string | null {
   const leaves = (id: BrokerId): boolean => id === broker || isDraining(state, id);
   const stay = [...state.brokers.keys()].filter((id) => !leaves(id));
   for (const { topic, row } of allPartitions(state)) {
     const target = targetOf(row);
-    // What is still on a broker that is drained already needs its place, too.
+    // Replicas on brokers that are already being drained need a new broker too.
     if (!target.some(leaves) || target.length <= stay.length) continue;
     return (
       `${topic.name}-${row.partition} has ${target.length} replicas, but without broker ${broker} only ` +
@@ -66,7 +64,7 @@ export function drainProblem(state: State, broker: BrokerId): string | null {
   return null;
 }
 
-/** Moves every replica away from brokers that are being drained. Replicas that are already moving are left out. */
+/** Moves every replica away from brokers that are being drained. Replicas that are already moving are skipped. */
 export function drainPlan(state: State): RelocationPlan {
   const places = new Places(state);
   const relocations: Relocation[] = [];
@@ -84,9 +82,9 @@ export function drainPlan(state: State): RelocationPlan {
 }
 
 /**
- * First the moves that take replicas apart which share a node or a rack without need. Then those that give brokers
- * which hold less their share: from the fullest to the emptiest, as long as two differ by more than one replica, and
- * never onto fewer nodes or racks. Each partition moves at most once.
+ * First come the moves that separate replicas which needlessly share a node or a rack. Then replicas move from the
+ * fullest to the emptiest broker, as long as two brokers differ by more than one replica, and never onto fewer nodes or
+ * racks. Each partition moves at most once.
  */
 export function rebalancePlan(state: State): RelocationPlan {
   const places = new Places(state);
@@ -109,8 +107,8 @@ export function rebalancePlan(state: State): RelocationPlan {
 }
 
 /**
- * Brings the partitions of a topic to another number of replicas. New replicas go to other racks and the emptiest
- * brokers. Replicas on brokers that are away, drained or on a crowded rack leave first, the leader last.
+ * Changes the replication factor of a topic's partitions. New replicas go to other racks and the emptiest brokers.
+ * Replicas on brokers that are down, drained or in a crowded rack are removed first, and the leader last.
  *
  * @param replicationFactor  ≥ 1.
  */
@@ -129,7 +127,7 @@ export function resizePlan(state: State, topic: TopicRow, replicationFactor: num
   return { relocations, unplaced };
 }
 
-/** Brokers that replicas can be put on, with what they hold while a plan is made. */
+/** The brokers that can receive replicas, with their load while a plan is computed. */
 class Places {
   readonly #seats: Map<BrokerId, Seat>;
   readonly #available: readonly Seat[];
@@ -147,7 +145,7 @@ class Places {
     return Math.max(...counts) - Math.min(...counts) <= 1;
   }
 
-  /** The assignment with another broker in the place of `leaving`; null when there is none now. */
+  /** The assignment with another broker instead of `leaving`; null when no broker is available. */
   replaced(target: readonly BrokerId[], leaving: BrokerId): BrokerId[] | null {
     const isFirst = target[0] === leaving;
     const best = this.#bestBeside(
@@ -159,7 +157,7 @@ class Places {
     return target.map((broker) => (broker === leaving ? best.id : broker));
   }
 
-  /** The assignment with one broker more; null when there is none now. */
+  /** The assignment with one more broker; null when no broker is available. */
   enlarged(target: readonly BrokerId[]): BrokerId[] | null {
     const best = this.#bestBeside(target, { without: target, isFirst: false });
     if (best === null) return null;
@@ -167,7 +165,7 @@ class Places {
     return [...target, best.id];
   }
 
-  /** The assignment with one broker less. */
+  /** The assignment with one broker fewer. */
   reduced(target: readonly BrokerId[], { leader, isr }: PartitionRow): BrokerId[] {
     const cost = (broker: BrokerId): number[] => {
       const seat = this.#seats.get(broker);
@@ -191,14 +189,14 @@ class Places {
     return free.length === 0 ? null : free.reduce((a, b) => (compare(rank(a), rank(b)) <= 0 ? a : b));
   }
 
-  /** The assignment on more nodes or racks; null when it is on as many as it can be now. */
+  /** The assignment spread over more nodes or racks; null when it is already spread as widely as possible. */
   separated(replicas: readonly BrokerId[]): BrokerId[] | null {
     const misplaced = misplacedReplica(this.#seatsOf(replicas), this.#available);
     const target = misplaced === null ? null : this.replaced(replicas, misplaced.id);
     return target === null ? null : (this.separated(target) ?? target);
   }
 
-  /** One move that makes the brokers more alike; null when there is none. Each partition is chosen once. */
+  /** One move that evens out the brokers' load; null when there is none. Each partition is chosen once. */
   levelling(movable: ReadonlyMap<BrokerId, readonly Partition[]>): Relocation | null {
     const byFill = this.#available.toSorted((a, b) => a.replicas - b.replicas || a.id - b.id);
     for (const receiver of byFill) {
@@ -218,7 +216,7 @@ class Places {
   #transferable(held: Iterable<Partition>, { donor, receiver }: { donor: Seat; receiver: Seat }): Partition | null {
     const pair = `${donor.id} ${receiver.id}`;
     if (this.#exhausted.has(pair)) return null;
-    // A preferred leadership goes along where the receiver has too few of them, and only there.
+    // Preferred leadership moves with the replica only if the receiver is the preferred leader of too few partitions.
     const wantsFirst = donor.leaders - receiver.leaders > 1;
     let secondBest: Partition | null = null;
     for (const partition of held) {
@@ -253,7 +251,7 @@ class Places {
   }
 }
 
-/** By the first number that differs. */
+/** Compares by the first number that differs. */
 function compare(a: readonly number[], b: readonly number[]): number {
   for (const [index, value] of a.entries()) {
     const difference = value - (b[index] ?? 0);

@@ -7,18 +7,18 @@ import { nextLeaderEpoch } from "./partition-election.ts";
 import { type BrokerRecord, UNKNOWN_STORAGE } from "./state.ts";
 
 /*
- * A broker's process was replaced by a new one under the same broker id. These rules say what the new process may be
- * trusted with.
+ * Rules for a broker whose process was replaced by a new one with the same broker id. They decide which of its data can
+ * still be trusted.
  */
 
-/** What a new process still has of the records that the earlier process had acknowledged. */
+/** How much a new process still has of the records that the previous process acknowledged. */
 export type Remainder = "whole" | "notWhole" | "gone";
 
 /**
- * Judges one partition of a broker that registers with a new incarnation. It is whole after a clean stop, and when the
- * page cache survived: same kernel, same mount, no failed write. A `synced` partition survives the loss of the page
- * cache as well. A log that recovery found damaged is never whole, nor is any log in a directory that does not name the
- * registered process: that directory is an older copy.
+ * Assesses one partition of a broker that registers with a new incarnation. The replica is whole (it has every
+ * acknowledged record) after a clean shutdown, or if the page cache survived: same kernel, same mount, no failed write.
+ * A `synced` partition also survives the loss of the page cache. A log that recovery found damaged is never whole.
+ * Neither is a log in a directory that does not name the registered process: that directory is an older copy.
  */
 export function remainderOf(record: BrokerRecord, registration: Registration, row: PartitionRow): Remainder {
   const hasKnownStorage = record.storageId !== UNKNOWN_STORAGE;
@@ -43,16 +43,16 @@ const isProcessOf = (record: BrokerRecord, { incarnation }: Predecessor): boolea
   incarnation === null ? !can(record, RECORDS_INCARNATION) : incarnation === record.incarnation;
 
 /**
- * The epoch in which a restarted leader goes on. It is a new one: the earlier process may have appended records that no
- * other replica has, and one pair of epoch and offset must never name two records.
+ * The leader epoch in which a restarted leader continues. It is a new epoch: the previous process may have appended
+ * records that no other replica has, and a pair of epoch and offset must never identify two records.
  */
 export const leaderEpochAfterRestart = (row: PartitionRow): LeaderEpoch => nextLeaderEpoch(row);
 
 /**
- * The commits of a registration, in order: first what follows for the partitions, then the broker's registry entry. If
- * the controller dies between them, the broker registers again, meets its old entry, and the partitions are judged once
- * more. In the other order a broker that lost its page cache would count as known, and stay in the ISR without records
- * that it once acknowledged.
+ * The commits of a registration, in order: first the effects on the partitions, then the broker's registry entry. If
+ * the controller crashes between them, the broker registers again, its old entry is still there, and the partitions are
+ * assessed again. In the opposite order, a broker that lost its page cache would appear to be already registered, and
+ * would stay in the ISR without records that it had acknowledged.
  */
 export const registrationCommits = (parts: {
   consequences: readonly Change[];
@@ -60,9 +60,8 @@ export const registrationCommits = (parts: {
 }): (readonly Change[])[] => [parts.consequences, parts.entry].filter((changes) => changes.length > 0);
 
 /**
- * Whether the leader that proposes an ISR member saw the process that is registered. A different epoch means that the
- * broker restarted since, and may have lost what the leader counted.
- * Source: KIP-903.
+ * Whether the leader that proposes an ISR member saw the member's registered process. A different broker epoch means
+ * that the broker has restarted since, and may have lost records that it acked to the leader. Source: KIP-903.
  */
 export const isSameProcess = (epochs: { proposed: BrokerEpoch; registered: BrokerEpoch }): boolean =>
   epochs.proposed === epochs.registered;

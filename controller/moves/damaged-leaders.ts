@@ -11,7 +11,7 @@ import { partitionOf, partitionsWhere, type State } from "../machine/state.ts";
 import type { HandOvers } from "./hand-overs.ts";
 
 const TICK_MS = 250;
-/** A broker that has been silent for longer may be dead. A damaged leader serves more than a dead one. */
+/** A broker that has been unresponsive for longer may be dead. A damaged leader serves more than a dead one. */
 const SILENCE_MS_MAX = 2 * HEARTBEAT_INTERVAL_MS;
 
 export interface DamagedLeadersLinks {
@@ -22,7 +22,7 @@ export interface DamagedLeadersLinks {
   submit(event: Event, done: () => void): void;
 }
 
-/** Moves leadership from damaged replicas to intact in-sync replicas. Everything follows from the rows. */
+/** Moves leadership from damaged replicas to intact in-sync replicas. All state is derived from the rows. */
 export class DamagedLeaders {
   readonly #clock: Clock;
   readonly #logger: Logger;

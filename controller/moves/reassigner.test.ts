@@ -20,7 +20,7 @@ const reassign = (cluster: TestCluster, replicas: number[] | null, partition = 0
     mayChangeReplicationFactor: true,
   });
 
-/** The leader has seen that all of these are in sync. */
+/** The leader has seen that all these replicas are in sync. */
 async function inSync(cluster: TestCluster, members: number[], partition = 0): Promise<void> {
   const row = cluster.row(partition);
   const epochOf = (broker: number): number => cluster.broker(broker).registered?.brokerEpoch ?? -1;
@@ -155,7 +155,7 @@ describe("a broker that is drained", () => {
     await cluster.pass(500);
     expect(await cluster.admin(forget)).toMatchObject({ errorCode: 0 });
     expect(cluster.controller.status().brokers.map(({ id }) => id)).toEqual(ids(1, 3));
-    // Whoever comes under that id later is a new broker.
+    // A broker that later registers with that id is a new broker.
     await cluster.join(new FakeBroker(2, { incarnation: "2b" as Incarnation }));
     expect(cluster.controller.status().brokers[1]).toMatchObject({ id: 2, isDraining: false });
   });

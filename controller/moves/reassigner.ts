@@ -12,11 +12,11 @@ import type { HandOvers } from "./hand-overs.ts";
 import { RestingPartitions } from "./resting-partitions.ts";
 
 const TICK_MS = 500;
-/** Partitions that drains, levelling and changed replication factors move at the same time. */
+/** Maximum number of partitions that drains, rebalancing and replication factor changes move at the same time. */
 export const COPIES_MAX = 10;
-/** A plan reads all rows. In a cluster with more than so many, one is made for each tick and not after each move. */
+/** A plan reads all rows. With more partitions than this, a plan is computed once per tick, not after each move. */
 const EAGER_PARTITIONS_MAX = 10_000;
-/** Time until the next attempt after a failed hand-over. */
+/** Time until the next attempt after a failed leadership transfer. */
 const REST_MS = 3000;
 
 export interface ReassignerLinks {
@@ -30,22 +30,22 @@ type Named = { readonly topic: string; readonly partition: number };
 type AlterRequest = Extract<AdminRequest, { kind: "alterReassignments" }>;
 
 /**
- * Completes reassignments. It has a leader hand over when it is to leave, begins the next moves of drains and
- * levelling, and keeps the progress that leaders report. Everything but a running levelling follows from the rows, so
- * that the next controller goes on.
+ * Completes reassignments. It makes a departing leader transfer leadership, starts the next moves of drains and
+ * rebalancing, and keeps the progress that leaders report. All state except a running rebalance is derived from the
+ * rows, so that the next controller can continue.
  */
 export class Reassigner {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #links: ReassignerLinks;
-  /** Partitions on their way. */
+  /** Partitions that are being reassigned. */
   readonly #open = new Map<string, PartitionName>();
   readonly #progress = new Map<string, CopyProgress["partitions"][number]>();
   readonly #resting: RestingPartitions;
   #isHandingOver = false;
   #isCalling = false;
   #isRebalancing = false;
-  /** What the last plan of the running levelling has said. */
+  /** The result of the last plan of the running rebalance. */
   #levelling: Answer | null = null;
   #timer: Timer | null = null;
 
@@ -85,7 +85,7 @@ export class Reassigner {
     this.#call();
   }
 
-  /** Reassignments under way: those of the named partitions, or all. */
+  /** Reassignments in progress, of the named partitions or of all partitions. */
   list(asked: readonly Named[] | null): Reassignment[] {
     const state = this.#links.state();
     const named = asked?.flatMap(({ topic: name, partition }) => {
@@ -101,14 +101,14 @@ export class Reassigner {
     });
   }
 
-  /** Begins to level brokers. The answer says how much of that is left. */
+  /** Starts to rebalance replicas over the brokers. The result says how much work remains. */
   rebalance(): Promise<Answer | null> {
     if (this.#levelling !== null && !this.#isEager()) return Promise.resolve(this.#levelling);
     this.#isRebalancing = true;
     return new Promise((done) => this.#submitCall(done));
   }
 
-  /** A leader that a new target or a cancellation removes at once hands over before the change is decided. */
+  /** If a new target or a cancellation removes the leader immediately, transfers leadership before the decision. */
   async prepare(request: AlterRequest): Promise<void> {
     const state = this.#links.state();
     const moves = request.partitions.flatMap(({ topic: name, partition, replicas }): Move[] => {
@@ -173,7 +173,7 @@ export class Reassigner {
     this.#resting.afterMoves(moves, moved);
   }
 
-  /** Partitions whose target is all in sync. */
+  /** Partitions whose entire target is in sync. */
   #ready(): PartitionRow[] {
     const state = this.#links.state();
     const ready: PartitionRow[] = [];
@@ -187,7 +187,7 @@ export class Reassigner {
     return ready;
   }
 
-  /** The next partitions of drains and of levelling, while there is room for them. */
+  /** Starts the next moves of drains and of rebalancing, while the limit on concurrent moves allows. */
   #call(): void {
     const isDraining = [...this.#links.state().brokers.values()].some((broker) => broker.isDraining);
     if (this.#isCalling || (!isDraining && !this.#isRebalancing) || this.#open.size >= COPIES_MAX) return;

@@ -10,18 +10,18 @@ import { clusterConfigOf, partitionOf, partitionsWhere, type State } from "../ma
 import type { SessionHolder } from "../sessions/session.ts";
 
 const TICK_MS = 250;
-/** A question without an answer is repeated after this. */
+/** A query without a response is retried after this time. */
 const ASK_AGAIN_MS = 2000;
 
-/** Comparisons that one tick looks at. After a recovery every partition has one. */
+/** Maximum number of comparisons that one tick visits. After a metadata recovery, every partition has one. */
 const TICK_COMPARISONS_MAX = 5000;
 
 interface Comparison {
   readonly name: PartitionName;
   readonly sinceMs: number;
-  /** One for each broker that has answered. */
+  /** One entry for each broker that has responded. */
   ends: readonly ReplicaEnd[];
-  /** When all that had a session and had not answered were asked last. */
+  /** When the brokers that had a session and had not responded were last queried. */
   askedAtMs: number | null;
   isSubmitted: boolean;
 }
@@ -33,14 +33,14 @@ export interface ComparisonLinks {
 }
 
 /**
- * Finds a leader for partitions with no replica known to be complete. It asks every live replica where its log ends,
- * and gives the answers to the machine once all replicas that matter have answered.
+ * Finds a leader for partitions that have no replica known to be complete. It queries every live replica for its log
+ * end, and passes the results to the state machine once all required replicas have responded.
  */
 export class LogComparison {
   readonly #clock: Clock;
   readonly #links: ComparisonLinks;
   readonly #open = new Map<string, Comparison>();
-  /** Where the next tick goes on. */
+  /** Where the next tick continues. */
   #turn = this.#open.values();
   #ticker: Timer | null = null;
   #query = 0;
@@ -62,12 +62,12 @@ export class LogComparison {
     this.#open.clear();
   }
 
-  /** What was reported so far, for an election that a person demands. */
+  /** The log ends reported so far, for an election that an administrator requests. */
   known(): PartitionEnds[] {
     return [...this.#open.values()].map(({ name, ends }) => ({ ...name, ends }));
   }
 
-  /** Asks one replica for its log end, outside any comparison. Resolves to null without an answer. */
+  /** Queries one replica for its log end, outside any comparison. Resolves to null if there is no response. */
   async askEnd(broker: BrokerId, partition: PartitionName): Promise<Offset | null> {
     const { promise, resolve } = Promise.withResolvers<Offset | null>();
     const query = this.#query + 1;
@@ -84,7 +84,7 @@ export class LogComparison {
     for (const change of changes) if (change.kind === "partition") this.#look(change.row);
   }
 
-  /** A broker registered: it is asked at once. */
+  /** A broker has registered: it is queried immediately. */
   onRegistered(broker: BrokerId): void {
     if (this.#open.size === 0) return;
     const open = partitionsWhere(this.#links.state(), (row) => row.replicas.includes(broker) && needsComparison(row));
@@ -125,7 +125,7 @@ export class LogComparison {
     }
     const open = this.#open.get(key);
     if (open !== undefined) {
-      // A failed replica may reopen with a shorter log, and is asked again then.
+      // A failed replica may reopen with a shorter log, and is then queried again.
       open.ends = open.ends.filter(({ broker }) => !hasFailed(row, broker));
       open.askedAtMs = null;
       return;
@@ -159,7 +159,7 @@ export class LogComparison {
     for (const [broker, partitions] of questions) if (partitions.length > 0) this.#ask(broker, partitions);
   }
 
-  /** Live replicas whose current process has not answered yet. */
+  /** Live replicas whose current process has not responded yet. */
   #missing(state: State, row: PartitionRow, { ends }: Comparison): BrokerId[] {
     return row.replicas.filter((broker) => {
       if (!canReportEnd(state, row, broker)) return false;
@@ -167,7 +167,7 @@ export class LogComparison {
     });
   }
 
-  /** A broker without a session is asked when it registers. */
+  /** A broker without a session is queried when it registers. */
   #ask(broker: BrokerId, partitions: readonly PartitionName[]): void {
     this.#links.send(broker, { type: "queryLogEnds", query: ++this.#query, partitions });
   }

@@ -15,10 +15,10 @@ import {
 type Entry = { -readonly [K in keyof Watched]: Watched[K] } & {
   readonly http: Address;
   readonly timeout: AdaptiveTimeout;
-  /** Until then an answer to a probe counts as a heartbeat. */
+  /** Until this time, a response to a probe counts as a heartbeat. */
   excusedUntilMs: number;
   isProbing: boolean;
-  /** It was reported as lost; the commit is under way. */
+  /** The broker was reported as lost, and the commit is in progress. */
   isCondemned: boolean;
 };
 
@@ -29,24 +29,25 @@ export interface LostBroker {
 }
 
 const TICK_MS = 250;
-/** A tick that is later means that this process was busy or paused, and has yet to read what brokers sent. */
+/** A tick that is later than this means that this process was busy or paused, and has unread messages from brokers. */
 const LATE_MS = 50;
-/** After a pause this long, probes that were under way say nothing. */
+/** After a pause of this length, the results of probes that were in flight are ignored. */
 const STANDSTILL_MS = 1000;
-/** After a takeover all brokers dial. One that answers probes has so many more session time-outs to register. */
+/** After a takeover, a broker that responds to probes has this many more session timeouts to register. */
 const EXCUSED_TIMEOUTS = 3;
 const PROBE_TIMEOUT_MS = 300;
-/** A probe may have to wait for the TLS handshakes of the others that are under way. */
+/** A probe may have to wait for the TLS handshakes of the other probes in flight. */
 const HANDSHAKE_MS = 10;
 const SECOND_PROBE_MS = 50;
-/** Probes that follow a broken stream quickly, whatever the answers. */
+/** The number of probes that quickly follow a broken stream, regardless of their results. */
 const QUICK_PROBES = 3;
-/** Time between further probes while the stream is broken and the session lasts. */
+/** Time between further probes while the stream is broken and the session has not expired. */
 const FURTHER_PROBES_MS = 250;
 
 /**
- * Finds out which brokers are dead. A broken stream leads to probes of the process's own address: refused twice, or
- * answered by another process, it is dead now. Silence alone ends a session after its timeout.
+ * Detects dead brokers. When a stream breaks, the detector probes the address of the broker's process. The broker is
+ * dead immediately if the connection is refused twice, or if another process responds. Otherwise the session of an
+ * unresponsive broker expires after its timeout.
  */
 export class FailureDetector {
   readonly #clock: Clock;
@@ -82,7 +83,7 @@ export class FailureDetector {
     this.#entries.clear();
   }
 
-  /** After a takeover: alive until a full session timeout has passed, or a probe proves it dead. */
+  /** After a takeover: presumes the broker alive for a full session timeout, unless a probe proves it dead. */
   presume(process: { broker: BrokerId; incarnation: Incarnation; http: Address }): void {
     const nowMs = this.#clock.monotonic();
     const entry = this.#watch(process, nowMs);
@@ -90,7 +91,7 @@ export class FailureDetector {
     entry.excusedUntilMs = nowMs + EXCUSED_TIMEOUTS * this.#sessionTimeoutMs;
   }
 
-  /** It was told of this controller. Unless the same process has answered, probes find out what has become of it. */
+  /** This controller was announced to the broker. Unless the same process responded, the broker is probed. */
   announced(told: { broker: BrokerId; incarnation: Incarnation; hasAnswered: boolean }): void {
     const entry = this.#entries.get(told.broker);
     if (entry?.incarnation !== told.incarnation || !this.#isBroken(entry)) return;
@@ -98,7 +99,7 @@ export class FailureDetector {
     else void this.#probeWhileBroken(entry);
   }
 
-  /** It registered on a stream. */
+  /** The broker registered on a stream. */
   connected(process: { broker: BrokerId; incarnation: Incarnation; http: Address }): void {
     this.#watch(process, this.#clock.monotonic());
   }
@@ -108,7 +109,7 @@ export class FailureDetector {
     if (entry?.incarnation === incarnation) entry.heardAtMs = this.#clock.monotonic();
   }
 
-  /** Its stream broke. */
+  /** The broker's stream broke. */
   disconnected(broker: BrokerId, incarnation: Incarnation): void {
     const entry = this.#entries.get(broker);
     if (entry === undefined || entry.incarnation !== incarnation || entry.brokenAtMs !== null) return;
@@ -118,8 +119,8 @@ export class FailureDetector {
   }
 
   /**
-   * Another source reports that the broker's process has ended, such as Kubernetes. The process is probed, and the
-   * report counts unless it answers.
+   * Another source, such as Kubernetes, reports that the broker's process has exited. The process is probed, and the
+   * report is accepted unless the process responds.
    */
   async suspect(broker: BrokerId): Promise<void> {
     const entry = this.#entries.get(broker);
@@ -134,24 +135,24 @@ export class FailureDetector {
     this.#entries.delete(broker);
   }
 
-  /** Some broker has no stream, and is not known to be dead. */
+  /** Whether any broker has no stream and is not known to be dead. */
   get isAwaiting(): boolean {
     return this.#entries.values().some(({ brokenAtMs }) => brokenAtMs !== null);
   }
 
-  /** Milliseconds since the last sign of life; null when not watched. */
+  /** Milliseconds since the broker was last heard from; null when it is not watched. */
   silenceMs(broker: BrokerId): number | null {
     const entry = this.#entries.get(broker);
     return entry === undefined ? null : this.#clock.monotonic() - entry.heardAtMs;
   }
 
-  /** Asks the process that the registry names whether it lives. */
+  /** Probes whether the registered process is alive. */
   async standing(
     process: { incarnation: Incarnation; http: Address },
     timeout = new AdaptiveTimeout(this.#clock),
   ): Promise<ProbeVerdict> {
     this.#probeCount++;
-    // Those that begin in the same turn count, too.
+    // Probes that start in the same event loop turn are counted too.
     await Promise.resolve();
     const timeoutMs = PROBE_TIMEOUT_MS + HANDSHAKE_MS * (this.#probeCount - 1);
     const result = await timeout.attempt(timeoutMs, (limit) => this.#network.probe(process.http, limit));
@@ -190,7 +191,7 @@ export class FailureDetector {
     if (entry.isProbing) return;
     entry.isProbing = true;
     let refusals = 0;
-    // A process that was just killed may still take the first connection and drop it: that is no refusal yet.
+    // A process that was just killed may still accept the first connection and drop it, which is not a refusal.
     let probes = 0;
     while (this.#isBroken(entry)) {
       const verdict = await this.standing(entry, entry.timeout);
@@ -204,7 +205,7 @@ export class FailureDetector {
       }
       probes++;
       const isSoon = refusals === 1 || (verdict !== "alive" && probes <= QUICK_PROBES);
-      // Probes of many living brokers must leave time for their registrations.
+      // Probes of many live brokers must leave time for their registrations.
       const spacedMs = Math.min(2 * HANDSHAKE_MS * this.#entries.size, this.#sessionTimeoutMs / 3);
       const restMs = Math.max(FURTHER_PROBES_MS, entry.hasAnswered ? spacedMs : 0);
       await sleep(this.#clock, isSoon ? SECOND_PROBE_MS : restMs);
@@ -233,14 +234,12 @@ export class FailureDetector {
 
   #expiry(): { expired: Entry[]; doubtful: Entry[] } {
     const all = [...this.#entries.values()].filter((entry) => !entry.isCondemned);
-    // This process may have stood still since the last tick.
+    // This process may have been paused since the last tick.
     const at = { nowMs: this.#tickedAtMs, sessionTimeoutMs: this.#sessionTimeoutMs };
     return expiryOf(all, at) as { expired: Entry[]; doubtful: Entry[] };
   }
 
-  /**
-   * Sessions that end at the same time are reported together, so that no leader is elected that is about to be lost.
-   */
+  /** Sessions that expire together are reported together, so that a broker that is about to be lost is not elected. */
   async #judge(): Promise<void> {
     this.#isJudging = true;
     const before = this.#expiry();
@@ -250,7 +249,7 @@ export class FailureDetector {
       probed.map((entry) => this.standing(entry, isTrusted ? undefined : entry.timeout)),
     );
     this.#isJudging = false;
-    // It stood still meanwhile, and the answers may be waiting to be read.
+    // This process was paused meanwhile, so responses may be waiting to be read.
     if (this.#clock.monotonic() - this.#tickedAtMs >= STANDSTILL_MS) return;
     const alive = probed.filter((_, index) => verdicts[index] === "alive");
     if (!isTrusted) for (const entry of alive) this.heard(entry);

@@ -7,7 +7,7 @@ import type { Event } from "../events.ts";
 import { elect } from "../partition-election.ts";
 import { partitionsWhere, type State } from "../state.ts";
 
-/** Takes dead brokers out of every ISR, elects new leaders, and marks the brokers as fenced, all in one commit. */
+/** Removes dead brokers from every ISR, elects new leaders, and marks the brokers as fenced, all in one commit. */
 export function decideBrokersLost(state: State, event: Extract<Event, { kind: "brokersLost" }>): Decision {
   const dead = new Set<BrokerId>();
   for (const { broker, incarnation } of event.brokers) {

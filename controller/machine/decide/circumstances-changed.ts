@@ -12,10 +12,13 @@ import { completed, isReassigning } from "../reassignment.ts";
 import { isAlive, type State, topicConfigOf } from "../state.ts";
 
 /**
- * Level-based: whatever the rows say that no longer fits is put right, however it came about. Offline partitions get a
- * leader if somebody can lead; dead members that a cut-off commit left behind leave; minIsr follows the setting; a
- * reassignment that waits for nothing any more is completed; `synced` goes where `flush.messages=1` is no longer what
- * the brokers are started with; topics of coordinators delete nothing by age or size and are nobody's.
+ * Level-triggered: corrects every row that no longer fits the current state, whatever the cause.
+ * - An offline partition gets a leader if a replica can lead.
+ * - Dead members that an interrupted commit left behind are removed.
+ * - minIsr follows its setting.
+ * - A reassignment that has nothing left to wait for is completed.
+ * - `synced` is cleared where the brokers are no longer started with `flush.messages=1`.
+ * - Coordinator topics have no retention by age or size, and no owner.
  */
 export function decideCircumstancesChanged(state: State): Decision {
   const changes: Change[] = [];
@@ -42,8 +45,8 @@ export function decideCircumstancesChanged(state: State): Decision {
 }
 
 /**
- * Of a coordinators' topic that a client or a resource had made. Its number of partitions stays: it decides which of
- * them has a group, and with another number every group would look for its offsets where they are not.
+ * Repairs a coordinator topic that a client or a resource created. Its partition count stays: the count maps groups to
+ * partitions, and with another count every group would look for its offsets in the wrong partition.
  */
 function repairedTopic(topic: TopicRow): TopicRow {
   const config = withFixedConfig(topic.name, topic.config);
@@ -52,7 +55,7 @@ function repairedTopic(topic: TopicRow): TopicRow {
   return { ...unowned, config };
 }
 
-/** True of nearly every row, and much cheaper than to find out that `fitted` changes nothing. */
+/** True for nearly every row, and much cheaper than finding out that `fitted` changes nothing. */
 function isAtRest(row: PartitionRow, circumstances: Circumstances): boolean {
   if (isReassigning(row) || row.removed.length > 0 || listsFormerReplicas(row)) return false;
   if (needsComparison(row)) return !circumstances.isUncleanAllowed;
@@ -67,12 +70,12 @@ function fitted(
 ): PartitionRow {
   const { circumstances, minIsr, minInsyncReplicas, synced } = settings;
   const sized = minIsr === row.minIsr ? row : withMinIsr(row, minIsr);
-  // Who left the cluster confirms nothing any more.
+  // A broker that has left the cluster can no longer confirm a deletion.
   const removed = row.removed.filter((broker) => state.brokers.has(broker));
   const base = { ...sized, synced, removed };
   const isr = base.isr.filter((broker) => isAlive(state, broker));
   const isSettled = isr.length === base.isr.length && isr.includes(base.leader);
   const next = isSettled ? base : elect(base, settleMembership(base, { isr }), circumstances);
-  // The step counts once, whatever it was made of.
+  // The partition epoch is bumped once, however many changes the step has.
   return revised(row, completed(row, next, minInsyncReplicas));
 }

@@ -19,8 +19,8 @@ type Answered = Extract<AdminResponse, { kind: "alterConfigs" }>["resources"][nu
 type Problem = { readonly errorCode: number; readonly errorMessage: string };
 
 /**
- * Settings change, and with them what the rows say: minIsr in the same commit; `synced` in a commit before, where
- * `flush.messages` is loosened, so that nobody relies on syncs that no longer happen.
+ * Changes settings, and the rows that depend on them. minIsr changes in the same commit. When `flush.messages` is
+ * relaxed, `synced` is cleared in an earlier commit, so that no election relies on syncs that no longer happen.
  */
 export function decideConfigsAlterRequested(
   state: State,
@@ -74,7 +74,7 @@ function alter(state: State, asked: Asked): Change | Problem {
   return isProblem(config) ? config : { kind: "brokerConfig", row: { broker: asked.name, config } };
 }
 
-/** A group needs no members to have settings. Its row joins `altered` if the request changes something. */
+/** A group can have settings without having members. Its row is added to `altered` if the request changes it. */
 function alterGroup(state: State, asked: Asked, altered: Map<string, GroupConfigRow>): Outcome {
   const { name: group, changes } = asked;
   const before = (altered.get(group) ?? state.groupConfigs.get(group))?.config ?? {};
@@ -92,7 +92,7 @@ const isProblem = (value: ConfigMap | Problem): value is Problem => typeof value
 const isRegistered = (state: State, name: string): boolean =>
   /^\d{1,10}$/.test(name) && state.brokers.has(brokerId(Number(name)));
 
-/** Topics whose effective configuration these settings may change: those that they name, or all. */
+/** Topics whose effective configuration these settings may change: the named topics, or all topics. */
 function touchedTopics(after: State, settings: readonly Change[]): TopicRow[] {
   const isDefaultTouched = settings.some((change) => change.kind === "brokerConfig" && change.row.broker === "");
   if (isDefaultTouched) return [...after.topics.values()];
