@@ -13,15 +13,16 @@ import { askTransactions, findTransactions, errorForVersion } from "./transactio
 /*
  * InitProducerId: 0–5.
  *
- * Behaviour: without a transactional id every request gets a new producer id with epoch 0, also when it names an
- * earlier one. While this broker has no ids left and no controller, the producer gets COORDINATOR_LOAD_IN_PROGRESS and
- * asks again.
+ * Behaviour: without a transactional id, every request gets a new producer id with epoch 0, even if it includes an
+ * earlier id. While this broker has no ids left and no controller, the producer gets COORDINATOR_LOAD_IN_PROGRESS and
+ * retries.
  *
- * With a transactional id the coordinator answers: the producer gets the next epoch, which fences the one before. An
- * open transaction is aborted first. Until the cluster serves transactions (see ApiVersions) such a request is refused
- * with INVALID_TXN_STATE. A new id gets THROTTLING_QUOTA_EXCEEDED while the coordinator has no room for it.
+ * With a transactional id, the coordinator responds: the producer gets the next epoch, which fences the previous
+ * producer. An open transaction is aborted first. Until the cluster supports transactions (see ApiVersions), such a
+ * request is rejected with INVALID_TXN_STATE. A new transactional id gets THROTTLING_QUOTA_EXCEEDED while the
+ * coordinator is at its limit.
  *
- * Left out: two-phase commit (v6).
+ * Not supported: two-phase commit (v6).
  */
 
 const NOT_GIVEN = -1;
@@ -34,7 +35,7 @@ async function init(
 ): Promise<void> {
   const { transactionalId } = request;
   if (transactionalId !== null) return initTransactional({ ...request, transactionalId }, call, broker);
-  // Producers are idempotent by default: the right to write to a topic is enough (KIP-679).
+  // Producers are idempotent by default: permission to write to any topic is enough (KIP-679).
   if (!isAllowedOnCluster(call, "IDEMPOTENT_WRITE") && !call.mayAny("WRITE", "TOPIC")) {
     return call.answer(refusal(kafkaErrors.CLUSTER_AUTHORIZATION_FAILED));
   }
@@ -72,7 +73,7 @@ function initTransactional(
   );
 }
 
-/** Who the producer was before; null when it does not say. */
+/** The producer's previous id and epoch; null when the request has none. */
 function expectedOf({ producerId, producerEpoch }: InitProducerIdRequest): Producer | null | "half" {
   if (producerId === NOT_GIVEN && producerEpoch === NOT_GIVEN) return null;
   return producerId === NOT_GIVEN || producerEpoch === NOT_GIVEN ? "half" : { producerId, producerEpoch };

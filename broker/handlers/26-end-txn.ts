@@ -6,9 +6,9 @@ import { askTransactions, findTransactions, errorForVersion } from "./transactio
 /*
  * EndTxn: 0–5, at the coordinator of the transactional id.
  *
- * Behaviour: answered as soon as the end is committed to `__transaction_state`: from then on it cannot fail any more.
- * The partitions hear of it afterwards. From v5 on, version 2 of the protocol, the answer has the producer's next
- * epoch, or its next id when the epochs are used up.
+ * Behaviour: the coordinator responds as soon as the outcome is committed to `__transaction_state`: from then on it is
+ * final. The partitions get their markers afterwards. From v5 (transaction version 2), the response has the producer's
+ * next epoch, or its next producer id when the epochs are exhausted.
  */
 
 const NEXT_EPOCH_SINCE = 5;

@@ -18,23 +18,23 @@ import type { HostedReplica } from "./replicas.ts";
 /*
  * WriteTxnMarkers: 1–2, at each partition's leader.
  *
- * Behaviour: coordinators of transactions say here how these have ended, and Kafka's tools abort transactions that
- * hang. Each partition gets a marker in its log. The answer comes when all markers are committed, or have failed. One
- * request has the markers of many transactions; the next one on the connection does not wait for it.
+ * Behaviour: transaction coordinators send the outcomes of transactions, and Kafka's tools abort hanging transactions.
+ * The leader appends a marker to each partition's log, and responds when all markers are committed or have failed. One
+ * request has the markers of many transactions; the connection's next request does not wait for it.
  *
- * In `__consumer_offsets` the coordinator of the groups writes the marker, because offsets that the transaction has
- * staged count or vanish with it.
+ * In `__consumer_offsets` the group coordinator writes the marker, because the marker applies or discards the offsets
+ * that the transaction has staged.
  */
 
 type Marker = WriteTxnMarkersRequest["markers"][number];
 
-/** What is to be appended to one partition. */
+/** The marker to append to one partition. */
 interface TxnMarker {
   readonly end: TransactionEnd;
   readonly transactionVersion: number;
 }
 
-/** How long in-sync replicas may take, as Kafka's `request.timeout.ms`. */
+/** How long in-sync replicas may take, like Kafka's `request.timeout.ms`. */
 const COMMIT_MS_MAX = 30_000;
 
 const txnMarkerOf = (marker: Marker): TxnMarker => ({
@@ -66,7 +66,7 @@ async function write(
     );
   });
   const written = await Promise.all(writes);
-  // Clients expect one entry for a producer.
+  // Clients expect one entry per producer.
   const byProducer = Map.groupBy(written, ({ producerId }) => producerId);
   call.answer({
     markers: Array.from(byProducer, ([producerId, ofProducer]) => ({

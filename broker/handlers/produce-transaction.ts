@@ -12,16 +12,16 @@ import {
 } from "../wire/record-batch.ts";
 import type { BrokerContext } from "./context.ts";
 
-/** First version whose clients know TRANSACTION_ABORTABLE. */
+/** First version whose clients support TRANSACTION_ABORTABLE. */
 const ABORTABLE_SINCE = 11;
-/** First version whose batches add their partitions to the transaction (KIP-890). Older clients have done that. */
+/** First version whose batches add their partitions to the transaction (KIP-890). Older clients add them first. */
 const ADDING_SINCE = 12;
-/** The pause before another question, as Kafka's `add.partitions.to.txn.retry.backoff.ms`. */
+/** The backoff before a retry, like Kafka's `add.partitions.to.txn.retry.backoff.ms`. */
 const ASK_AGAIN_MS = 20;
-/** As Kafka's `add.partitions.to.txn.retry.backoff.max.ms`. */
+/** Like Kafka's `add.partitions.to.txn.retry.backoff.max.ms`. */
 const ASKING_MS_MAX = 100;
 
-/** The producer whose batches are transactional, or why the whole request is refused. */
+/** The producer of the transactional batches, or the error with which the entire request is rejected. */
 interface Writer {
   readonly errorCode: number;
   /** Null when the request has no transactional batch. */
@@ -31,15 +31,15 @@ interface Writer {
 const NOBODY: Writer = { errorCode: 0, producer: null };
 
 /**
- * Who writes the transactional batches of a request. They need a transactional id, and belong to one producer; other
- * batches may come with them. Kafka refuses the whole request otherwise.
+ * The producer of a request's transactional batches. They require a transactional id, and must all belong to one
+ * producer; otherwise Kafka rejects the entire request. The request may contain non-transactional batches too.
  */
 export function writerOf({ transactionalId, topicData }: ProduceRequest): Writer {
   let writer = NOBODY;
   for (const { partitionData } of topicData) {
     for (const { records } of partitionData) {
       if (records === null || records.length < BATCH_HEADER_BYTES || !isTransactional(records, 0)) continue;
-      // Older formats have other things in that place. They are refused later.
+      // Older message formats have other fields at that position. They are rejected later.
       if (magicOf(records, 0) !== MAGIC_V2) continue;
       if (transactionalId === null) return refused(kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
       const [id, epoch] = [producerIdOf(records, 0), producerEpochOf(records, 0)];
@@ -53,7 +53,7 @@ export function writerOf({ transactionalId, topicData }: ProduceRequest): Writer
 
 const refused = (errorCode: number): Writer => ({ errorCode, producer: null });
 
-/** The transaction that a produce request goes on with, and the way to its coordinator. */
+/** The transaction that a produce request continues, and the requests to its coordinator. */
 export class ProduceTransaction {
   readonly #broker: BrokerContext;
   readonly #apiVersion: number;
@@ -74,16 +74,16 @@ export class ProduceTransaction {
     };
   }
 
-  /** The level of Kafka's feature `transaction.version` by which the producer writes. */
+  /** The level of Kafka's feature `transaction.version` that the producer uses. */
   get version(): number {
     return this.#who.mayAdd ? 2 : 1;
   }
 
   /**
-   * Kafka's code of the coordinator for each partition, in their order; 0: it takes part in the transaction.
+   * The coordinator's error code for each partition, in the same order; 0 if the partition is in the transaction.
    *
-   * Newer clients begin a transaction while the last one is still being ended, which takes a moment. To ask again here
-   * costs less than to have them send their records again.
+   * Newer clients start a transaction while the previous one is still completing, which takes a moment. A retry here
+   * costs less than having the client resend its records.
    */
   async ask(partitions: Participation["partitions"]): Promise<readonly number[]> {
     const { clock, transactions } = this.#broker;
@@ -96,7 +96,7 @@ export class ProduceTransaction {
     }
   }
 
-  /** What the producer is told for a code of the coordinator. Source: KIP-890 and Kafka's ReplicaManager. */
+  /** Maps the coordinator's error code to the producer's error. Source: KIP-890 and Kafka's ReplicaManager. */
   refusalFor(code: number): { errorCode: number; errorMessage: string | null } {
     switch (code) {
       case kafkaErrors.PRODUCER_FENCED:
@@ -110,7 +110,7 @@ export class ProduceTransaction {
       case kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS:
       case kafkaErrors.COORDINATOR_NOT_AVAILABLE:
       case kafkaErrors.NOT_COORDINATOR:
-      // Another partition of the request was refused, and this one not looked at.
+      // Another partition of the request was rejected, so this partition was not checked.
       case kafkaErrors.OPERATION_NOT_ATTEMPTED:
         return tryAgain(code);
       default:
@@ -119,7 +119,7 @@ export class ProduceTransaction {
   }
 }
 
-/** Every client sends its records again after this code, and asks for no metadata first. */
+/** After this code every client resends its records, without refreshing its metadata first. */
 const tryAgain = (code: number): { errorCode: number; errorMessage: string } => ({
   errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS,
   errorMessage: `the transaction coordinator cannot verify the transaction yet: ${kafkaErrorName(code)}`,

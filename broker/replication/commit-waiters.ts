@@ -1,7 +1,7 @@
 import type { Offset } from "#base/ids.ts";
 import type { Deadline, Deadlines } from "./deadlines.ts";
 
-/** Kafka's codes for the ends of a wait. */
+/** Kafka's error codes for the outcomes of a wait. */
 export const NONE = 0;
 export const REQUEST_TIMED_OUT = 7;
 
@@ -13,12 +13,12 @@ interface Waiter {
 }
 
 /**
- * Requests that wait until an offset of one partition is passed, in the order of their offsets. Each ends exactly
- * once: passed, timed out, or failed together with all others.
+ * Requests that wait until an offset of one partition is passed, in offset order. Each completes exactly once: its
+ * offset is passed, it times out, or it fails together with all others.
  */
 export class CommitWaiters {
   readonly #deadlines: Deadlines;
-  /** Sorted by offset from `#first` on; what lies before is done. */
+  /** Sorted by offset from index `#first`; earlier entries are complete. */
   #waiters: Waiter[] = [];
   #first = 0;
 
@@ -32,18 +32,18 @@ export class CommitWaiters {
     return size;
   }
 
-  /** `done` is called with 0 once `passed` is told an offset above `lastOffset`. */
+  /** `done` is called with 0 once `passed` is called with an offset above `lastOffset`. */
   add(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
     const waiter: Waiter = { lastOffset, done, deadline: null, isDone: false };
     waiter.deadline = this.#deadlines.after(options.timeoutMs, () => this.#end(waiter, REQUEST_TIMED_OUT));
     let at = this.#waiters.length;
-    // Almost always the end: only a repeated request waits for an earlier offset.
+    // Almost always the last position: only a retried request waits for an earlier offset.
     while (at > this.#first && (this.#waiters[at - 1]?.lastOffset ?? -1) > lastOffset) at--;
     if (at === this.#waiters.length) this.#waiters.push(waiter);
     else this.#waiters.splice(at, 0, waiter);
   }
 
-  /** Everything below `end` is there: ends the waits for it. */
+  /** Completes the waits for all offsets below `end`. */
   passed(end: Offset): void {
     for (;;) {
       const waiter = this.#waiters[this.#first];
@@ -54,7 +54,7 @@ export class CommitWaiters {
     this.#compact();
   }
 
-  /** Ends every wait with one error. */
+  /** Fails every wait with the same error. */
   fail(errorCode: number): void {
     const waiters = this.#waiters.slice(this.#first);
     this.#waiters = [];
@@ -70,7 +70,7 @@ export class CommitWaiters {
     if (errorCode === REQUEST_TIMED_OUT) this.#dropDone();
   }
 
-  /** While the high watermark stands still only time-outs make room. */
+  /** While the high watermark does not advance, only timeouts free entries. */
   #dropDone(): void {
     while (this.#waiters[this.#first]?.isDone === true) this.#first++;
     this.#compact();

@@ -7,7 +7,7 @@ import { CopyThrottle } from "./copy-throttle.ts";
 const NONE = Number.MAX_SAFE_INTEGER;
 const broker = (id: number): BrokerId => id as BrokerId;
 
-/** Broker 1 leads partition 0 of two topics, and broker 3 is behind in both; others lead what else it is behind in. */
+/** Broker 1 leads partition 0 of two topics, and broker 3 lags in both. Other brokers lead its other partitions. */
 function throttled(of: {
   leader?: number;
   follower?: number;
@@ -26,7 +26,7 @@ function throttled(of: {
   };
   const rates = { ofLeader: () => of.leader ?? NONE, ofFollower: () => of.follower ?? NONE };
   const throttle = new CopyThrottle({ clock, me: broker(1), view }, rates);
-  /** What has to be waited after 100 bytes of a topic went to broker 3. */
+  /** The wait after 100 bytes of a topic were sent to broker 3. */
   return (topic: string): number => {
     const copied = { topicId: topic as TopicId, partition: 0 as PartitionIndex };
     throttle.spend(100, copied, broker(3));

@@ -3,22 +3,22 @@ import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { CopyBudget } from "./copy-budget.ts";
 
-/** The part of the metadata that says which replica copies from which broker. */
+/** The part of the metadata that says which replica replicates from which broker. */
 export interface CopiesView {
   topics(): readonly TopicRow[];
   topic(id: TopicId): TopicRow | undefined;
   partitions(topic: TopicId): readonly PartitionRow[];
 }
 
-/** Bytes per second, as in force now; `Number.MAX_SAFE_INTEGER` or more: no limit. */
+/** The current limits in bytes per second. `Number.MAX_SAFE_INTEGER` or more means no limit. */
 export interface CopyRates {
-  /** What this broker's leaders may send. */
+  /** The rate at which this broker's leaders may send. */
   ofLeader(): number;
-  /** What all leaders together may send one broker. */
+  /** The rate at which all leaders together may send to one broker. */
   ofFollower(follower: BrokerId): number;
 }
 
-/** A partition that a follower is behind in. */
+/** A partition in which a follower is catching up. */
 export interface CopiedPartition {
   readonly topicId: TopicId;
   readonly partition: PartitionIndex;
@@ -26,13 +26,13 @@ export interface CopiedPartition {
 
 type Side = "leader" | "follower";
 
-/** Changes of the metadata are noticed this soon. */
+/** Metadata changes take effect within this time. */
 const LOOK_MS = 500;
 
 /**
- * Bounds how fast leaders push to replicas that catch up: by `leader.replication.throttled.rate` of the leader's broker
- * and `follower.replication.throttled.rate` of the follower's. Topics may name the replicas that are throttled; while
- * no topic names any, all are. The leader keeps to both rates.
+ * Limits how fast leaders push to replicas that are catching up, by `leader.replication.throttled.rate` of the leader's
+ * broker and `follower.replication.throttled.rate` of the follower's broker. Topics may list the throttled replicas;
+ * while no topic lists any, all replicas are throttled. The leader enforces both rates.
  */
 export class CopyThrottle {
   readonly #clock: Clock;
@@ -51,7 +51,7 @@ export class CopyThrottle {
     this.#sent = new CopyBudget(of.clock, () => rates.ofLeader());
   }
 
-  /** 0: the next frame may go to this follower. Otherwise when to ask again, in milliseconds. */
+  /** 0 if the next frame may be sent to this follower. Otherwise the milliseconds until the next attempt. */
   waitMs(copied: CopiedPartition, follower: BrokerId): number {
     let waitMs = 0;
     for (const budget of this.#budgets(copied, follower)) waitMs = Math.max(waitMs, budget.waitMs);
@@ -91,7 +91,7 @@ export class CopyThrottle {
     return this.#lately(side, count) > 0;
   }
 
-  /** Among how many leaders a follower's rate is shared. */
+  /** The number of leaders that share a follower's rate. */
   #feedersOf(follower: BrokerId): number {
     return this.#lately(`feeders of ${follower}`, () => {
       const leaders = new Set([this.#me]);
@@ -104,7 +104,7 @@ export class CopyThrottle {
     });
   }
 
-  /** Keeps the result for a while: it takes a look through all metadata. Only a broker with a rate set comes here. */
+  /** Caches the result briefly, because it requires a scan of all metadata. Only called when a rate is set. */
   #lately(what: string, look: () => number): number {
     const nowMs = this.#clock.monotonic();
     const seen = this.#seen.get(what);
@@ -117,6 +117,6 @@ export class CopyThrottle {
 
 const isLimit = (rate: number): boolean => rate < Number.MAX_SAFE_INTEGER;
 
-/** As it is stored: without blanks, "" where none is named. */
+/** The stored form of the list: without spaces, and "" if it has no replicas. */
 const namedIn = (topic: TopicRow | undefined, side: Side): string =>
   topic?.config[`${side}.replication.throttled.replicas`] ?? "";

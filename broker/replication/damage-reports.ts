@@ -42,7 +42,7 @@ export class DamageReports {
   /** The replica's damage changed, or a new session began. */
   report(replica: ReportedReplica): void {
     this.#count(replica);
-    // An earlier report may still be on its way, so the row proves nothing until this report has followed it.
+    // An earlier report may still be in flight, so the row proves nothing until this report has followed it.
     if (this.#unconfirmed.has(replica) || !this.#isInRow(replica)) this.#send(replica);
   }
 

@@ -80,7 +80,7 @@ export class FailedReplicas {
     closed.resolve(replica.fail({ id: `${this.#host.brokerEpoch()}.${++this.#count}`, error }));
   }
 
-  /** Only a stop tells a controller of an earlier version that a replica has failed. */
+  /** A controller of an earlier version learns of a failed replica only if the broker stops. */
   get #canReport(): boolean {
     return !this.#isStopped && this.#host.controller.hasFeature(DAMAGE_FEATURE);
   }

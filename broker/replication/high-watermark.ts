@@ -24,11 +24,10 @@ export interface HighWatermarkInput {
 }
 
 /**
- * The offset below which every record is on all in-sync replicas. It stands still while the ISR is below minIsr, for
- * records sent with acks=1 too: an election among the remaining replicas must not lose what a consumer has read.
+ * The offset below which every record is on all in-sync replicas. It does not advance while the ISR is below minIsr,
+ * even for acks=1 records: an election among the remaining replicas must not lose what a consumer has read.
  *
- * @returns offset, exclusive; never below `previous`.
- * Source: KIP-497, KIP-966.
+ * @returns offset, exclusive; never below `previous`. Source: KIP-497, KIP-966.
  */
 export function nextHighWatermark(input: HighWatermarkInput): Offset {
   if (input.isrSize < input.minIsr) return input.previous;

@@ -5,7 +5,7 @@ import { Deadlines } from "./deadlines.ts";
 import { LeaderCheck } from "./leader-check.ts";
 import { TestCluster } from "./testing/test-cluster.ts";
 
-/** Broker 1 leads; the test plays its followers. */
+/** Broker 1 leads; the test simulates its followers. */
 function leader(electableReplicas: readonly number[]) {
   const clock = new FakeClock();
   const asked: number[] = [];

@@ -11,7 +11,7 @@ interface CheckPorts {
 interface CheckedPartition {
   /** All replicas that may lead next: in sync, proposed for the ISR, or eligible after it. */
   electableReplicas(): readonly BrokerId[];
-  /** Asks all followers that have a channel. */
+  /** Sends a check to all followers that have a channel. */
   ask(question: number): void;
 }
 
@@ -30,9 +30,9 @@ interface Wait {
 export class LeaderCheck {
   readonly #ports: CheckPorts;
   readonly #partition: CheckedPartition;
-  /** Number of the newest question. */
+  /** Number of the newest check. */
   #asked = 0;
-  /** The newest question that each follower has answered, in this leader epoch. */
+  /** The newest check that each follower has responded to, in this leader epoch. */
   readonly #answers = new Map<BrokerId, number>();
   #waits: Wait[] = [];
 
@@ -42,7 +42,7 @@ export class LeaderCheck {
   }
 
   /**
-   * Calls `done`, maybe before this returns, with 0 when no other broker led before this call, else with
+   * Calls `done`, possibly before this returns: with 0 if no other broker led before this call, otherwise with
    * NOT_LEADER_OR_FOLLOWER, or with REQUEST_TIMED_OUT after `timeoutMs`.
    */
   wait(options: { timeoutMs: number }, done: (errorCode: number) => void): void {
@@ -62,12 +62,12 @@ export class LeaderCheck {
     this.review();
   }
 
-  /** The question that a follower has to be asked when it opens a channel; null: none is under way. */
+  /** The check to send to a follower that opens a channel; null if no check is in flight. */
   get openQuestion(): number | null {
     return this.#waits.length > 0 ? this.#asked : null;
   }
 
-  /** Ends the waits that are over. Called when an answer came, or when other replicas may lead next. */
+  /** Completes the waits that are satisfied. Called when a response arrives, or when the electable replicas change. */
   review(): void {
     if (this.#waits.length === 0) return;
     const answered = this.#answered();
@@ -87,7 +87,7 @@ export class LeaderCheck {
     this.#partition.ask(this.#asked);
   }
 
-  /** The newest question that every electable replica has answered; ALL when there is none to be asked. */
+  /** The newest check that every electable replica has responded to; ALL when there is no such replica. */
   #answered(): number {
     let lowest = ALL;
     for (const broker of this.#partition.electableReplicas()) {

@@ -32,20 +32,20 @@ import { leaderEpochStanding } from "./leader-epochs.ts";
 import type { Leadership, PushTarget } from "./leadership.ts";
 import type { Replica } from "./replica.ts";
 
-/** Bytes pushed and not yet acked by the follower: of one channel, and of all on one stream. */
+/** Limits of the bytes pushed and not yet acked by the follower: for one channel, and for all channels of a stream. */
 const CHANNEL_WINDOW_BYTES = 8 * 1024 * 1024;
 const LINK_WINDOW_BYTES = 32 * 1024 * 1024;
-/** What the network has not taken yet; above, pushing waits for it. */
+/** Limit of the bytes that the network has not accepted yet. Above it, pushing pauses. */
 const PENDING_BYTES_MAX = 4 * 1024 * 1024;
 /** Bytes of one data frame, unless a single batch is larger; the next channel has its turn after it. */
 const PUSH_BYTES_MAX = 256 * 1024;
 const DISK_READ_BYTES = 1024 * 1024;
-/** Disk reads under way for one follower. */
+/** Maximum number of disk reads in flight for one follower. */
 const DISK_READS_MAX = 2;
 const READ_AGAIN_MS = 250;
-/** How long a high watermark may wait for records to travel with: a frame of its own wakes a follower for it alone. */
+/** How long a high watermark update may wait to be sent with records: a separate frame costs the follower a wake-up. */
 const MARK_DELAY_MS = 100;
-/** The same where consumers may wait for it at followers. */
+/** The same delay when consumers that fetch from followers may be waiting for the high watermark. */
 const MARK_DELAY_FOR_READERS_MS = 10;
 const PING_INTERVAL_MS = 2000;
 const SILENCE_MS_MAX = 10_000;
@@ -54,12 +54,12 @@ export interface LinkToFollowerHost {
   readonly me: BrokerId;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** "" until it is known. */
+  /** "" until the cluster id is known. */
   clusterId(): string;
   find(topicId: TopicId, partition: PartitionIndex): Replica | undefined;
   /** Whether consumers read from followers, too. */
   followersServeReads(): boolean;
-  /** How fast replicas that are catching up may be fed; of all links together. */
+  /** Limits the rate of pushes to replicas that are catching up. All links share it. */
   readonly copyThrottle: CopyThrottle;
 }
 
@@ -122,8 +122,8 @@ class Channel implements PushTarget {
 }
 
 /**
- * The leader's side of one follower's stream: pushes records as soon as they are appended, many channels' frames in
- * one write, and never more than the follower has shown to keep up with.
+ * The leader's side of one follower's stream. It pushes records as soon as they are appended, with the frames of many
+ * channels in one write, and never more than the follower's acks allow.
  */
 export class LinkToFollower {
   readonly #host: LinkToFollowerHost;
@@ -132,13 +132,13 @@ export class LinkToFollower {
   readonly #channels = new Map<number, Channel>();
   /** By partition: a follower has one channel at a time. */
   readonly #newest = new Map<Replica, Channel>();
-  /** Openings that may have something to push, in turn. */
+  /** Channels that may have records to push, served round-robin. */
   #queue: Channel[] = [];
   readonly #marks = new Set<Channel>();
-  /** Log ends of the follower that lie inside a batch. It has to restart from the beginning of this log. */
+  /** Follower log ends that lie inside a batch. The follower has to restart from the start of this log. */
   readonly #misaligned = new WeakMap<Replica, Offset>();
   #markTimer: Timer | null = null;
-  /** Runs while a channel waits for the throttle of copies. */
+  /** Runs while a channel waits for the replication throttle. */
   #budgetTimer: Timer | null = null;
   #follower: BrokerId | null = null;
   #unackedBytes = 0;
@@ -162,7 +162,7 @@ export class LinkToFollower {
     this.#pinger = host.clock.after(PING_INTERVAL_MS, () => this.#tick());
   }
 
-  /** −1 before its first frame. */
+  /** −1 before the follower's first frame. */
   get follower(): BrokerId {
     return this.#follower ?? (-1 as BrokerId);
   }
@@ -181,7 +181,7 @@ export class LinkToFollower {
     this.#closed();
   }
 
-  /** There may be more to push of this channel. */
+  /** Queues a channel that may have more records to push. */
   queue(channel: Channel): void {
     if (channel.isQueued || this.#isClosed) return;
     channel.isQueued = true;
@@ -208,7 +208,7 @@ export class LinkToFollower {
     });
   }
 
-  /** A follower of the first release cannot be asked: its leader takes it that it follows. */
+  /** A follower of the first 0.1.0 build does not support leader checks: the leader assumes that it still follows. */
   sendCheck(channel: Channel, question: number): void {
     if (this.#isClosed || !channel.isLive) return;
     const { handle } = channel.frame;
@@ -307,7 +307,7 @@ export class LinkToFollower {
     this.#release(channel, frame.logEnd);
     const { leaderEpoch, brokerEpoch } = channel.frame;
     const { lastEpoch, logEnd, isSynced } = frame;
-    // Also when the channel's epoch is over: `countsLogEnd` alone decides what counts.
+    // Even if the channel's leader epoch has ended: only `countsLogEnd` decides which acks are valid.
     const leadership = channel.replica.leadership;
     leadership?.onAck(this.follower, { leaderEpoch, brokerEpoch, lastEpoch, logEnd, isSynced }, channel);
     if (channel.pushedEnd < channel.replica.log.logEnd) this.queue(channel);
@@ -343,7 +343,7 @@ export class LinkToFollower {
     channel.leadership?.closed(this.follower, channel);
   }
 
-  /** The follower has these records: they leave the window of what is pushed and not acknowledged. */
+  /** The follower has these records, so they leave the window of unacked bytes. */
   #release(channel: Channel, logEnd: Offset): void {
     const { unacked } = channel;
     for (;;) {
@@ -372,7 +372,7 @@ export class LinkToFollower {
     });
   }
 
-  /** Pushes one frame of each channel in turn, until nothing is left or the follower has to catch up. */
+  /** Pushes one frame per channel, round-robin, until nothing is left or the follower has to catch up. */
   #flush(): void {
     if (this.#isClosed || this.#queue.length === 0) return;
     this.#stream.cork();
@@ -396,13 +396,13 @@ export class LinkToFollower {
     return this.#unackedBytes < LINK_WINDOW_BYTES && this.#stream.pendingBytes < PENDING_BYTES_MAX;
   }
 
-  /** Pushes one frame; an ack, the end of a disk read or a drained stream brings a blocked channel back. */
+  /** Pushes one frame. An ack, a completed disk read or a drained stream requeues a blocked channel. */
   #push(channel: Channel): "done" | "more" | "blocked" {
     if (!channel.isLive || channel.isReading) return "done";
     const { log } = channel.replica;
     if (channel.pushedEnd >= log.logEnd) return "done";
     if (channel.pushedEnd < log.copyStart) {
-      // Retention has removed the next records: the follower has to open a new channel and begin again.
+      // Retention has removed the next records: the follower has to open a new channel and start over.
       channel.end();
       return "done";
     }
@@ -418,7 +418,7 @@ export class LinkToFollower {
     return channel.pushedEnd < log.logEnd ? "more" : "done";
   }
 
-  /** A follower that is far behind waits for the throttle. One that is in sync, or about to be, never does. */
+  /** A follower that is far behind is throttled. A follower that is in sync, or about to be, never is. */
   #mustWait(channel: Channel): boolean {
     if (!this.#isCatchingUp(channel)) return false;
     const waitMs = this.#host.copyThrottle.waitMs(channel.replica, this.follower);
@@ -492,7 +492,7 @@ export class LinkToFollower {
     this.#unackedBytes += bytes;
   }
 
-  /** Sends high watermarks for which there were no records to go with. */
+  /** Sends the high watermarks that could not be sent together with records. */
   #flushMarks(): void {
     this.#markTimer = null;
     if (this.#isClosed) return;

@@ -48,15 +48,15 @@ export interface LinkToLeaderHost {
 interface Channel {
   readonly handle: number;
   readonly following: Following;
-  /** `asked`: the leader has yet to answer. `closing`: this follower has closed it, the leader has yet to confirm. */
+  /** `asked`: awaits the leader's response. `closing`: closed by this follower, awaits the leader's confirmation. */
   state: "asked" | "aligned" | "closing";
-  /** The leader waits for the log to begin at this offset or later; null when it does not wait. */
+  /** The leader waits for the log to start at this offset or later; null when it does not wait. */
   wantedStart: Offset | null;
   /** Memory of records that are not written yet, in order. */
   unwritten: { readonly end: Offset; readonly buffer: Uint8Array }[];
 }
 
-/** A partition that is copied over this link. */
+/** A partition that is replicated over this link. */
 interface Copy {
   channel: Channel | null;
   retryMs: number;
@@ -64,8 +64,8 @@ interface Copy {
 }
 
 /**
- * A follower's link to one leader. It opens a channel for every partition that it copies from there, appends what the
- * leader pushes, and acks its log ends: those that moved in one turn with one write.
+ * A follower's link to one leader. It opens a channel for every partition that it replicates from that leader, appends
+ * what the leader pushes, and acks its log ends. All acks of one event loop turn share one write.
  */
 export class LinkToLeader {
   readonly leader: BrokerId;
@@ -115,7 +115,7 @@ export class LinkToLeader {
     if (copy.channel !== null) this.#closeChannel(copy.channel);
   }
 
-  /** The follower can acknowledge more: the leader hears of it at the end of this turn. */
+  /** The follower can acknowledge more records. The ack is sent at the end of this event loop turn. */
   stateLogEnd(following: Following): void {
     const channel = this.#copies.get(following)?.channel;
     if (channel?.state !== "aligned") return;
@@ -125,7 +125,7 @@ export class LinkToLeader {
     this.#host.clock.soon(() => this.#flush());
   }
 
-  /** This follower has removed records that the leader still has: the leader must know where this log begins. */
+  /** This follower has removed records that the leader still has, so it reports its log start to the leader. */
   stateLogStart(following: Following): void {
     const channel = this.#copies.get(following)?.channel;
     if (channel?.state !== "aligned") return;
@@ -227,7 +227,7 @@ export class LinkToLeader {
     this.#redialLater();
   }
 
-  /** Opens a channel, unless the partition has one or is no longer copied. */
+  /** Opens a channel, unless the partition has one or is no longer replicated. */
   #open(following: Following): void {
     const copy = this.#copies.get(following);
     if (copy === undefined || copy.channel !== null || this.#stream === null) return;
@@ -253,7 +253,7 @@ export class LinkToLeader {
     copy.retryMs = Math.min(copy.retryMs * 2, RETRY_MS_MAX);
   }
 
-  /** The channel keeps its handle until the leader confirms: frames for it may still be on their way. */
+  /** The channel keeps its handle until the leader confirms: frames for it may still be in flight. */
   #closeChannel(channel: Channel): void {
     if (channel.state === "closing" || this.#channels.get(channel.handle) !== channel) return;
     channel.state = "closing";
@@ -335,7 +335,7 @@ export class LinkToLeader {
     const channel = this.#channels.get(frame.handle);
     if (channel === undefined || channel.state === "asked") return;
     const { following } = channel;
-    // A leader whose epoch is over here may still push: its records are not for this log.
+    // A leader may still push after this follower has left its epoch. Those records must not enter this log.
     if (!following.isCopying) return;
     const result = following.append(frame.batches);
     if (result === "appended") {
@@ -358,7 +358,7 @@ export class LinkToLeader {
     this.#confirmStart(channel);
   }
 
-  /** Records were deleted. The client that asked for it waits until no in-sync replica shows them. */
+  /** Records were deleted. The client that requested it waits until no in-sync replica serves them. */
   #onStart({ handle, logStart }: StartFrame): void {
     const channel = this.#channels.get(handle);
     if (channel?.following.isCopying !== true) return;
@@ -369,8 +369,8 @@ export class LinkToLeader {
   }
 
   /**
-   * Tells the leader where this log begins, once it begins where the leader wants. That may take a later high
-   * watermark: a follower hides only records that it knows to be committed.
+   * Reports the log start to the leader, once it has reached the offset that the leader requested. That may require a
+   * later high watermark: a follower hides only records that it knows to be committed.
    */
   #confirmStart(channel: Channel): void {
     const { wantedStart, handle } = channel;
@@ -383,7 +383,7 @@ export class LinkToLeader {
     });
   }
 
-  /** No answer while the log is being cut: the next channel is asked again. */
+  /** No response while the log is being truncated: the leader repeats the check on the next channel. */
   #onCheck({ handle, question }: CheckFrame): void {
     const channel = this.#channels.get(handle);
     if (channel?.state !== "aligned" || !channel.following.isCopying) return;
@@ -397,7 +397,7 @@ export class LinkToLeader {
     this.#drop(channel);
     if (wasClosing) return;
     this.#write(encodeClose(handle));
-    // If the leader's epoch is over, this broker will soon get a row that says so, and this retry is cancelled.
+    // If the leader's epoch has ended, this broker will soon get a row that says so, which cancels this retry.
     this.#openLater(channel.following);
   }
 
@@ -422,8 +422,8 @@ export class LinkToLeader {
   }
 
   /**
-   * Reuses the memory of records that are written: a follower's log keeps none in memory for readers. A replica that
-   * has taken another role may still be read from that memory, so it is left alone.
+   * Reuses the memory of written records: a follower's log caches none for readers. If the replica has changed its
+   * role, readers may still use that memory, so it is not reused.
    */
   #reuseBuffers({ following, unwritten }: Channel): void {
     if (!following.isCopying) return;

@@ -44,9 +44,9 @@ import { Upkeep, type UpkeepOptions } from "./upkeep.ts";
 
 const TICK_MS = 500;
 const COPY_PROGRESS_MS = 2000;
-/** A folder that could not be opened is tried again after this time: somebody may have repaired it. */
+/** A directory that could not be opened is retried after this time: an administrator may have repaired it. */
 const OPEN_AGAIN_MS = 30_000;
-/** Folders that are made, closed or removed at a time. Thousands at once would only fill the memory. */
+/** Directories that are created, closed or removed concurrently. Thousands at once would only use up memory. */
 const FOLDERS_AT_ONCE = 128;
 
 export interface ReplicaManagerOptions extends UpkeepOptions {
@@ -55,19 +55,19 @@ export interface ReplicaManagerOptions extends UpkeepOptions {
   readonly controller: ControllerLink;
   /** "" until this broker is registered. */
   clusterId(): string;
-  /** Of this process; −1 until it is registered. */
+  /** The broker epoch of this process; −1 until it is registered. */
   brokerEpoch(): BrokerEpoch;
-  /** What is in force for a topic now. */
+  /** The log configuration currently in effect for a topic. */
   logConfig(topic: string): LogConfig;
-  /** `replica.lag.time.max.ms`, as in force now. */
+  /** The current `replica.lag.time.max.ms`. */
   lagTimeMsMax(): number;
-  /** How fast replicas that catch up may be fed. */
+  /** The rate limits for replicas that are catching up. */
   readonly copyRates: CopyRates;
-  /** `replica.selector.class`, as in force now, sends consumers to followers. */
+  /** Whether the current `replica.selector.class` sends consumers to followers. */
   followersServeReads(): boolean;
   /** A replica's damaged ranges changed, or its log was opened with some. */
   onDamage?(replica: Replica): void;
-  /** A disk failed: the process must say so and end. Called at most once. */
+  /** A disk failed: the process must report it and exit. Called at most once. */
   onStorageFailure(error: unknown): void;
 }
 
@@ -86,19 +86,19 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   logConflictCount = 0;
   readonly #table = new ReplicaTable();
   readonly #conflicts = new LogConflicts(this);
-  /** Work on one folder, by topic and partition, so that a re-created topic finds it free. */
+  /** Serializes the work on each directory, by topic and partition, so that a recreated topic finds it free. */
   readonly #folders = new Map<string, SerialQueue>();
   readonly #folderTurns = new Semaphore(FOLDERS_AT_ONCE);
   readonly #beingOpened = new Map<string, StoredName>();
-  /** When folders that could not be opened are tried again. */
+  /** Retry timers of the directories that could not be opened. */
   readonly #retries = new Map<string, Timer>();
   readonly #removals = new Map<TopicId, "running" | "done">();
-  /** Partitions that a row says this broker was removed from, and that it has not been heard of yet. */
+  /** Partitions that this broker was removed from, and whose row does not reflect the deletion of its data yet. */
   readonly #removed = new Map<string, PartitionName>();
   readonly #linksToFollowers = new Set<LinkToFollower>();
   readonly #linksToLeaders = new Map<BrokerId, LinkToLeader>();
   readonly #timers: Timer[] = [];
-  /** The replicas that time may change. All others cost nothing while nobody uses them. */
+  /** The replicas that need ticks. All other replicas cost nothing while they are idle. */
   readonly #active = new Set<Replica>();
   readonly #upkeep: Upkeep;
   readonly #reports = new DamageReports(this);
@@ -124,14 +124,14 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.producerLimit = this.#upkeep.producerLimit;
   }
 
-  /** Opens and recovers what is on disk; to be awaited before registration, which names the damaged partitions. */
+  /** Opens and recovers the logs on disk. Await it before registration, which lists the damaged partitions. */
   async recover(): Promise<PartitionName[]> {
     const found = await this.#options.logs.recover((topic) => this.#options.logConfig(topic));
     for (const stored of found) this.#add(stored);
     return found.filter((stored) => stored.isDamaged).map(({ topicId, partition }) => ({ topicId, partition }));
   }
 
-  /** Starts everything that runs by timers. */
+  /** Starts all periodic work. */
   start(): void {
     this.#timers.push(
       every(this.clock, TICK_MS, () => this.#tick()),
@@ -182,7 +182,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     return this.cluster.broker(broker)?.http ?? null;
   }
 
-  /** Acts on what a commit changed. The metadata holds it already. */
+  /** Acts on the changes of a commit. The metadata image already contains them. */
   applyRows(rows: MetadataRows): void {
     if (this.#isStopped) return;
     for (const row of rows.deletions) this.#onDeletion(row);
@@ -192,8 +192,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   }
 
   /**
-   * The broker has a new session and its snapshot is applied. Sends again what may be lost, and sets aside partitions
-   * that the metadata does not know.
+   * The broker has a new session and its snapshot is applied. Resends messages that may have been lost, and sets aside
+   * partitions that are not in the metadata.
    */
   onSession(): void {
     if (this.#isStopped) return;
@@ -226,7 +226,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     }
   }
 
-  /** A follower dialled this broker. */
+  /** A follower connected to this broker. */
   acceptFollower(stream: ByteStream): void {
     if (this.#isStopped) return stream.destroy();
     this.#linksToFollowers.add(new LinkToFollower(this, stream, (link) => this.#linksToFollowers.delete(link)));
@@ -321,7 +321,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.#options.onStorageFailure(error);
   }
 
-  /** Ends all streams, closes every log with everything synced, and writes the checkpoints. */
+  /** Closes all streams, syncs and closes every log, and writes the checkpoints. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (const timer of this.#timers) timer.cancel();
@@ -332,9 +332,9 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.#reports.stop();
     await this.#failed.stop();
     await Promise.all(replicas.map((replica) => this.#folderTurns.pass(() => replica.close())));
-    // A log that is being removed was not synced: its folder has to be gone before the stop counts as clean.
+    // A log that is being removed was not synced: its directory must be gone before the shutdown is marked clean.
     await Promise.all([...this.#folders.values()].map((queue) => new Promise<void>((resolve) => queue.run(resolve))));
-    // Checkpoints went on until here: a stop that is cut short by a kill has not synced its logs in vain.
+    // Checkpoints continued until here, so that the syncs are not wasted if a kill interrupts the shutdown.
     this.#upkeep.stop();
     this.deadlines.stop();
     await this.#options.logs.checkpoint(replicas);
@@ -365,7 +365,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.#openLater({ topic, topicId, partition });
   }
 
-  /** Opens a partition that is new here, once its folder is free; the newest row is looked up then. */
+  /** Opens a partition that is new on this broker, once its directory is free, with the newest row at that time. */
   #openLater(name: StoredName): void {
     const key = partitionKey(name);
     if (this.#beingOpened.has(key)) return;
@@ -387,14 +387,14 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const replica = this.#add(stored);
     const newest = this.#wantedRow(name);
     if (newest !== undefined) return this.#applyRow(replica, newest);
-    // While it was opened its topic was deleted, or the partition went elsewhere, or this broker stops.
+    // While the log was opening, its topic was deleted, the partition was reassigned, or this broker began to stop.
     this.#drop(replica);
     await replica.close();
     if (this.cluster.isDeleted(name.topicId) || this.#wasRemoved(name)) await this.#options.logs.remove(name);
     else if (!this.#isStopped) await this.#options.logs.setAside(name);
   }
 
-  /** Null where that one folder cannot be opened now: its partition is not served from here, all others are. */
+  /** Null if this directory cannot be opened now. The broker then serves all partitions except this one. */
   async #openOrWait(name: StoredName): Promise<StoredPartition | null> {
     try {
       const mayDiscard = isRedundant(this.#wantedRow(name), this.me);
@@ -404,7 +404,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       const { topic, partition } = name;
       this.logger.error("cannot open a partition; retrying", { topic, partition, why: error.message });
       const key = partitionKey(name);
-      // Every new row has it tried, too.
+      // Every new row triggers a retry too.
       this.#retries.get(key)?.cancel();
       const again = (): void => {
         this.#retries.delete(key);
@@ -415,7 +415,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     }
   }
 
-  /** The row of a partition that this broker is to host; undefined when it is not to. */
+  /** The row of a partition that this broker must host; otherwise undefined. */
   #wantedRow(name: StoredName): PartitionRow | undefined {
     if (this.#isStopped || this.cluster.isDeleted(name.topicId)) return undefined;
     const row = this.cluster.partition(name.topicId, name.partition);
@@ -454,7 +454,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const removals = this.#table.ofTopic(topicId).map((replica) => this.#remove(replica));
     const { logs } = this.#options;
     for (const name of logs.unopened(topicId)) this.#inFolder(name, () => logs.removeUnopened(name));
-    // A folder that is just being opened removes itself, and some may be on their way out already.
+    // A directory that is being opened is removed by that operation, and some may already be being removed.
     const busy = [...this.#folders].filter(([key]) => key.startsWith(`${topic}-`));
     const ends = busy.map(([, queue]) => new Promise<void>((resolve) => queue.run(resolve)));
     await Promise.all([...removals, ...ends]);
@@ -469,7 +469,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     if (replica !== undefined) void this.#remove(replica);
     const topic = replica?.topic ?? this.cluster.topic(topicId)?.name;
     if (topic === undefined) return this.#sayGone({ topicId, partition });
-    // After all other work on its folder.
+    // Runs after all other work on the partition's directory.
     const name = { topicId, partition, topic };
     this.#inFolder(name, async () => {
       await this.#options.logs.removeUnopened(name);
@@ -477,7 +477,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     });
   }
 
-  /** Says it under the newest row, unless that gave the partition back or has heard it. */
+  /** Confirms the deletion with the newest row, unless that row assigns the partition again or already reflects it. */
   #sayGone({ topicId, partition }: PartitionName): void {
     const key = partitionKey({ topicId, partition });
     const row = this.cluster.partition(topicId, partition);
@@ -493,7 +493,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     return this.cluster.partition(topicId, partition)?.removed.includes(this.me) === true;
   }
 
-  /** How far the copies are that leaders here feed. */
+  /** Reports the progress of the replicas that are catching up with this broker's leaders. */
   #sayCopyProgress(): void {
     const partitions: CopyProgress["partitions"][number][] = [];
     for (const { leadership, topicId, partition } of this.#active) {
@@ -516,7 +516,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
 
   #remove(replica: Replica): Promise<void> {
     this.#drop(replica);
-    // At once, even while its folder is busy: a leader must hear nothing about data that is about to go.
+    // Immediately, even while the directory is busy: the leader must get no acks for data that is about to be deleted.
     const closed = replica.close({ isDoomed: true });
     return new Promise((resolve) => {
       this.#inFolder(replica, async () => {
@@ -570,8 +570,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
         const { log } = replica;
         return [{ topicId, partition, lastEpoch: epochBefore(log, log.writtenEnd), logEnd: log.writtenEnd }];
       }
-      // A folder that cannot be opened may hold committed records, if this broker was in the ISR. Without an answer the
-      // controller asks again and elects nobody.
+      // A directory that cannot be opened may hold committed records, if this broker was in the ISR. Without a
+      // response, the controller repeats the query and elects no leader.
       const mayHoldAll = this.cluster.partition(topicId, partition)?.lost.includes(this.me) === true;
       return mayHoldAll ? [] : [{ topicId, partition, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET }];
     });

@@ -7,14 +7,14 @@ import { offsetAfter } from "./batch-walk.ts";
 import type { AbortedTransaction, ReadOptions, ReadResult } from "./replica-answers.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
 
-/** The replica that is read, as it is now. */
+/** The current state of the replica that is read. */
 interface ReadReplica {
   readonly log: Pick<PartitionLog, "logStart" | "logEnd" | "readTail" | "read" | "aborted">;
   readonly highWatermark: Offset;
   readonly lastStableOffset: Offset;
   readonly isLeading: boolean;
   readonly leadership: { readonly mayBeShort: boolean } | null;
-  /** The disk does not give back what was written. */
+  /** The disk did not return the data that was written. */
   reportUnreadable(error: TidemarkError): void;
 }
 
@@ -29,13 +29,13 @@ const NONE: readonly AbortedTransaction[] = [];
 /** Copies, because a follower reuses the memory of records once they are written. */
 const copied = (chunks: readonly Uint8Array[]): Uint8Array[] => chunks.map((chunk) => chunk.slice());
 
-/** Reads of one replica. A read that began before the role changed or the log was cut returns no records. */
+/** Reads of one replica. A read that started before a role change or a truncation returns no records. */
 export class ReplicaReads {
   readonly #replica: ReadReplica;
   readonly #traffic: TopicTraffic;
   /** As a follower: the leader has confirmed that this log is a prefix of its own, in this leader epoch. */
   #hasMetLeader = false;
-  /** +1 whenever records that are being read may be cut. */
+  /** Incremented whenever records that are being read may be truncated. */
   #term = 0;
 
   constructor(replica: ReadReplica, traffic: TopicTraffic) {
@@ -43,24 +43,25 @@ export class ReplicaReads {
     this.#traffic = traffic;
   }
 
-  /** The log is a prefix of its leader's: consumers may read from this follower. True when that is news. */
+  /** The log is a prefix of its leader's: consumers may read from this follower. Returns true if that is a change. */
   metLeader(): boolean {
     const isNews = !this.#hasMetLeader;
     this.#hasMetLeader = true;
     return isNews;
   }
 
-  /** The role changes, or the log is about to be cut. */
+  /** The role changes, or the log is about to be truncated. */
   end(): void {
     this.#term++;
     this.#hasMetLeader = false;
   }
 
   /**
-   * Whole batches from the one that holds `from` on; in the same turn when memory has them. Those in front that have no
-   * records are left out while a record follows. Empty between the bound and the log end; OFFSET_OUT_OF_RANGE beyond,
-   * but OFFSET_NOT_AVAILABLE where another replica may have more; KAFKA_STORAGE_ERROR where the disk does not
-   * give back what was written. Reads up to "stable" also say which of the transactions in them were aborted.
+   * Reads complete batches, starting with the batch that contains `from`; synchronously if they are in memory. Leading
+   * batches without records are skipped if a record follows. The result is empty between the bound and the log end.
+   * Beyond the log end it is OFFSET_OUT_OF_RANGE, or OFFSET_NOT_AVAILABLE if another replica may have more. It is
+   * KAFKA_STORAGE_ERROR if the disk does not return the data that was written. Reads up to "stable" also list the
+   * aborted transactions among the batches.
    */
   read(from: Offset, options: ReadOptions): ReadResult | Promise<ReadResult> {
     const { log, highWatermark, isLeading } = this.#replica;
@@ -107,9 +108,9 @@ export class ReplicaReads {
         const last = isStable && hasTransactional(chunks) ? chunks.at(-1) : undefined;
         const found =
           last === undefined ? NONE : await aborted.between(from, lowerOffset(offsetAfter(last), endOffset));
-        // The log was closed or cut during the read: the client looks for the leader again.
+        // The log was closed or truncated during the read: the client looks up the leader again.
         if (term !== this.#term) return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
-        // Compaction removes aborted records, and what is known of them: the two must be of one time.
+        // Compaction removes aborted records and their index entries, so both must be read from the same version.
         if (!isStable || version === aborted.version) return this.#records(chunks, found);
       }
     } catch (error) {

@@ -5,7 +5,7 @@ import type { EpochEnd } from "../storage/leader-epoch-cache.ts";
 import { alignmentOf } from "./alignment.ts";
 import { truncationPoint } from "./truncation.ts";
 
-/** A log as the list of its records' epochs: record i stands at offset `start + i`. */
+/** A log as the list of its records' epochs: record i is at offset `start + i`. */
 class Model {
   start = 0;
   epochs: number[];
@@ -33,7 +33,7 @@ class Model {
   }
 }
 
-/** A follower opens channels until its log matches the leader's; answers how many it took. */
+/** A follower opens channels until its log matches the leader's. Returns the number of channels. */
 function converge(leader: Model, leaderEpoch: number, follower: Model): number {
   for (let channels = 1; channels < 50; channels++) {
     const answer = alignmentOf(
@@ -119,7 +119,7 @@ describe("a follower that opens", () => {
     for (let round = 0; round < 3000; round++) {
       const [leader, follower] = divergedLogs(random);
       const newest = Math.max(...leader.epochs, 0);
-      // Nobody leads in an epoch in which another has led.
+      // Each epoch has only one leader.
       const leaderEpoch = Math.max(newest + below(random, 2), Math.max(...follower.epochs.map((one) => one + 1), 0));
       const epochs = new Set(follower.epochs).size;
       expect(converge(leader, leaderEpoch, follower)).toBeLessThanOrEqual(epochs + 3);
@@ -131,7 +131,7 @@ describe("a follower that opens", () => {
   });
 });
 
-/** Two logs with a common history of which each then went on under other leaders: an epoch belongs to one branch. */
+/** Two logs with a common prefix that then diverged under different leaders: an epoch belongs to one branch. */
 function divergedLogs(random: Random): [Model, Model] {
   let epoch = 0;
   const run = (): number[] => new Array(below(random, 4)).fill(epoch);

@@ -5,21 +5,21 @@ export interface DivergentFollower {
   readonly logStart: Offset;
   readonly logEnd: Offset;
   readonly highWatermark: Offset;
-  /** End, in the follower's own log, of the greatest epoch not above the one that the leader named. */
+  /** The end, in the follower's log, of the greatest epoch that is not above the epoch that the leader sent. */
   readonly ownEnd: EpochEnd;
 }
 
-/** `isLoss`: the cut takes records that were committed here, which only an election outside ISR and ELR explains. */
+/** `isLoss`: records that were committed here are truncated. Only an election outside ISR and ELR can cause that. */
 export interface Cut {
   readonly offset: Offset;
   readonly isLoss: boolean;
 }
 
 /**
- * Where a follower cuts its log, given the greatest epoch that the leader shares with it and where that ends at the
- * leader. When the follower has no record of that epoch, it cuts to the end of its next lower one and asks again.
- * Never to the high watermark: what lies above may be committed, and what lies below may differ.
- * Source: KIP-101, KIP-279.
+ * Where a follower truncates its log, given the greatest epoch that it shares with the leader and that epoch's end
+ * offset on the leader. A follower without a record of that epoch truncates to the end of its next lower epoch and asks
+ * the leader again. It never truncates to the high watermark: records above it may be committed, and records below it
+ * may differ. Source: KIP-101, KIP-279.
  */
 export function truncationPoint(follower: DivergentFollower, leaderEnd: EpochEnd): Cut {
   const { ownEnd, logEnd, logStart, highWatermark } = follower;

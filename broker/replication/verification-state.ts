@@ -5,22 +5,26 @@ import type { AppendOptions, AppendResult, VerificationGuard } from "./replica-a
 
 interface Guard extends VerificationGuard {
   readonly issuer: Verification;
-  /** Of all batches that were to open the transaction: a later one must not be its first. −1 of a coordinator's. */
+  /**
+   * The lowest sequence of all batches that tried to open the transaction: a later batch must not open it. −1 for a
+   * coordinator's batch.
+   */
   lowestSequence: number;
   askedAtMs: number;
 }
 
-/** From this version on a marker has the epoch after its transaction's. */
+/** From this transaction version, a marker's epoch is one higher than its transaction's. */
 const EPOCH_PER_TRANSACTION = 2;
-/** A guard stays when the coordinator refuses. Past this number the oldest go, and their batches are not appended. */
+/** A guard remains if the coordinator rejects. Above this limit the oldest are dropped, and their batches rejected. */
 export const GUARDS_MAX = 10_000;
-/** One for each epoch that a producer names. Only its newest epoch can begin a transaction. */
+/** One for each epoch that a producer uses. Only its newest epoch can start a transaction. */
 const GUARDS_OF_PRODUCER_MAX = 4;
 
 /**
- * The transactions that are about to begin in one partition. A batch that comes late must not open one of which no
- * coordinator knows: nobody would ever end it, and consumers would wait there for ever. So the coordinator is asked
- * first, and the answer counts only while its guard stands. All guards go with the leadership. Source: KIP-890.
+ * The transactions that are about to start in one partition. A delayed batch must not open a transaction that no
+ * coordinator knows: it would never be committed or aborted, and consumers would wait at it forever. So the leader
+ * verifies it with the coordinator first, and the result is valid only while its guard exists. All guards are dropped
+ * when the leadership ends. Source: KIP-890.
  */
 export class Verification {
   readonly #guards = new Map<number, Guard[]>();
@@ -31,7 +35,7 @@ export class Verification {
     return this.#count;
   }
 
-  /** For a batch that would open a transaction: null when it may do so now, and is appended. */
+  /** Checks a batch that would open a transaction. Returns null if it may; the caller then appends it. */
   begin(batch: Uint8Array, options: Pick<AppendOptions, "guard" | "nowMs">): AppendResult | null {
     const [producerId, producerEpoch] = [producerIdOf(batch, 0), producerEpochOf(batch, 0)];
     const standing = this.#guards.get(producerId)?.find((guard) => guard.producerEpoch === producerEpoch);
@@ -61,13 +65,13 @@ export class Verification {
   }
 
   #check(batch: Uint8Array, { guard, standing }: { guard: VerificationGuard; standing: Guard | undefined }): number {
-    // The guard of an earlier leadership says nothing: the producer sends the batch again.
+    // A guard from an earlier leadership is invalid: the producer resends the batch.
     if ((guard as Guard).issuer !== this) return kafkaErrors.NOT_LEADER_OR_FOLLOWER;
     if (standing === undefined || guard !== standing) return kafkaErrors.INVALID_TXN_STATE;
     return baseSequenceOf(batch, 0) > standing.lowestSequence ? kafkaErrors.OUT_OF_ORDER_SEQUENCE_NUMBER : 0;
   }
 
-  /** A marker is appended. What it ends must not begin again; a transaction of the epoch after that may. */
+  /** A marker is appended. The transaction that it ends must not start again; a transaction of the next epoch may. */
   ended({ producerId, producerEpoch }: TransactionEnd, transactionVersion: number): void {
     this.#drop(producerId, transactionVersion >= EPOCH_PER_TRANSACTION ? producerEpoch - 1 : producerEpoch);
   }
@@ -76,7 +80,7 @@ export class Verification {
     this.#keep(producerId, ({ producerEpoch }) => producerEpoch > upToEpoch);
   }
 
-  /** Forgets guards that were not asked for during `producerIdExpirationMs` before `nowMs`. */
+  /** Drops guards that were not requested during the `producerIdExpirationMs` before `nowMs`. */
   expire({ nowMs, producerIdExpirationMs }: { nowMs: number; producerIdExpirationMs: number }): void {
     for (const producerId of this.#guards.keys()) {
       this.#keep(producerId, ({ askedAtMs }) => nowMs - askedAtMs < producerIdExpirationMs);

@@ -6,7 +6,7 @@ import type { Disk } from "#ports/disk.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { loadProgress, type ScrubProgress, storeProgress } from "./scrub-progress.ts";
 
-/** A pass is paced to take this part of the interval, which leaves room for growth and restarts. */
+/** A pass is paced to take this fraction of the interval, which leaves room for growth and restarts. */
 const INTERVAL_PART = 0.5;
 const BYTES_PER_SECOND_MIN = 1024 * 1024;
 /** Opening a segment and its indexes counts as reading this much, so that many small partitions are paced too. */

@@ -18,10 +18,10 @@ interface AbortedLog {
   readonly persistence: { readonly snapshots: readonly Offset[] };
   readonly indexes: SegmentIndexes;
   readonly reader: LogReader;
-  /** As they are now, oldest first. */
+  /** The current segments, oldest first. */
   readonly segments: readonly Segment[];
   readonly ends: { readonly logEnd: Offset };
-  /** Where the records begin that are in memory; null when none are. */
+  /** The first offset of the records in memory; null when there are none. */
   readonly tail: { readonly startOffset: Offset | null };
   /** Aborts with a marker at or above this offset may be unknown. */
   readonly abortedEnd: number;
@@ -29,12 +29,12 @@ interface AbortedLog {
 }
 
 /**
- * The aborted transactions of one log. Those whose markers are in memory are there, too, for readers that are answered
- * at once; the others are in the segments' indexes.
+ * The aborted transactions of one log. They are stored in the segments' indexes. Transactions whose markers are in
+ * memory are also kept in memory, for readers that are served synchronously.
  */
 export class AbortedTransactions {
   readonly #log: AbortedLog;
-  /** In the order of their markers: all whose marker stands at or above `#recentStart`. */
+  /** All transactions whose marker is at or above `#recentStart`, in the order of their markers. */
   #recent: AbortedTransaction[] = [];
   #recentStart: Offset;
 
@@ -43,12 +43,12 @@ export class AbortedTransactions {
     this.#recentStart = logEnd;
   }
 
-  /** Another number whenever records were removed or rewritten: what was read before may not fit what is read after. */
+  /** Changes whenever records are removed or rewritten: reads from before and after may be inconsistent. */
   get version(): number {
     return this.#log.turns.version;
   }
 
-  /** Notes what a marker has aborted that was just appended to `segment`; null: nothing. */
+  /** Records the transaction that a marker just appended to `segment` has aborted; null if it aborted none. */
   note(segment: Segment, aborted: AbortedTransaction | null): void {
     if (aborted === null) return;
     segment.noteAborted(aborted);
@@ -56,22 +56,22 @@ export class AbortedTransactions {
     this.forgetBelow(this.#log.tail.startOffset ?? this.#recentStart);
   }
 
-  /** Memory has nothing below `start` any more, or something else stands there. */
+  /** The records below `start` are no longer in memory, or were replaced. */
   forgetBelow(start: Offset): void {
     if (start <= this.#recentStart) return;
     this.#recentStart = start;
     this.#recent.splice(0, this.#firstEndingAt(start));
   }
 
-  /** The log ends at `end` now, and nothing of it is in memory. */
+  /** The log now ends at `end`, and none of it is in memory. */
   cutTo(end: Offset): void {
     this.#recent = [];
     this.#recentStart = end;
   }
 
   /**
-   * As `between`, where memory has them all; else null. `end` tells `to`, and is asked only where a transaction was
-   * aborted behind `from`.
+   * Like `between`, if all these transactions are in memory; otherwise null. `end` returns `to`, and is called only if
+   * a transaction was aborted after `from`.
    */
   inMemory(from: Offset, end: () => Offset): readonly AbortedTransaction[] | null {
     if (from < this.#recentStart || this.#log.abortedEnd < this.#log.ends.logEnd) return null;
@@ -83,13 +83,13 @@ export class AbortedTransactions {
     for (; at < recent.length; at++) {
       const aborted = recent[at]!;
       if (aborted.firstOffset < to) found.push(aborted);
-      // What was aborted after that had not begun then, or not below `to`.
+      // Transactions that were aborted later had not started by then, or did not start below `to`.
       if (aborted.stableEnd >= to) break;
     }
     return byStart(found);
   }
 
-  /** Index of the first one in memory whose marker is at or above `from`. */
+  /** Index of the first transaction in memory whose marker is at or above `from`. */
   #firstEndingAt(from: Offset): number {
     let low = 0;
     let high = this.#recent.length;
@@ -102,7 +102,7 @@ export class AbortedTransactions {
   }
 
   /**
-   * The aborted transactions that begin below `to` and have their marker at or above `from`, by rising first offset.
+   * The aborted transactions that start below `to` and have their marker at or above `from`, sorted by first offset.
    * `to` is at most the last stable offset. Throws LOG_CORRUPT if a damaged range hides the end of a transaction.
    */
   async between(from: Offset, to: Offset): Promise<readonly AbortedTransaction[]> {

@@ -327,7 +327,7 @@ describe("what is corrupt on disk", () => {
 });
 
 describe("a read of batches that are alike", () => {
-  /** What was asked of the disk to read `count` batches, and the size of each of them. */
+  /** The sizes of the disk reads for `count` batches, and the size of one batch. */
   const readAll = async (
     count: number,
     { valueBytes, maxBytes }: { valueBytes: number; maxBytes: number },
@@ -346,7 +346,7 @@ describe("a read of batches that are alike", () => {
     return { asked, batchBytes: sizeBytesOf(chunks[0]!, 0) };
   };
 
-  // The header of the batch that follows is read, too: only behind the file's last is none.
+  // The header of the next batch is read too, except after the last batch of the file.
   test("takes whole ones from the disk, and no part of the next", async () => {
     const { asked, batchBytes } = await readAll(12, { valueBytes: 100_000, maxBytes: 250_000 });
     expect(asked).toEqual([250_000, ...Array(4).fill(2 * batchBytes + BATCH_HEADER_BYTES), 2 * batchBytes]);
@@ -400,7 +400,7 @@ test("a batch whose length is damaged is reported, not looked for again and agai
   const path = `${FOLDER}/00000000000000000000.log`;
   const file = await fixture.disk.open(path);
   const length = Buffer.alloc(4);
-  // The first batch reaches into the second: what is left is less than a header.
+  // The first batch extends into the second: the remainder is shorter than a header.
   length.writeInt32BE(fixture.disk.contentOf(path)!.length - 12 - 48);
   await file!.write([length], 8);
   expect(await fixture.values(offset(1))).toEqual(["v1"]);

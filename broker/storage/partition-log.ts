@@ -52,9 +52,9 @@ import { SegmentRemover } from "./segment-remover.ts";
 import { SharedStorage } from "./shared-storage.ts";
 
 /**
- * One partition's log: appended to in memory at once, written behind by group commit, synced when asked, recovered
- * after a crash. Appends are synchronous and never wait. Its listener hears when they may be acknowledged. Nothing may
- * be appended while `truncateTo`, `resetTo` or `close` runs.
+ * One partition's log. Batches are appended in memory immediately, written by group commit, synced on request, and
+ * recovered after a crash. Appends are synchronous and never wait. The listener is notified when they may be
+ * acknowledged. Nothing may be appended while `truncateTo`, `resetTo` or `close` runs.
  */
 export class PartitionLog {
   readonly topicId: TopicId;
@@ -69,8 +69,8 @@ export class PartitionLog {
   #rests = 0;
 
   /**
-   * Opens or makes a partition's log, recovering it first. Throws TidemarkError LOG_CORRUPT when the folder belongs to
-   * another topic, DISK_FULL or DISK_FAILED when the disk does not do its part.
+   * Opens or creates a partition's log, recovering it first. Throws TidemarkError LOG_CORRUPT when the directory
+   * belongs to another topic, and DISK_FULL or DISK_FAILED when a disk operation fails.
    */
   static async open(options: OpenOptions): Promise<{ log: PartitionLog; recovery: Recovery }> {
     const shared = options.shared ?? new SharedStorage(options.disk);
@@ -95,12 +95,12 @@ export class PartitionLog {
     this.compaction = new LogCompaction(this.#core, loaded);
   }
 
-  /** The listener takes the place of the one before it. */
+  /** Replaces the previous listener. */
   listen(listener: LogListener): void {
     this.#core.listener = listener;
   }
 
-  /** Below the data folder: `<topic>-<partition>`. */
+  /** Relative to the data directory: `<topic>-<partition>`. */
   get folder(): string {
     return this.#core.folder.path;
   }
@@ -118,20 +118,20 @@ export class PartitionLog {
     return this.#repair;
   }
 
-  /** First offset readers may ask for. */
+  /** The first offset that readers may request. */
   get logStart(): Offset {
     return this.#ends.logStart;
   }
 
   /**
-   * Log start that is safe to checkpoint. Hidden records may have been replaced by newer ones in this log, as in a log
-   * of groups: those must be synced first, or a crash could lose both.
+   * The log start that is safe to checkpoint. Newer records of this log may have replaced hidden records, as in
+   * `__consumer_offsets`. The newer records must be synced first, or a crash could lose both.
    */
   get keptStart(): Offset {
     return this.#ends.keptStart;
   }
 
-  /** Where a copy of this log begins: offset of the first record that is still there, hidden or not. ≤ `logStart`. */
+  /** Where a copy of this log starts: the offset of the first stored record, hidden or not. ≤ `logStart`. */
   get copyStart(): Offset {
     return lowerOffset(this.#core.segments[0]!.baseOffset, this.logStart);
   }
@@ -146,12 +146,12 @@ export class PartitionLog {
     return this.#ends.writtenEnd;
   }
 
-  /** Everything below is on the platter: its `fdatasync` has returned. */
+  /** Everything below is on disk: its `fdatasync` has returned. */
   get syncedEnd(): Offset {
     return this.#ends.syncedEnd;
   }
 
-  /** Everything below may be acknowledged: `writtenEnd`, or `syncedEnd` with flush.messages=1. Only cuts lower it. */
+  /** Everything below may be acked: `writtenEnd`, or `syncedEnd` with flush.messages=1. Only truncation lowers it. */
   get ackableEnd(): Offset {
     return this.#ends.ackableEnd;
   }
@@ -161,7 +161,7 @@ export class PartitionLog {
     return this.#core.persistence.recoveryPoint;
   }
 
-  /** Epoch of the newest record, −1 when there never was one. */
+  /** Leader epoch of the newest record; −1 if the log never had a record. */
   get lastEpoch(): LeaderEpoch {
     return this.#ends.logEnd === 0 ? NO_EPOCH : this.#core.epochs.epochAt(plusRecords(this.#ends.logEnd, -1));
   }
@@ -182,7 +182,7 @@ export class PartitionLog {
     if (!this.#core.isClosed) await this.flush();
   }
 
-  /** Below this no transaction is open, nor ended with a marker at or above `highWatermark`. ≥ `logStart`. */
+  /** No transaction below this offset is open or has its marker at or above `highWatermark`. ≥ `logStart`. */
   lastStableOffset(highWatermark: Offset): Offset {
     const unstable = this.#core.producers.firstUnstable(highWatermark);
     if (unstable < 0 || unstable >= highWatermark) return highWatermark;
@@ -222,19 +222,19 @@ export class PartitionLog {
     return this.#core.segments.length;
   }
 
-  /** Puts another configuration in force, for what comes from now on. */
+  /** Applies a new configuration to all later operations. */
   configure(config: LogConfig): void {
     this.#core.configure(config);
   }
 
-  /** Memory for the newest batches once written. 0 while nobody reads here, as from a follower. */
+  /** Sets the memory limit for caching the newest written batches. 0 while the log has no readers, as on a follower. */
   setTailBytesMax(bytes: number): void {
     this.#core.tail.setBytesMax(bytes);
   }
 
   /**
-   * Appends one validated batch: stamps offset and epoch in place and queues the write. Of less than 16 KiB the memory
-   * is the caller's again; more the log may keep. The caller has checked leadership and producer sequence.
+   * Appends one validated batch: stamps offset and epoch in place and queues the write. The caller may reuse the memory
+   * of a batch under 16 KiB; the log may keep a larger batch. The caller has checked leadership and producer sequence.
    */
   appendAsLeader(batch: Uint8Array, stamp: { leaderEpoch: LeaderEpoch; nowMs: number }): AppendedBatch {
     this.#beforeAppend();
@@ -256,8 +256,8 @@ export class PartitionLog {
   }
 
   /**
-   * Appends whole batches from the leader, which the log may keep: they must continue at `logEnd`, carry offsets and
-   * epochs, and have valid CRCs. Either all of `bytes` is appended or nothing.
+   * Appends complete batches from the leader; the log may keep their memory. They must continue at `logEnd`, carry
+   * offsets and epochs, and have valid CRCs. Either all of `bytes` is appended or nothing.
    */
   appendAsFollower(bytes: Uint8Array): FollowerAppend {
     this.#beforeAppend();
@@ -311,25 +311,25 @@ export class PartitionLog {
     this.#core.writer.kick();
   }
 
-  /** Notes that the leader's epoch `epoch` begins at the log's end, unless it has begun already. */
+  /** Records that leader epoch `epoch` starts at the log end, unless it has already started. */
   startEpoch(epoch: LeaderEpoch): void {
     if (epoch > this.#core.epochs.latest) this.#core.persistence.assignEpoch(epoch, this.#ends.logEnd);
   }
 
   /**
-   * Forgets epochs without a record. A leader does so when it becomes a follower: the next leader may have records of
-   * an older epoch there.
+   * Removes the epochs that have no record. A leader calls this when it becomes a follower: the next leader may have
+   * records of an older epoch at those offsets.
    */
   forgetEmptyEpochs(): void {
     this.#core.persistence.forgetEmptyEpochs(this.#ends.logEnd);
   }
 
-  /** Answer of OffsetForLeaderEpoch: the greatest epoch ≤ `epoch` and its end; (−1, −1) when unknown. */
+  /** The result of OffsetForLeaderEpoch: the greatest epoch ≤ `epoch` and its end; (−1, −1) when unknown. */
   endOffsetFor(epoch: LeaderEpoch): EpochEnd {
     return this.#core.epochs.endOffsetFor(epoch, { logStart: this.copyStart, logEnd: this.#ends.logEnd });
   }
 
-  /** Where `epoch` began; null when it is not known. */
+  /** The start offset of `epoch`; null when it is not known. */
   epochStart(epoch: LeaderEpoch): Offset | null {
     return this.#core.epochs.startOf(epoch);
   }
@@ -340,8 +340,9 @@ export class PartitionLog {
   }
 
   /**
-   * Whole batches from memory: the first holds `from` (without records it begins there), all lie below `endOffset`, at
-   * least one however large. Empty when `from` ≥ `endOffset` or below `copyStart`; null when `from` is not in memory.
+   * Reads complete batches below `endOffset` from memory, at least one however large. The first batch contains `from`,
+   * or starts there if it has no records. Empty when `from` ≥ `endOffset` or `from` < `copyStart`; null when `from` is
+   * not in memory.
    */
   readTail(from: Offset, options: { endOffset: Offset; maxBytes: number }): Uint8Array[] | null {
     if (from < this.copyStart) return [];
@@ -350,7 +351,8 @@ export class PartitionLog {
   }
 
   /**
-   * As `readTail`, from disk if need be: then of one segment and up to 1 MiB, and not beyond a damaged batch.
+   * Like `readTail`, but falls back to disk. A disk read covers up to 1 MiB of one segment, and stops at a damaged
+   * batch.
    * @throws TidemarkError LOG_CORRUPT if `from` is damaged; `damage` then has the range
    */
   async read(from: Offset, options: ReadLimits): Promise<Uint8Array[]> {
@@ -364,9 +366,9 @@ export class PartitionLog {
   }
 
   /**
-   * Removes every record at and above `offset`, and with a batch that straddles it the whole batch: `logEnd` then says
-   * where the log ends. Leader epochs, indexes and producer state go back with it. Where compaction has removed what
-   * the records above had superseded, nothing is left to rely on: then the log is emptied.
+   * Removes every record at and above `offset`. A batch that straddles `offset` is removed entirely, so `logEnd` may be
+   * lower afterwards. Leader epochs, indexes and producer state are rolled back too. If compaction has removed records
+   * that the truncated records had superseded, the rest of the log is unreliable, and the log is emptied.
    */
   async truncateTo(offset: Offset): Promise<void> {
     await this.#cut(async () => {
@@ -415,12 +417,12 @@ export class PartitionLog {
     await this.#core.turns.cut(() => this.#core.idle(), work).finally(() => this.#core.syncIfDue());
   }
 
-  /** Removes segments, the last first, so that a crash leaves no hole. */
+  /** Removes segments, newest first, so that a crash leaves no hole. */
   async #removeFrom(index: number): Promise<void> {
     while (this.#core.segments.length > index) await this.#core.folder.removeSegment(this.#core.segments.pop()!);
   }
 
-  /** Takes everything that follows from the records back to `end`. */
+  /** Rolls all state that is derived from the records back to `end`. */
   async #cutState(end: Offset): Promise<void> {
     this.#core.tail.clear();
     this.#core.reader.reset();
@@ -437,7 +439,7 @@ export class PartitionLog {
     for (const range of skipped) this.damage.add(range, { foundBy: "producer replay" });
   }
 
-  /** Hides everything below `offset` from readers; retention removes it. Never goes back, never beyond `logEnd`. */
+  /** Hides records below `offset` from readers; retention removes them. Never moves back or beyond `logEnd`. */
   advanceLogStart(offset: Offset): void {
     this.#ends.hideBelow(offset);
   }
@@ -455,15 +457,15 @@ export class PartitionLog {
     );
   }
 
-  /** The first record with the greatest timestamp of all; null when the log is empty. Throws LOG_CORRUPT. */
+  /** The first record with the max timestamp of the log; null when the log is empty. Throws LOG_CORRUPT. */
   async offsetOfMaxTimestamp(): Promise<FoundOffset | null> {
     await this.#core.whenWritten(this.#ends.logEnd);
     return await this.#core.turns.stable(() => offsetOfMaxTimestamp(this.#core, { from: this.logStart }));
   }
 
   /**
-   * Moves the log start past the segments that retention.ms, retention.bytes or `deletedEnd` (default: the log start)
-   * let go, and resolves to their end; null if there are none. `keptStart` and `recoveryPoint` are then not below it.
+   * Moves the log start past the segments that have expired by retention.ms, retention.bytes or `deletedEnd` (default:
+   * the log start). Resolves to their end, or null if there are none. `keptStart` and `recoveryPoint` are then ≥ it.
    */
   async expireSegments(options: ExpiryOptions): Promise<Offset | null> {
     if (options.producerIdExpirationMs !== undefined) {
@@ -479,7 +481,7 @@ export class PartitionLog {
     const { logEnd } = this;
     const limits = retentionLimits(this.#core.config, { logStart: deletedEnd, highWatermark, nowMs });
     const old = await countDeletable(this.#core, limits);
-    // Records may have been appended to the last one meanwhile: then it is not old.
+    // If records were appended to the last of these segments meanwhile, that segment has not expired.
     const count = old > 0 && this.#core.segments[old - 1]!.endOffset > logEnd ? old - 1 : old;
     if (count === 0 || this.#core.turns.isCutting || this.#core.isClosed) return null;
     if (count === this.#core.segments.length) this.#core.roll();
@@ -513,14 +515,14 @@ export class PartitionLog {
     return count;
   }
 
-  /** Syncs everything appended by now, and moves the recovery point there. Rejects when the disk failed. */
+  /** Syncs everything appended so far, and advances the recovery point to it. Rejects when the disk has failed. */
   async flush(): Promise<void> {
     await this.#core.flush();
   }
 
   /**
-   * To be called at regular intervals. A log that got no record for a whole interval gives its memory back. Returns the
-   * number of such intervals since the last append.
+   * Call at regular intervals. A log without an append during a full interval releases its memory. Returns the number
+   * of such intervals since the last append.
    */
   rest(): number {
     if (this.#rests > 0) this.#core.tail.dropWritten();
@@ -544,19 +546,19 @@ export class PartitionLog {
     return this.#core.failure !== null;
   }
 
-  /** Nothing more is synced or counted as synced. */
+  /** Marks the log as failed: nothing more is synced or considered synced. */
   fail(error: unknown): void {
     this.#core.fail(error);
   }
 
-  /** Flushes and closes the log. `isDoomed`: its folder is about to be removed, so nothing is synced. */
+  /** Flushes and closes the log. `isDoomed`: its directory is about to be removed, so nothing is synced. */
   async close({ isDoomed = false } = {}): Promise<void> {
     if (this.#core.isClosed) return;
     this.#remover?.stop();
     await this.#core.close({ isDoomed });
   }
 
-  /** Of a closed log, for the next process to open it with. Null where that one has to read the folder. */
+  /** The summary with which the next process opens this closed log. Null if that process must read the directory. */
   async summary(): Promise<LogSummary | null> {
     const { isClosed, failure, folder, segments, epochs, producers, persistence } = this.#core;
     if (!isClosed || failure !== null || !this.isFlushed) return null;

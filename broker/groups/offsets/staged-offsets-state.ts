@@ -3,7 +3,7 @@ import type { PlacedOffset, TopicPartition } from "./committed-offsets.ts";
 import { stagedOffsetBytes } from "../group-memory.ts";
 import type { OffsetKey } from "../group-records.ts";
 
-/** An offset that a transaction has written. It counts once the transaction is committed. */
+/** An offset that a transaction has written. It takes effect once the transaction is committed. */
 export interface StagedOffset extends OffsetKey {
   readonly value: PlacedOffset;
   readonly transaction: StagedTransaction;
@@ -11,23 +11,23 @@ export interface StagedOffset extends OffsetKey {
 
 /** What one transaction has written to a partition of `__consumer_offsets`. */
 export interface StagedTransaction {
-  /** Place of its first record in the log. */
+  /** Log offset of the transaction's first record. */
   readonly first: Offset;
-  /** The last one of each key. */
+  /** The latest offset for each key. */
   readonly offsets: Set<StagedOffset>;
 }
 
-/** The offsets that transactions have written to one partition and that do not count yet. */
+/** The pending offsets that transactions have written to one partition. */
 export class StagedOffsets {
-  /** Transactions that have no end in the log, by producer id. */
+  /** Transactions that have no marker in the log, by producer id. */
   readonly #open = new Map<number, StagedTransaction>();
-  /** These, and those whose end is in the log and not committed. They stand in the order of their first records. */
+  /** Open transactions, and those whose marker is in the log but not committed, in the order of their first records. */
   readonly #undecided = new Set<StagedTransaction>();
   /** The staged offsets of each partition, by group. Several transactions may have one for the same partition. */
   readonly #groups = new Map<string, Map<string, StagedOffset[]>>();
   memoryBytes = 0;
 
-  /** Place of the first record of the oldest transaction; infinity without transactions. */
+  /** Log offset of the first record of the oldest transaction; infinity without transactions. */
   get firstPlace(): number {
     for (const { first } of this.#undecided) return first;
     return Number.POSITIVE_INFINITY;
@@ -45,7 +45,7 @@ export class StagedOffsets {
     return [...(this.#groups.get(group)?.values() ?? [])].flat();
   }
 
-  /** The offsets that transactions have for one partition. */
+  /** The offsets that transactions have staged for one partition. */
   at(group: string, at: TopicPartition): readonly StagedOffset[] {
     return this.#groups.get(group)?.get(nameOf(at)) ?? NONE;
   }
@@ -66,13 +66,13 @@ export class StagedOffsets {
     partitions.set(nameOf(key), [...this.at(key.group, key), staged]);
   }
 
-  /** A record at `place` deletes an offset, and with it everything that was staged before. */
+  /** A record at `place` deletes an offset, including all earlier staged values of that offset. */
   deleteBefore(key: OffsetKey, place: Offset): void {
     for (const staged of this.at(key.group, key)) if (staged.value.place < place) this.#remove(staged);
   }
 
   /**
-   * The end of the producer's transaction is in the log. What the producer writes from now on belongs to its next one.
+   * The marker of the producer's transaction is in the log. The producer's later writes belong to its next transaction.
    * Null when the transaction has written nothing.
    */
   close(producerId: number): StagedTransaction | null {
@@ -81,7 +81,7 @@ export class StagedOffsets {
     return transaction;
   }
 
-  /** The end of a transaction counts. Returns what was still staged. */
+  /** The marker of a transaction takes effect. Returns the offsets that were still staged. */
   take(transaction: StagedTransaction): StagedOffset[] {
     this.#undecided.delete(transaction);
     const offsets = [...transaction.offsets];

@@ -27,13 +27,13 @@ export interface Place {
   readonly offset: Offset;
 }
 
-/** The bytes between two places do not hold the offsets between them. Either distance may be 0. */
+/** The bytes between two places do not contain the offsets between them. Either distance may be 0. */
 export interface Gap {
   readonly start: Place;
   readonly end: Place;
 }
 
-/** What a segment file must hold. */
+/** What a segment file must contain. */
 export interface Expected {
   readonly sizeBytes: number;
   /** Null if the end is not known, as for the last segment after a crash. */

@@ -8,7 +8,7 @@ interface Plain {
   marker: number | null;
 }
 
-/** The definition, word for word. */
+/** A literal implementation of the definition. */
 function firstUnstable(all: readonly Plain[], highWatermark: number): number {
   const holding = all.filter(({ marker }) => marker === null || marker >= highWatermark);
   return holding.length === 0 ? -1 : Math.min(...holding.map(({ link }) => link.firstOffset));

@@ -15,33 +15,33 @@ interface Ended {
   readonly markerOffset: Offset;
 }
 
-/** So many entries that do not count any more are not worth a copy of the rest. */
+/** Up to this many obsolete entries are not worth copying the remaining entries. */
 const PASSED_MAX = 64;
 
 /**
- * Which transactions hold back the last stable offset of a partition: those that are open, and those that have ended
- * but whose marker is not committed yet. Each call takes constant time on average.
+ * The transactions that bound the last stable offset of a partition: open transactions, and ended transactions whose
+ * marker is not committed yet. Each call takes amortized constant time.
  *
- * A snapshot has only the open ones, as Kafka's has. So a marker below a loaded snapshot holds nothing back. Readers
- * still see the true outcome: the coordinator has committed it before it sends a marker.
+ * Like Kafka's, a snapshot contains only the open transactions, so a marker below a loaded snapshot does not bound the
+ * last stable offset. Readers still see the true outcome: the coordinator commits it before it sends a marker.
  */
 export class OpenTransactions {
-  /** Open ones, linked in the order of their first offsets. */
+  /** Open transactions, linked in the order of their first offsets. */
   #oldest: Link | null = null;
   #newest: Link | null = null;
   /**
-   * Ended ones from `#first` on. First offsets and markers both rise: one that began later and ended earlier than
-   * another never decides.
+   * Ended transactions, from index `#first`. First offsets and marker offsets both increase: a transaction that started
+   * later and ended earlier than another never determines the last stable offset.
    */
   #ended: Ended[] = [];
   #first = 0;
 
-  /** Where the oldest open transaction begins; −1 when none is open. */
+  /** The first offset of the oldest open transaction; −1 when none is open. */
   get firstOpen(): Offset {
     return this.#oldest?.firstOffset ?? NO_OFFSET;
   }
 
-  /** A transaction begins at `firstOffset`, above all that began before. */
+  /** A transaction starts at `firstOffset`, which is higher than that of every earlier transaction. */
   begin(firstOffset: Offset): OpenTransaction {
     const link: Link = { firstOffset, older: this.#newest, newer: null };
     if (this.#newest === null) this.#oldest = link;
@@ -62,7 +62,7 @@ export class OpenTransactions {
     ended.push({ firstOffset, markerOffset });
   }
 
-  /** The first offset that is not stable while `highWatermark` is in force; −1 when no transaction holds it back. */
+  /** The first unstable offset at the given `highWatermark`; −1 when no transaction bounds the last stable offset. */
   firstUnstable(highWatermark: Offset): Offset {
     this.committed(highWatermark);
     const { firstOpen } = this;
@@ -72,8 +72,8 @@ export class OpenTransactions {
   }
 
   /**
-   * Everything below `highWatermark` is committed. Markers below are forgotten: it falls only with a cut, which
-   * replaces this state.
+   * Everything below `highWatermark` is committed, so the markers below it are dropped. The high watermark decreases
+   * only on truncation, which replaces this state.
    */
   committed(highWatermark: Offset): void {
     const ended = this.#ended;
