@@ -1,4 +1,4 @@
-import { writeBatchHeader } from "../broker/wire/record-batch.ts";
+import { writeBatchHeader } from "../broker/wire/records/record-batch.ts";
 import type { Latencies, Load, SteadyLoad, Window, WindowTimes } from "./load.ts";
 import { cpuSeconds, nowMs, residentBytes, sleep } from "./machine.ts";
 import { percentile } from "./statistics.ts";

@@ -4,8 +4,8 @@ import { fetch as fetchApi } from "../broker/wire/apis/01-fetch.ts";
 import { metadata as metadataApi } from "../broker/wire/apis/03-metadata.ts";
 import { createTopics } from "../broker/wire/apis/19-create-topics.ts";
 import { deleteTopics } from "../broker/wire/apis/20-delete-topics.ts";
-import { BATCH_HEADER_BYTES, lastOffsetOf, sizeBytesOf } from "../broker/wire/record-batch.ts";
-import { buildBatch } from "../broker/wire/record-batch-builder.ts";
+import { BATCH_HEADER_BYTES, lastOffsetOf, sizeBytesOf } from "../broker/wire/records/record-batch.ts";
+import { buildBatch } from "../broker/wire/records/record-batch-builder.ts";
 import { ask } from "./ask.ts";
 import type { Connection } from "./connection.ts";
 

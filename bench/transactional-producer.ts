@@ -3,7 +3,7 @@ import { produce } from "../broker/wire/apis/00-produce.ts";
 import { findCoordinator } from "../broker/wire/apis/10-find-coordinator.ts";
 import { initProducerId } from "../broker/wire/apis/22-init-producer-id.ts";
 import { endTxn } from "../broker/wire/apis/26-end-txn.ts";
-import { buildBatch } from "../broker/wire/record-batch-builder.ts";
+import { buildBatch } from "../broker/wire/records/record-batch-builder.ts";
 import { ask } from "./ask.ts";
 import { Connection } from "./connection.ts";
 import type { Broker } from "./requests.ts";

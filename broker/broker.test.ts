@@ -5,7 +5,7 @@ import { settle } from "#base/testing/fake-clock.ts";
 import { replaceFile } from "#ports/disk.ts";
 import type { Broker } from "./broker.ts";
 import type { MetadataRows } from "#contract/rows.ts";
-import { DataFolder } from "./storage/data-folder.ts";
+import { DataFolder } from "./storage/directory/data-folder.ts";
 import { defaultLogConfig } from "./storage/log-config.ts";
 import { PartitionLog } from "./storage/partition-log.ts";
 import { batchOf } from "./storage/testing/log-fixture.ts";

@@ -19,7 +19,7 @@ import { MetadataFile } from "./control/metadata-file.ts";
 import { type ImageChange, type ImageUpdate, MetadataImage } from "./control/metadata-image.ts";
 import { parseAnnouncement } from "./control/parse.ts";
 import { Departure } from "./departure.ts";
-import type { BrokerContext } from "./handlers/context.ts";
+import type { BrokerContext } from "./context/context.ts";
 import { RunningBroker } from "./running-broker.ts";
 
 /** Called once when the broker cannot go on. The process must then end. */

@@ -5,7 +5,7 @@ import path from "node:path";
 // The image is read-only, but /tmp is not. This comes before any other module of ours is compiled: a container that
 // crashed must start again fast.
 enableCompileCache(path.join(tmpdir(), "node-compile-cache"));
-const { runPod } = await import("./pod-process.ts");
+const { runPod } = await import("./process/pod-process.ts");
 await runPod(process.env, {
   settings: process.env["TIDEMARK_SETTINGS"] ?? "/etc/tidemark",
   token: process.env["TIDEMARK_TOKEN"] ?? "/etc/tidemark-token",

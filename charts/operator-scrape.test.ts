@@ -4,7 +4,7 @@ import { afterAll, expect, test } from "@jest/globals";
 import { processMetrics } from "#adapters/process-metrics.ts";
 import { OperatorMetrics } from "../operator/metrics.ts";
 import { OperatorPages } from "../operator/pages.ts";
-import { protectionStates } from "../operator/reconcilers/cluster/protection-states.ts";
+import { protectionStates } from "../operator/reconcilers/cluster/security/protection-states.ts";
 import { CONTROLLERS } from "../operator/reconcilers/start.ts";
 import { topicObject, World } from "../operator/reconcilers/testing/world.ts";
 import { dashboards, queriesOf } from "./dashboards/all.ts";

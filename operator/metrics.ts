@@ -2,7 +2,7 @@ import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { Metrics } from "#base/metrics.ts";
 import { prometheusPieces } from "#base/prometheus-text.ts";
 import { addControllerMetrics, type MeasuredCluster } from "./cluster-metrics.ts";
-import type { ProtectionState } from "./reconcilers/cluster/protection-states.ts";
+import type { ProtectionState } from "./reconcilers/cluster/security/protection-states.ts";
 import type { ReconcileMeter } from "./reconcilers/ports.ts";
 import { addResourceMetrics, type CachedResources } from "./resource-metrics.ts";
 import { addSecurityMetrics } from "./security-metrics.ts";

@@ -15,7 +15,7 @@ import { type ApiAccess, apiAccess } from "./adapters/kubernetes/credentials.ts"
 import { isListening } from "./adapters/kubernetes/holder-probe.ts";
 import { LeaseElection } from "./adapters/kubernetes/lease-election.ts";
 import { ClusterCredentials } from "./cluster-credentials.ts";
-import { protectionStates } from "./reconcilers/cluster/protection-states.ts";
+import { protectionStates } from "./reconcilers/cluster/security/protection-states.ts";
 import { BugFence } from "./hosting/bug-fence.ts";
 import { clusterInPath, type ControllerHost } from "./hosting/controller-host.ts";
 import { startHosting } from "./hosting/start-hosting.ts";

@@ -1,5 +1,5 @@
 import type { Metrics, Sample } from "#base/metrics.ts";
-import type { ProtectionState } from "./reconcilers/cluster/protection-states.ts";
+import type { ProtectionState } from "./reconcilers/cluster/security/protection-states.ts";
 
 /** What running brokers require of clients. A standby watches the same objects, so the series survive a failover. */
 export function addSecurityMetrics(metrics: Metrics, states: () => Iterable<ProtectionState>): void {

@@ -12,7 +12,7 @@ test("a package that is loaded at its first use is part of what is built", async
 });
 
 test("a broker loads jose only for OAuth", async () => {
-  const { outputs } = (await bundle(root, ["broker/serve.ts"])).inputs;
+  const { outputs } = (await bundle(root, ["broker/process/serve.ts"])).inputs;
   const hasJose = (file: string): boolean =>
     Object.keys(outputs[file]?.inputs ?? {}).some((input) => input.includes("node_modules/jose/"));
   const loadedAtStart = new Set(["dist/broker-serve.js"]);

@@ -4,7 +4,7 @@ import { describe, expect, test } from "@jest/globals";
 import * as checks from "./tidy/checks.ts";
 import { circleBreaks } from "./tidy/circles.ts";
 import * as references from "./tidy/references.ts";
-import { isPure } from "./tidy/rooms.ts";
+import { isPure } from "./tidy/layers.ts";
 import { importsOf, type SourceFile, stripped } from "./tidy/source.ts";
 import { wordingBreaks } from "./tidy/wording.ts";
 
@@ -135,8 +135,8 @@ describe("the checks find what is planted", () => {
     const clock = 'import type { Clock } from "#base/clock.ts";\n';
     expect(checks.purityBreaks(file("controller/machine/x.ts", clock))).toHaveLength(1);
     expect(checks.purityBreaks(file("controller/machine/x.ts", '// await\nconst a = "Date.now()";\n'))).toEqual([]);
-    expect(isPure("broker/replication/high-watermark.ts")).toBe(true);
-    expect(isPure("broker/replication/high-watermark.test.ts")).toBe(false);
+    expect(isPure("broker/replication/leader/high-watermark.ts")).toBe(true);
+    expect(isPure("broker/replication/leader/high-watermark.test.ts")).toBe(false);
   });
 
   test("work left over, unless it carries a number", () => {

@@ -1,6 +1,6 @@
 import { open } from "node:fs/promises";
 import path from "node:path";
-import { hasValidCrc } from "../../broker/wire/record-batch.ts";
+import { hasValidCrc } from "../../broker/wire/records/record-batch.ts";
 import { leadersOf } from "../log-ends.ts";
 import { nowMs, sleep } from "../machine.ts";
 import { fetchRecords, nextOffset, recordBatch } from "../requests.ts";

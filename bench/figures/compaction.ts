@@ -1,7 +1,7 @@
 import type { PartitionIndex } from "#base/ids.ts";
 import { describeLogDirs } from "../../broker/wire/apis/35-describe-log-dirs.ts";
 import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-alter-configs.ts";
-import { buildBatch } from "../../broker/wire/record-batch-builder.ts";
+import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
 import { ask } from "../ask.ts";
 import { run } from "../jars.ts";
 import { nowMs, sleep } from "../machine.ts";

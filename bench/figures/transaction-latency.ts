@@ -1,4 +1,4 @@
-import { producerEpochOf } from "../../broker/wire/record-batch.ts";
+import { producerEpochOf } from "../../broker/wire/records/record-batch.ts";
 import { Connection } from "../connection.ts";
 import { leadersOf } from "../log-ends.ts";
 import { nowMs } from "../machine.ts";

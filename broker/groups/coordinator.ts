@@ -8,7 +8,7 @@ import type { Deadlines } from "../replication/deadlines.ts";
 import type { CoordinatorReplica } from "../coordination/coordinator-replica.ts";
 import { hashOf } from "../coordination/key-hash.ts";
 import { type CoordinatedRow, LedPartitions } from "../coordination/led-partitions.ts";
-import type { TransactionEnd } from "../wire/end-marker.ts";
+import type { TransactionEnd } from "../wire/records/end-marker.ts";
 import type { ClusterOfGroup } from "./consumer/hosted-consumer-group.ts";
 import { GroupPartition, type GroupPartitionPorts } from "./group-partition.ts";
 import type { GroupLimits } from "./classic/group-state.ts";

@@ -8,9 +8,9 @@ import { type ClusterOfGroup, HostedConsumerGroup } from "./consumer/hosted-cons
 import { groupKindOf, groupRecord, readClassicGroup } from "./group-records.ts";
 import type { GroupStore } from "./group-store.ts";
 import type { HostedGroup } from "./hosted-group.ts";
-import { HostedShareGroup, type ShareStates } from "./share/hosted-share-group.ts";
-import { readShareGroupRecord } from "./share/share-group-records.ts";
-import type { ShareGroupPorts } from "./share/share-group-state.ts";
+import { HostedShareGroup, type ShareStates } from "./share/membership/hosted-share-group.ts";
+import { readShareGroupRecord } from "./share/membership/share-group-records.ts";
+import type { ShareGroupPorts } from "./share/membership/share-group-state.ts";
 import type { StoredGroups } from "./stored-groups.ts";
 
 /** What groups need of their broker. */

@@ -6,7 +6,7 @@ import { type CoordinatorReplica, whenNotReplaced } from "../coordination/coordi
 import { type LoadMeter, loadWhenReady } from "../coordination/loading.ts";
 import type { Deadline, Deadlines } from "../replication/deadlines.ts";
 import type { VerificationGuard } from "../replication/replica-answers.ts";
-import type { TransactionEnd } from "../wire/end-marker.ts";
+import type { TransactionEnd } from "../wire/records/end-marker.ts";
 import type { GroupMetadata } from "./classic/group-metadata.ts";
 import type { Group, Identity, JoinRequest, SyncRequest } from "./classic/group-state.ts";
 import { HostedClassicGroup } from "./classic/hosted-classic-group.ts";
@@ -21,8 +21,8 @@ import type { GroupKind } from "./group-records.ts";
 import { type Change, GroupStore } from "./group-store.ts";
 import type { Commits, Committer, HostedGroup } from "./hosted-group.ts";
 import type { CommittedOffsets, TopicPartition } from "./offsets/committed-offsets.ts";
-import { HostedShareGroup } from "./share/hosted-share-group.ts";
-import { ShareGroups } from "./share/share-groups.ts";
+import { HostedShareGroup } from "./share/membership/hosted-share-group.ts";
+import { ShareGroups } from "./share/membership/share-groups.ts";
 import { readStoredGroups, type StoredGroups } from "./stored-groups.ts";
 
 export interface GroupPartitionPorts extends GroupHostPorts {

@@ -4,7 +4,7 @@ import type { RequestHeader } from "../wire/frame.ts";
 import type { Draft, Infer, Shape } from "../wire/schema.ts";
 import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
 import type { SaslSession } from "../security/sasl-session.ts";
-import type { BrokerContext } from "./context.ts";
+import type { BrokerContext } from "../context/context.ts";
 
 /** A range of versions, with both ends. */
 export interface Versions {

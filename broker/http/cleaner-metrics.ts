@@ -1,5 +1,5 @@
 import type { Metrics } from "#base/metrics.ts";
-import type { CleanerFigures } from "../replication/log-cleaner.ts";
+import type { CleanerFigures } from "../replication/cleanup/log-cleaner.ts";
 
 /** Metrics of log compaction. */
 export function addCleanerMetrics(metrics: Metrics, figures: Readonly<CleanerFigures>): void {

@@ -1,4 +1,4 @@
-import type { BrokerContext } from "../handlers/context.ts";
+import type { BrokerContext } from "../context/context.ts";
 import { type Call, type Handler, NO_LISTENER } from "../handlers/handler.ts";
 import type { Asked } from "../wire/question.ts";
 

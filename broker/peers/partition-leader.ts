@@ -1,5 +1,5 @@
 import type { BrokerId, TopicId } from "#base/ids.ts";
-import type { BrokerContext } from "../handlers/context.ts";
+import type { BrokerContext } from "../context/context.ts";
 import type { Asked } from "../wire/question.ts";
 
 /** How often it is checked that a leader that has not answered still leads. */

@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import type { BrokerId, Incarnation } from "#base/ids.ts";
 import { KAFKA_PATH } from "#contract/control.ts";
 import type { Network } from "#ports/network.ts";
-import type { BrokerContext } from "../handlers/context.ts";
+import type { BrokerContext } from "../context/context.ts";
 import { handlers } from "../handlers/table.ts";
 import type { Asked, Question } from "../wire/question.ts";
 import type { Draft, Shape } from "../wire/schema.ts";

@@ -5,7 +5,7 @@ import type { Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { DiskStore } from "../replication/testing/disk-store.ts";
 import { TestCluster, TOPIC } from "../replication/testing/test-cluster.ts";
-import { logName } from "../storage/file-names.ts";
+import { logName } from "../storage/files/file-names.ts";
 import { QUARANTINE_NAME } from "../storage/repair/quarantine.ts";
 import { batchOf, valuesOf } from "../storage/testing/log-fixture.ts";
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from "./messages.ts";

@@ -1,7 +1,7 @@
-import type { Following } from "./following.ts";
-import type { LeaderPorts } from "./leadership.ts";
+import type { Following } from "./follower/following.ts";
+import type { LeaderPorts } from "./leader/leadership.ts";
 import type { CheckpointSource } from "./log-store.ts";
-import type { ProducerGate } from "./producer-limit.ts";
+import type { ProducerGate } from "./producers/producer-limit.ts";
 
 /** What a replica needs of its broker. */
 export interface ReplicaHost<Replica> extends LeaderPorts {

@@ -1,5 +1,5 @@
-import { DamageReports } from "./damage-reports.ts";
-import { FailedReplicas } from "./failed-replicas.ts";
+import { DamageReports } from "./damage/damage-reports.ts";
+import { FailedReplicas } from "./damage/failed-replicas.ts";
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { concernsOneFolder } from "#base/errors.ts";
 import {
@@ -27,20 +27,20 @@ import type { DeletionRow, MetadataRows, PartitionRow } from "#contract/rows.ts"
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import type { ClusterView, ControllerLink } from "./cluster-view.ts";
-import { type CopiesView, type CopyRates, CopyThrottle } from "./copy-throttle.ts";
+import { type CopiesView, type CopyRates, CopyThrottle } from "./transport/copy-throttle.ts";
 import { Deadlines } from "./deadlines.ts";
-import type { Following } from "./following.ts";
-import { LinkToLeader, type LinkToLeaderHost } from "./link-to-leader.ts";
-import { LinkToFollower, type LinkToFollowerHost } from "./link-to-follower.ts";
+import type { Following } from "./follower/following.ts";
+import { LinkToLeader, type LinkToLeaderHost } from "./transport/link-to-leader.ts";
+import { LinkToFollower, type LinkToFollowerHost } from "./transport/link-to-follower.ts";
 import { epochBefore } from "./leader-epochs.ts";
 import { isRedundant, type StoredName, type StoredPartition } from "./log-store.ts";
-import { LogConflicts } from "./log-conflicts.ts";
+import { LogConflicts } from "./damage/log-conflicts.ts";
 import { Replica } from "./replica.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaTable } from "./replica-table.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { TopicTraffics } from "./topic-traffic.ts";
-import { Upkeep, type UpkeepOptions } from "./upkeep.ts";
+import { Upkeep, type UpkeepOptions } from "./cleanup/upkeep.ts";
 
 const TICK_MS = 500;
 const COPY_PROGRESS_MS = 2000;

@@ -2,7 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
-import { beginsEmpty, hasTransactional, readRecords } from "../storage/record-read.ts";
+import { beginsEmpty, hasTransactional, readRecords } from "../storage/read/record-read.ts";
 import { offsetAfter } from "./batch-walk.ts";
 import type { AbortedTransaction, ReadOptions, ReadResult } from "./replica-answers.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";

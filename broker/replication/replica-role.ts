@@ -1,6 +1,6 @@
 import type { PartitionRow } from "#contract/rows.ts";
-import type { Following } from "./following.ts";
-import type { Leadership } from "./leadership.ts";
+import type { Following } from "./follower/following.ts";
+import type { Leadership } from "./leader/leadership.ts";
 
 /** What this broker is to the partition now. */
 export type Role =

@@ -1,9 +1,9 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { FIRST_OFFSET, higherOffset, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
-import type { Leadership } from "./leadership.ts";
+import type { Leadership } from "./leader/leadership.ts";
 import type { CheckpointedStart } from "./log-store.ts";
-import type { DeletionDone } from "./record-deletion.ts";
+import type { DeletionDone } from "./leader/record-deletion.ts";
 import { SavedStart } from "./saved-start.ts";
 
 /** DeleteRecords names the high watermark by this offset. */

@@ -8,10 +8,10 @@ import type { Disk } from "#ports/disk.ts";
 import { OverlayDisk } from "#ports/overlay-disk.ts";
 import { checkMetadataFiles, MetadataFile } from "../control/metadata-file.ts";
 import { MetadataImage } from "../control/metadata-image.ts";
-import { earlierLogConfigs } from "../log-config-of.ts";
-import { LogFolders } from "../log-folders.ts";
+import { earlierLogConfigs } from "../log-manager/log-config-of.ts";
+import { LogFolders } from "../log-manager/log-folders.ts";
 import type { StoredPartition } from "../replication/log-store.ts";
-import { DataFolder, folderOf } from "../storage/data-folder.ts";
+import { DataFolder, folderOf } from "../storage/directory/data-folder.ts";
 import { judgeDirectory, readDirectoryFiles } from "../storage/directory/directory-files.ts";
 import { META_NAME } from "../storage/directory/meta-properties.ts";
 

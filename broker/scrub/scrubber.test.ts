@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
-import { logName } from "../storage/file-names.ts";
+import { logName } from "../storage/files/file-names.ts";
 import { FOLDER, LogFixture } from "../storage/testing/log-fixture.ts";
 import { Scrubber } from "./scrubber.ts";
 

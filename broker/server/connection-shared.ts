@@ -1,6 +1,6 @@
 import type { Clock } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
-import type { BrokerContext } from "../handlers/context.ts";
+import type { BrokerContext } from "../context/context.ts";
 import type { Handler } from "../handlers/handler.ts";
 import type { AccountShared } from "./memory-account.ts";
 import type { ServerMetrics } from "./server-metrics.ts";

@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { Logger } from "#base/logging.ts";
-import type { BrokerContext } from "../handlers/context.ts";
+import type { BrokerContext } from "../context/context.ts";
 import type { Call } from "../handlers/handler.ts";
 import { EncodedArray } from "../wire/encoded-array.ts";
 import { type Answer, unencodable } from "./answer.ts";

@@ -2,7 +2,7 @@ import { type Clock, every, type Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Metrics } from "#base/metrics.ts";
 import type { ByteStream } from "#ports/network.ts";
-import type { BrokerContext } from "../handlers/context.ts";
+import type { BrokerContext } from "../context/context.ts";
 import { type Handler, NO_LISTENER } from "../handlers/handler.ts";
 import { handlers, versionRefusal } from "../handlers/table.ts";
 import { ConnectionLimits } from "../quotas/connection-limits.ts";

@@ -11,8 +11,8 @@ import { saslHandshake } from "../wire/apis/17-sasl-handshake.ts";
 import { apiVersions } from "../wire/apis/18-api-versions.ts";
 import { saslAuthenticate } from "../wire/apis/36-sasl-authenticate.ts";
 import { describeCluster } from "../wire/apis/60-describe-cluster.ts";
-import { saslHandshakeHandler } from "../handlers/17-sasl-handshake.ts";
-import { saslAuthenticateHandler } from "../handlers/36-sasl-authenticate.ts";
+import { saslHandshakeHandler } from "../handlers/security/17-sasl-handshake.ts";
+import { saslAuthenticateHandler } from "../handlers/security/36-sasl-authenticate.ts";
 import { handler } from "../handlers/handler.ts";
 import { describeDelegationToken } from "../wire/apis/41-describe-delegation-token.ts";
 

@@ -9,7 +9,7 @@ import { fetch } from "../wire/apis/01-fetch.ts";
 import { apiVersions } from "../wire/apis/18-api-versions.ts";
 import { electLeaders } from "../wire/apis/43-elect-leaders.ts";
 import { encodeRequest, joined } from "../wire/frame.ts";
-import { buildBatch } from "../wire/record-batch-builder.ts";
+import { buildBatch } from "../wire/records/record-batch-builder.ts";
 import { REQUEST_ENTRIES_MAX } from "../wire/request-limits.ts";
 import { STALL_MS } from "./memory-account.ts";
 

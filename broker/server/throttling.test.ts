@@ -12,7 +12,7 @@ import { metadata } from "../wire/apis/03-metadata.ts";
 import { apiVersions } from "../wire/apis/18-api-versions.ts";
 import { createTopics } from "../wire/apis/19-create-topics.ts";
 import { describeCluster } from "../wire/apis/60-describe-cluster.ts";
-import { buildBatch } from "../wire/record-batch-builder.ts";
+import { buildBatch } from "../wire/records/record-batch-builder.ts";
 
 const batchOf = (size: number): Buffer => buildBatch([{ value: "v".repeat(size), timestamp: 1 }]);
 

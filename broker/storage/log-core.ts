@@ -1,7 +1,7 @@
 import type { Clock } from "#base/clock.ts";
 import type { Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import { AbortedTransactions } from "./aborted-transactions.ts";
+import { AbortedTransactions } from "./producers/aborted-transactions.ts";
 import type { CompactedLog } from "./compaction/log-compaction.ts";
 import { LogDamage } from "./damage/log-damage.ts";
 import { verifySegment } from "./damage/segment-verification.ts";
@@ -10,20 +10,20 @@ import type { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "./log-config.ts";
 import { LogEnds } from "./log-ends.ts";
 import type { LogFolder } from "./log-folder.ts";
-import { LogPersistence } from "./log-persistence.ts";
-import { LogReader } from "./log-reader.ts";
-import type { LoadedLog } from "./log-recovery.ts";
-import { LogSyncer, type SyncedLog } from "./log-syncer.ts";
+import { LogPersistence } from "./write/log-persistence.ts";
+import { LogReader } from "./read/log-reader.ts";
+import type { LoadedLog } from "./recovery/log-recovery.ts";
+import { LogSyncer, type SyncedLog } from "./write/log-syncer.ts";
 import { LogTurns } from "./log-turns.ts";
-import { LogWriter, type WrittenLog } from "./log-writer.ts";
+import { LogWriter, type WrittenLog } from "./write/log-writer.ts";
 import { OffsetWaiters } from "./offset-waiters.ts";
 import type { OpenOptions } from "./open-options.ts";
 import { encodeSnapshot } from "./producers/producer-snapshot.ts";
 import type { ProducerStates } from "./producers/producer-state.ts";
 import { canCloseStateGap, closeStateGap } from "./producers/state-rebuild.ts";
 import type { Segment } from "./segment.ts";
-import { isSyncLimited, SyncSchedule } from "./sync-schedule.ts";
-import { Tail, TAIL_BYTES_MAX } from "./tail.ts";
+import { isSyncLimited, SyncSchedule } from "./write/sync-schedule.ts";
+import { Tail, TAIL_BYTES_MAX } from "./write/tail.ts";
 
 /** Hears what becomes of the records that were appended to a log. */
 export interface LogListener {

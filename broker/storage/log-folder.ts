@@ -17,9 +17,9 @@ import {
   snapshotName,
   SUPERSEDED_NAME,
   SWAP_SUFFIX,
-} from "./file-names.ts";
+} from "./files/file-names.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
-import { decodePartitionMetadata, encodePartitionMetadata } from "./partition-metadata.ts";
+import { decodePartitionMetadata, encodePartitionMetadata } from "./files/partition-metadata.ts";
 import type { KnownProducers } from "./producers/producer-rebuild.ts";
 import { decodeSnapshot } from "./producers/producer-snapshot.ts";
 import type { ProducerStates } from "./producers/producer-state.ts";

@@ -3,8 +3,8 @@ import type { TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { LogConfig } from "./log-config.ts";
-import type { Checkpoint } from "./log-recovery.ts";
-import type { LogSummary } from "./log-summary.ts";
+import type { Checkpoint } from "./recovery/log-recovery.ts";
+import type { LogSummary } from "./recovery/log-summary.ts";
 import type { SharedStorage } from "./shared-storage.ts";
 
 /** What a partition's log is opened with. */

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "@jest/globals";
 import { type LeaderEpoch, offset, type TimestampMs } from "#base/ids.ts";
-import { BATCH_HEADER_BYTES, sizeBytesOf } from "../wire/record-batch.ts";
+import { BATCH_HEADER_BYTES, sizeBytesOf } from "../wire/records/record-batch.ts";
 import { READ_BLOCK_BYTES } from "./shared-storage.ts";
 import { batchOf, endOf, FOLDER, LogFixture, valuesOf } from "./testing/log-fixture.ts";
 import { sizesOfReads } from "./testing/watched-reads.ts";
-import { VERIFIED_MS_MAX } from "./verified-range.ts";
+import { VERIFIED_MS_MAX } from "./read/verified-range.ts";
 
 const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, index) => `v${from + index}`);
 

@@ -19,36 +19,36 @@ import {
   newestTimestampOf,
   stampLogAppendTime,
   stampPosition,
-} from "../wire/record-batch.ts";
-import type { AbortedTransactions } from "./aborted-transactions.ts";
+} from "../wire/records/record-batch.ts";
+import type { AbortedTransactions } from "./producers/aborted-transactions.ts";
 import { type VerifiedSegment, type VerifyHooks, verifySegment } from "./damage/segment-verification.ts";
-import { faultOfRun, type FollowerAppend, type Run, splitRuns } from "./follower-run.ts";
+import { faultOfRun, type FollowerAppend, type Run, splitRuns } from "./write/follower-run.ts";
 import type { EpochEnd } from "./leader-epoch-cache.ts";
 import { LogCompaction } from "./compaction/log-compaction.ts";
 import { type LogConfig, mustSync } from "./log-config.ts";
 import { LogFolder } from "./log-folder.ts";
 import { LogCore, type LogListener } from "./log-core.ts";
 import type { LogEnds } from "./log-ends.ts";
-import type { ReadLimits } from "./log-reader.ts";
-import { type LoadedLog, type Recovery, recoverLog } from "./log-recovery.ts";
-import { type LogSummary, restoreLog, summaryOf } from "./log-summary.ts";
+import type { ReadLimits } from "./read/log-reader.ts";
+import { type LoadedLog, type Recovery, recoverLog } from "./recovery/log-recovery.ts";
+import { type LogSummary, restoreLog, summaryOf } from "./recovery/log-summary.ts";
 import {
   type FoundOffset,
   firstTimestampOf,
   offsetForTimestamp,
   offsetOfMaxTimestamp,
   truncateSegment,
-} from "./log-times.ts";
-import type { AppendedBatch } from "./log-writer.ts";
+} from "./read/log-times.ts";
+import type { AppendedBatch } from "./write/log-writer.ts";
 import type { OpenOptions } from "./open-options.ts";
 import type { AbortedTransaction, ProducerStates } from "./producers/producer-state.ts";
 import { closeStateGap, rebuildAborted } from "./producers/state-rebuild.ts";
-import { beginningAt } from "./record-read.ts";
+import { beginningAt } from "./read/record-read.ts";
 import { LogRepair } from "./repair/log-repair.ts";
-import { type ExpiryOptions, retentionLimits } from "./retention.ts";
-import { countDeletable } from "./retention-check.ts";
+import { type ExpiryOptions, retentionLimits } from "./retention/retention.ts";
+import { countDeletable } from "./retention/retention-check.ts";
 import { type Segment, segmentHolding } from "./segment.ts";
-import { SegmentRemover } from "./segment-remover.ts";
+import { SegmentRemover } from "./retention/segment-remover.ts";
 import { SharedStorage } from "./shared-storage.ts";
 
 /**

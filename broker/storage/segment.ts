@@ -1,15 +1,15 @@
 import { type Offset, type TimestampMs, plusRecords } from "#base/ids.ts";
 import { murmur2 } from "#base/murmur2.ts";
 import { NO_ITEMS } from "#base/empty.ts";
-import { AbortedIndex } from "./aborted-index.ts";
+import { AbortedIndex } from "./indexes/aborted-index.ts";
 import type { Place } from "./damage/segment-survey.ts";
-import { abortedIndexName, logName, segmentPaths } from "./file-names.ts";
-import type { IndexFile } from "./index-file.ts";
-import { OffsetIndex, OFFSET_ENTRY_BYTES } from "./offset-index.ts";
+import { abortedIndexName, logName, segmentPaths } from "./files/file-names.ts";
+import type { IndexFile } from "./indexes/index-file.ts";
+import { OffsetIndex, OFFSET_ENTRY_BYTES } from "./indexes/offset-index.ts";
 import type { AbortedTransaction } from "./producers/producer-state.ts";
 import type { SharedStorage } from "./shared-storage.ts";
-import { TIME_ENTRY_BYTES, type TimeEntry, TimeIndex } from "./time-index.ts";
-import type { VerifiedRange } from "./verified-range.ts";
+import { TIME_ENTRY_BYTES, type TimeEntry, TimeIndex } from "./indexes/time-index.ts";
+import type { VerifiedRange } from "./read/verified-range.ts";
 
 const INT32_MAX = 2 ** 31 - 1;
 /** Index entries that may wait in memory before they are written: about 2 MB of log. */

@@ -3,11 +3,11 @@ import { CoalescedTask } from "#base/coalesced-task.ts";
 import { runAtOnce, type TimeSlices } from "#base/time-slices.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
-import { BriefDisk } from "./brief-disk.ts";
-import { IndexCache } from "./index-cache.ts";
-import { OpenFiles } from "./open-files.ts";
+import { BriefDisk } from "./files/brief-disk.ts";
+import { IndexCache } from "./indexes/index-cache.ts";
+import { OpenFiles } from "./files/open-files.ts";
 import { Quarantine } from "./repair/quarantine.ts";
-import { TailBudget } from "./tail-budget.ts";
+import { TailBudget } from "./write/tail-budget.ts";
 
 const FILES_MAX = 1024;
 const TAIL_BYTES_MAX = 48 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import type { BrokerId, LeaderEpoch, Offset, TimestampMs } from "#base/ids.ts";
-import type { FoundOffset, HostedReplica } from "../handlers/replicas.ts";
-import { CommitWaiters } from "../replication/commit-waiters.ts";
+import type { FoundOffset, HostedReplica } from "../context/replicas.ts";
+import { CommitWaiters } from "../replication/leader/commit-waiters.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
 import type { ReplicaListener, ReplicaRole } from "../replication/replica.ts";
 import type {
@@ -10,9 +10,9 @@ import type {
   ReadResult,
   VerificationGuard,
 } from "../replication/replica-answers.ts";
-import type { DeletionDone } from "../replication/record-deletion.ts";
+import type { DeletionDone } from "../replication/leader/record-deletion.ts";
 import { ProducerStates } from "../storage/producers/producer-state.ts";
-import { endMarker, type TransactionEnd } from "../wire/end-marker.ts";
+import { endMarker, type TransactionEnd } from "../wire/records/end-marker.ts";
 import {
   isControl,
   isTransactional,
@@ -21,7 +21,7 @@ import {
   producerEpochOf,
   producerIdOf,
   stampPosition,
-} from "../wire/record-batch.ts";
+} from "../wire/records/record-batch.ts";
 
 interface Kept {
   readonly bytes: Uint8Array;

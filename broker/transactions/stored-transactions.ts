@@ -1,7 +1,7 @@
 import { type Offset, plusRecords } from "#base/ids.ts";
 import type { StoredRecord } from "../coordination/coordinator-log.ts";
-import { batchPositions, isControl, lastOffsetOf } from "../wire/record-batch.ts";
-import { recordsOf } from "../wire/record-batch-records.ts";
+import { batchPositions, isControl, lastOffsetOf } from "../wire/records/record-batch.ts";
+import { recordsOf } from "../wire/records/record-batch-records.ts";
 import { NO_PARTITIONS } from "./partition-set.ts";
 import { idBytes, partitionsBytes } from "./transaction-memory.ts";
 import { readTransactionRecord } from "./transaction-records.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "@jest/globals";
-import { MAX_OPENED_BYTES } from "../../broker/wire/compression.ts";
-import { endMarker } from "../../broker/wire/end-marker.ts";
-import { attributeBits, BATCH_HEADER_BYTES } from "../../broker/wire/record-batch.ts";
-import { type BatchOptions, RecordBatchWriter } from "../../broker/wire/record-batch-writer.ts";
+import { MAX_OPENED_BYTES } from "../../broker/wire/records/compression.ts";
+import { endMarker } from "../../broker/wire/records/end-marker.ts";
+import { attributeBits, BATCH_HEADER_BYTES } from "../../broker/wire/records/record-batch.ts";
+import { type BatchOptions, RecordBatchWriter } from "../../broker/wire/records/record-batch-writer.ts";
 import type { Aborted } from "./aborted-batches.ts";
 import { type Chunk, chunksOf } from "./fetched-records.ts";
 

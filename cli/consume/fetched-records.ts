@@ -1,5 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
-import { decompress } from "../../broker/wire/compression.ts";
+import { decompress } from "../../broker/wire/records/compression.ts";
 import { isMalformed, MalformedError } from "../../broker/wire/malformed.ts";
 import { Reader } from "../../broker/wire/reader.ts";
 import {
@@ -18,7 +18,7 @@ import {
   producerIdOf,
   recordsCountOf,
   sizeBytesOf,
-} from "../../broker/wire/record-batch.ts";
+} from "../../broker/wire/records/record-batch.ts";
 import { AbortedTransactions } from "./aborted-batches.ts";
 import type { FetchedPartition } from "./fetch-request.ts";
 import type { ReadRecord } from "./record-format.ts";

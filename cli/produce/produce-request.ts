@@ -14,7 +14,7 @@ import {
 } from "@platformatic/kafka";
 import type { PartitionIndex } from "#base/ids.ts";
 import { produce } from "../../broker/wire/apis/00-produce.ts";
-import { RecordBatchWriter } from "../../broker/wire/record-batch-writer.ts";
+import { RecordBatchWriter } from "../../broker/wire/records/record-batch-writer.ts";
 import { Writer } from "../../broker/wire/writer.ts";
 import type { NewRecord } from "./new-record.ts";
 import type { Part } from "./shared-requests.ts";

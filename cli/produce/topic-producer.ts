@@ -1,6 +1,6 @@
 import { type Broker, kGetApi, kGetConnection, Producer } from "@platformatic/kafka";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import type { RecordBatchWriter } from "../../broker/wire/record-batch-writer.ts";
+import type { RecordBatchWriter } from "../../broker/wire/records/record-batch-writer.ts";
 import type { BrokerAccess } from "../client/access.ts";
 import { denialIn, denialText, reasons, refusalIn, throwIfPermanent } from "../client/client-errors.ts";
 import { RetryBudget } from "../client/retry-budget.ts";

@@ -1,7 +1,7 @@
 import { every, sleep, within } from "#base/clock.ts";
 import { objectKey, objectNameOf } from "../ports/kubernetes.ts";
 import type { CacheEvents, Caches } from "./caches.ts";
-import type { OperatorSettings } from "./cluster/cluster-observed.ts";
+import type { OperatorSettings } from "./cluster/observation/cluster-observed.ts";
 import { ClusterReconciler } from "./cluster/cluster-reconciler.ts";
 import type { ReconcilerPorts } from "./ports.ts";
 import { startTopics } from "./topic/start-topics.ts";

@@ -5,7 +5,7 @@ import { ask } from "../../bench/ask.ts";
 import { Connection } from "../../bench/connection.ts";
 import { makeTopic } from "../../bench/system.ts";
 import { produce } from "../../broker/wire/apis/00-produce.ts";
-import { buildBatch } from "../../broker/wire/record-batch-builder.ts";
+import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
 import type { SeededRandom } from "../simulation/world/random.ts";
 import { type CleanupHistory, compactionAnomalies, type KeyedRecord, retentionAnomalies } from "./cleanup-check.ts";
 import type { ChaosCluster } from "./cluster.ts";

@@ -72,12 +72,12 @@ export const corrected: readonly Corrected[] = [
   {
     title: "Security is removed only on request",
     reason: "A rollback pruned these fields, and the next upgrade opened the Cluster.",
-    test: "operator/reconcilers/cluster/hold-plan.test.ts",
+    test: "operator/reconcilers/cluster/plans/hold-plan.test.ts",
   },
   {
     title: "Secured describes the running brokers",
     reason: "They said Secure while plaintext clients read everything.",
-    test: "operator/reconcilers/cluster/secured-condition.test.ts",
+    test: "operator/reconcilers/cluster/status/secured-condition.test.ts",
   },
   {
     title: "ACLs that never match are rejected",
@@ -127,7 +127,7 @@ export const corrected: readonly Corrected[] = [
   {
     title: "Rolls wait for clients' DNS caches",
     reason: "Java producers stalled for up to 30 s on the old address of a restarted broker.",
-    test: "operator/reconcilers/cluster/new-addresses.test.ts",
+    test: "operator/reconcilers/cluster/listeners/new-addresses.test.ts",
   },
   {
     title: "The operator tolerates a busy node",
@@ -147,7 +147,7 @@ export const corrected: readonly Corrected[] = [
   {
     title: "Followers keep records that their leader lost",
     reason: "A leader whose files had lost their end made healthy replicas truncate committed records.",
-    test: "broker/replication/log-conflicts.test.ts",
+    test: "broker/replication/damage/log-conflicts.test.ts",
   },
   {
     title: "startCluster follows its file",

@@ -15,7 +15,7 @@ import { describeConfigs } from "../../broker/wire/apis/32-describe-configs.ts";
 import { createPartitions } from "../../broker/wire/apis/37-create-partitions.ts";
 import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-alter-configs.ts";
 import { decodeResponse, encodeRequest, joined } from "../../broker/wire/frame.ts";
-import { buildBatch } from "../../broker/wire/record-batch-builder.ts";
+import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
 import { isAlive } from "../../cli/local/process-table.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";

@@ -8,7 +8,7 @@ import {
   compressionOf,
   hasLogAppendTime,
   hasValidCrc,
-} from "../../broker/wire/record-batch.ts";
+} from "../../broker/wire/records/record-batch.ts";
 import { LiveSite } from "./live-site.ts";
 
 jest.setTimeout(120_000);

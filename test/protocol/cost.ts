@@ -9,10 +9,10 @@ import { fetch } from "../../broker/wire/apis/01-fetch.ts";
 import { metadata } from "../../broker/wire/apis/03-metadata.ts";
 import { produce } from "../../broker/wire/apis/00-produce.ts";
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "../../broker/wire/frame.ts";
-import { buildBatch } from "../../broker/wire/record-batch-builder.ts";
-import type { BatchLimits } from "../../broker/wire/record-batch-validation.ts";
-import { validateBatch } from "../../broker/wire/record-batch-validation.ts";
-import { RecordWalk } from "../../broker/wire/record-walk.ts";
+import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
+import type { BatchLimits } from "../../broker/wire/records/record-batch-validation.ts";
+import { validateBatch } from "../../broker/wire/records/record-batch-validation.ts";
+import { RecordWalk } from "../../broker/wire/records/record-walk.ts";
 
 const ROUNDS = 5;
 const ROUND_MS = 400;

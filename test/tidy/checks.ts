@@ -1,5 +1,5 @@
 import path from "node:path";
-import { isPure, type Room, rooms } from "./rooms.ts";
+import { isPure, type Room, rooms } from "./layers.ts";
 import { importsOf, lineAt, type SourceFile, stripped } from "./source.ts";
 
 /** Every checker answers the breaks it found, one line each: where, what, and what to do instead. */

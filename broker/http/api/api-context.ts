@@ -1,6 +1,6 @@
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
-import type { BrokerContext } from "../../handlers/context.ts";
+import type { BrokerContext } from "../../context/context.ts";
 import type { Peers } from "../../peers/peers.ts";
 import type { ApiMetrics } from "./api-metrics.ts";
 import type { HttpMemory } from "./http-memory.ts";

@@ -4,7 +4,7 @@ import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Metrics } from "#base/metrics.ts";
 import type { Random } from "#base/random.ts";
-import type { BrokerContext } from "../../handlers/context.ts";
+import type { BrokerContext } from "../../context/context.ts";
 import type { Peers } from "../../peers/peers.ts";
 import { afterPause } from "../../security/login-pause.ts";
 import { Meter } from "../../quotas/meter.ts";

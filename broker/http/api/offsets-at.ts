@@ -2,7 +2,7 @@ import { sleep } from "#base/clock.ts";
 import { kafkaErrorName } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
-import type { BrokerContext } from "../../handlers/context.ts";
+import type { BrokerContext } from "../../context/context.ts";
 import { offsetRequest } from "../../peers/offset-request.ts";
 import { leaderOf, unlessMoved } from "../../peers/partition-leader.ts";
 import type { Peers } from "../../peers/peers.ts";

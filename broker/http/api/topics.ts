@@ -2,7 +2,7 @@ import { CLUSTER_NAME, type Operation } from "#contract/acls.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
-import type { BrokerContext } from "../../handlers/context.ts";
+import type { BrokerContext } from "../../context/context.ts";
 import type { ApiCall } from "./api-call.ts";
 import { forbidden, isRefusal, partitionNotFound, type Refusal, topicNotFound, tryAgain } from "./refusal.ts";
 import type { Visitor } from "./visitors.ts";

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { Operation, ResourceType } from "#contract/acls.ts";
 import { principalOf } from "#contract/users.ts";
 import { type AccessControl, ANONYMOUS, Client } from "../../security/access-control.ts";
-import type { BrokerContext } from "../../handlers/context.ts";
+import type { BrokerContext } from "../../context/context.ts";
 import type { Authentication, ListenerLogins } from "../../security/authentication.ts";
 import { plainAddress } from "../../security/host.ts";
 import { listenersOpenTo, type PresentedCertificate, passwordMechanismsOf } from "../../security/http-logins.ts";

@@ -1,10 +1,10 @@
 import { assert } from "#base/assert.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
-import type { FollowerAppend } from "../../storage/follower-run.ts";
+import type { FollowerAppend } from "../../storage/write/follower-run.ts";
 import { defaultLogConfig, type LogConfig } from "../../storage/log-config.ts";
 import type { LogListener } from "../../storage/log-core.ts";
-import type { AppendedBatch } from "../../storage/log-writer.ts";
+import type { AppendedBatch } from "../../storage/write/log-writer.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { ProducerCheck } from "../../storage/producers/producer-state.ts";
 

@@ -8,10 +8,10 @@ import type { ByteStream, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { defaultLogConfig, type LogConfig } from "../../storage/log-config.ts";
 import type { ClusterView } from "../cluster-view.ts";
-import type { CopiesView } from "../copy-throttle.ts";
+import type { CopiesView } from "../transport/copy-throttle.ts";
 import type { Replica } from "../replica.ts";
 import { ReplicaManager } from "../replica-manager.ts";
-import { applyRetention } from "../retention-round.ts";
+import { applyRetention } from "../cleanup/retention-round.ts";
 import { batchOf, type MemoryLog } from "./memory-log.ts";
 import { MemoryStore, type TestStore } from "./memory-store.ts";
 

@@ -8,14 +8,14 @@ import {
   lastOffsetOf,
   producerIdOf,
   recordsCountOf,
-} from "../../wire/record-batch.ts";
+} from "../../wire/records/record-batch.ts";
 import {
   type FilteredBatch,
   filterBatch,
   type FilterRules,
   RecordCursor,
   withoutRecords,
-} from "../../wire/record-filter.ts";
+} from "../../wire/records/record-filter.ts";
 import type { CleanedWriter } from "./cleaned-writer.ts";
 import type { KeyMap } from "./key-map.ts";
 import type { RunTransactions } from "./run-transactions.ts";

@@ -8,12 +8,12 @@ import {
   lastOffsetOf,
   leaderEpochOf,
   newestTimestampOf,
-} from "../../wire/record-batch.ts";
-import { CLEANED_SUFFIX, segmentNames } from "../file-names.ts";
-import type { IndexFile } from "../index-file.ts";
+} from "../../wire/records/record-batch.ts";
+import { CLEANED_SUFFIX, segmentNames } from "../files/file-names.ts";
+import type { IndexFile } from "../indexes/index-file.ts";
 import { noTimestamp, Segment } from "../segment.ts";
 import type { SharedStorage } from "../shared-storage.ts";
-import type { TimeEntry } from "../time-index.ts";
+import type { TimeEntry } from "../indexes/time-index.ts";
 
 const INT32_MAX = 2 ** 31 - 1;
 const PENDING_ENTRIES_MAX = 4096;

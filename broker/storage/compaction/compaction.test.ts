@@ -11,10 +11,10 @@ import {
   maxTimestampOf,
   recordsCountOf,
   sizeBytesOf,
-} from "../../wire/record-batch.ts";
-import { recordsOf } from "../../wire/record-batch-records.ts";
+} from "../../wire/records/record-batch.ts";
+import { recordsOf } from "../../wire/records/record-batch-records.ts";
 import type { KeyJob, RewriteJob } from "#ports/compactor.ts";
-import { readRecords } from "../record-read.ts";
+import { readRecords } from "../read/record-read.ts";
 import { SegmentCleaner } from "./segment-cleaner.ts";
 import { holdFirstRead, sizesOfReads } from "../testing/watched-reads.ts";
 import { LogFixture } from "../testing/log-fixture.ts";

@@ -10,12 +10,12 @@ import {
   lastOffsetOf,
   leaderEpochOf,
   recordsCountOf,
-} from "../../wire/record-batch.ts";
+} from "../../wire/records/record-batch.ts";
 import { BatchRewrite, type FoundKeys, noteKeys } from "./batch-rewrite.ts";
-import { ScanBlock } from "../batch-scan.ts";
+import { ScanBlock } from "../read/batch-scan.ts";
 import { CleanedWriter } from "./cleaned-writer.ts";
 import { CompactionPace } from "./compaction-pace.ts";
-import { logName } from "../file-names.ts";
+import { logName } from "../files/file-names.ts";
 import { KeyMap } from "./key-map.ts";
 import { RunTransactions } from "./run-transactions.ts";
 import { SharedStorage } from "../shared-storage.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, jest, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
-import { readEndMarker } from "../../wire/end-marker.ts";
+import { readEndMarker } from "../../wire/records/end-marker.ts";
 import {
   baseOffsetOf,
   batchPositions,
@@ -8,8 +8,8 @@ import {
   lastOffsetOf,
   producerIdOf,
   recordsCountOf,
-} from "../../wire/record-batch.ts";
-import { recordsOf } from "../../wire/record-batch-records.ts";
+} from "../../wire/records/record-batch.ts";
+import { recordsOf } from "../../wire/records/record-batch-records.ts";
 import type { LogConfig } from "../log-config.ts";
 import { seededRandom } from "../testing/log-fixture.ts";
 import { doSomething, TransactionalLife, transactAtRandom } from "../testing/transactional-life.ts";

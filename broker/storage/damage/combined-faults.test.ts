@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
-import { logName } from "../file-names.ts";
+import { logName } from "../files/file-names.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { FOLDER } from "../testing/log-fixture.ts";
 

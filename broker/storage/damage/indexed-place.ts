@@ -1,9 +1,9 @@
 import { isTidemarkError } from "#base/errors.ts";
 import type { Offset } from "#base/ids.ts";
-import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf, MAGIC_V2, magicOf } from "../../wire/record-batch.ts";
-import type { OffsetEntry } from "../offset-index.ts";
+import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf, MAGIC_V2, magicOf } from "../../wire/records/record-batch.ts";
+import type { OffsetEntry } from "../indexes/offset-index.ts";
 import type { Segment } from "../segment.ts";
-import { missing } from "../open-files.ts";
+import { missing } from "../files/open-files.ts";
 import type { SharedStorage } from "../shared-storage.ts";
 import { type Place, type ReadableFile, zeroingUnreadable } from "./segment-survey.ts";
 

@@ -13,7 +13,7 @@ import {
   withRange,
 } from "#base/offset-ranges.ts";
 import { replaceFile } from "#ports/disk.ts";
-import { DAMAGED_RANGES_NAME } from "../file-names.ts";
+import { DAMAGED_RANGES_NAME } from "../files/file-names.ts";
 import type { LogFolder } from "../log-folder.ts";
 
 const FORMAT = 1;

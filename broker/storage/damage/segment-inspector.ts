@@ -1,12 +1,18 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { higherOffset, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { describeRanges, type OffsetRange } from "#base/offset-ranges.ts";
-import { BATCH_HEADER_BYTES, baseOffsetOf, hasValidCrc, lastOffsetOf, sizeBytesOf } from "../../wire/record-batch.ts";
-import { BATCH_BYTES_MAX } from "../batch-scan.ts";
+import {
+  BATCH_HEADER_BYTES,
+  baseOffsetOf,
+  hasValidCrc,
+  lastOffsetOf,
+  sizeBytesOf,
+} from "../../wire/records/record-batch.ts";
+import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";
-import type { OffsetEntry } from "../offset-index.ts";
-import { missing } from "../open-files.ts";
+import type { OffsetEntry } from "../indexes/offset-index.ts";
+import { missing } from "../files/open-files.ts";
 import type { Segment } from "../segment.ts";
 import { startOf } from "./indexed-place.ts";
 import type { LogDamage } from "./log-damage.ts";

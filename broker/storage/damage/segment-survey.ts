@@ -11,8 +11,8 @@ import {
   MAGIC_V2,
   magicOf,
   sizeBytesOf,
-} from "../../wire/record-batch.ts";
-import { BATCH_BYTES_MAX, type BatchVisitor, ScanBlock } from "../batch-scan.ts";
+} from "../../wire/records/record-batch.ts";
+import { BATCH_BYTES_MAX, type BatchVisitor, ScanBlock } from "../read/batch-scan.ts";
 
 const BLOCK_BYTES = 1024 * 1024;
 /** A disk fails reads page by page. */

@@ -3,10 +3,10 @@ import { readRecord } from "#base/checked-record.ts";
 import type { Offset } from "#base/ids.ts";
 import { type Disk, replaceFile } from "#ports/disk.ts";
 import { readOrDamaged } from "#ports/stored-file.ts";
-import { CHECKED_SUFFIX, EPOCHS_NAME, METADATA_NAME, snapshotName, SUPERSEDED_NAME } from "../file-names.ts";
+import { CHECKED_SUFFIX, EPOCHS_NAME, METADATA_NAME, snapshotName, SUPERSEDED_NAME } from "../files/file-names.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogCore } from "../log-core.ts";
-import { decodePartitionMetadata, encodePartitionMetadata } from "../partition-metadata.ts";
+import { decodePartitionMetadata, encodePartitionMetadata } from "../files/partition-metadata.ts";
 import { decodeSnapshot } from "../producers/producer-snapshot.ts";
 import { epochsWithin } from "../recovery/stored-epochs.ts";
 

@@ -1,8 +1,8 @@
 import type { Offset } from "#base/ids.ts";
-import { lastOffsetOf, newestTimestampOf, sizeBytesOf } from "../../wire/record-batch.ts";
-import { OFFSET_ENTRY_BYTES, readUint32, writeUint32 } from "../offset-index.ts";
+import { lastOffsetOf, newestTimestampOf, sizeBytesOf } from "../../wire/records/record-batch.ts";
+import { OFFSET_ENTRY_BYTES, readUint32, writeUint32 } from "./offset-index.ts";
 import { type BatchPlace, noTimestamp } from "../segment.ts";
-import { readTimeEntry, TIME_ENTRY_BYTES, type TimeEntry, writeTimeEntry } from "../time-index.ts";
+import { readTimeEntry, TIME_ENTRY_BYTES, type TimeEntry, writeTimeEntry } from "./time-index.ts";
 
 /** The contents of a segment's `.index` and `.timeindex`. */
 export interface IndexContents {

@@ -2,10 +2,10 @@ import { decodeCheckedFile, encodeCheckedFile } from "#base/checked-file.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { Disk } from "#ports/disk.ts";
-import { areAbortedPlausible } from "../aborted-index.ts";
-import { INDEX_CHECKSUMS_NAME, TEMPORARY_SUFFIX } from "../file-names.ts";
-import { type Checksum, crcOfEntries } from "../index-file.ts";
-import { readTimeEntry, TIME_ENTRY_BYTES, type TimeEntry } from "../time-index.ts";
+import { areAbortedPlausible } from "./aborted-index.ts";
+import { INDEX_CHECKSUMS_NAME, TEMPORARY_SUFFIX } from "../files/file-names.ts";
+import { type Checksum, crcOfEntries } from "./index-file.ts";
+import { readTimeEntry, TIME_ENTRY_BYTES, type TimeEntry } from "./time-index.ts";
 import type { IndexContents } from "./index-builder.ts";
 
 const FORMAT = 1;

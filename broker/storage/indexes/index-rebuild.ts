@@ -1,8 +1,8 @@
 import type { Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { NO_BYTES } from "#base/empty.ts";
-import { isControl } from "../../wire/record-batch.ts";
-import { encodeAborted } from "../aborted-index.ts";
+import { isControl } from "../../wire/records/record-batch.ts";
+import { encodeAborted } from "./aborted-index.ts";
 import { startOf } from "../damage/indexed-place.ts";
 import { expectedOf, fileOf, recordGap } from "../damage/segment-inspector.ts";
 import { type Expected, type Gap, nextGap, type Place, type ReadableFile } from "../damage/segment-survey.ts";

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "@jest/globals";
 import { crc32c } from "#base/crc32c.ts";
 import { type Offset, offset } from "#base/ids.ts";
-import { endMarker } from "../../wire/end-marker.ts";
+import { endMarker } from "../../wire/records/end-marker.ts";
 import { decodeSnapshot, encodeSnapshot } from "./producer-snapshot.ts";
 import { ProducerStates } from "./producer-state.ts";
-import { withoutRecords } from "../../wire/record-filter.ts";
+import { withoutRecords } from "../../wire/records/record-filter.ts";
 import { batchOf } from "../testing/log-fixture.ts";
 
 const MAX = 2 ** 31 - 1;

@@ -1,5 +1,5 @@
 import type { Offset } from "#base/ids.ts";
-import { abortedIndexName, DELETED_SUFFIX, logName, offsetOfName, TEMPORARY_SUFFIX } from "../file-names.ts";
+import { abortedIndexName, DELETED_SUFFIX, logName, offsetOfName, TEMPORARY_SUFFIX } from "../files/file-names.ts";
 import type { LogFolder } from "../log-folder.ts";
 import { Segment } from "../segment.ts";
 

@@ -1,11 +1,11 @@
 import { type Offset, plusRecords } from "#base/ids.ts";
 import { confirmedPlace, orUnreadable, startOf } from "../damage/indexed-place.ts";
 import { type Gap, surveySegment } from "../damage/segment-survey.ts";
-import { logName } from "../file-names.ts";
+import { logName } from "../files/file-names.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";
-import { OFFSET_ENTRY_BYTES, type OffsetEntry, readUint32 } from "../offset-index.ts";
-import { missing } from "../open-files.ts";
+import { OFFSET_ENTRY_BYTES, type OffsetEntry, readUint32 } from "../indexes/offset-index.ts";
+import { missing } from "../files/open-files.ts";
 import { keepAside } from "../repair/quarantine.ts";
 import type { Segment } from "../segment.ts";
 

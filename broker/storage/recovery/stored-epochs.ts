@@ -1,8 +1,8 @@
 import { type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
-import { baseOffsetOf, hasValidCrc, lastOffsetOf, leaderEpochOf } from "../../wire/record-batch.ts";
-import { type BatchVisitor, ScanBlock } from "../batch-scan.ts";
+import { baseOffsetOf, hasValidCrc, lastOffsetOf, leaderEpochOf } from "../../wire/records/record-batch.ts";
+import { type BatchVisitor, ScanBlock } from "../read/batch-scan.ts";
 import { orUnreadable, placeBefore } from "../damage/indexed-place.ts";
-import { CHECKED_SUFFIX, EPOCHS_NAME } from "../file-names.ts";
+import { CHECKED_SUFFIX, EPOCHS_NAME } from "../files/file-names.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";
 import { type Segment, segmentHolding } from "../segment.ts";

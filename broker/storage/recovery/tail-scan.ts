@@ -9,8 +9,8 @@ import {
   leaderEpochOf,
   newestTimestampOf,
   sizeBytesOf,
-} from "../../wire/record-batch.ts";
-import { BATCH_BYTES_MAX } from "../batch-scan.ts";
+} from "../../wire/records/record-batch.ts";
+import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
 import { confirmedPlace, orUnreadable, startOf } from "../damage/indexed-place.ts";
 import { type Gap, nextGap, type Place, type SurveyHooks, zeroingUnreadable } from "../damage/segment-survey.ts";
 import type { LogFolder } from "../log-folder.ts";

@@ -1,8 +1,8 @@
 import { TidemarkError } from "#base/errors.ts";
 import { higherOffset, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
-import { baseOffsetOf, emptyBatch, isPlaceholder, leaderEpochOf } from "../../wire/record-batch.ts";
-import type { RecordCursor } from "../../wire/record-filter.ts";
+import { baseOffsetOf, emptyBatch, isPlaceholder, leaderEpochOf } from "../../wire/records/record-batch.ts";
+import type { RecordCursor } from "../../wire/records/record-filter.ts";
 import {
   type Copy,
   fullestOf,

@@ -1,10 +1,10 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
-import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf } from "../../wire/record-batch.ts";
+import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf } from "../../wire/records/record-batch.ts";
 import { type Gap, nextGap, type Place, type ReadableFile } from "../damage/segment-survey.ts";
 import type { LogCore } from "../log-core.ts";
-import { missing } from "../open-files.ts";
+import { missing } from "../files/open-files.ts";
 import type { Segment } from "../segment.ts";
 
 /** After this many wrong index entries, a survey starts at the beginning of the segment. */

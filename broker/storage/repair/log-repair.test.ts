@@ -2,7 +2,7 @@ import { expect, jest, test } from "@jest/globals";
 import { TidemarkError } from "#base/errors.ts";
 import { offset } from "#base/ids.ts";
 import { describeRanges } from "#base/offset-ranges.ts";
-import { logName } from "../file-names.ts";
+import { logName } from "../files/file-names.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { FOLDER, seededRandom } from "../testing/log-fixture.ts";
 import { QUARANTINE_NAME } from "./quarantine.ts";

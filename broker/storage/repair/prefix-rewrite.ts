@@ -1,8 +1,8 @@
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { describeRanges, type OffsetRange, type OffsetRanges, withRange } from "#base/offset-ranges.ts";
-import { baseOffsetOf, isPlaceholder, lastOffsetOf, producerIdOf } from "../../wire/record-batch.ts";
-import { withoutRecords } from "../../wire/record-filter.ts";
-import { logName } from "../file-names.ts";
+import { baseOffsetOf, isPlaceholder, lastOffsetOf, producerIdOf } from "../../wire/records/record-batch.ts";
+import { withoutRecords } from "../../wire/records/record-filter.ts";
+import { logName } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import { ProducerStates } from "../producers/producer-state.ts";
 import type { Segment } from "../segment.ts";

@@ -1,7 +1,7 @@
 import { expect, jest, test } from "@jest/globals";
 import { TidemarkError } from "#base/errors.ts";
 import { offset } from "#base/ids.ts";
-import { logName } from "../file-names.ts";
+import { logName } from "../files/file-names.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { FOLDER } from "../testing/log-fixture.ts";
 import { SegmentCopy } from "./segment-copy.ts";

@@ -3,7 +3,7 @@ import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { Offset } from "#base/ids.ts";
 import { covers } from "#base/offset-ranges.ts";
 import { type ReadableFile, surveySegment, zeroingUnreadable } from "../damage/segment-survey.ts";
-import { CLEANED_SUFFIX, logName } from "../file-names.ts";
+import { CLEANED_SUFFIX, logName } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { Segment } from "../segment.ts";

@@ -3,17 +3,17 @@ import { type Offset, plusRecords } from "#base/ids.ts";
 import { NO_ITEMS } from "#base/empty.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
 import type { DiskFile } from "#ports/disk.ts";
-import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf, newestTimestampOf } from "../../wire/record-batch.ts";
-import { readEndMarker } from "../../wire/end-marker.ts";
+import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf, newestTimestampOf } from "../../wire/records/record-batch.ts";
+import { readEndMarker } from "../../wire/records/end-marker.ts";
 import type { LogCompaction } from "../compaction/log-compaction.ts";
 import type { Gap, Place } from "../damage/segment-survey.ts";
-import { CLEANED_SUFFIX, indexNames, logName } from "../file-names.ts";
+import { CLEANED_SUFFIX, indexNames, logName } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import type { AbortedTransaction } from "../producers/producer-state.ts";
 import type { Segment } from "../segment.ts";
 import { keepAside } from "./quarantine.ts";
 import { SegmentCopy, SEGMENT_BYTES_MAX } from "./segment-copy.ts";
-import { unlessFull } from "../unless-full.ts";
+import { unlessFull } from "../files/unless-full.ts";
 
 const INT32_MAX = 2 ** 31 - 1;
 

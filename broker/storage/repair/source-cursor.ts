@@ -15,7 +15,7 @@ import {
   magicOf,
   producerIdOf,
   recordsCountOf,
-} from "../../wire/record-batch.ts";
+} from "../../wire/records/record-batch.ts";
 import { type Copy, isReduced, type Outcome } from "./batch-merge.ts";
 import type { Source, SuppliedBatches } from "./supply.ts";
 

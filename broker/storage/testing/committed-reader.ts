@@ -1,4 +1,4 @@
-import { readEndMarker } from "../../wire/end-marker.ts";
+import { readEndMarker } from "../../wire/records/end-marker.ts";
 import {
   baseOffsetOf,
   batchPositions,
@@ -6,8 +6,8 @@ import {
   isTransactional,
   lastOffsetOf,
   producerIdOf,
-} from "../../wire/record-batch.ts";
-import { recordsOf } from "../../wire/record-batch-records.ts";
+} from "../../wire/records/record-batch.ts";
+import { recordsOf } from "../../wire/records/record-batch-records.ts";
 
 /** A transaction that a broker names beside records. */
 interface Aborted {

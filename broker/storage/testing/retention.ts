@@ -1,5 +1,5 @@
 import type { PartitionLog } from "../partition-log.ts";
-import type { ExpiryOptions } from "../retention.ts";
+import type { ExpiryOptions } from "../retention/retention.ts";
 
 /** Both steps of retention on one log. `storeStart` runs between them. Resolves to the number of removed segments. */
 export async function applyRetention(

@@ -4,8 +4,8 @@ import { type ClusterResource, clusterIn } from "../../specs/custom-resources.ts
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { NOTHING_LEFT, RETRY, type Reconciled } from "../work-queue.ts";
-import type { OperatorSettings } from "./cluster-observed.ts";
-import { NodeRacks } from "./node-racks.ts";
+import type { OperatorSettings } from "./observation/cluster-observed.ts";
+import { NodeRacks } from "./observation/node-racks.ts";
 import { ReconciledCluster } from "./reconciled-cluster.ts";
 
 /** The operator may not ask whether the Cluster still exists: it asks again after this. */

@@ -11,7 +11,7 @@ import { isDeletedWithCluster } from "../../specs/stateful-set.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { acceptConfig } from "./cluster-config.ts";
-import { type Leftovers, leftoversOf } from "./leftovers.ts";
+import { type Leftovers, leftoversOf } from "./observation/leftovers.ts";
 
 export interface ControlLinkOptions {
   /** What the API server refused, by what was asked. */

@@ -12,8 +12,8 @@ import {
 } from "../../ports/cluster-overview.ts";
 import { configTexts } from "../../resources/kafka-config.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
-import { awaitsRacks } from "../cluster/rack-plan.ts";
-import { awaitsNodes } from "../cluster/spread-plan.ts";
+import { awaitsRacks } from "../cluster/plans/rack-plan.ts";
+import { awaitsNodes } from "../cluster/plans/spread-plan.ts";
 import { type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
 import { holderOf, isBound, ownerOf } from "../ownership.ts";
 import type { MoveRequest } from "../reassignment-requests.ts";

@@ -8,7 +8,7 @@ import type { Offset, PartitionIndex } from "#base/ids.ts";
 import { produce } from "../../../broker/wire/apis/00-produce.ts";
 import { offsetCommit } from "../../../broker/wire/apis/08-offset-commit.ts";
 import { initProducerId } from "../../../broker/wire/apis/22-init-producer-id.ts";
-import { buildBatch } from "../../../broker/wire/record-batch-builder.ts";
+import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
 import { type Run, Site, until } from "../../../cli/up/testing/site.ts";
 import { snapshotController } from "./snapshot-controller.ts";
 import { BATCH_RECORDS, COMPACTED, type Stored, type StoredProducer, worldOf } from "./world.ts";

@@ -3,7 +3,7 @@ import {
   compressionCodecs,
   compressionOf,
   hasValidCrc,
-} from "../../../broker/wire/record-batch.ts";
+} from "../../../broker/wire/records/record-batch.ts";
 import { type Bench, type Feature, mustBe, valuesOf } from "./feature.ts";
 
 const COUNT = 200;

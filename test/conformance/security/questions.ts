@@ -1,6 +1,6 @@
 import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import { NO_TOPIC_ID } from "#base/ids.ts";
-import { buildBatch } from "../../../broker/wire/record-batch-builder.ts";
+import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
 import { produce } from "../../../broker/wire/apis/00-produce.ts";
 import { fetch } from "../../../broker/wire/apis/01-fetch.ts";
 import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";

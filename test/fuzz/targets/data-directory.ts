@@ -4,13 +4,13 @@ import { brokerId, type Incarnation, leaderEpoch, offset, partitionIndex, type T
 import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { Disk } from "#ports/disk.ts";
-import { LogFolders } from "../../../broker/log-folders.ts";
+import { LogFolders } from "../../../broker/log-manager/log-folders.ts";
 import type { StoredPartition } from "../../../broker/replication/log-store.ts";
-import { DataFolder } from "../../../broker/storage/data-folder.ts";
+import { DataFolder } from "../../../broker/storage/directory/data-folder.ts";
 import { defaultLogConfig, type LogConfig } from "../../../broker/storage/log-config.ts";
 import type { PartitionLog } from "../../../broker/storage/partition-log.ts";
 import { batchOf, seededRandom } from "../../../broker/storage/testing/log-fixture.ts";
-import { endMarker } from "../../../broker/wire/end-marker.ts";
+import { endMarker } from "../../../broker/wire/records/end-marker.ts";
 import { comparable, type Target } from "../target.ts";
 import { type DiskImage, diskWith, imageOf, UnmarkedDisk } from "./disk-image.ts";
 import { TOPIC_ID } from "./metadata-samples.ts";

@@ -13,9 +13,13 @@ import {
   readOffset,
   subjectOf,
 } from "../../../broker/groups/group-records.ts";
-import type { ShareGroupChange } from "../../../broker/groups/share/share-group-changes.ts";
-import { readShareGroupRecord, shareGroupRecord } from "../../../broker/groups/share/share-group-records.ts";
-import { readShareRecord, snapshotRecord, updateRecord } from "../../../broker/shares/coordinator/share-records.ts";
+import type { ShareGroupChange } from "../../../broker/groups/share/membership/share-group-changes.ts";
+import { readShareGroupRecord, shareGroupRecord } from "../../../broker/groups/share/membership/share-group-records.ts";
+import {
+  readShareRecord,
+  snapshotRecord,
+  updateRecord,
+} from "../../../broker/groups/share/coordinator/share-records.ts";
 import { readTransactionRecord, transactionRecord } from "../../../broker/transactions/transaction-records.ts";
 import type { Transaction } from "../../../broker/transactions/transaction-state.ts";
 import { Writer } from "../../../broker/wire/writer.ts";

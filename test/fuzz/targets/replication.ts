@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { FrameDecoder } from "../../../broker/replication/frame-decoder.ts";
-import * as frames from "../../../broker/replication/frames.ts";
-import { buildBatch } from "../../../broker/wire/record-batch-builder.ts";
+import { FrameDecoder } from "../../../broker/replication/transport/frame-decoder.ts";
+import * as frames from "../../../broker/replication/transport/frames.ts";
+import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
 import { comparable, type Sample, type Target } from "../target.ts";
 import { TOPIC_ID } from "./metadata-samples.ts";
 

@@ -4,8 +4,8 @@ import {
   isTransactional,
   lastOffsetOf,
   producerIdOf,
-} from "../../../broker/wire/record-batch.ts";
-import { recordsOf } from "../../../broker/wire/record-batch-records.ts";
+} from "../../../broker/wire/records/record-batch.ts";
+import { recordsOf } from "../../../broker/wire/records/record-batch-records.ts";
 
 /** From that offset on, until the next marker, records of that producer are to be dropped. */
 export interface AbortedTransaction {

@@ -6,8 +6,8 @@ import { addOffsetsToTxn } from "../../../broker/wire/apis/25-add-offsets-to-txn
 import { endTxn } from "../../../broker/wire/apis/26-end-txn.ts";
 import { txnOffsetCommit } from "../../../broker/wire/apis/28-txn-offset-commit.ts";
 import type { Api } from "../../../broker/wire/api.ts";
-import { type CompressionName, crcOf } from "../../../broker/wire/record-batch.ts";
-import { buildBatch, type RecordDraft } from "../../../broker/wire/record-batch-builder.ts";
+import { type CompressionName, crcOf } from "../../../broker/wire/records/record-batch.ts";
+import { buildBatch, type RecordDraft } from "../../../broker/wire/records/record-batch-builder.ts";
 import type { Infer, Shape } from "../../../broker/wire/schema.ts";
 import type { ClusterClient } from "./cluster-client.ts";
 import type { KafkaConnection } from "./connection.ts";

@@ -1,5 +1,5 @@
 import type { PartitionRow } from "#contract/rows.ts";
-import { DAMAGE_NAME } from "../../../broker/storage/file-names.ts";
+import { DAMAGE_NAME } from "../../../broker/storage/files/file-names.ts";
 import { excuse } from "./committed-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";

@@ -11,7 +11,7 @@ import {
   producerIdOf,
   recordsCountOf,
   sizeBytesOf,
-} from "../../../broker/wire/record-batch.ts";
+} from "../../../broker/wire/records/record-batch.ts";
 import { commitOfMarker } from "../clients/committed-view.ts";
 
 export interface MirroredBatch {

@@ -1,6 +1,6 @@
-import { AbortedTransactions as Original } from "../../../broker/storage/aborted-transactions.ts";
+import { AbortedTransactions as Original } from "../../../broker/storage/producers/aborted-transactions.ts";
 
-export * from "../../../broker/storage/aborted-transactions.ts";
+export * from "../../../broker/storage/producers/aborted-transactions.ts";
 
 export class AbortedTransactions extends Original {
   override between(...[from, to]: Parameters<Original["between"]>) {

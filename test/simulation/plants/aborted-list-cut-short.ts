@@ -1,7 +1,7 @@
 import type { Offset } from "#base/ids.ts";
-import { AbortedTransactions as Original } from "../../../broker/storage/aborted-transactions.ts";
+import { AbortedTransactions as Original } from "../../../broker/storage/producers/aborted-transactions.ts";
 
-export * from "../../../broker/storage/aborted-transactions.ts";
+export * from "../../../broker/storage/producers/aborted-transactions.ts";
 
 export class AbortedTransactions extends Original {
   override inMemory(...[from, end]: Parameters<Original["inMemory"]>) {

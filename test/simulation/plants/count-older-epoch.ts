@@ -1,5 +1,5 @@
-import type { countsLogEnd as original } from "../../../broker/replication/progress.ts";
+import type { countsLogEnd as original } from "../../../broker/replication/leader/progress.ts";
 
-export * from "../../../broker/replication/progress.ts";
+export * from "../../../broker/replication/leader/progress.ts";
 
 export const countsLogEnd: typeof original = (ack, context) => ack.logEnd <= context.logEnd;

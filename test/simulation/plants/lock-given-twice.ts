@@ -1,6 +1,6 @@
-import { SharePartitionState as Original } from "../../../broker/shares/share-partition-state.ts";
+import { SharePartitionState as Original } from "../../../broker/groups/share/delivery/share-partition-state.ts";
 
-export * from "../../../broker/shares/share-partition-state.ts";
+export * from "../../../broker/groups/share/delivery/share-partition-state.ts";
 
 export class SharePartitionState extends Original {
   static override restored(...stored: Parameters<typeof Original.restored>): Original {

@@ -1,6 +1,6 @@
-import { recoverLog as original } from "../../../broker/storage/log-recovery.ts";
+import { recoverLog as original } from "../../../broker/storage/recovery/log-recovery.ts";
 
-export * from "../../../broker/storage/log-recovery.ts";
+export * from "../../../broker/storage/recovery/log-recovery.ts";
 
 export const recoverLog: typeof original = async (folder, options) => {
   const first = (await folder.list()).find((name) => name.endsWith(".log"));

@@ -1,5 +1,5 @@
-import type { highWatermarkMembers as original } from "../../../broker/replication/high-watermark.ts";
+import type { highWatermarkMembers as original } from "../../../broker/replication/leader/high-watermark.ts";
 
-export * from "../../../broker/replication/high-watermark.ts";
+export * from "../../../broker/replication/leader/high-watermark.ts";
 
 export const highWatermarkMembers: typeof original = (state) => state.isr;

@@ -43,12 +43,12 @@ export const plants: readonly Plant[] = [
   { name: "index-page-reused", ...inStore("shard-journal.ts"), story: "the page with the index counts as free" },
   {
     name: "mark-over-committed-isr",
-    replaces: "broker/replication/high-watermark.ts",
+    replaces: "broker/replication/leader/high-watermark.ts",
     story: "the high watermark is taken over the committed instead of the maximal ISR",
   },
   {
     name: "truncate-to-high-watermark",
-    replaces: "broker/replication/truncation.ts",
+    replaces: "broker/replication/follower/truncation.ts",
     story: "a follower truncates to its high watermark instead of by leader epoch",
   },
   {
@@ -68,7 +68,7 @@ export const plants: readonly Plant[] = [
   },
   {
     name: "join-at-high-watermark",
-    replaces: "broker/replication/isr-state.ts",
+    replaces: "broker/replication/leader/isr-state.ts",
     story: "a follower may join the ISR once it has reached the high watermark alone",
   },
   {
@@ -84,7 +84,7 @@ export const plants: readonly Plant[] = [
   },
   {
     name: "count-older-epoch",
-    replaces: "broker/replication/progress.ts",
+    replaces: "broker/replication/leader/progress.ts",
     story: "an ack of an older leader epoch is counted",
     rareFrom: 641,
   },
@@ -95,7 +95,7 @@ export const plants: readonly Plant[] = [
   },
   {
     name: "proposal-dropped-on-timeout",
-    replaces: "broker/replication/isr-state.ts",
+    replaces: "broker/replication/leader/isr-state.ts",
     story: "a proposal that was not answered in time no longer counts",
   },
   {
@@ -140,12 +140,12 @@ export const plants: readonly Plant[] = [
   },
   {
     name: "tombstones-go-at-once",
-    replaces: "broker/wire/record-filter.ts",
+    replaces: "broker/wire/records/record-filter.ts",
     story: "a tombstone goes at its second compaction, whatever delete.retention.ms says",
   },
   {
     name: "begins-unasked",
-    replaces: "broker/replication/verification-state.ts",
+    replaces: "broker/replication/producers/verification-state.ts",
     story: "a batch begins a transaction of which the coordinator was not asked",
     needs: "copiers",
   },
@@ -186,13 +186,13 @@ export const plants: readonly Plant[] = [
   },
   {
     name: "share-state-forgets",
-    replaces: "broker/shares/coordinator/state-batches.ts",
+    replaces: "broker/groups/share/coordinator/state-batches.ts",
     story: "a share coordinator keeps only what was acknowledged last",
     needs: "sharers",
   },
   {
     name: "answers-unasked",
-    replaces: "broker/replication/leader-check.ts",
+    replaces: "broker/replication/leader/leader-check.ts",
     story: "a coordinator that was replaced and has not heard of it tells old positions",
     needs: "copiers",
   },
@@ -247,13 +247,13 @@ export const plants: readonly Plant[] = [
   },
   {
     name: "aborted-index-unread",
-    replaces: "broker/storage/aborted-transactions.ts",
+    replaces: "broker/storage/producers/aborted-transactions.ts",
     story: "readers hear only of the aborted transactions that are in memory",
     needs: "copiers",
   },
   {
     name: "aborted-list-cut-short",
-    replaces: "broker/storage/aborted-transactions.ts",
+    replaces: "broker/storage/producers/aborted-transactions.ts",
     story: "the list of aborted transactions ends at the length of a fetch instead of its last offset",
     needs: "copiers",
   },
@@ -282,31 +282,31 @@ export const plants: readonly Plant[] = [
   },
   {
     name: "lock-given-twice",
-    replaces: "broker/shares/share-partition-state.ts",
+    replaces: "broker/groups/share/delivery/share-partition-state.ts",
     story: "records that one member holds are handed out to the next",
     needs: "sharers",
   },
   {
     name: "released-records-hang",
-    replaces: "broker/shares/share-partition-state.ts",
+    replaces: "broker/groups/share/delivery/share-partition-state.ts",
     story: "records whose release was being written are never handed out again",
     needs: "sharers",
   },
   {
     name: "epoch-unchecked-on-read",
-    replaces: "broker/storage/batch-take.ts",
+    replaces: "broker/storage/read/batch-take.ts",
     story: "a read does not compare a batch's leader epoch with the log's epochs",
     needs: "damage",
   },
   {
     name: "log-start-from-files",
-    replaces: "broker/storage/log-recovery.ts",
+    replaces: "broker/storage/recovery/log-recovery.ts",
     story: "recovery infers the log start offset from the first segment file",
     needs: "damage",
   },
   {
     name: "truncation-unguarded",
-    replaces: "broker/replication/truncation-guard.ts",
+    replaces: "broker/replication/follower/truncation-guard.ts",
     story: "a follower truncates committed records without a lossy election",
     needs: "damage",
   },

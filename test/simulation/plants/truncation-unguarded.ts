@@ -1,4 +1,4 @@
-import { TruncationGuard as Original } from "../../../broker/replication/truncation-guard.ts";
+import { TruncationGuard as Original } from "../../../broker/replication/follower/truncation-guard.ts";
 
 export class TruncationGuard extends Original {
   override mayTruncate(): boolean {

@@ -8,7 +8,7 @@ import { LATEST } from "../../../peers/offset-request.ts";
 import type { Asked } from "../../../wire/question.ts";
 import { Peers } from "../../../peers/peers.ts";
 import { brokerRow, partitionRow, TestBroker, type TopicSpec } from "../../../testing/test-broker.ts";
-import { baseSequenceOf, producerIdOf, recordsCountOf } from "../../../wire/record-batch.ts";
+import { baseSequenceOf, producerIdOf, recordsCountOf } from "../../../wire/records/record-batch.ts";
 import { offsetsAt } from "../offsets-at.ts";
 import { type BatchOutcome, Producer } from "./producer.ts";
 import { RecordAccumulator } from "./record-accumulator.ts";

@@ -2,11 +2,11 @@ import { type Clock, sleep } from "#base/clock.ts";
 import { isRetriableCode, kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
-import type { BrokerContext } from "../../../handlers/context.ts";
+import type { BrokerContext } from "../../../context/context.ts";
 import { leaderOf, unlessMoved } from "../../../peers/partition-leader.ts";
 import type { Peers } from "../../../peers/peers.ts";
 import { produce } from "../../../wire/apis/00-produce.ts";
-import type { RecordBatchWriter } from "../../../wire/record-batch-writer.ts";
+import type { RecordBatchWriter } from "../../../wire/records/record-batch-writer.ts";
 import { type ProducerSession, SessionPool } from "./producer-sessions.ts";
 import type { RecordAccumulator } from "./record-accumulator.ts";
 

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { GatheredBytes } from "#base/gathered-bytes.ts";
-import type { BrokerContext } from "../../../handlers/context.ts";
+import type { BrokerContext } from "../../../context/context.ts";
 import { badRequest, bodyTooLarge, type Refusal, tryAgain } from "../refusal.ts";
 import { type HttpMemory, OVER_BUDGET } from "../http-memory.ts";
 

@@ -1,6 +1,6 @@
 import type { TimeSlices } from "#base/time-slices.ts";
-import { decompressInline } from "../../../wire/compression.ts";
-import { withDecompressed } from "../../../wire/compression-in-threads.ts";
+import { decompressInline } from "../../../wire/records/compression.ts";
+import { withDecompressed } from "../../../wire/records/compression-in-threads.ts";
 import { MalformedError } from "../../../wire/malformed.ts";
 import {
   BATCH_HEADER_BYTES,
@@ -9,10 +9,10 @@ import {
   compressionOf,
   lastOffsetOf,
   sizeBytesOf,
-} from "../../../wire/record-batch.ts";
-import { type OpenedRecord, recordsIn } from "../../../wire/record-batch-records.ts";
+} from "../../../wire/records/record-batch.ts";
+import { type OpenedRecord, recordsIn } from "../../../wire/records/record-batch-records.ts";
 import type { Format } from "../media-types.ts";
-import { type AbortedTransaction, ReadableBatches } from "../../../wire/readable-batches.ts";
+import { type AbortedTransaction, ReadableBatches } from "../../../wire/records/readable-batches.ts";
 import { PIECE_LENGTH } from "../large-json.ts";
 import { largeLineOf, lineOf } from "./record-line.ts";
 

@@ -1,7 +1,7 @@
 import { sleep } from "#base/clock.ts";
 import type { TopicId } from "#base/ids.ts";
 import { giveBackBlock } from "#base/memory-pool.ts";
-import type { BrokerContext } from "../../../handlers/context.ts";
+import type { BrokerContext } from "../../../context/context.ts";
 import { joined } from "../../../wire/frame.ts";
 import { isMalformed } from "../../../wire/malformed.ts";
 import type { Format } from "../media-types.ts";

@@ -6,7 +6,7 @@ import type { Logger } from "#base/logging.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import { partitionFor } from "../../../groups/coordinator.ts";
-import type { BrokerContext } from "../../../handlers/context.ts";
+import type { BrokerContext } from "../../../context/context.ts";
 import { leaderOf } from "../../../peers/partition-leader.ts";
 import type { Asked } from "../../../wire/question.ts";
 import type { Peers } from "../../../peers/peers.ts";

@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import { every, type Timer } from "#base/clock.ts";
 import type { TopicRow } from "#contract/rows.ts";
-import type { BrokerContext } from "../../../handlers/context.ts";
+import type { BrokerContext } from "../../../context/context.ts";
 import { EARLIEST, LATEST } from "../../../peers/offset-request.ts";
 import type { Peers } from "../../../peers/peers.ts";
 import type { ApiMetrics } from "../api-metrics.ts";

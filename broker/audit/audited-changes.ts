@@ -1,0 +1,143 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { describeRanges } from "#base/offset-ranges.ts";
+import type { AclRow } from "#contract/acls.ts";
+import type { Api } from "../wire/api.ts";
+import { createTopics } from "../wire/apis/19-create-topics.ts";
+import { deleteTopics } from "../wire/apis/20-delete-topics.ts";
+import { deleteRecords } from "../wire/apis/21-delete-records.ts";
+import { writeTxnMarkers } from "../wire/apis/27-write-txn-markers.ts";
+import { createAcls } from "../wire/apis/30-create-acls.ts";
+import { deleteAcls } from "../wire/apis/31-delete-acls.ts";
+import { alterConfigs } from "../wire/apis/33-alter-configs.ts";
+import { createPartitions } from "../wire/apis/37-create-partitions.ts";
+import { deleteGroups } from "../wire/apis/42-delete-groups.ts";
+import { electLeaders } from "../wire/apis/43-elect-leaders.ts";
+import { incrementalAlterConfigs } from "../wire/apis/44-incremental-alter-configs.ts";
+import { alterPartitionReassignments } from "../wire/apis/45-alter-partition-reassignments.ts";
+import { offsetDelete } from "../wire/apis/47-offset-delete.ts";
+import { alterClientQuotas } from "../wire/apis/49-alter-client-quotas.ts";
+import { alterUserScramCredentials } from "../wire/apis/51-alter-user-scram-credentials.ts";
+import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
+import type { Draft, Infer, Shape } from "../wire/schema.ts";
+import { rowOf } from "../security/acl-wire.ts";
+
+/** One thing that a client changed, or wanted to. Never has a value that could be a secret. */
+export interface Change {
+  readonly what: string;
+  readonly errorCode: number;
+}
+
+type Changes = (request: unknown, response: unknown) => readonly Change[];
+
+const of = <Q extends Shape, S extends Shape>(
+  { key }: Api<Q, S>,
+  changes: (request: Infer<Q>, response: Draft<S>) => readonly Change[],
+): readonly [number, Changes] => [key, changes as Changes];
+
+const resourceTypes: Readonly<Record<number, string>> = { 2: "topic", 4: "broker", 32: "group" };
+
+interface ConfigsAsked {
+  readonly validateOnly: boolean;
+  readonly resources: readonly { readonly configs: readonly { readonly name: string }[] }[];
+}
+
+/** Names of keys only: nobody knows what a client sends as the value of a key that does not exist. */
+const configChanges = (
+  { validateOnly, resources }: ConfigsAsked,
+  { responses }: { readonly responses: readonly ResourceAnswer[] },
+): readonly Change[] =>
+  responses.flatMap(({ resourceType, resourceName, errorCode }, at) => {
+    const keys = (resources[at]?.configs ?? []).map(({ name }) => name).join(", ");
+    const name = `${resourceTypes[resourceType] ?? "resource"} ${resourceName || "(all)"}`;
+    return validateOnly ? [] : [{ what: `settings of ${name}: ${keys}`, errorCode }];
+  });
+
+interface ResourceAnswer {
+  readonly resourceType: number;
+  readonly resourceName: string;
+  readonly errorCode: number;
+}
+
+const ruleText = (row: AclRow | null): string =>
+  row === null
+    ? "of an unknown kind"
+    : `${row.principal} from ${row.host}: ${row.permission} ${row.operation} on ${row.resourceType} ` +
+      `${row.resourceName} (${row.patternType})`;
+
+interface PartitionAnswers {
+  readonly name: string;
+  readonly partitions: readonly { readonly partitionIndex: number; readonly errorCode: number }[];
+}
+
+const inPartitions = (what: string, topics: readonly PartitionAnswers[]): readonly Change[] =>
+  topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode }) => ({ what: `${what} ${name}-${partitionIndex}`, errorCode })),
+  );
+
+/** What changed, out of a request and its answer, by API key. Requests that are not here change nothing. */
+const table: ReadonlyMap<number, Changes> = new Map([
+  of(createTopics, ({ validateOnly }, { topics }) =>
+    validateOnly ? [] : topics.map(({ name, errorCode }) => ({ what: `topic ${name} created`, errorCode })),
+  ),
+  of(deleteTopics, (_, { responses }) =>
+    responses.map(({ name, topicId, errorCode }) => ({ what: `topic ${name ?? topicId} deleted`, errorCode })),
+  ),
+  of(deleteRecords, (_, { topics }) => inPartitions("records deleted in", topics)),
+  of(writeTxnMarkers, (_, { markers }) =>
+    markers.flatMap(({ producerId, topics }) => inPartitions(`transaction of producer ${producerId} ended in`, topics)),
+  ),
+  of(createAcls, ({ creations }, { results }) =>
+    results.map(({ errorCode }, at) => ({ what: `ACL made: ${ruleText(rowOf(creations[at]!))}`, errorCode })),
+  ),
+  of(deleteAcls, (_, { filterResults }) =>
+    filterResults.flatMap(({ errorCode, matchingAcls }) =>
+      errorCode !== kafkaErrors.NONE
+        ? [{ what: "ACLs deleted", errorCode }]
+        : matchingAcls.map((acl) => {
+            const { patternType: resourcePatternType = 3, ...rest } = acl;
+            return { what: `ACL deleted: ${ruleText(rowOf({ ...rest, resourcePatternType }))}`, errorCode };
+          }),
+    ),
+  ),
+  of(alterConfigs, configChanges),
+  of(incrementalAlterConfigs, configChanges),
+  of(createPartitions, ({ validateOnly }, { results }) =>
+    validateOnly
+      ? []
+      : results.map(({ name, errorCode }) => ({ what: `partitions added to topic ${name}`, errorCode })),
+  ),
+  of(deleteGroups, (_, { results }) =>
+    results.map(({ groupId, errorCode }) => ({ what: `group ${groupId} deleted`, errorCode })),
+  ),
+  of(electLeaders, (_, { replicaElectionResults }) =>
+    replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+      partitionResult.map(({ partitionId, errorCode }) => ({
+        what: `leader elected for ${topic}-${partitionId}`,
+        errorCode,
+      })),
+    ),
+  ),
+  of(skipDamaged, ({ topic, partition, validateOnly }, { ranges, errorCode }) =>
+    validateOnly
+      ? []
+      : [{ what: `damaged offsets skipped in ${topic}-${partition}: ${describeRanges(ranges)}`, errorCode }],
+  ),
+  of(alterPartitionReassignments, (_, { responses }) => inPartitions("replicas reassigned of", responses)),
+  of(offsetDelete, ({ groupId }, { topics }) => inPartitions(`offsets of group ${groupId} deleted for`, topics)),
+  of(alterClientQuotas, ({ validateOnly }, { entries }) =>
+    validateOnly
+      ? []
+      : entries.map(({ entity, errorCode }) => {
+          const whose = entity.map(({ entityType, entityName }) => `${entityType} ${entityName ?? "(default)"}`);
+          return { what: `quotas of ${whose.join(", ")}`, errorCode };
+        }),
+  ),
+  of(alterUserScramCredentials, ({ deletions }, { results }) =>
+    results.map(({ user, errorCode }) => {
+      const isDeletion = deletions.some(({ name }) => name === user);
+      return { what: `password of user ${user} ${isDeletion ? "deleted" : "set"}`, errorCode };
+    }),
+  ),
+]);
+
+export const changesOf = (apiKey: number): Changes | null => table.get(apiKey) ?? null;

@@ -1,0 +1,43 @@
+import type { Clock } from "#base/clock.ts";
+import type { BrokerId } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import type { Random } from "#base/random.ts";
+import type { StateMemory } from "../client-state/state-memory.ts";
+import type { MetadataImage } from "../control/metadata-image.ts";
+import type { Space } from "../quotas/disk-space.ts";
+import type { AccessControl } from "../security/access-control.ts";
+import type { ControllerCalls } from "./controller-calls.ts";
+import type { EffectiveConfig } from "./effective-config.ts";
+import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
+import type { AskBroker } from "../wire/question.ts";
+import type { Replicas } from "./replicas.ts";
+
+/** What a broker's context is made of: the broker hands it in when it starts. */
+export interface BrokerParts {
+  readonly brokerId: BrokerId;
+  /** "" until the broker was registered for the first time. */
+  readonly clusterId: () => string;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly image: MetadataImage;
+  readonly replicas: Replicas;
+  readonly controller: ControllerCalls;
+  readonly config: EffectiveConfig;
+  readonly stateMemory: StateMemory;
+  /** Other brokers, and this one, as a client of theirs. */
+  readonly ask: AskBroker;
+  /** What clients may do; null or left out: everything. */
+  readonly access?: AccessControl | null;
+  /** Space on the disk with the broker's data; null, or left out: nobody can tell. */
+  readonly lookAtDisk?: () => Promise<Space | null>;
+  /** This broker's disk is nearly full, or is not any more. */
+  readonly onDiskShortage?: () => void;
+  /** Where share groups keep their state; left out: at the coordinators of the cluster. */
+  readonly shareStore?: ShareStateStore;
+  /** Left out: the first user is a user like any. */
+  readonly keepsFirstUser?: boolean;
+  /** The memory budget follows from it. Default: the heap of a pod with the default resources. */
+  readonly heapLimitBytes?: number | undefined;
+  readonly relieveMemory?: (() => void) | undefined;
+}

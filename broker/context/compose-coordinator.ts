@@ -1,0 +1,65 @@
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { assignorsNamed } from "../groups/consumer/assignors.ts";
+import { GroupCoordinator } from "../groups/coordinator.ts";
+import type { Deadlines } from "../replication/deadlines.ts";
+import type { RemoteStateStore } from "../groups/share/coordinator/remote-state-store.ts";
+import type { BrokerParts } from "./broker-parts.ts";
+import type { EffectiveConfig } from "./effective-config.ts";
+
+/** The coordinator of this broker's groups, over the partitions of `__consumer_offsets` that the metadata shows. */
+export function composeCoordinator(
+  { clock, logger, random, image, replicas, brokerId, stateMemory }: BrokerParts,
+  { deadlines, config, shareStore }: { deadlines: Deadlines; config: EffectiveConfig; shareStore: RemoteStateStore },
+): GroupCoordinator {
+  return new GroupCoordinator({
+    clock,
+    logger,
+    random,
+    deadlines,
+    memory: stateMemory.pools.groups,
+    rows: () => {
+      const topic = image.topicByName(OFFSETS_TOPIC);
+      const rows = topic === undefined ? [] : image.partitions(topic.topicId);
+      return rows.map(({ leader, leaderEpoch }) => ({ isLedHere: leader === brokerId, leaderEpoch }));
+    },
+    replica: (partition) => replicas.getByName(OFFSETS_TOPIC, partition),
+    rewriteBytesMin: () => config.ofBroker().offsetsTopicSegmentBytes,
+    clusterOf: (id) => ({
+      topic: (name) => image.topicByName(name),
+      topicNames: () => Array.from(image.topics(), ({ name }) => name),
+      get assignors() {
+        return assignorsNamed(config.ofBroker().groupConsumerAssignors);
+      },
+      limits: () => {
+        const { consumerSessionTimeoutMs, consumerHeartbeatIntervalMs, consumerAssignmentIntervalMs } =
+          config.ofGroup(id);
+        return {
+          membersMax: config.ofBroker().groupConsumerMaxSize,
+          sessionTimeoutMs: consumerSessionTimeoutMs,
+          heartbeatIntervalMs: consumerHeartbeatIntervalMs,
+          assignmentIntervalMs: consumerAssignmentIntervalMs,
+          migrationPolicy: config.ofBroker().groupConsumerMigrationPolicy,
+        };
+      },
+    }),
+    shareGroup: (id) => ({
+      states: shareStore,
+      group: {
+        topic: (name) => image.topicByName(name),
+        limits: () => {
+          const { shareSessionTimeoutMs, shareHeartbeatIntervalMs, shareAssignmentIntervalMs } = config.ofGroup(id);
+          return {
+            membersMax: config.ofBroker().groupShareMaxSize,
+            sessionTimeoutMs: shareSessionTimeoutMs,
+            heartbeatIntervalMs: shareHeartbeatIntervalMs,
+            assignmentIntervalMs: shareAssignmentIntervalMs,
+          };
+        },
+      },
+    }),
+    limits: () => {
+      const { groupMaxSize, groupInitialRebalanceDelayMs } = config.ofBroker();
+      return { membersMax: groupMaxSize, initialDelayMs: groupInitialRebalanceDelayMs };
+    },
+  });
+}

@@ -1,0 +1,165 @@
+import type { Clock } from "#base/clock.ts";
+import type { BrokerId } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import type { Random } from "#base/random.ts";
+import { TimeSlices } from "#base/time-slices.ts";
+import type { BrokerConfig, BrokerConfigLayers, TopicConfig } from "#contract/config-values.ts";
+import type { GroupConfig } from "#contract/group-config.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { MetadataImage } from "../control/metadata-image.ts";
+import type { GroupCoordinator } from "../groups/coordinator.ts";
+import { Deadlines } from "../replication/deadlines.ts";
+import { DiskSpace } from "../quotas/disk-space.ts";
+import { ClientQuotas } from "../quotas/client-quotas.ts";
+import { DEFAULT_HEAP_BYTES, RequestMemory } from "../quotas/request-memory.ts";
+import type { AccessControl } from "../security/access-control.ts";
+import type { ShareCoordinator } from "../groups/share/coordinator/coordinator.ts";
+import type { RemoteStateStore } from "../groups/share/coordinator/remote-state-store.ts";
+import type { TransactionCoordinator } from "../transactions/coordinator.ts";
+import type { ShareSessions } from "../groups/share/delivery/share-sessions.ts";
+import type { AskBroker } from "../wire/question.ts";
+import { AuditLog } from "../audit/audit-log.ts";
+import { AutoCreator } from "./auto-create.ts";
+import type { BrokerParts } from "./broker-parts.ts";
+import { composeCoordinator } from "./compose-coordinator.ts";
+import { composeShareSessions, composeShareStates, composeShareStore } from "./compose-shares.ts";
+import { composeTransactions } from "./compose-transactions.ts";
+import type { ControllerCalls } from "./controller-calls.ts";
+import type { EffectiveConfig } from "./effective-config.ts";
+import { FetchSessions } from "../fetch-sessions/fetch-sessions.ts";
+import { MetadataLimit } from "./metadata-limit.ts";
+import { ProducerIds } from "./producer-ids.ts";
+import type { Replicas } from "./replicas.ts";
+
+/** Everything that a handler may use besides the request. */
+export class BrokerContext {
+  readonly brokerId: BrokerId;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly image: MetadataImage;
+  readonly replicas: Replicas;
+  readonly controller: ControllerCalls;
+  readonly ask: AskBroker;
+  /** What clients may do; null: everything. */
+  readonly access: AccessControl | null;
+  /** Clients log in here: then the cluster itself keeps its first user. */
+  readonly keepsFirstUser: boolean;
+  readonly quotas: ClientQuotas;
+  readonly space: DiskSpace;
+  readonly memory: RequestMemory;
+  /** Long work of all requests shares the event loop through these. */
+  readonly slices: TimeSlices;
+  readonly audit: AuditLog;
+  /** Time-outs of requests: thousands of them cost one timer. */
+  readonly deadlines: Deadlines;
+  readonly autoCreator: AutoCreator;
+  readonly fetchSessions: FetchSessions;
+  readonly groups: GroupCoordinator;
+  readonly transactions: TransactionCoordinator;
+  readonly producerIds: ProducerIds;
+  /** What share groups have done, as far as this broker keeps it. */
+  readonly shareStates: ShareCoordinator;
+  /** What share groups have done, whoever keeps it. */
+  readonly shareStore: RemoteStateStore;
+  readonly shareSessions: ShareSessions;
+  readonly #random: Random;
+  readonly #clusterId: () => string;
+  readonly #config: EffectiveConfig;
+
+  constructor(parts: BrokerParts) {
+    this.brokerId = parts.brokerId;
+    this.clock = parts.clock;
+    this.logger = parts.logger;
+    this.image = parts.image;
+    this.replicas = parts.replicas;
+    this.controller = new MetadataLimit(parts.controller, parts.image, parts.stateMemory.pools.metadata);
+    this.ask = parts.ask;
+    this.access = parts.access ?? null;
+    this.keepsFirstUser = parts.keepsFirstUser ?? false;
+    this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas, parts.stateMemory.pools.quota_usage);
+    this.slices = new TimeSlices(parts.clock);
+    const { heapLimitBytes = DEFAULT_HEAP_BYTES, relieveMemory } = parts;
+    this.memory = new RequestMemory(heapLimitBytes, relieveMemory && (() => this.slices.defer(relieveMemory)));
+    this.audit = new AuditLog(parts.logger, () => this.config().auditLogEnable);
+    this.#random = parts.random;
+    this.#clusterId = parts.clusterId;
+    this.#config = parts.config;
+    this.space = new DiskSpace(parts, this.quotas, {
+      me: parts.brokerId,
+      look: parts.lookAtDisk ?? (async () => null),
+      freeBytesMin: () => this.config().logMinFreeBytes,
+      others: () => parts.image.diskShortages,
+      onChange: parts.onDiskShortage ?? (() => {}),
+    });
+    this.deadlines = new Deadlines(parts.clock);
+    this.autoCreator = new AutoCreator(this);
+    this.producerIds = new ProducerIds(parts.controller);
+    this.shareStore = composeShareStore(parts, { deadlines: this.deadlines, autoCreator: this.autoCreator });
+    this.groups = composeCoordinator(parts, {
+      deadlines: this.deadlines,
+      config: this.#config,
+      shareStore: this.shareStore,
+    });
+    this.transactions = composeTransactions(parts, { deadlines: this.deadlines, producerIds: this.producerIds });
+    this.shareStates = composeShareStates(parts, { deadlines: this.deadlines });
+    const store = parts.shareStore ?? this.shareStore;
+    this.shareSessions = composeShareSessions(parts, { deadlines: this.deadlines, store });
+    this.fetchSessions = new FetchSessions({
+      clock: parts.clock,
+      random: parts.random,
+      memory: parts.stateMemory.pools.fetch_sessions,
+      slots: () => this.config().fetchSessionSlots,
+    });
+  }
+
+  /** "" until the broker was registered for the first time. */
+  get clusterId(): string {
+    return this.#clusterId();
+  }
+
+  /**
+   * Whether clients may have transactions: only while every broker of the cluster serves them. Until then transactional
+   * ids have no coordinator.
+   */
+  get servesTransactions(): boolean {
+    return this.image.hasTransactions;
+  }
+
+  /**
+   * Whether clients may have consumer groups of KIP-848: only while every broker of the cluster serves them, and if the
+   * cluster's settings allow them.
+   */
+  get servesConsumerGroups(): boolean {
+    return this.image.hasConsumerGroups && this.config().groupCoordinatorRebalanceProtocols.includes("consumer");
+  }
+
+  /** Whether clients may have share groups: only while every broker of the cluster serves them. */
+  get servesShareGroups(): boolean {
+    return this.image.hasShareGroups;
+  }
+
+  /** An id for a member of a group whose client has not made one. */
+  newMemberId(): string {
+    return Buffer.from(this.#random.id(), "hex").toString("base64url");
+  }
+
+  /** The configuration in force on this broker. */
+  config(): BrokerConfig {
+    return this.#config.ofBroker();
+  }
+
+  /** The configuration in force for a topic. */
+  topicConfig(topic: TopicRow): TopicConfig {
+    return this.#config.ofTopic(topic);
+  }
+
+  /** The configuration in force for a consumer group of KIP-848 or a share group. */
+  groupConfig(groupId: string): GroupConfig {
+    return this.#config.ofGroup(groupId);
+  }
+
+  /** The settings of one broker ("3"), or, with "", those of all brokers alone. */
+  layersOf(broker: string): BrokerConfigLayers {
+    return this.#config.layersOf(broker);
+  }
+}

@@ -1,0 +1,126 @@
+import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { ReplicaListener } from "../replication/replica.ts";
+import type { AbortedTransaction } from "../replication/replica-answers.ts";
+import type { FetchRequest } from "../wire/apis/01-fetch.ts";
+import type { HostedReplica } from "../context/replicas.ts";
+
+type Topic = FetchRequest["topics"][number];
+type RequestedPartition = Topic["partitions"][number];
+
+/** What the response says about one partition. */
+export interface PartitionAnswer {
+  readonly partitionIndex: PartitionIndex;
+  readonly errorCode: number;
+  readonly highWatermark: Offset;
+  readonly lastStableOffset: Offset;
+  readonly logStartOffset: Offset;
+  readonly divergingEpoch?: { readonly epoch: LeaderEpoch; readonly endOffset: Offset };
+  currentLeader?: { leaderId: BrokerId; leaderEpoch: LeaderEpoch } | undefined;
+  /** Null unless the client reads committed records. */
+  readonly abortedTransactions: readonly AbortedTransaction[] | null;
+  /** The follower to which the client is sent. Absent when this broker serves the client. */
+  readonly preferredReadReplica?: BrokerId;
+  readonly records: readonly Uint8Array[];
+}
+
+/** Whether the client has to act before it can go on: it is answered at once. */
+export const isObstacle = (answer: PartitionAnswer): boolean =>
+  answer.errorCode !== 0 || answer.divergingEpoch !== undefined || answer.preferredReadReplica !== undefined;
+
+/** A request, or the session that it belongs to. */
+export interface PartitionOwner {
+  /** The partition has changed since its last look. Called once after each look. */
+  onPartitionChange(partition: FetchedPartition): void;
+}
+
+const NOTHING_TOLD = -1 as Offset;
+
+/**
+ * One partition that a client fetches: the client's offset, and in a session also what the client knows of the
+ * partition. It listens to the replica until that has moved once. A client that never comes back thus costs a busy
+ * partition nothing.
+ */
+export class FetchedPartition implements ReplicaListener {
+  /** "" when the client names topics by id. */
+  readonly topic: string;
+  /** NO_TOPIC_ID when the client names topics by name. */
+  readonly topicId: TopicId;
+  readonly index: PartitionIndex;
+  owner: PartitionOwner;
+  leaderEpoch: LeaderEpoch;
+  fetchOffset: Offset;
+  lastFetchedEpoch: LeaderEpoch;
+  bytesMax: number;
+  /** The replica has moved since the last look, or there was no look yet. */
+  hasChanged = true;
+  /** The partition stands in the queue of its session. */
+  isQueued = true;
+  #toldHighWatermark = NOTHING_TOLD;
+  #toldLogStart = NOTHING_TOLD;
+  #watched: HostedReplica | null = null;
+
+  constructor(topic: Pick<Topic, "topic" | "topicId">, requested: RequestedPartition, owner: PartitionOwner) {
+    this.topic = topic.topic;
+    this.topicId = topic.topicId;
+    this.index = requested.partition;
+    this.owner = owner;
+    this.leaderEpoch = requested.currentLeaderEpoch;
+    this.fetchOffset = requested.fetchOffset;
+    this.lastFetchedEpoch = requested.lastFetchedEpoch;
+    this.bytesMax = requested.partitionMaxBytes;
+  }
+
+  /** The client has named the partition again, with another offset. */
+  update(requested: RequestedPartition): void {
+    this.leaderEpoch = requested.currentLeaderEpoch;
+    this.fetchOffset = requested.fetchOffset;
+    this.lastFetchedEpoch = requested.lastFetchedEpoch;
+    this.bytesMax = requested.partitionMaxBytes;
+    this.hasChanged = true;
+  }
+
+  /** Tells the owner when `replica` moves next. */
+  watch(replica: HostedReplica): void {
+    if (this.#watched === replica) return;
+    this.unwatch();
+    this.#watched = replica;
+    replica.listen(this);
+  }
+
+  unwatch(): void {
+    this.#watched?.unlisten(this);
+    this.#watched = null;
+  }
+
+  onReplicaChange(): void {
+    this.unwatch();
+    this.hasChanged = true;
+    this.owner.onPartitionChange(this);
+  }
+
+  /**
+   * Whether an answer holds news for the client of a session: records, another high watermark or log start, or an
+   * obstacle. Notes what the client knows from then on. After an obstacle it is told the high watermark anew. The last
+   * stable offset moves only with one of the others.
+   * Source: KIP-227.
+   */
+  tell(answer: PartitionAnswer): boolean {
+    if (isObstacle(answer)) {
+      this.#toldHighWatermark = NOTHING_TOLD;
+      return true;
+    }
+    const { highWatermark, logStartOffset, records } = answer;
+    const isNews = highWatermark !== this.#toldHighWatermark || logStartOffset !== this.#toldLogStart;
+    this.#toldHighWatermark = highWatermark;
+    this.#toldLogStart = logStartOffset;
+    return isNews || records.length > 0;
+  }
+
+  /** Whether the client knows everything after an answer, until the replica moves. */
+  isQuietAfter(answer: PartitionAnswer): boolean {
+    if (isObstacle(answer)) return false;
+    const { abortedTransactions, highWatermark, lastStableOffset, records } = answer;
+    const end = abortedTransactions === null ? highWatermark : lastStableOffset;
+    return !this.hasChanged && records.length === 0 && this.fetchOffset >= end;
+  }
+}

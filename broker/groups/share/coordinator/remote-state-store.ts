@@ -1,0 +1,141 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { LeaderEpoch, Offset, PartitionIndex } from "#base/ids.ts";
+import { initializeShareGroupState } from "../../../wire/apis/83-initialize-share-group-state.ts";
+import { readShareGroupState } from "../../../wire/apis/84-read-share-group-state.ts";
+import { writeShareGroupState } from "../../../wire/apis/85-write-share-group-state.ts";
+import { deleteShareGroupState } from "../../../wire/apis/86-delete-share-group-state.ts";
+import { readShareGroupStateSummary } from "../../../wire/apis/87-read-share-group-state-summary.ts";
+import type { AskBroker, Asked } from "../../../wire/question.ts";
+import type { ShareKey, ShareStateStore, StateBatch, StoredShare } from "../delivery/share-state-store.ts";
+import {
+  type ByTopic,
+  type OfPartition,
+  type Result,
+  StateRequests,
+  type StateRequestPorts,
+} from "./state-requests.ts";
+
+/** A group's progress in a partition. */
+export interface ShareSummary {
+  readonly stateEpoch: number;
+  readonly leaderEpoch: LeaderEpoch;
+  /** −1: not decided yet. */
+  readonly startOffset: Offset;
+  /** Records from `startOffset` on that are acknowledged or archived. */
+  readonly endedCount: number;
+}
+
+/** The timeout of a request to a share coordinator. */
+const ANSWER_MS_MAX = 10_000;
+
+/** Reads and writes share group state at the share coordinators. Retries while a coordinator moves. */
+export class RemoteStateStore implements ShareStateStore {
+  readonly #ask: AskBroker;
+  readonly #initialize;
+  readonly #read;
+  readonly #write;
+  readonly #delete;
+  readonly #summarize;
+
+  constructor(ports: StateRequestPorts & { readonly ask: AskBroker }) {
+    this.#ask = ports.ask;
+    this.#initialize = new StateRequests<InitialState, Result>(ports, async (broker, { lane, ...body }) =>
+      resultsOf(await this.#ask(broker, { api: initializeShareGroupState, version: 0, body, lane, ...PATIENCE })),
+    );
+    this.#read = new StateRequests<OfLeader, ReadResult>(ports, async (broker, { lane, ...body }) =>
+      resultsOf(await this.#ask(broker, { api: readShareGroupState, version: 0, body, lane, ...PATIENCE })),
+    );
+    this.#write = new StateRequests<WrittenState, Result>(ports, async (broker, { lane, ...body }) =>
+      resultsOf(await this.#ask(broker, { api: writeShareGroupState, version: 1, body, lane, ...PATIENCE })),
+    );
+    this.#delete = new StateRequests<OfPartition, Result>(ports, async (broker, { lane, ...body }) =>
+      resultsOf(await this.#ask(broker, { api: deleteShareGroupState, version: 0, body, lane, ...PATIENCE })),
+    );
+    this.#summarize = new StateRequests<OfLeader, SummaryResult>(ports, async (broker, { lane, ...body }) =>
+      resultsOf(await this.#ask(broker, { api: readShareGroupStateSummary, version: 1, body, lane, ...PATIENCE })),
+    );
+  }
+
+  async read(
+    key: ShareKey,
+    leaderEpoch: LeaderEpoch,
+  ): Promise<{ readonly errorCode: number; readonly state: StoredShare | null }> {
+    const { errorCode, result } = await this.#read.ask(key, { partition: indexOf(key), leaderEpoch });
+    if (result === null) return { errorCode: toldToLeader(errorCode), state: null };
+    const { stateEpoch, startOffset, stateBatches: batches } = result;
+    return { errorCode, state: { stateEpoch, startOffset, batches } };
+  }
+
+  async write(key: ShareKey, change: { readonly leaderEpoch: LeaderEpoch } & StoredShare): Promise<number> {
+    const { stateEpoch, leaderEpoch, startOffset, batches } = change;
+    const { errorCode } = await this.#write.ask(key, {
+      partition: indexOf(key),
+      stateEpoch,
+      leaderEpoch,
+      startOffset,
+      // The coordinator counts them.
+      deliveryCompleteCount: -1,
+      stateBatches: [...batches],
+    });
+    return toldToLeader(errorCode);
+  }
+
+  /** Initializes a partition's state, or resets it to an offset. A lower state epoch than before is rejected. */
+  async initialize(key: ShareKey, of: { readonly stateEpoch: number; readonly startOffset: Offset }): Promise<number> {
+    const { stateEpoch, startOffset } = of;
+    return (await this.#initialize.ask(key, { partition: indexOf(key), stateEpoch, startOffset })).errorCode;
+  }
+
+  /** 0 also when there was nothing to delete. */
+  async delete(key: ShareKey): Promise<number> {
+    return (await this.#delete.ask(key, { partition: indexOf(key) })).errorCode;
+  }
+
+  async summarize(
+    key: ShareKey,
+    leaderEpoch: LeaderEpoch,
+  ): Promise<{ readonly errorCode: number; readonly summary: ShareSummary | null }> {
+    const { errorCode, result } = await this.#summarize.ask(key, { partition: indexOf(key), leaderEpoch });
+    if (result === null) return { errorCode, summary: null };
+    const { stateEpoch, leaderEpoch: epoch, startOffset, deliveryCompleteCount: endedCount = 0 } = result;
+    return { errorCode, summary: { stateEpoch, leaderEpoch: epoch, startOffset, endedCount } };
+  }
+
+  stop(): void {
+    for (const one of [this.#initialize, this.#read, this.#write, this.#delete, this.#summarize]) one.stop();
+  }
+}
+
+interface OfLeader extends OfPartition {
+  readonly leaderEpoch: LeaderEpoch;
+}
+interface InitialState extends OfPartition {
+  readonly stateEpoch: number;
+  readonly startOffset: Offset;
+}
+interface WrittenState extends OfLeader, InitialState {
+  readonly deliveryCompleteCount: number;
+  readonly stateBatches: StateBatch[];
+}
+interface ReadResult extends Result {
+  readonly stateEpoch: number;
+  readonly startOffset: Offset;
+  readonly stateBatches: readonly StateBatch[];
+}
+interface SummaryResult extends Result {
+  readonly stateEpoch: number;
+  readonly leaderEpoch: LeaderEpoch;
+  readonly startOffset: Offset;
+  readonly deliveryCompleteCount?: number | undefined;
+}
+
+const PATIENCE = { timeoutMs: ANSWER_MS_MAX };
+
+const indexOf = ({ partition }: ShareKey): PartitionIndex => partition as PartitionIndex;
+
+const resultsOf = <R extends Result>(asked: Asked<{ readonly results: ByTopic<R> }>): ByTopic<R> | null =>
+  asked.kind === "answered" ? asked.body.results : null;
+
+/** Kafka's coordinators return INVALID_REQUEST when a group has no state. Leaders must distinguish that case. */
+const toldToLeader = (errorCode: number): number =>
+  errorCode === kafkaErrors.INVALID_REQUEST ? kafkaErrors.GROUP_ID_NOT_FOUND : errorCode;

@@ -1,0 +1,413 @@
+import type { Clock } from "#base/clock.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { stringBytes } from "../../../client-state/state-kinds.ts";
+import type { Deadline, Deadlines } from "../../../replication/deadlines.ts";
+import type { Replica, ReplicaListener } from "../../../replication/replica.ts";
+import type { ReadResult } from "../../../replication/replica-answers.ts";
+import { batchesOf, ReadBatches } from "./read-batches.ts";
+import { findBeginning } from "./share-beginning.ts";
+import type { ShareCounts } from "./share-counts.ts";
+import {
+  type Acknowledgement,
+  type AcquiredRecords,
+  acknowledgeTypes,
+  type SharePartitionState,
+} from "./share-partition-state.ts";
+import type { ShareSettings } from "./share-settings.ts";
+import type { ShareKey, ShareStateStore, StateBatch } from "./share-state-store.ts";
+import { isVoid, StateWriter } from "./state-writer.ts";
+
+/** The part of a replica that share groups use. */
+export type SharedReplica = Pick<
+  Replica,
+  "role" | "leaderEpoch" | "isReadyAsLeader" | "highWatermark" | "lastStableOffset" | "read" | "listen" | "unlisten"
+> & { readonly log: Pick<Replica["log"], "logStart" | "offsetForTimestamp"> };
+
+export interface SharePorts {
+  readonly clock: Clock;
+  readonly deadlines: Deadlines;
+  readonly logger: Logger;
+  readonly store: ShareStateStore;
+  readonly counts: ShareCounts;
+  /** Where the memory of share partitions is counted. */
+  readonly memory: { count(bytes: number): void; admitsRuns(): boolean };
+  /** As they are now. */
+  settings(group: string): ShareSettings;
+}
+
+/** A member that has found no records in a share partition. */
+export interface ShareWaiter {
+  /**
+   * There may be records, or the partition is over. The member has to ask to wait again. False when it does not look at
+   * once: then another one is told.
+   */
+  onShareChange(partition: SharePartition): boolean;
+}
+
+/** What was read of the log for one fetch, before it is known which of it the member gets. */
+export interface ShareRead {
+  readonly from: Offset;
+  readonly result: ReadResult;
+}
+
+export interface ShareDelivery {
+  /** KAFKA_STORAGE_ERROR when the disk does not give back what was written. */
+  readonly errorCode: number;
+  readonly records: readonly Uint8Array[];
+  readonly acquired: readonly AcquiredRecords[];
+}
+
+export interface DeliveryRequest {
+  readonly memberId: string;
+  readonly recordsMax: number;
+  /** Not one record more; otherwise the last batch is given whole. */
+  readonly isStrict: boolean;
+  readonly stretchRecords: number;
+}
+
+/** While the group's state cannot be read, it is asked for again after this pause. */
+const RETRY_MS = 200;
+/** A start that has moved without an acknowledgement is stored after so long. */
+const START_MS = 1000;
+const DISK_BYTES_MAX = 1024 * 1024;
+/** The window may be so many times as long as there may be locks: one slow member does not stop the others. */
+const WINDOW_PER_LOCK = 8;
+/** At the memory limit, a partition with more runs than this delivers no new records until some have merged. */
+const RUNS_ALWAYS_ADMITTED = 16;
+const RUN_BYTES = 120;
+
+/** An estimate of the memory of a share partition, besides its runs of records. */
+export const sharePartitionBytes = (group: string): number => 1500 + stringBytes(group);
+
+const NOTHING: ShareDelivery = { errorCode: 0, records: [], acquired: [] };
+
+/**
+ * One partition as one share group reads it, at the partition's leader and for as long as that leads. The state is read
+ * from the store first. What members acknowledge is answered once it is stored.
+ */
+export class SharePartition implements ReplicaListener {
+  readonly key: ShareKey;
+  readonly leaderEpoch: LeaderEpoch;
+  /** Number of sessions that read it. */
+  #readers = 0;
+  readonly #ports: SharePorts;
+  readonly #replica: SharedReplica;
+  readonly #onOver: (partition: SharePartition) => void;
+  readonly #waiters = new Set<ShareWaiter>();
+  #state: SharePartitionState | null = null;
+  #writer: StateWriter | null = null;
+  /** Of the group's state, when it was read. */
+  #stateEpoch = 0;
+  /** What is counted for it. */
+  #memoryBytes = 0;
+  #isLoading = false;
+  #isChecking = false;
+  #isOver = false;
+  /** A fetch waits for the disk. Others would read the same. */
+  #isReadingDisk = false;
+  #lockDeadline: Deadline | null = null;
+  #startDeadline: Deadline | null = null;
+  #retry: Deadline | null = null;
+
+  constructor(
+    ports: SharePorts,
+    of: { key: ShareKey; replica: SharedReplica; onOver: (partition: SharePartition) => void },
+  ) {
+    this.#ports = ports;
+    this.key = of.key;
+    this.#replica = of.replica;
+    this.leaderEpoch = of.replica.leaderEpoch;
+    this.#onOver = of.onOver;
+    this.#measure();
+    of.replica.listen(this);
+    this.#load();
+  }
+
+  /** This broker does not lead the partition any more, or the group begins elsewhere: look for it anew. */
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** Number of records that members have. */
+  get lockCount(): number {
+    return this.#state?.acquiredCount ?? 0;
+  }
+
+  onReplicaChange(): void {
+    const { role, leaderEpoch, log } = this.#replica;
+    if (role !== "leader" || leaderEpoch !== this.leaderEpoch) return this.end();
+    if (this.#state === null) return this.#load();
+    if (log.logStart > this.#state.start) this.#state.moveStart(log.logStart);
+    this.#storeStartLater();
+    this.#offer();
+  }
+
+  #load(): void {
+    const isUnderWay = this.#isLoading || this.#retry !== null;
+    if (isUnderWay || this.#state !== null || this.#isOver || !this.#replica.isReadyAsLeader) return;
+    this.#isLoading = true;
+    void this.#openOrRetry();
+  }
+
+  async #openOrRetry(): Promise<void> {
+    let errorCode: number = kafkaErrors.UNKNOWN_SERVER_ERROR;
+    try {
+      errorCode = await this.#open();
+    } catch (error) {
+      this.#ports.logger.error("cannot initialize a share partition", { ...this.key, error: String(error) });
+    }
+    this.#isLoading = false;
+    if (errorCode === 0 || this.#isOver) return;
+    this.#retry = this.#ports.deadlines.after(RETRY_MS, () => {
+      this.#retry = null;
+      this.#load();
+    });
+  }
+
+  async #open(): Promise<number> {
+    const { store, clock } = this.#ports;
+    const { key, leaderEpoch } = this;
+    const read = await store.read(key, leaderEpoch);
+    if (this.#isOver) return 0;
+    // A later leader has read it, or the group has none yet. Should that last, this is asked again after a pause.
+    if (read.errorCode !== 0) return read.errorCode;
+    const { stateEpoch, startOffset, batches } = read.state ?? { stateEpoch: 0, startOffset: -1, batches: [] };
+    const reset = this.#settings.shareAutoOffsetReset;
+    const { state, toStore } = await findBeginning(
+      this.#replica,
+      { startOffset, batches },
+      { reset, nowMs: clock.now() },
+    );
+    if (this.#isOver) return 0;
+    if (toStore !== null) {
+      const errorCode = await store.write(key, { leaderEpoch, stateEpoch, ...toStore });
+      if (errorCode !== 0 || this.#isOver) return errorCode;
+    }
+    this.#state = state;
+    this.#measure();
+    this.#stateEpoch = stateEpoch;
+    this.#writer = new StateWriter(this.#ports, {
+      key,
+      state,
+      epochs: { leaderEpoch, stateEpoch },
+      deliveriesMax: () => this.#settings.shareDeliveryCountLimit,
+      onVoid: () => this.end(),
+      onSettled: () => this.#settled(),
+    });
+    state.moveStart(this.#replica.log.logStart);
+    this.#storeStartLater();
+    this.#offer();
+    return 0;
+  }
+
+  /** One more session reads it, until `leave`. */
+  join(): void {
+    this.#readers++;
+    if (this.#state !== null && !this.#isChecking) void this.#check();
+  }
+
+  /** Nothing is kept in memory for a group without readers: an administrator may have it begin elsewhere. */
+  leave(): void {
+    this.#readers--;
+    this.#endUnused();
+  }
+
+  /** Locks of members that may come back last, and what they say is written to the end. */
+  #endUnused(): void {
+    if (this.#readers === 0 && this.lockCount === 0) this.end();
+  }
+
+  /** A session may outlive its member's place in the group. Then an administrator could move the group's start. */
+  async #check(): Promise<void> {
+    this.#isChecking = true;
+    try {
+      const { errorCode, state } = await this.#ports.store.read(this.key, this.leaderEpoch);
+      const isOther = errorCode === 0 && (state?.stateEpoch !== this.#stateEpoch || state.startOffset < 0);
+      if (isOther || isVoid(errorCode)) this.end();
+    } catch (error) {
+      this.#ports.logger.error("cannot read share group state", { ...this.key, error: String(error) });
+    }
+    this.#isChecking = false;
+  }
+
+  get #settings(): ShareSettings {
+    return this.#ports.settings(this.key.group);
+  }
+
+  get #readsCommitted(): boolean {
+    return this.#settings.shareIsolationLevel === "read_committed";
+  }
+
+  /** Where to read for the next member; null while there is nothing that it could get. */
+  #nextOffset(): Offset | null {
+    const state = this.#state;
+    if (state === null || this.#isReadingDisk || this.#isOver) return null;
+    const locksMax = this.#settings.sharePartitionMaxRecordLocks;
+    const next = state.nextOffset;
+    const { highWatermark, lastStableOffset } = this.#replica;
+    if (state.acquiredCount >= locksMax || next >= highWatermark) return null;
+    if (this.#readsCommitted && next >= lastStableOffset) return null;
+    if (next !== state.end) return next;
+    if (next - state.start >= locksMax * WINDOW_PER_LOCK) return null;
+    return state.runs.length <= RUNS_ALWAYS_ADMITTED || this.#ports.memory.admitsRuns() ? next : null;
+  }
+
+  #measure(): void {
+    const runs = this.#state?.runs.length ?? 0;
+    const bytes = this.#isOver ? 0 : sharePartitionBytes(this.key.group) + runs * RUN_BYTES;
+    this.#ports.memory.count(bytes - this.#memoryBytes);
+    this.#memoryBytes = bytes;
+  }
+
+  /**
+   * Reads what the next member may get, maybe later, when it has to come from disk. Null when there is nothing now:
+   * `wait` tells of a change.
+   */
+  read(maxBytes: number): ShareRead | Promise<ShareRead> | null {
+    const from = this.#nextOffset();
+    if (from === null) return null;
+    const upTo = this.#readsCommitted ? "stable" : "highWatermark";
+    const result = this.#replica.read(from, { maxBytes, diskBytesMax: DISK_BYTES_MAX, upTo });
+    if (!isPromise(result)) return { from, result };
+    this.#isReadingDisk = true;
+    return result
+      .then((read) => ({ from, result: read }))
+      .finally(() => {
+        this.#isReadingDisk = false;
+      });
+  }
+
+  /** Gives the member what is still available of `read`. When that is nothing, there may be something to read again. */
+  deliver({ from, result }: ShareRead, request: DeliveryRequest): ShareDelivery {
+    const state = this.#state;
+    if (state === null || this.#isOver) return NOTHING;
+    if (result.kind === "refused") {
+      state.moveStart(result.logStart);
+      const isGone = result.errorCode === kafkaErrors.OFFSET_OUT_OF_RANGE && from < result.logStart;
+      return isGone ? NOTHING : { ...NOTHING, errorCode: result.errorCode };
+    }
+    const { sharePartitionMaxRecordLocks: locksMax, shareRecordLockDurationMs: lockMs } = this.#settings;
+    const dueMs = this.#ports.clock.monotonic() + lockMs;
+    const acquired = state.acquire({ memberId: request.memberId, dueMs }, new ReadBatches(from, result), {
+      recordsMax: Math.min(request.recordsMax, locksMax - state.acquiredCount),
+      isStrict: request.isStrict,
+      stretchRecords: request.stretchRecords,
+      deliveriesMax: this.#settings.shareDeliveryCountLimit,
+      windowMax: locksMax * WINDOW_PER_LOCK,
+    });
+    this.#measure();
+    this.#offer();
+    this.#storeStartLater();
+    if (acquired.length === 0) return NOTHING;
+    this.#watchLocks(lockMs);
+    this.#ports.counts.noteDelivery(acquired);
+    return { errorCode: 0, records: batchesOf(acquired, result.chunks), acquired };
+  }
+
+  /**
+   * Calls `done` with 0 once what the member says is stored, or with an error when nothing of it counts: those of
+   * `SharePartitionState.acknowledge`, NOT_LEADER_OR_FOLLOWER, or what the store has answered.
+   */
+  acknowledge(memberId: string, those: readonly Acknowledgement[], done: (errorCode: number) => void): void {
+    if (this.#isOver) return done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    // A leader that still reads the group's state has handed nothing out.
+    if (this.#state === null || this.#writer === null) return done(kafkaErrors.INVALID_RECORD_STATE);
+    const settings = this.#settings;
+    const renews = those.some(({ acknowledgeTypes: types }) => types.includes(acknowledgeTypes.renew));
+    if (renews && !settings.shareRenewAcknowledgeEnable) return done(kafkaErrors.INVALID_RECORD_STATE);
+    const lock = { memberId, dueMs: this.#ports.clock.monotonic() + settings.shareRecordLockDurationMs };
+    const { shareDeliveryCountLimit: deliveriesMax } = settings;
+    const { errorCode, changes } = this.#state.acknowledge(those, { renewed: lock, deliveriesMax });
+    if (errorCode === 0) this.#write(changes, done);
+    else done(errorCode);
+  }
+
+  /** The member has gone: others may have its records. */
+  release(memberId: string, done: (errorCode: number) => void): void {
+    // The next leader knows nothing of locks.
+    if (this.#isOver || this.#state === null) return done(0);
+    this.#write(this.#state.release(memberId, this.#settings.shareDeliveryCountLimit), done);
+  }
+
+  #write(changes: readonly StateBatch[], done: (errorCode: number) => void): void {
+    this.#ports.counts.noteChanges(changes, this.#settings.shareDeliveryCountLimit);
+    this.#writer?.write(changes, done);
+  }
+
+  #settled(): void {
+    this.#measure();
+    // A lock stands again whose acknowledgement could not be stored.
+    if (this.#lockDeadline === null && this.lockCount > 0) this.#watchNextLock();
+    this.#storeStartLater();
+    this.#endUnused();
+    this.#offer();
+  }
+
+  /** What has ended without an acknowledgement counts as the group's lag until it is stored. Nobody waits for that. */
+  #storeStartLater(): void {
+    if (this.#writer?.isBehind !== true || this.#isOver) return;
+    this.#startDeadline ??= this.#ports.deadlines.after(START_MS, () => {
+      this.#startDeadline = null;
+      this.#writer?.writeStart();
+    });
+  }
+
+  #watchNextLock(): void {
+    const dueMs = this.#state?.nextDueMs ?? null;
+    if (dueMs !== null && !this.#isOver) this.#watchLocks(Math.max(0, dueMs - this.#ports.clock.monotonic()));
+  }
+
+  /** One timer for all locks. */
+  #watchLocks(delayMs: number): void {
+    this.#lockDeadline ??= this.#ports.deadlines.after(delayMs, () => this.#timeOut());
+  }
+
+  #timeOut(): void {
+    this.#lockDeadline = null;
+    if (this.#state === null) return;
+    const nowMs = this.#ports.clock.monotonic();
+    this.#write(this.#state.timeOut(nowMs, this.#settings.shareDeliveryCountLimit), () => {});
+    this.#watchNextLock();
+  }
+
+  wait(waiter: ShareWaiter): void {
+    if (this.#isOver) waiter.onShareChange(this);
+    else this.#waiters.add(waiter);
+  }
+
+  stopWaiting(waiter: ShareWaiter): void {
+    this.#waiters.delete(waiter);
+  }
+
+  /** A member that was told of records does not look for them after all: another one is told. */
+  passOn(): void {
+    this.#offer();
+  }
+
+  /** Tells one member of records: if that one leaves some, the next is told. */
+  #offer(): void {
+    if (this.#waiters.size === 0 || (!this.#isOver && this.#nextOffset() === null)) return;
+    for (const waiter of this.#waiters) {
+      this.#waiters.delete(waiter);
+      const looks = waiter.onShareChange(this);
+      if (looks && !this.#isOver) return;
+    }
+  }
+
+  /** Gives up: members get NOT_LEADER_OR_FOLLOWER, and their locks are void. */
+  end(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#measure();
+    this.#replica.unlisten(this);
+    this.#lockDeadline?.cancel();
+    this.#startDeadline?.cancel();
+    this.#retry?.cancel();
+    this.#onOver(this);
+    this.#offer();
+  }
+}
+
+const isPromise = (result: ReadResult | Promise<ReadResult>): result is Promise<ReadResult> => "then" in result;

@@ -1,0 +1,83 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { type ApiVersionsRequest, type ApiVersionsResponse, apiVersions } from "../../wire/apis/18-api-versions.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import { type Call, type Handler, handler, type Versions } from "../handler.ts";
+
+/*
+ * ApiVersions: 0–5. A request in another version gets UNSUPPORTED_VERSION in version 0, with the versions of
+ * ApiVersions itself. The client then asks again in one of them (KIP-511).
+ *
+ * Behaviour: the name and version of the client software must be valid, as for Kafka. From v5 on a client says which
+ * cluster and broker it expects, and gets REBOOTSTRAP_REQUIRED from another one (KIP-1242): Kubernetes gives the
+ * addresses of deleted pods to new ones.
+ *
+ * The answer has the features `transaction.version`, `group.version` and `share.version`, each only while every broker
+ * of the cluster serves what it stands for. Their APIs are listed all the time: clients keep what a connection was
+ * told, and could not use them on one that is older than the feature. Versions below 4 leave out which levels of
+ * features are supported, because old clients fail on a feature whose least level is 0.
+ *
+ * Left out: other finalized features.
+ */
+
+const VERSIONS: Versions = { min: 0, max: 5 };
+const NAMES_SINCE = 3;
+const ZERO_FEATURES_SINCE = 4;
+const NO_NODE = -1;
+const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
+
+function errorOf(request: ApiVersionsRequest, version: number, broker: BrokerContext): number {
+  const { clientSoftwareName, clientSoftwareVersion, clusterId, nodeId } = request;
+  if (version >= NAMES_SINCE && !(SOFTWARE.test(clientSoftwareName) && SOFTWARE.test(clientSoftwareVersion))) {
+    return kafkaErrors.INVALID_REQUEST;
+  }
+  const isOtherCluster = clusterId !== null && clusterId !== broker.clusterId;
+  const isOtherBroker = nodeId !== NO_NODE && nodeId !== broker.brokerId;
+  return isOtherCluster || isOtherBroker ? kafkaErrors.REBOOTSTRAP_REQUIRED : 0;
+}
+
+/** What Kafka calls a feature, and the level that this broker has of it. */
+const FEATURES = [
+  { name: "transaction.version", level: 2, isServed: (broker: BrokerContext) => broker.servesTransactions },
+  { name: "group.version", level: 1, isServed: (broker: BrokerContext) => broker.servesConsumerGroups },
+  { name: "share.version", level: 1, isServed: (broker: BrokerContext) => broker.servesShareGroups },
+];
+
+function featuresFor(version: number, broker: BrokerContext) {
+  const served = FEATURES.filter(({ isServed }) => isServed(broker));
+  return {
+    // −1 would mean that the features are unknown. Clients take features only with a greater epoch than they have seen.
+    finalizedFeaturesEpoch: served.length,
+    finalizedFeatures: served.map(({ name, level }) => ({ name, maxVersionLevel: level, minVersionLevel: level })),
+    supportedFeatures:
+      version < ZERO_FEATURES_SINCE
+        ? []
+        : served.map(({ name, level }) => ({ name, minVersion: 0, maxVersion: level })),
+  };
+}
+
+/** @param others  every other handler: the answer lists their versions. */
+export function apiVersionsHandler(others: readonly Handler[]): Handler {
+  const apiKeys = [
+    ...others.map(({ api, advertised }) => range(api.key, advertised)),
+    range(apiVersions.key, VERSIONS),
+  ];
+  apiKeys.sort((a, b) => a.apiKey - b.apiKey);
+  return handler(apiVersions, { served: VERSIONS }, (request, call: Call<ApiVersionsResponse>, broker) => {
+    const { apiVersion } = call.header;
+    const errorCode = errorOf(request, apiVersion, broker);
+    const features = featuresFor(apiVersion, broker);
+    call.answer({ errorCode, apiKeys: errorCode === 0 ? apiKeys : [], throttleTimeMs: 0, ...features });
+  });
+}
+
+const range = (apiKey: number, { min, max }: Versions): { apiKey: number; minVersion: number; maxVersion: number } => ({
+  apiKey,
+  minVersion: min,
+  maxVersion: max,
+});
+
+/** The answer, in version 0, to a request in a version that is not served. */
+export const apiVersionsRefusal: ApiVersionsResponse = {
+  errorCode: kafkaErrors.UNSUPPORTED_VERSION,
+  apiKeys: [range(apiVersions.key, VERSIONS)],
+};

@@ -1,0 +1,129 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { CommittedOffset } from "../../groups/group-records.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import { type Purpose, type TargetTopic, topicByIdFor, topicByNameFor } from "../shared/leaders.ts";
+
+/** Offsets of a topic, as OffsetCommit and TxnOffsetCommit name them. */
+interface AskedTopic {
+  readonly name: string;
+  readonly topicId: TopicId;
+  readonly partitions: readonly AskedPartition[];
+}
+
+interface AskedPartition {
+  readonly partitionIndex: PartitionIndex;
+  readonly committedOffset: Offset;
+  readonly committedLeaderEpoch: LeaderEpoch;
+  readonly committedMetadata: string | null;
+}
+
+interface TopicAnswer {
+  readonly name: string;
+  readonly topicId: TopicId;
+  readonly partitions: readonly { readonly partitionIndex: PartitionIndex; readonly errorCode: number }[];
+}
+
+type Commit = { topic: string; partition: number; value: CommittedOffset };
+
+export interface AskedCommits {
+  /** The offsets that can be committed. */
+  readonly commits: readonly Commit[];
+  /** The answer for each partition, when `commits` have come to this error code. */
+  answers(errorCode: number): TopicAnswer[];
+}
+
+/**
+ * The offsets of a request are one batch, and each of its records repeats the group's name: a small request can make a
+ * huge batch. Above 128 MiB no follower takes it, and recovery takes it for damage.
+ */
+const COMMIT_BYTES_MAX = 100 * 1024 * 1024;
+/** A record takes no more than this besides its group, topic and metadata. */
+const RECORD_BYTES_MAX = 80;
+
+/**
+ * Looks for what keeps offsets from being committed: their topics, the client's rights, and too much metadata. All get
+ * INVALID_COMMIT_OFFSET_SIZE when they are too large together.
+ */
+export function askedCommits(
+  purpose: Purpose,
+  topics: readonly AskedTopic[],
+  of: { groupId: string; isById: boolean },
+): AskedCommits {
+  const { broker } = purpose;
+  // Of a partition that is named several times, the last offset counts.
+  const lastCommits = new Map<string, Commit>();
+  const nowMs = broker.clock.now();
+  const checked = topics.map(({ name, topicId, partitions }) => {
+    const target = of.isById ? topicByIdFor(purpose, topicId) : topicByNameFor(purpose, name);
+    const answers = partitions.map((partition) => {
+      const errorCode = problemOf(broker, { target, partition });
+      if (errorCode === 0) {
+        const commit = commitOf(target.topic!, partition, nowMs);
+        lastCommits.set(`${commit.topic} ${commit.partition}`, commit);
+      }
+      return { partitionIndex: partition.partitionIndex, errorCode };
+    });
+    return { name, topicId, partitions: answers };
+  });
+  const commits = [...lastCommits.values()];
+  if (bytesOf(of.groupId, commits) > COMMIT_BYTES_MAX) {
+    const { INVALID_COMMIT_OFFSET_SIZE } = kafkaErrors;
+    return {
+      commits: [],
+      answers: (errorCode) => checked.map((topic) => withError(topic, errorCode || INVALID_COMMIT_OFFSET_SIZE)),
+    };
+  }
+  return {
+    commits,
+    answers: (errorCode) => (errorCode === 0 ? checked : checked.map((topic) => withError(topic, errorCode))),
+  };
+}
+
+/** At least the size of their records. */
+function bytesOf(groupId: string, commits: readonly Commit[]): number {
+  let bytes = commits.length * (Buffer.byteLength(groupId) + RECORD_BYTES_MAX);
+  for (const { topic, value } of commits) bytes += topic.length + Buffer.byteLength(value.metadata);
+  return bytes;
+}
+
+function problemOf(
+  broker: BrokerContext,
+  { target, partition }: { target: TargetTopic; partition: AskedPartition },
+): number {
+  if (target.topic === undefined) return target.errorCode;
+  const isThere = broker.image.partitions(target.topic.topicId)[partition.partitionIndex] !== undefined;
+  if (!isThere) return kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION;
+  const { committedMetadata } = partition;
+  const metadataBytes = committedMetadata === null ? 0 : Buffer.byteLength(committedMetadata);
+  return metadataBytes > broker.config().offsetMetadataMaxBytes ? kafkaErrors.OFFSET_METADATA_TOO_LARGE : 0;
+}
+
+const commitOf = ({ name, topicId }: TopicRow, partition: AskedPartition, nowMs: number): Commit => ({
+  topic: name,
+  partition: partition.partitionIndex,
+  value: {
+    offset: partition.committedOffset,
+    leaderEpoch: partition.committedLeaderEpoch,
+    metadata: partition.committedMetadata ?? "",
+    commitTimestamp: nowMs,
+    topicId,
+  },
+});
+
+/** Gives the error of the whole commit to the partitions that have none of their own. */
+const withError = (topic: TopicAnswer, errorCode: number): TopicAnswer => ({
+  ...topic,
+  partitions: topic.partitions.map((partition) =>
+    partition.errorCode === 0 ? { partitionIndex: partition.partitionIndex, errorCode } : partition,
+  ),
+});
+
+/** The answer when a request is refused as a whole. */
+export const allRefused = (topics: readonly AskedTopic[], errorCode: number): TopicAnswer[] =>
+  topics.map(({ name, topicId, partitions }) => ({
+    name,
+    topicId,
+    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+  }));

@@ -1,0 +1,522 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { NO_OFFSET, type Offset, type PartitionIndex } from "#base/ids.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { Deadline } from "../../replication/deadlines.ts";
+import type { AbortedTransaction, ReadResult } from "../../replication/replica-answers.ts";
+import { type FetchRequest, type FetchResponse, fetch } from "../../wire/apis/01-fetch.ts";
+import { recordsCountOf } from "../../wire/records/record-batch.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import type { FetchSession, SessionUser } from "../../fetch-sessions/fetch-session.ts";
+import {
+  FetchedPartition,
+  isObstacle,
+  type PartitionAnswer,
+  type PartitionOwner,
+} from "../../fetch-sessions/fetched-partition.ts";
+import { type Call, handler, NO_LISTENER } from "../handler.ts";
+import {
+  findReplica,
+  LeaderHints,
+  type TargetTopic,
+  topicById,
+  topicByIdFor,
+  topicByName,
+  topicByNameFor,
+} from "../shared/leaders.ts";
+import { preferredReplica, type ReadRole, readRoleFor } from "./read-replica.ts";
+import type { HostedReplica } from "../../context/replicas.ts";
+
+/*
+ * Fetch: 4–18.
+ *
+ * Behaviour: a partition's answer has whole batches, from the one that holds the fetch offset up to the high watermark.
+ * A client that reads committed records gets them up to the last stable offset, where the oldest open transaction
+ * begins. The answer then lists the aborted transactions among them, and the client drops their records.
+ * The first partition with records gives at least one batch, however large; the others share the bytes that are left.
+ * The broker answers when it has min.bytes, or after max.wait. It answers at once when a partition has an error, when a
+ * client's log has diverged, and when records came from disk: there are more of them.
+ *
+ * Compaction leaves batches without records, which hold the place of their offsets. They are left out in front of a
+ * record. When no record follows, they do not end the wait, and are sent when it is over: clients that can step over
+ * them do so, and the others do not ask again without a pause. The markers that end transactions count as records: all
+ * clients step over them, and take a producer's later records for aborted ones if they miss the marker before.
+ *
+ * Record bytes go from the log's memory to the socket without a copy. v7 has fetch sessions (KIP-227), v13 topic ids,
+ * v16 the addresses of new leaders (KIP-951). The requests of one session are handled one after the other, whichever
+ * connections they use: a later request ends the wait of an earlier one.
+ *
+ * With RackAwareReplicaSelector in `replica.selector.class`, the leader sends a consumer that names its rack (v11) to
+ * an in-sync follower in that rack. The follower serves it up to its own high watermark (KIP-392).
+ *
+ * Left out: replicas. Followers replicate by another protocol, so a replica id and a replica's high watermark (v18) are
+ * ignored.
+ */
+
+/** One request reads so many bytes from disk, which stay in memory until the client has taken them. */
+const DISK_BYTES_MAX = 1024 * 1024;
+/** When a partition has moved and there is still too little to answer, the request looks again after this pause. */
+const WAKE_PAUSE_MS = 5;
+/** A request for more partitions looks at them in steps. */
+const STEP_PARTITIONS = 1000;
+const SESSIONS_SINCE = 7;
+/** First version whose clients can read zstd. */
+const ZSTD_SINCE = 10;
+const TOPIC_IDS_SINCE = 13;
+const HINTS_SINCE = 16;
+/** Session epochs of requests that name every partition. 0 begins a session with them; −1 ends the session. */
+const OPENING_EPOCH = 0;
+const CLOSING_EPOCH = -1;
+const NO_SESSION = 0;
+const NO_RECORDS: readonly Uint8Array[] = [];
+const NO_ENDPOINTS: readonly never[] = [];
+const NONE_ABORTED: readonly AbortedTransaction[] = [];
+/** Isolation level of clients that want no record of an open or aborted transaction. */
+const READ_COMMITTED = 1;
+
+type TopicAnswer = Pick<FetchedPartition, "topic" | "topicId"> & { readonly partitions: PartitionAnswer[] };
+
+/** One fetch request under way. It looks at its partitions, and looks again at those that move while it waits. */
+class Fetching implements PartitionOwner, SessionUser {
+  readonly #request: FetchRequest;
+  readonly #call: Call<FetchResponse>;
+  readonly #broker: BrokerContext;
+  readonly #bytesMax: number;
+  /** With so many bytes the request is answered at once. */
+  readonly #bytesMin: number;
+  readonly #readRole: ReadRole;
+  readonly #readsCommitted: boolean;
+  #session: FetchSession | null;
+  /** The partitions to look at. For a session this is its queue, which grows when other partitions move. */
+  readonly #wanted: readonly FetchedPartition[];
+  /** The answers for the first of `#wanted`: as far as they were looked at, and there was room. */
+  readonly #answers: PartitionAnswer[] = [];
+  /** The replica of each of `#wanted`. */
+  readonly #replicas: (HostedReplica | undefined)[] = [];
+  #bytes = 0;
+  #diskBytes = 0;
+  #hasErrors = false;
+  /** Something was found that the client has to know at once. */
+  #isImmediate = false;
+  /** `over`: the request is answered, it has failed, or the client has gone. */
+  #phase: "firstLook" | "waiting" | "lookingAgain" | "over" = "firstLook";
+  /** A partition has moved since the last look began. */
+  #isWoken = false;
+  /** Another request of the session waits for this one to end. */
+  #isHurried = false;
+  /** The end of max.wait; null when it has come, and during the first look. */
+  #deadline: Deadline | null = null;
+  /** Keeps looks apart while partitions move all the time. */
+  #pause: Deadline | null = null;
+
+  /** @param session  its queue is looked at; null for a request that names every partition. */
+  constructor(
+    request: FetchRequest,
+    { call, broker, session }: { call: Call<FetchResponse>; broker: BrokerContext; session: FetchSession | null },
+  ) {
+    this.#request = request;
+    this.#call = call;
+    this.#broker = broker;
+    this.#session = session;
+    const quotaBytes = call.quotaCharge?.bytesToFetch() ?? Number.POSITIVE_INFINITY;
+    const ownMax = Math.min(broker.config().fetchMaxBytes, broker.memory.fetchBytesMax);
+    this.#bytesMax = Math.max(0, Math.min(request.maxBytes, ownMax, quotaBytes));
+    this.#bytesMin = Math.min(request.minBytes, Math.max(1, this.#bytesMax));
+    this.#readRole = readRoleFor(broker, request.rackId);
+    this.#readsCommitted = request.isolationLevel === READ_COMMITTED;
+    this.#wanted = session === null ? partitionsOf(request, this) : session.queue;
+  }
+
+  start(): void {
+    // An arrow function here would keep the answer until the whole heap is collected (docs/adr/0009).
+    this.#call.onGone = this.#end.bind(this);
+    this.#look();
+  }
+
+  onPartitionChange(): void {
+    this.wake();
+  }
+
+  wake(): void {
+    if (this.#isWoken || this.#phase === "firstLook") return;
+    this.#isWoken = true;
+    if (this.#pause === null) queueMicrotask(() => this.#lookAgain());
+  }
+
+  hurry(): void {
+    this.#isHurried = true;
+    if (this.#phase === "waiting") this.#answer();
+  }
+
+  #lookAgain(): void {
+    if (this.#phase !== "waiting" || !this.#isWoken) return;
+    this.#phase = "lookingAgain";
+    this.#isWoken = false;
+    try {
+      this.#look();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #look(): void {
+    this.#bytes = 0;
+    this.#diskBytes = 0;
+    this.#isImmediate = this.#request.maxWaitMs <= 0 || (this.#session === null && this.#wanted.length === 0);
+    this.#lookFrom(0);
+  }
+
+  /** Looks at the partitions from `at` on, and waits for each that is read from disk. */
+  #lookFrom(at: number): void {
+    const startMs = this.#wanted.length > STEP_PARTITIONS ? this.#broker.clock.monotonic() : null;
+    for (let next = at; next < this.#wanted.length; next++) {
+      if (startMs !== null && next - at === STEP_PARTITIONS) return this.#continueAt(next, startMs);
+      if (this.#isFull && this.#session !== null) {
+        // The others stay in the session's queue, for one of the next requests.
+        this.#answers.length = next;
+        break;
+      }
+      const partition = this.#wanted[next]!;
+      if (!partition.hasChanged && this.#answers[next]?.records.length === 0) continue;
+      const result = this.#lookAt(partition, next);
+      if (result === null) continue;
+      result
+        .catch((error: unknown) => this.#unreadable(partition, error))
+        .then((answer) => this.#accept(next, answer))
+        .then(() => this.#lookFrom(next + 1))
+        .catch((error: unknown) => this.#fail(error));
+      return;
+    }
+    this.#decide();
+    if (startMs !== null) this.#broker.slices.spendSince(startMs);
+  }
+
+  /** Ends a step of a long look. The next step runs at once, or in the next time slice. */
+  #continueAt(next: number, startMs: number): void {
+    const { slices } = this.#broker;
+    slices.spendSince(startMs);
+    if (!slices.isUsedUp) return this.#lookFrom(next);
+    slices
+      .wait()
+      .then(() => this.#phase === "over" || this.#lookFrom(next))
+      .catch((error: unknown) => this.#fail(error));
+  }
+
+  /** The answer takes no more records. */
+  get #isFull(): boolean {
+    return this.#bytes > 0 && (this.#bytes >= this.#bytesMax || this.#diskBytes >= DISK_BYTES_MAX);
+  }
+
+  /** Looks at one partition. Returns a promise when its records come from disk. */
+  #lookAt(partition: FetchedPartition, at: number): Promise<PartitionAnswer> | null {
+    const { index, leaderEpoch, fetchOffset } = partition;
+    const isFirst = this.#bytes === 0;
+    partition.hasChanged = false;
+    const found = findReplica(this.#broker, this.#readable(partition), { partition: index, leaderEpoch });
+    if (found.kind === "refused") return this.#accept(at, this.#refusal(index, found.errorCode));
+    const { replica, topic } = found;
+    const { role } = replica;
+    const isServed = role === "leader" || (role === "follower" && this.#readRole === "servesAsFollower");
+    if (!isServed) return this.#accept(at, this.#refusal(index, kafkaErrors.NOT_LEADER_OR_FOLLOWER));
+    if (this.#call.header.apiVersion < ZSTD_SINCE && this.#broker.topicConfig(topic).compressionType === "zstd") {
+      return this.#accept(at, this.#refusal(index, kafkaErrors.UNSUPPORTED_COMPRESSION_TYPE));
+    }
+    this.#replicas[at] = replica;
+    const elsewhere = this.#readRole === "sendsAway" ? this.#elsewhere(partition, topic, replica) : null;
+    if (elsewhere !== null) return this.#accept(at, elsewhere);
+    const divergence = this.#divergence(replica, partition);
+    if (divergence !== null) return this.#accept(at, divergence);
+    const room = Math.min(partition.bytesMax, this.#bytesMax - this.#bytes);
+    if (this.#isFull || (!isFirst && room <= 0)) return this.#accept(at, this.#boundsOnly(replica, partition));
+    const result = replica.read(fetchOffset, {
+      maxBytes: Math.max(1, room),
+      diskBytesMax: DISK_BYTES_MAX,
+      ofFollower: true,
+      // Brokers fetch for HTTP clients, which cannot check CRCs.
+      skipsRecentCrc: this.#call.listener !== NO_LISTENER,
+      upTo: this.#readsCommitted ? "stable" : "highWatermark",
+    });
+    const limits = { room, isFirst };
+    if (!isPromise(result)) return this.#accept(at, this.#answerOf(partition, result, limits));
+    this.#call.expectResponse(Math.min(this.#bytesMax, DISK_BYTES_MAX));
+    // More records may be appended while the disk reads.
+    partition.watch(replica);
+    return result.then((read) => {
+      const answer = this.#answerOf(partition, read, limits);
+      // Also records that did not fit: otherwise each further partition would be read in vain.
+      if (read.kind !== "refused") this.#diskBytes += sizeOf(read.chunks);
+      if (!isWithoutRecord(answer.records)) this.#isImmediate = true;
+      return answer;
+    });
+  }
+
+  /** Where the client may read the partition's topic. */
+  #readable({ topic, topicId }: FetchedPartition): TargetTopic {
+    const purpose = { broker: this.#broker, call: this.#call, operation: "READ" } as const;
+    const hasIds = this.#call.header.apiVersion >= TOPIC_IDS_SINCE;
+    return hasIds ? topicByIdFor(purpose, topicId) : topicByNameFor(purpose, topic);
+  }
+
+  #topicOf({ topic, topicId }: FetchedPartition): TargetTopic {
+    const hasIds = this.#call.header.apiVersion >= TOPIC_IDS_SINCE;
+    return hasIds ? topicById(this.#broker, topicId) : topicByName(this.#broker, topic);
+  }
+
+  #accept(at: number, answer: PartitionAnswer): null {
+    this.#answers[at] = answer;
+    if (!isWithoutRecord(answer.records)) this.#bytes += sizeOf(answer.records);
+    if (answer.errorCode !== 0) this.#hasErrors = true;
+    if (isObstacle(answer)) this.#isImmediate = true;
+    else if (answer.records.length === 0) this.#watch(at);
+    return null;
+  }
+
+  #watch(at: number): void {
+    const partition = this.#wanted[at]!;
+    const replica = this.#replicas[at];
+    // A partition that has moved since its look is looked at again anyway.
+    if (replica !== undefined && !partition.hasChanged) partition.watch(replica);
+  }
+
+  #unreadable(partition: FetchedPartition, error: unknown): PartitionAnswer {
+    const { index } = partition;
+    const fields = { topic: this.#topicOf(partition).topic?.name, partition: index, error: String(error) };
+    this.#broker.logger.error("fetch failed to read records", fields);
+    return this.#refusal(index, kafkaErrors.KAFKA_STORAGE_ERROR);
+  }
+
+  /** Sends the client to a follower in its rack. Null when there is none, so that the leader serves it. */
+  #elsewhere(partition: FetchedPartition, topic: TopicRow, replica: HostedReplica): PartitionAnswer | null {
+    const { index, fetchOffset } = partition;
+    const place = { rack: this.#request.rackId, listener: this.#call.listener, from: fetchOffset };
+    const preferredReadReplica = preferredReplica(this.#broker, { topic, index, replica }, place);
+    if (preferredReadReplica === null) return null;
+    return { ...this.#marks(replica, index), preferredReadReplica, records: NO_RECORDS };
+  }
+
+  /**
+   * Tells a client that it has read records which this log does not have: the leader epoch of its last record ended
+   * here before its fetch offset (KIP-320). Null when the logs agree.
+   */
+  #divergence(replica: HostedReplica, partition: FetchedPartition): PartitionAnswer | null {
+    const { lastFetchedEpoch, fetchOffset, index } = partition;
+    if (lastFetchedEpoch < 0) return null;
+    const end = replica.log.endOffsetFor(lastFetchedEpoch);
+    if (end.epoch < 0 || end.endOffset < 0) return this.#refusal(index, kafkaErrors.OFFSET_OUT_OF_RANGE);
+    if (end.epoch >= lastFetchedEpoch && end.endOffset >= fetchOffset) return null;
+    return { ...this.#marks(replica, index), divergingEpoch: end, records: NO_RECORDS };
+  }
+
+  #answerOf(
+    partition: FetchedPartition,
+    read: ReadResult,
+    { room, isFirst }: { room: number; isFirst: boolean },
+  ): PartitionAnswer {
+    if (read.kind === "refused") return this.#refusal(partition.index, read.errorCode);
+    // Only the first partition may return more than there is room for.
+    const fits = isFirst || sizeOf(read.chunks) <= room;
+    const marks = this.#marks({ ...read, log: read }, partition.index);
+    return fits
+      ? { ...marks, abortedTransactions: this.#readsCommitted ? read.aborted : null, records: read.chunks }
+      : { ...marks, records: NO_RECORDS };
+  }
+
+  /** The answer for a partition without room for its records: the client's offset is checked all the same. */
+  #boundsOnly(replica: HostedReplica, { index, fetchOffset }: FetchedPartition): PartitionAnswer {
+    const { log, role } = replica;
+    if (fetchOffset < log.logStart) return this.#refusal(index, kafkaErrors.OFFSET_OUT_OF_RANGE);
+    if (fetchOffset > log.logEnd) {
+      const isKnown = role === "leader";
+      return this.#refusal(index, isKnown ? kafkaErrors.OFFSET_OUT_OF_RANGE : kafkaErrors.OFFSET_NOT_AVAILABLE);
+    }
+    return { ...this.#marks(replica, index), records: NO_RECORDS };
+  }
+
+  #marks(
+    of: Pick<HostedReplica, "highWatermark" | "lastStableOffset"> & { readonly log: { readonly logStart: Offset } },
+    partitionIndex: PartitionIndex,
+  ): Omit<PartitionAnswer, "records"> {
+    return {
+      partitionIndex,
+      errorCode: 0,
+      highWatermark: of.highWatermark,
+      lastStableOffset: of.lastStableOffset,
+      logStartOffset: of.log.logStart,
+      abortedTransactions: this.#readsCommitted ? NONE_ABORTED : null,
+    };
+  }
+
+  #refusal(partitionIndex: PartitionIndex, errorCode: number): PartitionAnswer {
+    return {
+      partitionIndex,
+      errorCode,
+      highWatermark: NO_OFFSET,
+      lastStableOffset: NO_OFFSET,
+      logStartOffset: NO_OFFSET,
+      abortedTransactions: this.#readsCommitted ? NONE_ABORTED : null,
+      records: NO_RECORDS,
+    };
+  }
+
+  /** After a look: answers, or waits for more records. */
+  #decide(): void {
+    if (this.#phase === "over") return;
+    const isFirst = this.#phase === "firstLook";
+    const isDue = this.#isHurried || (!isFirst && this.#deadline === null);
+    const isEnough = this.#bytes >= this.#bytesMin || this.#session?.isClosed === true;
+    if (this.#isImmediate || isDue || isEnough) return this.#answer();
+    // Partitions that have some records are watched, too: together they have too few.
+    for (let at = 0; at < this.#wanted.length; at++) this.#watch(at);
+    this.#isWoken ||= this.#wanted.some(({ hasChanged }, at) => hasChanged && this.#answers[at] !== undefined);
+    if (!isFirst || this.#isWoken) {
+      this.#pause ??= this.#broker.deadlines.after(WAKE_PAUSE_MS, () => {
+        this.#pause = null;
+        this.#lookAgain();
+      });
+    }
+    this.#phase = "waiting";
+    if (!isFirst) return;
+    this.#call.onHurry = this.hurry.bind(this);
+    this.#deadline = this.#broker.deadlines.after(this.#request.maxWaitMs, () => {
+      this.#deadline = null;
+      this.#isWoken = true;
+      this.#lookAgain();
+    });
+  }
+
+  #answer(): void {
+    const isIncremental = this.#session !== null;
+    const sessionId = this.#sessionId();
+    const session = this.#session;
+    const wanted = this.#wanted;
+    const responses: TopicAnswer[] = [];
+    for (let at = 0; at < this.#answers.length; at++) {
+      const answer = this.#answers[at]!;
+      const partition = wanted[at]!;
+      if (session !== null && !partition.tell(answer) && isIncremental) continue;
+      const { topic, topicId } = partition;
+      const last = responses.at(-1);
+      if (last?.topic === topic && last.topicId === topicId) last.partitions.push(answer);
+      else responses.push({ topic, topicId, partitions: [answer] });
+    }
+    const nodeEndpoints = this.#hasErrors ? this.#hints() : NO_ENDPOINTS;
+    this.#call.quotaCharge?.fetched(this.#bytes);
+    this.#call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId, responses, nodeEndpoints });
+    if (session?.isClosed === false) session.settle(this.#answers);
+    this.#end();
+  }
+
+  /** The id of the session with which the client may go on. A request that names every partition may begin one. */
+  #sessionId(): number {
+    const { sessionEpoch } = this.#request;
+    if (this.#session !== null) return this.#session.isClosed ? NO_SESSION : this.#session.id;
+    const { apiVersion } = this.#call.header;
+    if (apiVersion < SESSIONS_SINCE || sessionEpoch !== OPENING_EPOCH || this.#wanted.length === 0) return NO_SESSION;
+    const hasTopicIds = apiVersion >= TOPIC_IDS_SINCE;
+    this.#session = this.#broker.fetchSessions.open(this.#wanted, { hasTopicIds });
+    this.#session?.readAt(this.#request.isolationLevel);
+    return this.#session?.id ?? NO_SESSION;
+  }
+
+  /** Adds the new leaders to the answers that are errors. Returns where those brokers listen. */
+  #hints(): ReturnType<LeaderHints["endpoints"]> {
+    if (this.#call.header.apiVersion < HINTS_SINCE) return [];
+    const hints = new LeaderHints(this.#broker, this.#call.listener);
+    for (const [at, answer] of this.#answers.entries()) {
+      if (answer.errorCode === 0) continue;
+      const partition = this.#wanted[at]!;
+      answer.currentLeader = hints.leaderFor(answer.errorCode, this.#topicOf(partition).topic, partition.index);
+    }
+    return hints.endpoints();
+  }
+
+  #fail(error: unknown): void {
+    this.#end();
+    this.#call.fail(error);
+  }
+
+  #end(): void {
+    if (this.#phase === "over") return;
+    this.#phase = "over";
+    this.#deadline?.cancel();
+    this.#pause?.cancel();
+    const session = this.#session;
+    if (session === null || session.isClosed) for (const partition of this.#wanted) partition.unwatch();
+    session?.release();
+  }
+}
+
+function partitionsOf({ topics }: FetchRequest, owner: PartitionOwner): FetchedPartition[] {
+  const partitions: FetchedPartition[] = [];
+  for (const topic of topics) {
+    for (const requested of topic.partitions) partitions.push(new FetchedPartition(topic, requested, owner));
+  }
+  return partitions;
+}
+
+/** The client has had more than its quota allows: the answer is empty, and says how long to wait (KIP-219). */
+const isOverQuota = ({ quotaCharge }: Call<FetchResponse>): boolean =>
+  quotaCharge !== null && quotaCharge.bytesToFetch() === 0;
+
+const IDLE: SessionUser = { wake: () => {}, hurry: () => {} };
+
+/** Handles a request that goes on with a session: it names only what is different from the session's last request. */
+function fetchOn(
+  session: FetchSession,
+  request: FetchRequest,
+  on: { call: Call<FetchResponse>; broker: BrokerContext },
+) {
+  const { call, broker } = on;
+  const respond = (errorCode: number): void =>
+    call.answer({ throttleTimeMs: 0, errorCode, sessionId: NO_SESSION, responses: [] });
+  if (session.isClosed) return respond(kafkaErrors.FETCH_SESSION_ID_NOT_FOUND);
+  if (session.epoch !== request.sessionEpoch) return respond(kafkaErrors.INVALID_FETCH_SESSION_EPOCH);
+  if (session.hasTopicIds !== call.header.apiVersion >= TOPIC_IDS_SINCE) {
+    return respond(kafkaErrors.FETCH_SESSION_TOPIC_ID_ERROR);
+  }
+  const outcome = broker.fetchSessions.update(session, request);
+  // An empty session has nothing to wait for. When there is no room for a larger one, the client begins a new session.
+  if (outcome === "empty") return respond(kafkaErrors.NONE);
+  if (outcome === "full") return respond(kafkaErrors.FETCH_SESSION_ID_NOT_FOUND);
+  session.readAt(request.isolationLevel);
+  if (isOverQuota(call)) {
+    // The client has heard of the change of its session, and names the next epoch in its next request.
+    broker.fetchSessions.use(session, IDLE);
+    call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId: session.id, responses: [] });
+    return session.release();
+  }
+  const fetching = new Fetching(request, { call, broker, session });
+  broker.fetchSessions.use(session, fetching);
+  fetching.start();
+}
+
+/** Whether the first batch holds no record, only the place of offsets whose records compaction has removed. */
+const isWithoutRecord = (records: readonly Uint8Array[]): boolean =>
+  records[0] !== undefined && recordsCountOf(records[0], 0) === 0;
+
+function sizeOf(chunks: readonly Uint8Array[]): number {
+  let size = 0;
+  for (const chunk of chunks) size += chunk.length;
+  return size;
+}
+
+const isPromise = (result: ReadResult | Promise<ReadResult>): result is Promise<ReadResult> => "then" in result;
+
+export const fetchHandler = handler(fetch, { served: { min: 4, max: 18 } }, (request, call, broker) => {
+  const { sessionId, sessionEpoch } = request;
+  const { fetchSessions } = broker;
+  const session = sessionId === NO_SESSION ? undefined : fetchSessions.get(sessionId);
+  if (sessionEpoch === OPENING_EPOCH || sessionEpoch === CLOSING_EPOCH) {
+    if (session !== undefined) fetchSessions.close(session);
+    if (isOverQuota(call)) {
+      return call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId: NO_SESSION, responses: [] });
+    }
+    return new Fetching(request, { call, broker, session: null }).start();
+  }
+  if (session === undefined) {
+    const errorCode = kafkaErrors.FETCH_SESSION_ID_NOT_FOUND;
+    return call.answer({ throttleTimeMs: 0, errorCode, sessionId: NO_SESSION, responses: [] });
+  }
+  session.whenFree(() => {
+    if (call.isOpen) fetchOn(session, request, { call, broker });
+  });
+});

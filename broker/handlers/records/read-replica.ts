@@ -1,0 +1,46 @@
+import type { BrokerId, Offset, PartitionIndex } from "#base/ids.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import { endpointOf } from "../shared/leaders.ts";
+import type { HostedReplica } from "../../context/replicas.ts";
+
+/** A consumer's rack ("" when it names none) and listener. */
+export interface ConsumerPlace {
+  readonly rack: string;
+  readonly listener: string;
+}
+
+/** What this broker does for a consumer: serves it as the leader only, sends it to a follower, or is that follower. */
+export type ReadRole = "leaderOnly" | "sendsAway" | "servesAsFollower";
+
+/**
+ * The role of this broker for a consumer, by `replica.selector.class` and the consumer's rack (KIP-392). In the
+ * broker's own rack it serves as a follower, too. Consumers of another rack are sent to a follower there, if there is
+ * one. Consumers without a rack read from leaders.
+ */
+export function readRoleFor(broker: BrokerContext, rack: string): ReadRole {
+  if (rack === "" || broker.config().replicaSelector !== "rackAware") return "leaderOnly";
+  return broker.image.broker(broker.brokerId)?.rack === rack ? "servesAsFollower" : "sendsAway";
+}
+
+/**
+ * The follower from which a consumer in another rack than the leader's reads, or null. It must be in the consumer's
+ * rack and on its listener, in sync, not about to stop, and have the offset `from`. Of several, the one with the
+ * greatest log end counts, then the one with the lowest id. Source: KIP-392, RackAwareReplicaSelector.
+ */
+export function preferredReplica(
+  broker: BrokerContext,
+  of: { readonly topic: TopicRow; readonly index: PartitionIndex; readonly replica: HostedReplica },
+  at: ConsumerPlace & { readonly from: Offset },
+): BrokerId | null {
+  const row = broker.image.partition(of.topic.topicId, of.index);
+  const isNear = (id: BrokerId): boolean => {
+    const candidate = broker.image.broker(id);
+    if (candidate?.rack !== at.rack || candidate.isFenced || candidate.isShuttingDown) return false;
+    return endpointOf(candidate, at.listener) !== undefined;
+  };
+  if (row?.isr.some(isNear) !== true) return null;
+  const near = of.replica.followersAt(at.from).filter((follower) => isNear(follower.broker));
+  near.sort((a, b) => b.logEnd - a.logEnd || a.broker - b.broker);
+  return near[0]?.broker ?? null;
+}

@@ -1,0 +1,16 @@
+import { expireDelegationToken } from "../../wire/apis/40-expire-delegation-token.ts";
+import { handler } from "../handler.ts";
+import { withoutTokens } from "./disabled-features.ts";
+
+/*
+ * ExpireDelegationToken: 1–2, at any broker.
+ *
+ * Behaviour: there are no delegation tokens. Kafka's errors for that are DELEGATION_TOKEN_AUTH_DISABLED, and
+ * DELEGATION_TOKEN_REQUEST_NOT_ALLOWED for a client that has not logged in.
+ */
+
+export const expireDelegationTokenHandler = handler(
+  expireDelegationToken,
+  { served: { min: 1, max: 2 } },
+  (_request, call) => call.answer({ ...withoutTokens(call), expiryTimestampMs: -1 }),
+);

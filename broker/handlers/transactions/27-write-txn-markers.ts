@@ -1,0 +1,124 @@
+import { assert } from "#base/assert.ts";
+import type { Clock } from "#base/clock.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { NO_EPOCH, type PartitionIndex } from "#base/ids.ts";
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import {
+  type WriteTxnMarkersRequest,
+  type WriteTxnMarkersResponse,
+  writeTxnMarkers,
+} from "../../wire/apis/27-write-txn-markers.ts";
+import type { TransactionEnd } from "../../wire/records/end-marker.ts";
+import { clusterDenial, isAllowedOnCluster } from "../shared/cluster-authorization.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import { type Call, handler } from "../handler.ts";
+import { findLeader, topicByName } from "../shared/leaders.ts";
+import type { HostedReplica } from "../../context/replicas.ts";
+
+/*
+ * WriteTxnMarkers: 1–2, at each partition's leader.
+ *
+ * Behaviour: transaction coordinators send the outcomes of transactions, and Kafka's tools abort hanging transactions.
+ * The leader appends a marker to each partition's log, and responds when all markers are committed or have failed. One
+ * request has the markers of many transactions; the connection's next request does not wait for it.
+ *
+ * In `__consumer_offsets` the group coordinator writes the marker, because the marker applies or discards the offsets
+ * that the transaction has staged.
+ */
+
+type Marker = WriteTxnMarkersRequest["markers"][number];
+
+/** The marker to append to one partition. */
+interface TxnMarker {
+  readonly end: TransactionEnd;
+  readonly transactionVersion: number;
+}
+
+/** How long in-sync replicas may take, like Kafka's `request.timeout.ms`. */
+const COMMIT_MS_MAX = 30_000;
+
+const txnMarkerOf = (marker: Marker): TxnMarker => ({
+  end: {
+    producerId: marker.producerId,
+    producerEpoch: marker.producerEpoch,
+    coordinatorEpoch: marker.coordinatorEpoch,
+    isCommit: marker.transactionResult,
+  },
+  transactionVersion: marker.transactionVersion,
+});
+
+async function write(
+  { markers }: WriteTxnMarkersRequest,
+  call: Call<WriteTxnMarkersResponse>,
+  broker: BrokerContext,
+): Promise<void> {
+  const isDenied = !isAllowedOnCluster(call, "ALTER") && clusterDenial(call, "CLUSTER_ACTION") !== null;
+  const writes = markers.flatMap((marker) => {
+    const { producerId } = marker;
+    const txnMarker = txnMarkerOf(marker);
+    return marker.topics.flatMap(({ name, partitionIndexes }) =>
+      partitionIndexes.map(async (partitionIndex) => {
+        const errorCode = isDenied
+          ? kafkaErrors.CLUSTER_AUTHORIZATION_FAILED
+          : await writeOne(broker, { topic: name, partitionIndex }, txnMarker);
+        return { producerId, name, partitionIndex, errorCode };
+      }),
+    );
+  });
+  const written = await Promise.all(writes);
+  // Clients expect one entry per producer.
+  const byProducer = Map.groupBy(written, ({ producerId }) => producerId);
+  call.answer({
+    markers: Array.from(byProducer, ([producerId, ofProducer]) => ({
+      producerId,
+      topics: Array.from(
+        Map.groupBy(ofProducer, ({ name }) => name),
+        ([name, partitions]) => ({ name, partitions }),
+      ),
+    })),
+  });
+}
+
+function writeOne(
+  broker: BrokerContext,
+  at: { topic: string; partitionIndex: PartitionIndex },
+  txnMarker: TxnMarker,
+): Promise<number> {
+  const { topic, partitionIndex } = at;
+  const { promise, resolve } = Promise.withResolvers<number>();
+  if (topic === OFFSETS_TOPIC) {
+    broker.groups.endTransaction(partitionIndex, txnMarker.end, txnMarker.transactionVersion, resolve);
+    return promise;
+  }
+  const found = findLeader(broker, topicByName(broker, topic), { partition: partitionIndex, leaderEpoch: NO_EPOCH });
+  if (found.kind === "refused") resolve(found.errorCode);
+  else append(found.replica, broker.clock, { txnMarker, done: resolve });
+  return promise;
+}
+
+function append(
+  replica: HostedReplica,
+  clock: Clock,
+  to: { readonly txnMarker: TxnMarker; readonly done: (errorCode: number) => void },
+): void {
+  const { txnMarker, done } = to;
+  const { transactionVersion } = txnMarker;
+  const result = replica.appendEnd(txnMarker.end, { nowMs: clock.now(), transactionVersion });
+  assert(result.kind !== "unverified", "a transaction marker never begins a transaction");
+  switch (result.kind) {
+    case "held":
+      return replica.whenReleased(() => append(replica, clock, to));
+    case "refused":
+      return done(result.errorCode);
+    default:
+      return replica.whenCommitted(result.lastOffset, { timeoutMs: COMMIT_MS_MAX }, done);
+  }
+}
+
+export const writeTxnMarkersHandler = handler(
+  writeTxnMarkers,
+  { served: { min: 1, max: 2 } },
+  (request, call, broker) => {
+    write(request, call, broker).catch((error: unknown) => call.fail(error));
+  },
+);

@@ -1,0 +1,325 @@
+import { getHeapStatistics } from "node:v8";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import { type ApiListener, listenApi } from "#adapters/api-listener.ts";
+import { hostIdentity } from "#adapters/host-identity.ts";
+import { type HttpServer, httpNetwork, serveHttp } from "#adapters/http-network.ts";
+import { collectWhenIdle } from "#adapters/idle-collection.ts";
+import { nodeClock } from "#adapters/node-clock.ts";
+import { openFolder } from "#adapters/node-disk.ts";
+import { ProcessFiles } from "#adapters/process-files.ts";
+import { collectUnderPressure } from "#adapters/pressure-collection.ts";
+import { nodeRandom } from "#adapters/node-random.ts";
+import { reasonOf } from "#adapters/process-end.ts";
+import { tokenGuard } from "#adapters/request-guard.ts";
+import { listenTcp, type TcpListener } from "#adapters/tcp-listener.ts";
+import { addCertificateMetrics } from "#adapters/tls/certificate-metrics.ts";
+import type { Certificates } from "#adapters/tls/credentials.ts";
+import { type ClientCertificates, clientCertificateOf, type HandshakeOptions } from "#adapters/tls/handshakes.ts";
+import { ProcessTls } from "#adapters/tls/process-tls.ts";
+import { ThreadCompactor } from "#adapters/thread-compactor.ts";
+import { assert } from "#base/assert.ts";
+import type { BrokerId } from "#base/ids.ts";
+import { LimitedLogger } from "#base/limited-logger.ts";
+import type { Logger } from "#base/logging.ts";
+import { Broker } from "../broker.ts";
+import type { BrokerPorts, ClientSecurity } from "../broker-setup.ts";
+import { readKeys } from "#adapters/jwks-fetch.ts";
+import type { AuthorizationRules } from "../security/access-control.ts";
+import { type ListenerLogins, namesEverybody } from "../security/authentication.ts";
+import { namesBy } from "../security/certificate-names.ts";
+import { httpCertificateRules } from "../security/http-logins.ts";
+import { METADATA_FILES } from "../control/metadata-file.ts";
+import type { HttpApi } from "../http/api/http-api.ts";
+import type { Address, ExchangeServer } from "#ports/network.ts";
+import type { Tokens } from "#ports/tokens.ts";
+
+/** How long a broker that stops waits for open requests of the HTTP API. */
+const API_GRACE_MS = 5000;
+
+/** Exit codes of a broker process. The supervisor starts it again, except after `badStart` and `banned`. */
+export const EXIT = { cleanStop: 0, failed: 1, badStart: 2, banned: 3 } as const;
+
+const COMPACTION_THREAD = new URL("../compaction-thread.ts", import.meta.url);
+
+/** Writes one line to standard error and ends the process. */
+export function die(code: number, what: string): never {
+  process.stderr.write(`tidemark broker: ${what}\n`);
+  process.exit(code);
+}
+
+export interface Listener {
+  readonly name: string;
+  /** Where it listens; port 0 = any free one. */
+  readonly at: Address;
+  readonly advertisedHost: string;
+  /** Null: the port it listens on. */
+  readonly advertisedPort: number | null;
+  /** Undefined: clients connect without TLS. */
+  readonly certificates?: Certificates | undefined;
+  /** How its clients log in; null: they need not. */
+  readonly logins: ListenerLogins | null;
+}
+
+export interface ServeOptions {
+  readonly brokerId: BrokerId;
+  readonly dataFolder: string;
+  readonly clusterId: string;
+  readonly controller: Address;
+  readonly listeners: readonly Listener[];
+  /** Where the HTTP server for other processes listens, and the host by which they reach it. */
+  readonly http: { readonly at: Address; readonly host: string };
+  /** Where the HTTP API listens, with `certificates` for HTTPS only; null: nowhere. */
+  readonly api:
+    | (Address & { readonly certificates?: Certificates | undefined; readonly mustLogIn?: boolean | undefined })
+    | null;
+  readonly rack: string | null;
+  readonly config: Readonly<Record<string, string>>;
+  /** Whose rights count; null: every client may do everything. */
+  readonly authorization: AuthorizationRules | null;
+  /** See BrokerOptions; "" when left out. */
+  readonly copy?: string;
+}
+
+export interface ServePorts {
+  readonly logger: Logger;
+  readonly tokens: Tokens;
+  /** For connections with other processes; null: no TLS. */
+  readonly certificates: Certificates | null;
+}
+
+/** Ports for the work that a broker does beside its requests. */
+const backgroundPorts = (options: {
+  readonly dataFolder: string;
+}): Pick<BrokerPorts, "compactor" | "relieveMemory"> => ({
+  compactor: new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
+  relieveMemory: collectUnderPressure(),
+});
+
+/** Runs a broker with real ports until a signal stops it. Resolves once it serves. */
+export async function serve(options: ServeOptions, { logger, tokens, certificates }: ServePorts) {
+  const logAboutPeers = new LimitedLogger({ clock: nodeClock, logger });
+  const files = new ProcessFiles(logAboutPeers);
+  const tls = new ProcessTls(certificates, {
+    logger: logAboutPeers,
+    allowsPlaintext: () => broker?.allowsPlaintext ?? true,
+  });
+  const folder = await openFolder(options.dataFolder, {
+    secretFiles: METADATA_FILES,
+    onShortage: files.onShortage,
+  });
+  // The sockets are bound first, so that the broker registers the ports that it really has. Clients are refused until
+  // then.
+  let broker: Broker | null = null;
+  let api: HttpApi | null = null;
+  const kafka = await listenAll(options.listeners, { broker: () => broker, admit: files.admit, tls });
+  const apiListener =
+    options.api === null
+      ? null
+      : await listenApi(options.api, (...call) => answerApi(api, ...call), {
+          admit: files.admit,
+          startTls: tls.startClientTls(options.api.certificates, apiHandshakeOf(options)),
+        });
+  const { dataFolder } = options;
+  const http = await listenForProcesses(options.http.at, { broker: () => broker, logger, tokens, tls, dataFolder });
+  const started = new Broker(
+    {
+      clock: nodeClock,
+      random: nodeRandom,
+      disk: folder.disk,
+      fileRoom: files,
+      network: httpNetwork(tokens, tls),
+      logger,
+      ...backgroundPorts(options),
+      readKeys,
+    },
+    {
+      ...options,
+      endpoints: options.listeners.map(({ name, advertisedHost, advertisedPort }, index) => ({
+        listener: name,
+        host: advertisedHost,
+        port: advertisedPort ?? kafka[index]?.address.port ?? 0,
+      })),
+      http: { host: options.http.host, port: http.address.port, ...(certificates === null ? {} : { tls: true }) },
+      host: await hostIdentity(options.dataFolder, options.copy),
+      security: securityOf(options),
+      heapLimitBytes: getHeapStatistics().heap_size_limit,
+    },
+    {
+      onFailure: (error) => {
+        logger.error("storage failed; exiting", { error: reasonOf(error) });
+        die(EXIT.failed, reasonOf(error));
+      },
+      onBanned: (refused) => die(EXIT.banned, refused.reason),
+    },
+  );
+  broker = started;
+  addCertificateMetrics(started.metrics, certificatesOf(options, certificates), () => nodeClock.now());
+  const stopApi = (): Promise<void> => closeApi(api, apiListener);
+  stopOnSignals(started, { kafka, http, stopApi, logger });
+  collectWhenIdle(nodeClock);
+  await started.start();
+  if (apiListener !== null) api = await apiOf(started, options, logger);
+  await started.registered();
+  await api?.prepare();
+  logger.info("serving", {
+    kafka: kafka.map(({ address }) => address.port),
+    http: http.address.port,
+    openFilesMax: files.limit,
+    ...(apiListener === null ? {} : { api: apiListener.address.port }),
+  });
+}
+
+/** What it demands of clients. */
+const securityOf = ({ listeners, authorization }: ServeOptions): ClientSecurity => ({
+  logins: new Map(listeners.flatMap(({ name, logins }) => (logins === null ? [] : [[name, logins]]))),
+  authorization,
+});
+
+/** Every certificate that the broker shows, with what it is for. */
+const certificatesOf = ({ listeners, api }: ServeOptions, own: Certificates | null): [string, Certificates][] =>
+  [["processes", own] as const, ...listeners.map((one) => [one.name, one.certificates] as const)]
+    .concat([["http", api?.certificates]])
+    .flatMap(([use, certificates]) => (certificates ? [[use, certificates]] : []));
+
+function listenForProcesses(
+  at: Address,
+  {
+    broker,
+    logger,
+    tokens,
+    tls,
+    dataFolder,
+  }: Omit<ServePorts, "certificates"> & { broker: () => Broker | null; tls: ProcessTls; dataFolder: string },
+): Promise<HttpServer> {
+  const exchanges: ExchangeServer = {
+    get incarnation() {
+      return broker()?.incarnation ?? "";
+    },
+    onExchange(path, accept, refuse) {
+      const serving = broker();
+      if (serving === null) refuse(503, "starting");
+      else serving.exchangeServer.onExchange(path, accept, refuse);
+    },
+    onPost: async (path, body) => broker()?.exchangeServer.onPost(path, body) ?? { status: 503, body: {} },
+  };
+  const guard = tokenGuard({ logger, nowMs: () => nodeClock.monotonic() }, () => tokens, tls.mayPass);
+  return serveHttp({ ...at, exchanges, guard, startTls: tls.startTls, fallback: lazyPages(broker, dataFolder) });
+}
+
+/** The HTTP API. Its modules are loaded only where it is served. */
+async function apiOf(broker: Broker, { listeners, api }: ServeOptions, logger: Logger): Promise<HttpApi> {
+  const { HttpApi } = await import("../http/api/http-api.ts");
+  const { gateway } = broker;
+  assert(gateway !== null, "a started broker has the dependencies of its HTTP API");
+  const { authentication } = gateway;
+  const mustLogIn = api?.mustLogIn === true || listeners.every(({ logins }) => namesEverybody(logins));
+  if (api?.certificates === undefined && apiHandshakeOf({ listeners }).clientCertificates === "required") {
+    logger.warn("the HTTP API rejects every client: all listeners require client certificates, and it has no TLS");
+  }
+  return new HttpApi({
+    ...gateway,
+    visitors: { authentication, access: gateway.broker.access, mustLogIn, certificateOf: clientCertificateOf },
+    metrics: broker.metrics,
+    logger,
+    clock: nodeClock,
+    random: nodeRandom,
+    isServing: () => broker.isServing,
+    onBug: (error) => broker.onBug(error),
+  });
+}
+
+function answerApi(api: HttpApi | null, request: IncomingMessage, response: ServerResponse): void {
+  if (api !== null) return api.handle(request, response);
+  response.writeHead(503, { "content-type": "application/json", "retry-after": "1" });
+  response.end(JSON.stringify({ error_code: 50003, message: "this broker is starting; try another broker" }));
+}
+
+async function closeApi(api: HttpApi | null, listener: ApiListener | null): Promise<void> {
+  api?.stop();
+  await listener?.close(API_GRACE_MS);
+}
+
+const modeOf = ({ isRequired }: { readonly isRequired: boolean }): ClientCertificates =>
+  isRequired ? "required" : "requested";
+
+type ClientHandshake = Pick<HandshakeOptions, "clientCertificates" | "namesUser">;
+
+function handshakeOf(logins: ListenerLogins | null): ClientHandshake {
+  if (logins?.certificates === undefined) return {};
+  const clientCertificates = modeOf(logins.certificates);
+  if (logins.mechanisms.length > 0) return { clientCertificates };
+  const nameOf = namesBy(logins.certificates);
+  return { clientCertificates, namesUser: (subject) => nameOf(subject) !== null };
+}
+
+function apiHandshakeOf({ listeners }: Pick<ServeOptions, "listeners">): ClientHandshake {
+  const rules = httpCertificateRules(listeners.map(({ logins }) => logins));
+  return rules === null ? {} : { clientCertificates: modeOf(rules) };
+}
+
+function listenAll(
+  listeners: readonly Listener[],
+  { broker, admit, tls }: { broker: () => Broker | null; admit: (socket: Socket) => boolean; tls: ProcessTls },
+): Promise<TcpListener[]> {
+  return Promise.all(
+    listeners.map(({ at, name, certificates, logins }) =>
+      listenTcp(
+        at,
+        (stream, subject) => {
+          const serving = broker();
+          if (serving === null) stream.destroy();
+          else serving.acceptClient(stream, name, subject);
+        },
+        { admit, startTls: tls.startClientTls(certificates, handshakeOf(logins)) },
+      ),
+    ),
+  );
+}
+
+/** Health, metrics and status pages. Express is loaded at the first request, not at every start. */
+function lazyPages(
+  broker: () => Broker | null,
+  dataFolder: string,
+): (request: IncomingMessage, response: ServerResponse) => void {
+  let pages: Promise<(request: IncomingMessage, response: ServerResponse) => void> | null = null;
+  return (request, response) => {
+    pages ??= Promise.all([import("../http/pages.ts"), import("#adapters/process-metrics.ts")]).then(
+      ([{ pagesOf }, { processMetrics }]) => pagesOf(broker, processMetrics(dataFolder)),
+    );
+    pages.then(
+      (answer) => answer(request, response),
+      (error: unknown) => {
+        response.writeHead(500);
+        response.end(reasonOf(error));
+      },
+    );
+  };
+}
+
+/** SIGTERM and SIGINT (ctrl-C) stop the broker cleanly. A second signal ends the process at once. */
+function stopOnSignals(
+  broker: Broker,
+  {
+    kafka,
+    http,
+    stopApi,
+    logger,
+  }: { kafka: readonly TcpListener[]; http: HttpServer; stopApi: () => Promise<void>; logger: Logger },
+): void {
+  let isStopping = false;
+  const stop = (signal: string): void => {
+    if (isStopping) die(EXIT.failed, `received ${signal} again; exiting without a clean shutdown`);
+    isStopping = true;
+    logger.info("stopping", { signal });
+    void stopApi()
+      .then(() => Promise.all([...kafka.map((one) => one.close()), broker.stop()]))
+      .then(() => http.close())
+      .then(
+        () => process.exit(EXIT.cleanStop),
+        (error: unknown) => die(EXIT.failed, reasonOf(error)),
+      );
+  };
+  process.on("SIGTERM", () => stop("SIGTERM"));
+  process.on("SIGINT", () => stop("SIGINT"));
+}

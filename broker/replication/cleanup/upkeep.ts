@@ -1,0 +1,114 @@
+import { type Clock, every, type Timer } from "#base/clock.ts";
+import type { Logger } from "#base/logging.ts";
+import { type StatePool, unlimitedPool } from "../../client-state/state-pool.ts";
+import type { LogStore } from "../log-store.ts";
+import { ProducerLimit } from "../producers/producer-limit.ts";
+import type { Replica } from "../replica.ts";
+import { applyRetention } from "./retention-round.ts";
+
+const CHECKPOINT_MS = 5000;
+/** A log without appends for so long gives its memory back. Readers at its end have had the records long before. */
+const REST_MS = 10_000;
+/** A file that nobody used for so long is closed. By then Linux has written its pages, and the sync costs little. */
+const UNUSED_MS = 30_000;
+/** A log without appends for so many rests is flushed. Then a stop need not sync it, nor a recovery read it. */
+const RESTS_BEFORE_FLUSH = 30;
+
+export interface UpkeepOptions {
+  readonly logs: LogStore;
+  /** `log.retention.check.interval.ms`. */
+  readonly retentionCheckMs: number;
+  /** `producer.id.expiration.ms`. */
+  readonly producerIdExpirationMs: number;
+  /** The memory for producer state. Omitted: it has no limit. */
+  readonly producerMemory?: StatePool;
+}
+
+interface KeptBroker {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  replicas(): Iterable<Replica>;
+  onStorageFailure(error: unknown): void;
+}
+
+/**
+ * What a broker does to all its logs from time to time. It takes one log after the other, so that clients come first.
+ */
+export class Upkeep {
+  readonly producerLimit: ProducerLimit<Replica>;
+  readonly #broker: KeptBroker;
+  readonly #options: UpkeepOptions;
+  readonly #timers: Timer[] = [];
+  /** Logs that are to be flushed. */
+  readonly #quiet = new Set<Replica>();
+  #isStopped = false;
+
+  constructor(broker: KeptBroker, options: UpkeepOptions) {
+    this.#broker = broker;
+    this.#options = options;
+    this.producerLimit = new ProducerLimit({
+      clock: broker.clock,
+      logger: broker.logger,
+      pool: options.producerMemory ?? unlimitedPool("producers"),
+      expirationMs: options.producerIdExpirationMs,
+      replicas: () => broker.replicas(),
+      onExpired: (replica) => this.#quiet.add(replica),
+    });
+  }
+
+  start(): void {
+    const { logs, retentionCheckMs } = this.#options;
+    this.producerLimit.review();
+    this.#repeat(REST_MS, async () => this.producerLimit.review());
+    this.#repeat(CHECKPOINT_MS, () => logs.checkpoint([...this.#broker.replicas()]));
+    this.#repeat(retentionCheckMs, () => this.#applyRetention());
+    this.#repeat(REST_MS, async () => this.#rest());
+    this.#repeat(REST_MS, () => this.#flushQuiet());
+    this.#repeat(UNUSED_MS, () => logs.closeUnused());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const timer of this.#timers) timer.cancel();
+  }
+
+  /** A round is left out while the one before it is still under way. */
+  #repeat(periodMs: number, round: () => Promise<void>): void {
+    let isRunning = false;
+    const begin = (): void => {
+      if (isRunning) return;
+      isRunning = true;
+      round()
+        .catch((error: unknown) => this.#broker.onStorageFailure(error))
+        .finally(() => (isRunning = false));
+    };
+    this.#timers.push(every(this.#broker.clock, periodMs, begin));
+  }
+
+  #applyRetention(): Promise<void> {
+    const { logs, producerIdExpirationMs } = this.#options;
+    return applyRetention([...this.#broker.replicas()], {
+      clock: this.#broker.clock,
+      logs,
+      producerIdExpirationMs,
+      isStopped: () => this.#isStopped,
+      onProducersExpired: (replica, count) => this.producerLimit.noteExpired(replica, count),
+    });
+  }
+
+  #rest(): void {
+    for (const replica of this.#broker.replicas()) {
+      const { log } = replica;
+      if (log.rest() === RESTS_BEFORE_FLUSH && !log.isFlushed) this.#quiet.add(replica);
+    }
+  }
+
+  async #flushQuiet(): Promise<void> {
+    for (const replica of this.#quiet) {
+      this.#quiet.delete(replica);
+      // A replica that is closed has no role, and its folder may be gone.
+      if (replica.role !== "leader" && replica.role !== "follower") continue;
+      await replica.log.flush().catch((error: unknown) => replica.onLogFailure(error));
+    }
+  }
+}

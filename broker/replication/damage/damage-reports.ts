@@ -1,0 +1,111 @@
+import type { Clock, Timer } from "#base/clock.ts";
+import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
+import { areSameRanges, commonRanges, type OffsetRanges } from "#base/offset-ranges.ts";
+import { REPORTED_RANGES_MAX, type ReplicaDamage } from "#contract/damage.ts";
+import { DAMAGE_FEATURE } from "#contract/features.ts";
+import { damageOf, INTACT } from "#contract/partition-damage.ts";
+import type { ClusterView, ControllerLink } from "../cluster-view.ts";
+
+/** A report that the partition's row does not reflect after this time is sent again. */
+const RESEND_MS = 3000;
+
+export interface ReportedReplica {
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+  readonly damageReport: ReplicaDamage;
+}
+
+interface ReportHost {
+  readonly me: BrokerId;
+  readonly clock: Clock;
+  readonly cluster: ClusterView;
+  readonly controller: ControllerLink;
+  find(topicId: TopicId, partition: PartitionIndex): ReportedReplica | undefined;
+}
+
+/** Keeps `PartitionRow.damaged` equal to the state of this broker's replicas. */
+export class DamageReports {
+  readonly #host: ReportHost;
+  /** Replicas whose last report is not in their row yet. */
+  readonly #unconfirmed = new Set<ReportedReplica>();
+  /** Replicas that were damaged or failed when they last reported. */
+  readonly #damaged = new WeakSet<ReportedReplica>();
+  /** How often an intact replica was found damaged, or failed. */
+  foundCount = 0;
+  #timer: Timer | null = null;
+  #isStopped = false;
+
+  constructor(host: ReportHost) {
+    this.#host = host;
+  }
+
+  /** The replica's damage changed, or a new session began. */
+  report(replica: ReportedReplica): void {
+    this.#count(replica);
+    // An earlier report may still be in flight, so the row proves nothing until this report has followed it.
+    if (this.#unconfirmed.has(replica) || !this.#isInRow(replica)) this.#send(replica);
+  }
+
+  /** The replica has a new row. */
+  compare(replica: ReportedReplica): void {
+    this.#count(replica);
+    if (this.#isInRow(replica)) this.#unconfirmed.delete(replica);
+    else if (!this.#unconfirmed.has(replica)) this.#send(replica);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #count(replica: ReportedReplica): void {
+    const { ranges, failure } = replica.damageReport;
+    if (ranges.length === 0 && failure === undefined) this.#damaged.delete(replica);
+    else if (!this.#damaged.has(replica)) {
+      this.#damaged.add(replica);
+      this.foundCount++;
+    }
+  }
+
+  #isInRow({ topicId, partition, damageReport }: ReportedReplica): boolean {
+    const { cluster, me } = this.#host;
+    return isSameDamage(damageOf(cluster.partition(topicId, partition), me), damageReport);
+  }
+
+  #send(replica: ReportedReplica): void {
+    const { controller, clock } = this.#host;
+    if (this.#isStopped || !controller.hasFeature(DAMAGE_FEATURE)) return;
+    const { topicId, partition, damageReport } = replica;
+    controller.send({ type: "replicaDamage", topicId, partition, ...damageReport });
+    this.#unconfirmed.add(replica);
+    this.#timer ??= clock.after(RESEND_MS, () => this.#resend());
+  }
+
+  #resend(): void {
+    this.#timer = null;
+    const replicas = [...this.#unconfirmed];
+    this.#unconfirmed.clear();
+    for (const replica of replicas) {
+      if (this.#host.find(replica.topicId, replica.partition) === replica) this.compare(replica);
+    }
+  }
+}
+
+const isSameDamage = (one: ReplicaDamage, other: ReplicaDamage): boolean =>
+  one.failure === other.failure &&
+  areSameRanges(one.ranges, other.ranges) &&
+  areSameRanges(one.unavailable ?? [], other.unavailable ?? []);
+
+/** The report of an online replica. `unavailable` is from the last repair attempt, and may be out of date. */
+export function reportOf(ranges: OffsetRanges, unavailable: OffsetRanges): ReplicaDamage {
+  if (ranges.length === 0) return INTACT;
+  // Never widened: an administrator may skip these offsets.
+  const stillUnavailable = commonRanges(unavailable, ranges).slice(0, REPORTED_RANGES_MAX);
+  return { ranges: bounded(ranges), ...(stillUnavailable.length > 0 && { unavailable: stillUnavailable }) };
+}
+
+function bounded(ranges: OffsetRanges): OffsetRanges {
+  if (ranges.length <= REPORTED_RANGES_MAX) return ranges;
+  const last = REPORTED_RANGES_MAX - 1;
+  return [...ranges.slice(0, last), { from: ranges[last]!.from, to: ranges.at(-1)!.to }];
+}

@@ -1,0 +1,246 @@
+import {
+  type BrokerId,
+  type LeaderEpoch,
+  lowerOffset,
+  NO_OFFSET,
+  type Offset,
+  type PartitionIndex,
+  type TopicId,
+} from "#base/ids.ts";
+import type { TruncateLog } from "#contract/log-conflict.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
+import { type LogConfig, mustSync } from "../../storage/log-config.ts";
+import type { PartitionLog } from "../../storage/partition-log.ts";
+import { batchPositions, isPlaceholder } from "../../wire/records/record-batch.ts";
+import type { OpenedFrame } from "../transport/frames.ts";
+import { epochBefore } from "../leader-epochs.ts";
+import type { ProducerGate } from "../producers/producer-limit.ts";
+import type { ReplicaStart } from "../replica-start.ts";
+import { type Cut, truncationPoint } from "./truncation.ts";
+import { type GuardPorts, TruncationGuard } from "./truncation-guard.ts";
+
+/** The partition that is followed, as its following sees and changes it. */
+export interface FollowedPartition {
+  readonly topic: string;
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+  readonly log: PartitionLog;
+  readonly start: Pick<ReplicaStart, "advance" | "save" | "resetLog">;
+  readonly config: LogConfig;
+  readonly producerLimit: ProducerGate;
+  readonly highWatermark: Offset;
+  readonly row: PartitionRow;
+  /** See completeness.ts. */
+  completeFromEpoch: LeaderEpoch;
+  /** The leader says what is committed, and where its log begins. */
+  onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void;
+  /** Runs `work`, which cuts the log, and then `done`, after everything that is under way. Until then nobody reads. */
+  cutLog(work: () => Promise<void>, done: () => void): void;
+  /** The log was cut: the high watermark ends with it at the latest. */
+  lowerHighWatermark(): Promise<void>;
+}
+
+/**
+ * One broker's following of one partition in one leader epoch. It appends what the leader pushes, acks its log end,
+ * and cuts its log where it differs from the leader's. It ends with the epoch.
+ */
+export class Following {
+  readonly partition: FollowedPartition;
+  readonly leader: BrokerId;
+  readonly epoch: LeaderEpoch;
+  readonly #ports: GuardPorts;
+  /** Created when the logs differ. */
+  #guard: TruncationGuard | null = null;
+  #state: "copying" | "cutting" | "ended" = "copying";
+  /** Whether the last ack reported the whole log as synced. */
+  #ackedSynced = false;
+  /** Where the log ended when the channel was opened, if a transaction was open then that may still be; else −1. */
+  #carriedEnd: Offset = NO_OFFSET;
+
+  constructor(
+    partition: FollowedPartition,
+    { leader, leaderEpoch }: { readonly leader: BrokerId; readonly leaderEpoch: LeaderEpoch },
+    ports: GuardPorts,
+  ) {
+    this.partition = partition;
+    this.leader = leader;
+    this.epoch = leaderEpoch;
+    this.#ports = ports;
+  }
+
+  /** The follower takes what the leader pushes: its epoch is in force, and its log is not being cut. */
+  get isCopying(): boolean {
+    return this.#state === "copying";
+  }
+
+  /** The epoch is over for this broker. */
+  end(): void {
+    this.#state = "ended";
+  }
+
+  /** Where the log ends, for the leader to compare with its own. */
+  channelStart(): { leaderEpoch: LeaderEpoch; lastEpoch: LeaderEpoch; logEnd: Offset } {
+    const { log } = this.partition;
+    this.#carriedEnd = log.producers.hasOpenTransaction ? log.logEnd : NO_OFFSET;
+    return { leaderEpoch: this.epoch, lastEpoch: epochBefore(log, log.logEnd), logEnd: log.logEnd };
+  }
+
+  /** This log is a prefix of the leader's. */
+  onAligned(marks: { highWatermark: Offset; logStart: Offset }): void {
+    const { partition } = this;
+    // An eligible replica that restarted in this epoch now knows that it lost nothing that was committed in it.
+    const isComplete = partition.completeFromEpoch > this.epoch && partition.log.logEnd >= marks.highWatermark;
+    if (isComplete) partition.completeFromEpoch = this.epoch;
+    partition.onLeaderMarks(marks);
+  }
+
+  /** Whether `truncate` or `restart` may follow this response. If not, the follower keeps its log and asks again. */
+  mayTruncate(frame: Extract<OpenedFrame, { outcome: "diverged" | "restart" }>): boolean {
+    // The leader has deleted everything that is committed here.
+    if (frame.outcome === "restart" && this.partition.highWatermark < frame.logStart) return true;
+    const from =
+      frame.outcome === "restart" ? frame.logStart : lowerOffset(this.#cutFor(frame.end).offset, frame.end.endOffset);
+    this.#guard ??= new TruncationGuard(this.#ports, this.partition, this.epoch);
+    return this.#guard.mayTruncate(from, frame.claim);
+  }
+
+  onTruncateLog({ leaderEpoch, from }: TruncateLog): void {
+    if (leaderEpoch === this.epoch) this.#guard?.allow(from);
+  }
+
+  /** What the follower acknowledges. */
+  ack(): { lastEpoch: LeaderEpoch; logEnd: Offset; isSynced: boolean } {
+    const { log } = this.partition;
+    const logEnd = log.ackableEnd;
+    this.#ackedSynced = this.#isSynced();
+    return { lastEpoch: epochBefore(log, logEnd), logEnd, isSynced: this.#ackedSynced };
+  }
+
+  /** Another ack is due, although the log end has not moved. */
+  get hasOtherSync(): boolean {
+    return this.#isSynced() !== this.#ackedSynced;
+  }
+
+  /** The last ack satisfies the configuration: no later sync makes another ack due. */
+  get isSettled(): boolean {
+    return this.#ackedSynced === mustSync(this.partition.config);
+  }
+
+  #isSynced(): boolean {
+    const { log, config } = this.partition;
+    return mustSync(config) && log.syncedEnd >= log.ackableEnd;
+  }
+
+  /** Appends what the leader pushed. After any result but "appended" the follower opens a new channel. */
+  append(batches: Uint8Array): "appended" | "corrupt" | "gap" | "unended" {
+    const gapAt = this.#hasCarriedOpen() ? firstPlaceholder(batches) : -1;
+    if (gapAt < 0) return this.#append(batches);
+    const before = gapAt === 0 ? "appended" : this.#append(batches.subarray(0, gapAt));
+    if (before !== "appended") return before;
+    // A marker in front of the gap may have ended the transaction.
+    return this.#hasCarriedOpen() ? "unended" : this.#append(batches.subarray(gapAt));
+  }
+
+  #append(batches: Uint8Array): "appended" | "corrupt" | "gap" {
+    const { log, topic, partition } = this.partition;
+    const producers = log.producers.size;
+    const result = log.appendAsFollower(batches);
+    this.partition.producerLimit.count(log.producers.size - producers);
+    if (result.kind === "corrupt") {
+      this.#ports.logger.warn("received invalid record batches from the leader", {
+        topic,
+        partition,
+        why: result.reason,
+      });
+    }
+    return result.kind;
+  }
+
+  /**
+   * Whether a transaction is still open that was when the channel was opened. Where the leader has compacted what
+   * follows, the marker may have gone with that: nothing would end the transaction, or the marker of another one would.
+   */
+  #hasCarriedOpen(): boolean {
+    if (this.#carriedEnd < 0) return false;
+    const { firstOpen } = this.partition.log.producers;
+    if (firstOpen >= 0 && firstOpen < this.#carriedEnd) return true;
+    this.#carriedEnd = NO_OFFSET;
+    return false;
+  }
+
+  /** After "unended": cuts the log back to where its oldest open transaction begins, then calls `done`. */
+  dropOpen(done: () => void): void {
+    this.#cut(done, async () => {
+      const { log, topic, partition } = this.partition;
+      const from = log.producers.firstOpen;
+      this.#ports.logger.info(
+        "replicating an open transaction again, because the leader may have compacted its marker",
+        {
+          topic,
+          partition,
+          from,
+        },
+      );
+      // Where its first record is gone, only an empty log knows nothing of it.
+      if (from < log.copyStart) await log.resetTo(log.copyStart);
+      else await log.truncateTo(from);
+      await this.partition.lowerHighWatermark();
+    });
+  }
+
+  /** The leader's log differs: cuts this one where the leader epochs part, then calls `done`. */
+  truncate(leaderEnd: EpochEnd, done: () => void): void {
+    this.#cut(done, async () => {
+      const cut = this.#cutFor(leaderEnd);
+      this.#report(cut.offset, cut.isLoss);
+      await this.partition.log.truncateTo(cut.offset);
+      await this.partition.lowerHighWatermark();
+    });
+  }
+
+  #cutFor(leaderEnd: EpochEnd): Cut {
+    const { log, highWatermark } = this.partition;
+    const ownEnd = log.endOffsetFor(leaderEnd.epoch);
+    return truncationPoint({ logStart: log.copyStart, logEnd: log.logEnd, highWatermark, ownEnd }, leaderEnd);
+  }
+
+  /** The two logs have no record in common: empties this one, to go on at `logStart`, then calls `done`. */
+  restart(logStart: Offset, done: () => void): void {
+    this.#cut(done, async () => {
+      const { start, highWatermark } = this.partition;
+      this.#report(logStart, highWatermark > logStart);
+      await start.resetLog(logStart);
+      await this.partition.lowerHighWatermark();
+    });
+  }
+
+  #cut(done: () => void, work: () => Promise<void>): void {
+    this.#state = "cutting";
+    this.partition.cutLog(async () => {
+      // The epoch may have ended before the turn of this cut came.
+      if (this.#state !== "cutting") return;
+      await work();
+      if (this.#state === "cutting") this.#state = "copying";
+    }, done);
+  }
+
+  #report(offset: Offset, isLoss: boolean): void {
+    const { topic, partition, log, highWatermark } = this.partition;
+    const fields = { topic, partition, leaderEpoch: this.epoch, from: offset, to: log.logEnd, highWatermark };
+    if (isLoss) {
+      this.#ports.logger.warn(
+        "truncating records below the high watermark: the log diverges from the leader's log",
+        fields,
+      );
+    } else if (offset < log.logEnd) {
+      this.#ports.logger.info("truncating uncommitted records: the log diverges from the leader's log", fields);
+    }
+  }
+}
+
+/** Position of the first batch that only holds the place of others; −1 when there is none. */
+function firstPlaceholder(batches: Uint8Array): number {
+  for (const at of batchPositions(batches)) if (isPlaceholder(batches, at)) return at;
+  return -1;
+}

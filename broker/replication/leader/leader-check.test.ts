@@ -1,0 +1,144 @@
+import { describe, expect, test } from "@jest/globals";
+import type { BrokerId } from "#base/ids.ts";
+import { FakeClock, settle } from "#base/testing/fake-clock.ts";
+import { Deadlines } from "../deadlines.ts";
+import { LeaderCheck } from "./leader-check.ts";
+import { TestCluster } from "../testing/test-cluster.ts";
+
+/** Broker 1 leads; the test simulates its followers. */
+function leader(electableReplicas: readonly number[]) {
+  const clock = new FakeClock();
+  const asked: number[] = [];
+  const state = { electableReplicas };
+  const check = new LeaderCheck(
+    { me: 1 as BrokerId, deadlines: new Deadlines(clock) },
+    { electableReplicas: () => state.electableReplicas as BrokerId[], ask: (question) => asked.push(question) },
+  );
+  const wait = (): (number | null)[] => {
+    const outcome: (number | null)[] = [null];
+    check.wait({ timeoutMs: 1000 }, (errorCode) => {
+      outcome[0] = errorCode;
+    });
+    return outcome;
+  };
+  return {
+    clock,
+    check,
+    asked,
+    state,
+    wait,
+    answer: (broker: number, to: number) => check.answered(broker as BrokerId, to),
+  };
+}
+
+describe("the check of a leader", () => {
+  test("is over once every electable replica has answered a question that came after it", () => {
+    const { asked, wait, answer } = leader([1, 2, 3]);
+    const first = wait();
+    const second = wait();
+    const third = wait();
+    expect(asked).toEqual([1]);
+    answer(2, 1);
+    expect(first).toEqual([null]);
+    answer(3, 1);
+    expect([first, second, third, asked]).toEqual([[0], [null], [null], [1, 2]]);
+    answer(3, 2);
+    answer(2, 2);
+    expect([second, third, asked]).toEqual([[0], [0], [1, 2]]);
+  });
+
+  test("asks nobody where nobody else can lead", () => {
+    const { asked, wait } = leader([1]);
+    expect([wait(), asked]).toEqual([[0], []]);
+  });
+
+  test("waits for replicas that become electable meanwhile, but not for those that stop being electable", () => {
+    const { state, check, wait, answer } = leader([1, 2]);
+    const waiting = wait();
+    state.electableReplicas = [1, 2, 3];
+    answer(2, 1);
+    expect(waiting).toEqual([null]);
+    state.electableReplicas = [1, 2];
+    check.review();
+    expect(waiting).toEqual([0]);
+  });
+
+  test("that was given up leaves nothing that the next one would wait for", async () => {
+    const { clock, state, asked, wait, answer } = leader([1, 2]);
+    const late = wait();
+    await clock.advance(1100);
+    expect(late).toEqual([7]);
+    state.electableReplicas = [1, 3];
+    const next = wait();
+    expect(asked).toEqual([1, 2]);
+    answer(3, 2);
+    expect(next).toEqual([0]);
+  });
+
+  test("fails with the leadership", () => {
+    const { check, wait } = leader([1, 2]);
+    const [first, second] = [wait(), wait()];
+    check.end();
+    expect([first, second]).toEqual([[6], [6]]);
+  });
+});
+
+describe("a leader with real followers", () => {
+  const started = async (): Promise<TestCluster> => {
+    const cluster = new TestCluster([1, 2, 3], { minIsr: 2 });
+    await cluster.start();
+    await cluster.clock.advance(50);
+    return cluster;
+  };
+  const ask = (cluster: TestCluster): (number | null)[] => {
+    const outcome: (number | null)[] = [null];
+    cluster.replica(1).checkLeader({ timeoutMs: 1000 }, (errorCode) => {
+      outcome[0] = errorCode;
+    });
+    return outcome;
+  };
+
+  test("knows that it leads as long as they follow, also without a controller", async () => {
+    const cluster = await started();
+    const outcome = ask(cluster);
+    await settle();
+    expect(outcome).toEqual([0]);
+  });
+
+  test("does not, when another has taken its place and it has not heard of that", async () => {
+    const cluster = await started();
+    await cluster.elect(2, [2, 3], { late: [1] });
+    const outcome = ask(cluster);
+    await cluster.clock.advance(1100);
+    expect([cluster.replica(1).isLeading, outcome]).toEqual([true, [7]]);
+    const next = ask(cluster);
+    await cluster.tellRow(1);
+    expect([next, ask(cluster)]).toEqual([[6], [6]]);
+  });
+
+  test("asks a follower again whose stream broke, and no longer one that left the ISR", async () => {
+    const cluster = await started();
+    cluster.separate(1, 2);
+    const first = ask(cluster);
+    await settle();
+    expect(first).toEqual([null]);
+    cluster.join(1, 2);
+    await cluster.clock.advance(500);
+    expect(first).toEqual([0]);
+    await cluster.kill(3);
+    const second = ask(cluster);
+    await settle();
+    expect(second).toEqual([null]);
+    await cluster.commit({ isr: [1, 2] as BrokerId[] });
+    expect(second).toEqual([0]);
+  });
+
+  test("asks nothing of followers of the first release, which would close the stream", async () => {
+    const cluster = await started();
+    for (const { ends } of cluster.streams) for (const end of ends) (end.features as Set<string>).clear();
+    const before = cluster.streams.length;
+    const outcome = ask(cluster);
+    await settle();
+    expect([outcome, cluster.streams.length]).toEqual([[0], before]);
+  });
+});

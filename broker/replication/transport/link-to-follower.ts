@@ -1,0 +1,557 @@
+import type { Clock, Timer } from "#base/clock.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import { type BrokerId, type Offset, type PartitionIndex, type TopicId, NO_OFFSET } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { writeAndGiveBack } from "#base/memory-pool.ts";
+import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE } from "#contract/features.ts";
+import type { ByteStream } from "#ports/network.ts";
+import { baseOffsetOf } from "../../wire/records/record-batch.ts";
+import type { Alignment } from "../leader/alignment.ts";
+import { offsetAfter } from "../batch-walk.ts";
+import type { CopyThrottle } from "./copy-throttle.ts";
+import { FrameDecoder } from "./frame-decoder.ts";
+import {
+  type CheckedFrame,
+  encodeCheck,
+  encodeDataHeader,
+  encodeEnded,
+  encodeMarks,
+  encodeOpened,
+  encodePing,
+  encodeStart,
+  type FromFollower,
+  type FromLeader,
+  type HelloFrame,
+  type OpenedFrame,
+  type OpenFrame,
+  REPLICATION_VERSION,
+  type StartedFrame,
+  type AckFrame,
+} from "./frames.ts";
+import { leaderEpochStanding } from "../leader-epochs.ts";
+import type { Leadership, PushTarget } from "../leader/leadership.ts";
+import type { Replica } from "../replica.ts";
+
+/** Limits of the bytes pushed and not yet acked by the follower: for one channel, and for all channels of a stream. */
+const CHANNEL_WINDOW_BYTES = 8 * 1024 * 1024;
+const LINK_WINDOW_BYTES = 32 * 1024 * 1024;
+/** Limit of the bytes that the network has not accepted yet. Above it, pushing pauses. */
+const PENDING_BYTES_MAX = 4 * 1024 * 1024;
+/** Bytes of one data frame, unless a single batch is larger; the next channel has its turn after it. */
+const PUSH_BYTES_MAX = 256 * 1024;
+const DISK_READ_BYTES = 1024 * 1024;
+/** Maximum number of disk reads in flight for one follower. */
+const DISK_READS_MAX = 2;
+const READ_AGAIN_MS = 250;
+/** How long a high watermark update may wait to be sent with records: a separate frame costs the follower a wake-up. */
+const MARK_DELAY_MS = 100;
+/** The same delay when consumers that fetch from followers may be waiting for the high watermark. */
+const MARK_DELAY_FOR_READERS_MS = 10;
+const PING_INTERVAL_MS = 2000;
+const SILENCE_MS_MAX = 10_000;
+
+export interface LinkToFollowerHost {
+  readonly me: BrokerId;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** "" until the cluster id is known. */
+  clusterId(): string;
+  find(topicId: TopicId, partition: PartitionIndex): Replica | undefined;
+  /** Whether consumers read from followers, too. */
+  followersServeReads(): boolean;
+  /** Limits the rate of pushes to replicas that are catching up. All links share it. */
+  readonly copyThrottle: CopyThrottle;
+}
+
+interface Pushed {
+  readonly end: Offset;
+  readonly bytes: number;
+}
+
+/** One partition's channel, as its leader sees it, from `open` to `close` or the end of the stream. */
+class Channel implements PushTarget {
+  readonly link: LinkToFollower;
+  readonly frame: OpenFrame;
+  readonly replica: Replica;
+  /** The leadership in whose epoch the channel was opened. An old channel stays until the follower closes it. */
+  leadership: Leadership | null = null;
+  isAligned = false;
+  isQueued = false;
+  /** A disk read is in progress, or waits for its retry. */
+  isReading = false;
+  hasReadFailed = false;
+  retry: Timer | null = null;
+  /** Where the next push starts. */
+  pushedEnd: Offset;
+  sentMark = NO_OFFSET;
+  unackedBytes = 0;
+  unacked: Pushed[] = [];
+  firstUnacked = 0;
+
+  constructor(link: LinkToFollower, frame: OpenFrame, replica: Replica) {
+    this.link = link;
+    this.frame = frame;
+    this.replica = replica;
+    this.pushedEnd = frame.logEnd;
+  }
+
+  get isLive(): boolean {
+    return this.isAligned && this.leadership !== null && this.replica.leadership === this.leadership;
+  }
+
+  wake(): void {
+    this.link.queue(this);
+  }
+
+  wakeMark(): void {
+    this.link.queueMark(this);
+  }
+
+  wakeStart(): void {
+    this.link.sendStart(this);
+  }
+
+  ask(question: number): void {
+    this.link.sendCheck(this, question);
+  }
+
+  end(): void {
+    this.isAligned = false;
+    this.link.sendEnded(this);
+  }
+}
+
+/**
+ * The leader's side of one follower's stream. It pushes records as soon as they are appended, with the frames of many
+ * channels in one write, and never more than the follower's acks allow.
+ */
+export class LinkToFollower {
+  readonly #host: LinkToFollowerHost;
+  readonly #stream: ByteStream;
+  readonly #decoder: FrameDecoder;
+  readonly #channels = new Map<number, Channel>();
+  /** By partition: a follower has one channel at a time. */
+  readonly #newest = new Map<Replica, Channel>();
+  /** Channels that may have records to push, served round-robin. */
+  #queue: Channel[] = [];
+  readonly #marks = new Set<Channel>();
+  /** Follower log ends that lie inside a batch. The follower has to restart from the start of this log. */
+  readonly #misaligned = new WeakMap<Replica, Offset>();
+  #markTimer: Timer | null = null;
+  /** Runs while a channel waits for the replication throttle. */
+  #budgetTimer: Timer | null = null;
+  #follower: BrokerId | null = null;
+  #unackedBytes = 0;
+  #diskReads = 0;
+  #isFlushQueued = false;
+  #isClosed = false;
+  #heardAtMs: number;
+  #hasWritten = true;
+  #pinger: Timer;
+  readonly #onClosed: (link: LinkToFollower) => void;
+
+  constructor(host: LinkToFollowerHost, stream: ByteStream, onClosed: (link: LinkToFollower) => void) {
+    this.#host = host;
+    this.#stream = stream;
+    this.#onClosed = onClosed;
+    this.#heardAtMs = host.clock.monotonic();
+    this.#decoder = new FrameDecoder({ allocate: null }, (frame) => this.#onFrame(frame));
+    stream.onData = (chunk) => this.#onData(chunk);
+    stream.onDrain = () => this.#scheduleFlush();
+    stream.onClose = () => this.#closed();
+    this.#pinger = host.clock.after(PING_INTERVAL_MS, () => this.#tick());
+  }
+
+  /** −1 before the follower's first frame. */
+  get follower(): BrokerId {
+    return this.#follower ?? (-1 as BrokerId);
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Bytes pushed and not yet acked. */
+  get unackedBytes(): number {
+    return this.#unackedBytes;
+  }
+
+  close(): void {
+    this.#stream.destroy();
+    this.#closed();
+  }
+
+  /** Queues a channel that may have more records to push. */
+  queue(channel: Channel): void {
+    if (channel.isQueued || this.#isClosed) return;
+    channel.isQueued = true;
+    this.#queue.push(channel);
+    this.#scheduleFlush();
+  }
+
+  queueMark(channel: Channel): void {
+    if (this.#isClosed) return;
+    this.#marks.add(channel);
+    this.#markTimer ??= this.#host.clock.after(this.#markDelayMs, () => this.#flushMarks());
+  }
+
+  get #markDelayMs(): number {
+    return this.#host.followersServeReads() ? MARK_DELAY_FOR_READERS_MS : MARK_DELAY_MS;
+  }
+
+  sendStart(channel: Channel): void {
+    if (this.#isClosed || !channel.isLive) return;
+    const { start } = channel.replica;
+    start.save(() => {
+      if (this.#isClosed || !channel.isLive) return;
+      this.#write(encodeStart({ handle: channel.frame.handle, logStart: start.propagated }));
+    });
+  }
+
+  /** A follower of the first 0.1.0 build does not support leader checks: the leader assumes that it still follows. */
+  sendCheck(channel: Channel, question: number): void {
+    if (this.#isClosed || !channel.isLive) return;
+    const { handle } = channel.frame;
+    if (this.#stream.features.has(LEADER_CHECK_FEATURE)) this.#write(encodeCheck({ handle, question }));
+    else this.#host.clock.soon(() => this.#onChecked({ kind: "checked", handle, question }));
+  }
+
+  sendEnded(channel: Channel): void {
+    this.#write(encodeEnded(channel.frame.handle));
+  }
+
+  #onData(chunk: Uint8Array): void {
+    if (this.#isClosed) return;
+    this.#heardAtMs = this.#host.clock.monotonic();
+    try {
+      this.#decoder.push(chunk);
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      this.#refuse(error.message);
+    }
+  }
+
+  #onFrame(frame: FromFollower | FromLeader): void {
+    if (this.#isClosed) return;
+    if (this.#follower === null && frame.kind !== "hello") return this.#refuse("the first frame is not a handshake");
+    switch (frame.kind) {
+      case "hello":
+        return this.#onHello(frame);
+      case "open":
+        return this.#onOpen(frame);
+      case "ack":
+        return this.#onAck(frame);
+      case "started":
+        return this.#onStarted(frame);
+      case "checked":
+        return this.#onChecked(frame);
+      case "close":
+        return this.#onClose(frame.handle);
+      case "ping":
+        return;
+      default:
+        this.#refuse(`unexpected frame of kind ${frame.kind} from a follower`);
+    }
+  }
+
+  #onHello(frame: HelloFrame): void {
+    const { me } = this.#host;
+    if (frame.version !== REPLICATION_VERSION)
+      return this.#refuse(`replication protocol version ${frame.version} is not supported`);
+    if (frame.clusterId !== this.#host.clusterId()) return this.#refuse("the follower belongs to another cluster");
+    if (frame.leader !== me)
+      return this.#refuse(`the follower expects broker ${frame.leader}, but this is broker ${me}`);
+    this.#follower = frame.follower;
+  }
+
+  #onOpen(frame: OpenFrame): void {
+    const { handle } = frame;
+    if (this.#channels.has(handle)) return this.#refuse(`handle ${handle} is in use`);
+    const replica = this.#host.find(frame.topicId, frame.partition);
+    const leadership = replica?.leadership ?? null;
+    if (replica === undefined || leadership === null) return this.#refuseChannel(handle);
+    const standing = leaderEpochStanding({ named: frame.leaderEpoch, current: leadership.epoch });
+    if (standing !== "current") return this.#refuseChannel(handle);
+    const channel = new Channel(this, frame, replica);
+    const isMisaligned = this.#misaligned.get(replica) === frame.logEnd && frame.logEnd <= replica.log.logStart;
+    const alignment = leadership.opened(this.follower, isMisaligned ? { ...frame, logEnd: NO_OFFSET } : frame, channel);
+    if (alignment === null) return this.#refuseChannel(handle);
+    this.#replace(channel);
+    channel.leadership = leadership;
+    channel.isAligned = alignment.kind === "aligned";
+    this.#channels.set(handle, channel);
+    this.#newest.set(replica, channel);
+    this.#write(encodeOpened(answerOf(channel, alignment, this.#stream.features)));
+    if (!channel.isAligned) return;
+    this.queue(channel);
+    if (leadership.mustAskStart(this.follower)) this.sendStart(channel);
+    const question = leadership.openQuestion;
+    if (question !== null) this.sendCheck(channel, question);
+  }
+
+  /** Ends the follower's earlier channel for the partition: its acks precede this channel. */
+  #replace(channel: Channel): void {
+    const before = this.#newest.get(channel.replica);
+    if (before === undefined) return;
+    this.#channels.delete(before.frame.handle);
+    this.#forget(before);
+  }
+
+  #refuseChannel(handle: number): void {
+    this.#write(encodeOpened({ kind: "opened", handle, outcome: "refused" }));
+  }
+
+  #onAck(frame: AckFrame): void {
+    const channel = this.#channels.get(frame.handle);
+    if (channel === undefined) return;
+    this.#release(channel, frame.logEnd);
+    const { leaderEpoch, brokerEpoch } = channel.frame;
+    const { lastEpoch, logEnd, isSynced } = frame;
+    // Even if the channel's leader epoch has ended: only `countsLogEnd` decides which acks are valid.
+    const leadership = channel.replica.leadership;
+    leadership?.onAck(this.follower, { leaderEpoch, brokerEpoch, lastEpoch, logEnd, isSynced }, channel);
+    if (channel.pushedEnd < channel.replica.log.logEnd) this.queue(channel);
+  }
+
+  #onStarted({ handle, logStart }: StartedFrame): void {
+    const channel = this.#channels.get(handle);
+    if (channel?.isLive !== true) return;
+    channel.replica.start.corroborate(logStart);
+    channel.leadership?.started(this.follower, logStart);
+  }
+
+  #onChecked({ handle, question }: CheckedFrame): void {
+    const channel = this.#channels.get(handle);
+    if (channel?.isLive === true) channel.leadership?.check.answered(this.follower, question);
+  }
+
+  #onClose(handle: number): void {
+    const channel = this.#channels.get(handle);
+    if (channel === undefined) return;
+    this.#channels.delete(handle);
+    if (this.#newest.get(channel.replica) === channel) this.#newest.delete(channel.replica);
+    this.#forget(channel);
+    this.#write(encodeEnded(handle));
+  }
+
+  #forget(channel: Channel): void {
+    channel.isAligned = false;
+    channel.retry?.cancel();
+    this.#marks.delete(channel);
+    this.#unackedBytes -= channel.unackedBytes;
+    channel.unackedBytes = 0;
+    channel.leadership?.closed(this.follower, channel);
+  }
+
+  /** The follower has these records, so they leave the window of unacked bytes. */
+  #release(channel: Channel, logEnd: Offset): void {
+    const { unacked } = channel;
+    for (;;) {
+      const pushed = unacked[channel.firstUnacked];
+      if (pushed === undefined || pushed.end > logEnd) break;
+      channel.firstUnacked++;
+      channel.unackedBytes -= pushed.bytes;
+      this.#unackedBytes -= pushed.bytes;
+    }
+    if (channel.firstUnacked === unacked.length) {
+      channel.unacked = [];
+      channel.firstUnacked = 0;
+    } else if (channel.firstUnacked > 256) {
+      channel.unacked = unacked.slice(channel.firstUnacked);
+      channel.firstUnacked = 0;
+    }
+    if (this.#queue.length > 0) this.#scheduleFlush();
+  }
+
+  #scheduleFlush(): void {
+    if (this.#isFlushQueued || this.#isClosed) return;
+    this.#isFlushQueued = true;
+    this.#host.clock.soon(() => {
+      this.#isFlushQueued = false;
+      this.#flush();
+    });
+  }
+
+  /** Pushes one frame per channel, round-robin, until nothing is left or the follower has to catch up. */
+  #flush(): void {
+    if (this.#isClosed || this.#queue.length === 0) return;
+    this.#stream.cork();
+    const blocked: Channel[] = [];
+    while (this.#queue.length > 0 && this.#hasRoom()) {
+      const turn = this.#queue;
+      this.#queue = [];
+      for (const channel of turn) {
+        channel.isQueued = false;
+        const outcome = this.#hasRoom() ? this.#push(channel) : "blocked";
+        if (outcome === "done") continue;
+        channel.isQueued = true;
+        (outcome === "more" ? this.#queue : blocked).push(channel);
+      }
+    }
+    for (const channel of blocked) this.#queue.push(channel);
+    this.#stream.uncork();
+  }
+
+  #hasRoom(): boolean {
+    return this.#unackedBytes < LINK_WINDOW_BYTES && this.#stream.pendingBytes < PENDING_BYTES_MAX;
+  }
+
+  /** Pushes one frame. An ack, a completed disk read or a drained stream requeues a blocked channel. */
+  #push(channel: Channel): "done" | "more" | "blocked" {
+    if (!channel.isLive || channel.isReading) return "done";
+    const { log } = channel.replica;
+    if (channel.pushedEnd >= log.logEnd) return "done";
+    if (channel.pushedEnd < log.copyStart) {
+      // Retention has removed the next records: the follower has to open a new channel and start over.
+      channel.end();
+      return "done";
+    }
+    if (channel.unackedBytes >= CHANNEL_WINDOW_BYTES) return "done";
+    if (this.#mustWait(channel)) return "blocked";
+    const chunks = log.readTail(channel.pushedEnd, { endOffset: log.logEnd, maxBytes: PUSH_BYTES_MAX });
+    if (chunks === null) {
+      if (this.#diskReads >= DISK_READS_MAX) return "blocked";
+      void this.#readDisk(channel);
+      return "done";
+    }
+    this.#send(channel, chunks);
+    return channel.pushedEnd < log.logEnd ? "more" : "done";
+  }
+
+  /** A follower that is far behind is throttled. A follower that is in sync, or about to be, never is. */
+  #mustWait(channel: Channel): boolean {
+    if (!this.#isCatchingUp(channel)) return false;
+    const waitMs = this.#host.copyThrottle.waitMs(channel.replica, this.follower);
+    if (waitMs === 0) return false;
+    this.#budgetTimer ??= this.#host.clock.after(waitMs, () => {
+      this.#budgetTimer = null;
+      this.#scheduleFlush();
+    });
+    return true;
+  }
+
+  #isCatchingUp(channel: Channel): boolean {
+    return channel.leadership?.isCatchingUp(this.follower) ?? false;
+  }
+
+  async #readDisk(channel: Channel): Promise<void> {
+    const { log } = channel.replica;
+    channel.isReading = true;
+    this.#diskReads++;
+    try {
+      // The follower would reject a damaged batch, but this broker has to notice it too.
+      const limits = { endOffset: log.logEnd, maxBytes: DISK_READ_BYTES, verify: true };
+      const chunks = await log.read(channel.pushedEnd, limits);
+      channel.isReading = false;
+      channel.hasReadFailed = false;
+      if (channel.isLive && !this.#isClosed) this.#sendRead(channel, chunks);
+    } catch (error) {
+      if (channel.isLive && !this.#isClosed) this.#readLater(channel, error);
+    } finally {
+      this.#diskReads--;
+      if (channel.isLive) this.queue(channel);
+      this.#scheduleFlush();
+    }
+  }
+
+  #sendRead(channel: Channel, chunks: readonly Uint8Array[]): void {
+    const [first] = chunks;
+    if (first === undefined || baseOffsetOf(first, 0) >= channel.pushedEnd) return this.#send(channel, chunks);
+    // The follower's empty log starts inside a batch: at the log start, where this log started until it was repaired.
+    this.#misaligned.set(channel.replica, channel.pushedEnd);
+    channel.end();
+  }
+
+  /** The channel stays open, and continues when the range is repaired. */
+  #readLater(channel: Channel, error: unknown): void {
+    const { topic, partition } = channel.replica;
+    const fields = { topic, partition, follower: this.follower, error: String(error) };
+    if (!channel.hasReadFailed) this.#host.logger.warn("cannot read records for a follower; retrying", fields);
+    channel.hasReadFailed = true;
+    channel.isReading = true;
+    channel.retry = this.#host.clock.after(READ_AGAIN_MS, () => {
+      channel.isReading = false;
+      this.queue(channel);
+    });
+  }
+
+  #send(channel: Channel, chunks: readonly Uint8Array[]): void {
+    const last = chunks[chunks.length - 1];
+    if (last === undefined) return;
+    let bytes = 0;
+    for (const chunk of chunks) bytes += chunk.length;
+    if (this.#isCatchingUp(channel)) this.#host.copyThrottle.spend(bytes, channel.replica, this.follower);
+    const { highWatermark, start } = channel.replica;
+    const { handle } = channel.frame;
+    this.#write(encodeDataHeader({ handle, highWatermark, logStart: start.propagated }, bytes));
+    for (const chunk of chunks) writeAndGiveBack(this.#stream, chunk);
+    channel.pushedEnd = offsetAfter(last);
+    channel.sentMark = highWatermark;
+    channel.unacked.push({ end: channel.pushedEnd, bytes });
+    channel.unackedBytes += bytes;
+    this.#unackedBytes += bytes;
+  }
+
+  /** Sends the high watermarks that could not be sent together with records. */
+  #flushMarks(): void {
+    this.#markTimer = null;
+    if (this.#isClosed) return;
+    this.#stream.cork();
+    for (const channel of this.#marks) {
+      const { highWatermark, start } = channel.replica;
+      if (!channel.isLive || channel.sentMark >= highWatermark) continue;
+      channel.sentMark = highWatermark;
+      this.#write(encodeMarks({ handle: channel.frame.handle, highWatermark, logStart: start.propagated }));
+    }
+    this.#marks.clear();
+    this.#stream.uncork();
+  }
+
+  #tick(): void {
+    if (this.#isClosed) return;
+    const { clock } = this.#host;
+    if (clock.monotonic() - this.#heardAtMs > SILENCE_MS_MAX) return this.close();
+    if (!this.#hasWritten) this.#stream.write(encodePing());
+    this.#hasWritten = false;
+    this.#pinger = clock.after(PING_INTERVAL_MS, () => this.#tick());
+  }
+
+  #write(bytes: Uint8Array): void {
+    this.#hasWritten = true;
+    this.#stream.write(bytes);
+  }
+
+  #refuse(reason: string): void {
+    this.#host.logger.warn("replication stream rejected", { remote: this.#stream.remote, reason });
+    this.close();
+  }
+
+  #closed(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#decoder.stop();
+    this.#pinger.cancel();
+    this.#markTimer?.cancel();
+    this.#budgetTimer?.cancel();
+    this.#queue = [];
+    for (const channel of this.#channels.values()) this.#forget(channel);
+    this.#channels.clear();
+    this.#newest.clear();
+    this.#onClosed(this);
+  }
+}
+
+function answerOf(channel: Channel, alignment: Alignment, features: ReadonlySet<string>): OpenedFrame {
+  const { handle } = channel.frame;
+  const { highWatermark, start, completeFromEpoch } = channel.replica;
+  const claimed = features.has(DAMAGE_FEATURE) ? { claim: { completeFromEpoch, logStart: start.propagated } } : {};
+  switch (alignment.kind) {
+    case "aligned":
+      channel.sentMark = highWatermark;
+      return { kind: "opened", handle, outcome: "aligned", highWatermark, logStart: start.propagated };
+    case "diverged":
+      return { kind: "opened", handle, outcome: "diverged", end: alignment.end, ...claimed };
+    case "restart":
+      return { kind: "opened", handle, outcome: "restart", logStart: alignment.copyStart, ...claimed };
+  }
+}

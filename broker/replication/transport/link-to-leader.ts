@@ -1,0 +1,454 @@
+import type { Clock, Timer } from "#base/clock.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import { type BrokerEpoch, type BrokerId, FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
+import { REPLICATION_PATH } from "#contract/control.ts";
+import type { Address, ByteStream, Network } from "#ports/network.ts";
+import type { Following } from "../follower/following.ts";
+import { FrameBuffers } from "./frame-buffers.ts";
+import { FrameDecoder } from "./frame-decoder.ts";
+import {
+  type CheckFrame,
+  type DataFrame,
+  encodeChecked,
+  encodeClose,
+  encodeHello,
+  encodeOpen,
+  encodePing,
+  encodeStarted,
+  encodeAck,
+  type FromFollower,
+  type FromLeader,
+  type MarksFrame,
+  type OpenedFrame,
+  REPLICATION_VERSION,
+  type StartFrame,
+} from "./frames.ts";
+
+const DIAL_TIMEOUT_MS = 1000;
+const RETRY_MS_MIN = 10;
+const RETRY_MS_MAX = 200;
+const PING_INTERVAL_MS = 2000;
+const SILENCE_MS_MAX = 10_000;
+
+export interface LinkToLeaderHost {
+  readonly me: BrokerId;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly network: Network;
+  clusterId(): string;
+  /** Broker epoch of this process. */
+  brokerEpoch(): BrokerEpoch;
+  /** HTTP address of a broker; null while it is not known. */
+  addressOf(broker: BrokerId): Address | null;
+}
+
+/** One partition's channel, as its follower sees it. */
+interface Channel {
+  readonly handle: number;
+  readonly following: Following;
+  /** `asked`: awaits the leader's response. `closing`: closed by this follower, awaits the leader's confirmation. */
+  state: "asked" | "aligned" | "closing";
+  /** The leader waits for the log to start at this offset or later; null when it does not wait. */
+  wantedStart: Offset | null;
+  /** Memory of records that are not written yet, in order. */
+  unwritten: { readonly end: Offset; readonly buffer: Uint8Array }[];
+}
+
+/** A partition that is replicated over this link. */
+interface Copy {
+  channel: Channel | null;
+  retryMs: number;
+  retry: Timer | null;
+}
+
+/**
+ * A follower's link to one leader. It opens a channel for every partition that it replicates from that leader, appends
+ * what the leader pushes, and acks its log ends. All acks of one event loop turn share one write.
+ */
+export class LinkToLeader {
+  readonly leader: BrokerId;
+  readonly #host: LinkToLeaderHost;
+  readonly #copies = new Map<Following, Copy>();
+  readonly #channels = new Map<number, Channel>();
+  /** Channels whose log end is to be acked. */
+  readonly #moved = new Set<Channel>();
+  readonly #buffers = new FrameBuffers();
+  #stream: ByteStream | null = null;
+  #dialled: Address | null = null;
+  /** The dial in progress. A dial to a newer address replaces it. */
+  #dialling: object | null = null;
+  /** Without it, a follower that is short of CPU time never connects, and blocks acks=all until it leaves the ISR. */
+  readonly #timeout: AdaptiveTimeout;
+  #isFlushQueued = false;
+  #isStopped = false;
+  #redialMs = RETRY_MS_MIN;
+  #redial: Timer | null = null;
+  #nextHandle = 1;
+  #heardAtMs = 0;
+  #hasWritten = false;
+  #ticker: Timer | null = null;
+
+  constructor(host: LinkToLeaderHost, leader: BrokerId) {
+    this.#host = host;
+    this.leader = leader;
+    this.#timeout = new AdaptiveTimeout(host.clock);
+  }
+
+  get isConnected(): boolean {
+    return this.#stream !== null;
+  }
+
+  follow(following: Following): void {
+    if (this.#copies.has(following) || this.#isStopped) return;
+    this.#copies.set(following, { channel: null, retryMs: RETRY_MS_MIN, retry: null });
+    if (this.#stream !== null) this.#open(following);
+    else this.#dialNow();
+  }
+
+  unfollow(following: Following): void {
+    const copy = this.#copies.get(following);
+    if (copy === undefined) return;
+    copy.retry?.cancel();
+    this.#copies.delete(following);
+    if (copy.channel !== null) this.#closeChannel(copy.channel);
+  }
+
+  /** The follower can acknowledge more records. The ack is sent at the end of this event loop turn. */
+  stateLogEnd(following: Following): void {
+    const channel = this.#copies.get(following)?.channel;
+    if (channel?.state !== "aligned") return;
+    this.#moved.add(channel);
+    if (this.#isFlushQueued) return;
+    this.#isFlushQueued = true;
+    this.#host.clock.soon(() => this.#flush());
+  }
+
+  /** This follower has removed records that the leader still has, so it reports its log start to the leader. */
+  stateLogStart(following: Following): void {
+    const channel = this.#copies.get(following)?.channel;
+    if (channel?.state !== "aligned") return;
+    channel.wantedStart = higherOffset(channel.wantedStart ?? FIRST_OFFSET, following.partition.log.logStart);
+    this.#confirmStart(channel);
+  }
+
+  /** The rows of brokers changed: a leader that restarted may have a new address. */
+  onBrokers(): void {
+    const address = this.#host.addressOf(this.leader);
+    if (address === null || this.#copies.size === 0) return;
+    if (this.#hasDialled(address)) return;
+    this.#stream?.destroy();
+    if (this.#stream === null) this.#dialNow();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#redial?.cancel();
+    for (const { retry } of this.#copies.values()) retry?.cancel();
+    this.#copies.clear();
+    this.#stream?.destroy();
+  }
+
+  #hasDialled({ host, port }: Address): boolean {
+    return this.#dialled?.host === host && this.#dialled.port === port;
+  }
+
+  #dialNow(): void {
+    this.#redialMs = RETRY_MS_MIN;
+    this.#redial?.cancel();
+    this.#redial = null;
+    void this.#dial();
+  }
+
+  async #dial(): Promise<void> {
+    if (this.#isStopped || this.#stream !== null || this.#copies.size === 0) return;
+    const address = this.#host.addressOf(this.leader);
+    if (address === null) return this.#redialLater();
+    if (this.#dialling !== null && this.#hasDialled(address)) return;
+    const dialling = {};
+    this.#dialling = dialling;
+    this.#dialled = address;
+    const result = await this.#timeout.attempt(DIAL_TIMEOUT_MS, (limit) =>
+      this.#host.network.exchange(address, REPLICATION_PATH, limit),
+    );
+    if (this.#dialling !== dialling) {
+      if (result.kind === "accepted") result.stream.destroy();
+      return;
+    }
+    this.#dialling = null;
+    if (result.kind === "accepted") {
+      if (this.#isStopped || this.#copies.size === 0) result.stream.destroy();
+      else this.#connect(result.stream);
+      return;
+    }
+    const why = result.kind === "refused" ? `${result.status} ${result.text}` : result.reason;
+    this.#host.logger.debug("cannot connect to the leader", { leader: this.leader, why });
+    this.#redialLater();
+  }
+
+  #redialLater(): void {
+    if (this.#isStopped || this.#copies.size === 0) return;
+    this.#redial?.cancel();
+    this.#redial = this.#host.clock.after(this.#redialMs, () => void this.#dial());
+    this.#redialMs = Math.min(this.#redialMs * 2, RETRY_MS_MAX);
+  }
+
+  #connect(stream: ByteStream): void {
+    const { me: follower } = this.#host;
+    this.#stream = stream;
+    this.#heardAtMs = this.#host.clock.monotonic();
+    const decoder = new FrameDecoder({ allocate: (sizeBytes) => this.#buffers.take(sizeBytes) }, (frame) =>
+      this.#onFrame(frame),
+    );
+    stream.onData = (chunk) => this.#onData(decoder, chunk);
+    stream.onClose = () => {
+      decoder.stop();
+      this.#disconnected();
+    };
+    this.#ticker = this.#host.clock.after(PING_INTERVAL_MS, () => this.#tick());
+    stream.cork();
+    const clusterId = this.#host.clusterId();
+    this.#write(encodeHello({ version: REPLICATION_VERSION, follower, leader: this.leader, clusterId }));
+    for (const following of [...this.#copies.keys()]) this.#open(following);
+    stream.uncork();
+  }
+
+  #disconnected(): void {
+    this.#stream = null;
+    this.#ticker?.cancel();
+    this.#channels.clear();
+    this.#moved.clear();
+    for (const copy of this.#copies.values()) {
+      copy.channel = null;
+      copy.retry?.cancel();
+      copy.retry = null;
+    }
+    this.#redialLater();
+  }
+
+  /** Opens a channel, unless the partition has one or is no longer replicated. */
+  #open(following: Following): void {
+    const copy = this.#copies.get(following);
+    if (copy === undefined || copy.channel !== null || this.#stream === null) return;
+    copy.retry?.cancel();
+    copy.retry = null;
+    if (!following.isCopying) return this.#openLater(following);
+    const { topicId, partition } = following.partition;
+    const handle = this.#nextHandle++;
+    const channel: Channel = { handle, following, state: "asked", wantedStart: null, unwritten: [] };
+    copy.channel = channel;
+    this.#channels.set(handle, channel);
+    const brokerEpoch = this.#host.brokerEpoch();
+    this.#write(encodeOpen({ handle, topicId, partition, brokerEpoch, ...following.channelStart() }));
+  }
+
+  #openLater(following: Following): void {
+    const copy = this.#copies.get(following);
+    if (copy === undefined || copy.retry !== null) return;
+    copy.retry = this.#host.clock.after(copy.retryMs, () => {
+      copy.retry = null;
+      if (this.#copies.get(following) === copy) this.#open(following);
+    });
+    copy.retryMs = Math.min(copy.retryMs * 2, RETRY_MS_MAX);
+  }
+
+  /** The channel keeps its handle until the leader confirms: frames for it may still be in flight. */
+  #closeChannel(channel: Channel): void {
+    if (channel.state === "closing" || this.#channels.get(channel.handle) !== channel) return;
+    channel.state = "closing";
+    this.#moved.delete(channel);
+    this.#write(encodeClose(channel.handle));
+  }
+
+  #onData(decoder: FrameDecoder, chunk: Uint8Array): void {
+    if (this.#stream === null) return;
+    this.#heardAtMs = this.#host.clock.monotonic();
+    try {
+      decoder.push(chunk);
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      this.#host.logger.warn("replication stream to the leader closed after an error", {
+        leader: this.leader,
+        reason: error.message,
+      });
+      this.#stream?.destroy();
+    }
+  }
+
+  #onFrame(frame: FromFollower | FromLeader): void {
+    if (this.#stream === null) return;
+    switch (frame.kind) {
+      case "opened":
+        return this.#onOpened(frame);
+      case "data":
+        return this.#onRecords(frame);
+      case "marks":
+        return this.#onMarks(frame);
+      case "start":
+        return this.#onStart(frame);
+      case "check":
+        return this.#onCheck(frame);
+      case "ended":
+        return this.#onEnded(frame.handle);
+      case "ping":
+        return;
+      default:
+        this.#host.logger.warn("unexpected frame from the leader; closing the replication stream", {
+          leader: this.leader,
+          kind: frame.kind,
+        });
+        this.#stream.destroy();
+    }
+  }
+
+  /** The leader has compared the logs. */
+  #onOpened(frame: OpenedFrame): void {
+    this.#redialMs = RETRY_MS_MIN;
+    const channel = this.#channels.get(frame.handle);
+    if (channel === undefined) return;
+    if (channel.state !== "asked") {
+      if (frame.outcome !== "aligned") this.#channels.delete(frame.handle);
+      return;
+    }
+    const { following } = channel;
+    if (frame.outcome === "aligned") {
+      channel.state = "aligned";
+      const copy = this.#copies.get(following);
+      if (copy !== undefined) copy.retryMs = RETRY_MS_MIN;
+      if (following.isCopying) following.onAligned(frame);
+      this.stateLogEnd(following);
+      if (following.partition.log.logStart > frame.logStart) this.stateLogStart(following);
+      return;
+    }
+    this.#drop(channel);
+    if (frame.outcome === "refused") return this.#openLater(following);
+    this.#write(encodeClose(frame.handle));
+    if (!following.isCopying) return;
+    if (!following.mayTruncate(frame)) return this.#openLater(following);
+    const openAgain = (): void => this.#open(following);
+    if (frame.outcome === "diverged") following.truncate(frame.end, openAgain);
+    else following.restart(frame.logStart, openAgain);
+  }
+
+  #onRecords(frame: DataFrame): void {
+    const channel = this.#channels.get(frame.handle);
+    if (channel === undefined || channel.state === "asked") return;
+    const { following } = channel;
+    // A leader may still push after this follower has left its epoch. Those records must not enter this log.
+    if (!following.isCopying) return;
+    const result = following.append(frame.batches);
+    if (result === "appended") {
+      channel.unwritten.push({ end: following.partition.log.logEnd, buffer: frame.batches });
+      following.partition.onLeaderMarks(frame);
+      return this.#confirmStart(channel);
+    }
+    this.#closeChannel(channel);
+    const copy = this.#copies.get(following);
+    if (copy?.channel !== channel) return;
+    copy.channel = null;
+    if (result === "unended") following.dropOpen(() => this.#open(following));
+    else this.#openLater(following);
+  }
+
+  #onMarks(frame: MarksFrame): void {
+    const channel = this.#channels.get(frame.handle);
+    if (channel?.following.isCopying !== true) return;
+    channel.following.partition.onLeaderMarks(frame);
+    this.#confirmStart(channel);
+  }
+
+  /** Records were deleted. The client that requested it waits until no in-sync replica serves them. */
+  #onStart({ handle, logStart }: StartFrame): void {
+    const channel = this.#channels.get(handle);
+    if (channel?.following.isCopying !== true) return;
+    const { partition } = channel.following;
+    channel.wantedStart = logStart;
+    partition.onLeaderMarks({ highWatermark: partition.highWatermark, logStart });
+    this.#confirmStart(channel);
+  }
+
+  /**
+   * Reports the log start to the leader, once it has reached the offset that the leader requested. That may require a
+   * later high watermark: a follower hides only records that it knows to be committed.
+   */
+  #confirmStart(channel: Channel): void {
+    const { wantedStart, handle } = channel;
+    const { partition } = channel.following;
+    const { logStart } = partition.log;
+    if (wantedStart === null || logStart < wantedStart) return;
+    channel.wantedStart = null;
+    partition.start.save(() => {
+      if (this.#channels.get(handle) === channel) this.#write(encodeStarted({ handle, logStart }));
+    });
+  }
+
+  /** No response while the log is being truncated: the leader repeats the check on the next channel. */
+  #onCheck({ handle, question }: CheckFrame): void {
+    const channel = this.#channels.get(handle);
+    if (channel?.state !== "aligned" || !channel.following.isCopying) return;
+    this.#write(encodeChecked({ handle, question }));
+  }
+
+  #onEnded(handle: number): void {
+    const channel = this.#channels.get(handle);
+    if (channel === undefined) return;
+    const wasClosing = channel.state === "closing";
+    this.#drop(channel);
+    if (wasClosing) return;
+    this.#write(encodeClose(handle));
+    // If the leader's epoch has ended, this broker will soon get a row that says so, which cancels this retry.
+    this.#openLater(channel.following);
+  }
+
+  #drop(channel: Channel): void {
+    this.#channels.delete(channel.handle);
+    this.#moved.delete(channel);
+    const copy = this.#copies.get(channel.following);
+    if (copy?.channel === channel) copy.channel = null;
+  }
+
+  #flush(): void {
+    this.#isFlushQueued = false;
+    const stream = this.#stream;
+    if (stream === null || this.#moved.size === 0) return;
+    stream.cork();
+    for (const channel of this.#moved) {
+      this.#reuseBuffers(channel);
+      this.#write(encodeAck({ handle: channel.handle, ...channel.following.ack() }));
+    }
+    this.#moved.clear();
+    stream.uncork();
+  }
+
+  /**
+   * Reuses the memory of written records: a follower's log caches none for readers. If the replica has changed its
+   * role, readers may still use that memory, so it is not reused.
+   */
+  #reuseBuffers({ following, unwritten }: Channel): void {
+    if (!following.isCopying) return;
+    const { writtenEnd } = following.partition.log;
+    let count = 0;
+    for (const { end, buffer } of unwritten) {
+      if (end > writtenEnd) break;
+      this.#buffers.giveBack(buffer);
+      count++;
+    }
+    unwritten.splice(0, count);
+  }
+
+  #tick(): void {
+    const stream = this.#stream;
+    if (stream === null) return;
+    const isSilent = this.#host.clock.monotonic() - this.#heardAtMs > SILENCE_MS_MAX;
+    if (isSilent || this.#copies.size === 0) return stream.destroy();
+    if (!this.#hasWritten) stream.write(encodePing());
+    this.#hasWritten = false;
+    this.#ticker = this.#host.clock.after(PING_INTERVAL_MS, () => this.#tick());
+  }
+
+  #write(bytes: Uint8Array): void {
+    this.#hasWritten = true;
+    this.#stream?.write(bytes);
+  }
+}

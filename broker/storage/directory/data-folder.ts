@@ -1,0 +1,445 @@
+import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
+import {
+  type BrokerId,
+  type Incarnation,
+  type PartitionIndex,
+  partitionKey,
+  type StorageId,
+  type TopicId,
+} from "#base/ids.ts";
+import { type Logger, silent } from "#base/logging.ts";
+import type { Random } from "#base/random.ts";
+import { CoalescedTask } from "#base/coalesced-task.ts";
+import { type Disk, replaceFile, undisturbed } from "#ports/disk.ts";
+import type { HostIdentity } from "#ports/host-identity.ts";
+import { CLOSED_LOGS_NAME, ClosedLogs, type SummarizedLog } from "../recovery/closed-logs.ts";
+import type { PartitionCheckpoint } from "./checkpoint-format.ts";
+import { Checkpoints } from "./checkpoints.ts";
+import {
+  CANARY_NAME,
+  checkDirectoryFiles,
+  CLEAN_STOP_NAME,
+  judgeDirectory,
+  type Judgement,
+  readDirectoryFiles,
+} from "./directory-files.ts";
+import {
+  type DirectoryState,
+  type EarlierProcess,
+  type StoredPartitionName,
+  lastIncarnationOf,
+  stateOnHost,
+  withProcess,
+} from "./directory-record.ts";
+import { encodeMetaProperties, META_NAME } from "./meta-properties.ts";
+import { checkOwner, ownerAtStart, stateAtStart } from "./startup.ts";
+import { type FileProblem, readOrDamaged, textOf } from "#ports/stored-file.ts";
+import { isDamagedCopy } from "./topic-id.ts";
+import { DAMAGE_NAME, METADATA_NAME } from "../files/file-names.ts";
+import type { LogSummary } from "../recovery/log-summary.ts";
+import { decodePartitionMetadata, encodePartitionMetadata } from "../files/partition-metadata.ts";
+
+const IO_ERROR_NAME = "io-error";
+const DELETE_SUFFIX = "-delete";
+const STRAY_SUFFIX = ".stray";
+const NOT_OPENED_NAME = "not-opened";
+const FOLDER = /^([a-zA-Z0-9._-]+)-(\d+)$/;
+/** What file systems take as one name. */
+const NAME_BYTES_MAX = 255;
+const DAMAGED_FILE = "file in the data directory is damaged; rewriting it";
+
+/** A partition's folder, not opened yet. */
+export interface PartitionFolder {
+  readonly folder: string;
+  readonly topic: string;
+  readonly partition: PartitionIndex;
+  /** Null when the folder has no topic id: no record was ever written there. */
+  readonly topicId: TopicId | null;
+  /** Why the topic id cannot be read or restored; null if it can. */
+  readonly refusal: TidemarkError | null;
+  /** What the last clean stop left of its log, where that still holds. */
+  readonly summary: LogSummary | undefined;
+}
+
+export const folderOf = (topic: string, partition: number): string => `${topic}-${partition}`;
+
+const partitionOf = (folder: string): PartitionIndex =>
+  Number(folder.slice(folder.lastIndexOf("-") + 1)) as PartitionIndex;
+
+/**
+ * A partition's folder under another name: `suffix` behind it. Where that is longer than a name can be, the end of the
+ * topic's name is left out, as in Kafka: the partition and the topic id in `suffix` still tell whose it is.
+ */
+function besideName(folder: string, suffix: string): string {
+  const dash = folder.lastIndexOf("-");
+  const rest = folder.slice(dash) + suffix;
+  return folder.slice(0, Math.min(dash, NAME_BYTES_MAX - rest.length)) + rest;
+}
+
+export interface DataFolderOptions {
+  readonly disk: Disk;
+  readonly random: Random;
+  /** "" accepts the directory of any cluster. */
+  readonly clusterId: string;
+  readonly brokerId: BrokerId;
+  /** If omitted, the page cache is assumed to be lost. */
+  readonly host?: HostIdentity;
+  /** Of the directory, for messages. */
+  readonly path?: string | undefined;
+  readonly logger?: Logger;
+}
+
+/**
+ * A broker's data folder: whose it is, how its last process ended, which partitions it holds and what their checkpoints
+ * say. Nothing in it is ever deleted because it is unknown.
+ */
+export class DataFolder {
+  /** The incarnation that left the folder with everything synced; null when the last one did not. */
+  readonly cleanStopOf: Incarnation | null;
+  /** The processes that ran in this directory before this one; see `Registration.predecessors`. */
+  readonly predecessors: readonly EarlierProcess[];
+  /** Both copies of the checkpoints are damaged: a partition without a verified checkpoint may be incomplete. */
+  readonly hasLostCheckpoints: boolean;
+  /** See Judgement. */
+  readonly hasOlderVersionRun: boolean;
+  readonly #disk: Disk;
+  readonly #logger: Logger;
+  readonly #checkpoints: Checkpoints;
+  readonly #sync = new CoalescedTask(() => this.#disk.syncFolder(""));
+  #isMetaCurrent: boolean;
+  #hasIoErrorMark = false;
+  #isIoErrorMarkThere = false;
+  #damaged: string[] = [];
+  /** Folders whose log neither this process nor the one before it opened: a clean stop says nothing about them. */
+  readonly #notOpened: Set<string>;
+
+  /**
+   * Opens the folder, which belongs to this process alone, or makes it.
+   * @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER, LOG_CORRUPT
+   */
+  static async open(options: DataFolderOptions): Promise<DataFolder> {
+    const { disk, host, logger = silent } = options;
+    const found = judgeDirectory(await readDirectoryFiles(disk));
+    const names = await disk.list("");
+    const owner = ownerAtStart(found, { ...options, hasPartitions: names.some((name) => FOLDER.test(name)) });
+    const listed = textOf((await readOrDamaged(disk, NOT_OPENED_NAME)) ?? new Uint8Array()).split("\n");
+    const notOpened = listed.filter((name) => name !== "");
+    const isListDamaged = !notOpened.every((name) => FOLDER.test(name));
+    const left = stateAtStart(found, { owner, notOpened: isListDamaged ? names : notOpened });
+    const state = host === undefined ? left : stateOnHost(left, host, { isClean: found.cleanStopOf !== null });
+    for (const problem of found.problems) logger.warn(DAMAGED_FILE, { ...problem });
+    const folder = new DataFolder({ disk, logger }, found, state);
+    await folder.#load(names);
+    // A directory that names no owner gets one at once. Otherwise nothing is written until its logs are recovered.
+    if (found.owner?.clusterId !== owner.clusterId) await folder.#saveOwner();
+    return folder;
+  }
+
+  private constructor({ disk, logger }: { disk: Disk; logger: Logger }, found: Judgement, state: DirectoryState) {
+    this.#disk = disk;
+    this.#logger = logger;
+    this.cleanStopOf = found.cleanStopOf;
+    this.predecessors = state.processes;
+    this.hasLostCheckpoints = found.hasLostCheckpoints;
+    this.hasOlderVersionRun = found.hasOlderVersionRun;
+    this.#isMetaCurrent = found.meta === "verified";
+    this.#notOpened = new Set(state.notOpened);
+    this.#checkpoints = new Checkpoints(disk, found, state);
+  }
+
+  /** "" until the folder belongs to a cluster. */
+  get clusterId(): string {
+    return this.#checkpoints.state.owner.clusterId;
+  }
+
+  /** Names this data folder. A broker that comes back with another one has lost its data. */
+  get storageId(): StorageId {
+    return this.#checkpoints.state.owner.storageId;
+  }
+
+  /** An earlier process had a write or sync fail here, and no controller was told yet. */
+  get hasIoErrorMark(): boolean {
+    return this.#hasIoErrorMark;
+  }
+
+  /** The unsynced writes of the previous process are known to have survived. */
+  get hasPageCache(): boolean {
+    return !this.#hasIoErrorMark && this.predecessors.at(-1)?.hasPageCache === true;
+  }
+
+  /** Partitions that may be incomplete, and that have not been reported to a controller yet. */
+  get unreported(): readonly StoredPartitionName[] {
+    return this.#checkpoints.state.unreported;
+  }
+
+  /** Whether the cluster rejected plaintext between its processes when this broker last heard; null if unknown. */
+  get isPlaintextRefused(): boolean | null {
+    return this.#checkpoints.state.isPlaintextRefused;
+  }
+
+  async notePlaintextRefused(isPlaintextRefused: boolean): Promise<void> {
+    if (isPlaintextRefused === this.isPlaintextRefused) return;
+    this.#checkpoints.update({ isPlaintextRefused });
+    await this.#checkpoints.save();
+  }
+
+  async #load(names: readonly string[]): Promise<void> {
+    const present = new Set(names);
+    this.#hasIoErrorMark = present.has(IO_ERROR_NAME);
+    this.#isIoErrorMarkThere = this.#hasIoErrorMark;
+    for (const name of names) if (name.endsWith(DELETE_SUFFIX) && name !== CANARY_NAME) await this.#removeDoomed(name);
+    for (const folder of this.#notOpened) if (!present.has(folder)) this.#notOpened.delete(folder);
+    const gone: StoredPartitionName[] = [];
+    for (const [folder, { topicId }] of this.#checkpoints.entries()) {
+      if (present.has(folder)) continue;
+      this.#checkpoints.delete(folder);
+      if (topicId !== null) gone.push({ topicId, partition: partitionOf(folder) });
+    }
+    if (this.hasLostCheckpoints) this.#checkpoints.invalidate();
+    this.noteIncomplete(gone);
+    // A crash during recovery must not turn lost checkpoints into partitions that never had one.
+    this.#checkpoints.isHeld = this.hasLostCheckpoints;
+  }
+
+  /**
+   * A new process is about to write for the first time: from now on the folder no longer counts as cleanly
+   * stopped, and no checkpoint speaks of a folder that is gone (one of that name may be made again).
+   */
+  async begin(incarnation?: Incarnation): Promise<void> {
+    await this.#disk.remove(CLEAN_STOP_NAME);
+    await this.#disk.remove(CLOSED_LOGS_NAME);
+    await this.#disk.syncFolder("");
+    if (incarnation !== undefined) this.#noteProcess(incarnation);
+    this.#checkpoints.isHeld = false;
+    await (this.#isMetaCurrent ? this.#checkpoints.save() : this.#saveOwner());
+  }
+
+  #noteProcess(incarnation: Incarnation): void {
+    const { processes, pageCache } = this.#checkpoints.state;
+    this.#checkpoints.update({ processes: withProcess(processes, { incarnation, hasPageCache: pageCache !== null }) });
+  }
+
+  /**
+   * The controller has registered this broker: the folder belongs to that cluster. The registration told it of failures
+   * and damage, so their marks go.
+   */
+  async adopt(clusterId: string): Promise<void> {
+    const { owner, processes, unreported } = this.#checkpoints.state;
+    checkOwner(owner, { clusterId, brokerId: owner.brokerId });
+    // The next periodic checkpoint is early enough for the list of processes.
+    if (processes.length > 1 || unreported.length > 0) {
+      this.#checkpoints.update({ processes: processes.slice(-1), unreported: [] });
+    }
+    await this.#forgetDamage();
+    if (owner.clusterId === "") {
+      this.#checkpoints.update({ owner: { ...owner, clusterId } });
+      await this.#saveOwner();
+    } else if (unreported.length > 0) await this.#checkpoints.save();
+    if (!this.#isIoErrorMarkThere) return;
+    this.#isIoErrorMarkThere = false;
+    await this.#disk.remove(IO_ERROR_NAME);
+    await this.#disk.syncFolder("");
+  }
+
+  async #forgetDamage(): Promise<void> {
+    const damaged = this.#damaged;
+    this.#damaged = [];
+    for (const folder of damaged) await this.#disk.remove(`${folder}/${DAMAGE_NAME}`);
+  }
+
+  /** For the scrub: checks the files at the top of the directory, and rewrites them if one has a problem. */
+  async repairFiles(): Promise<readonly FileProblem[]> {
+    const { generation } = this.#checkpoints;
+    await this.#checkpoints.idle();
+    const problems = await checkDirectoryFiles(this.#disk);
+    // Files that were read during a write need not agree with each other.
+    if (problems.length === 0 || generation !== this.#checkpoints.generation) return [];
+    for (const problem of problems) this.#logger.warn(DAMAGED_FILE, { ...problem });
+    await this.#disk.remove(CLEAN_STOP_NAME);
+    this.#checkpoints.invalidate();
+    await this.#saveOwner();
+    return problems;
+  }
+
+  /** Everything is synced, checkpoints included, and nothing will be written any more. `logs` are closed. */
+  async markCleanStop(incarnation: Incarnation, logs: Iterable<SummarizedLog> = []): Promise<void> {
+    const { state } = this.#checkpoints;
+    if (lastIncarnationOf(state) !== incarnation) this.#noteProcess(incarnation);
+    if (state.notOpened.length + this.#notOpened.size > 0)
+      this.#checkpoints.update({ notOpened: [...this.#notOpened] });
+    await this.#checkpoints.save();
+    // Only older versions read this file.
+    const notOpened = [...this.#notOpened].map((folder) => `${folder}\n`).join("");
+    if (notOpened === "") await this.#disk.remove(NOT_OPENED_NAME);
+    else await replaceFile(this.#disk, NOT_OPENED_NAME, new TextEncoder().encode(notOpened));
+    await replaceFile(this.#disk, CLEAN_STOP_NAME, new TextEncoder().encode(`${incarnation}\n`));
+    const closedLogs = new ClosedLogs(this.#disk);
+    await undisturbed(this.#disk, async () => {
+      for (const log of logs) await closedLogs.add(log);
+    });
+    await closedLogs.save(incarnation);
+  }
+
+  /** The disk failed: the page cache may hold records that the disk does not. */
+  async markIoError(): Promise<void> {
+    [this.#hasIoErrorMark, this.#isIoErrorMarkThere] = [true, true];
+    await replaceFile(this.#disk, IO_ERROR_NAME, new TextEncoder().encode("a write or sync failed here\n"));
+    // A second record, in case that file is lost: a directory without earlier processes does not count as intact.
+    this.#checkpoints.update({ processes: [] });
+    await this.#checkpoints.save();
+  }
+
+  /** Resolves when nothing is being written any more. */
+  async close(): Promise<void> {
+    await this.#checkpoints.idle();
+  }
+
+  /** All folders of partitions, sorted by name; those set aside are left out. */
+  async partitions(): Promise<PartitionFolder[]> {
+    const found: PartitionFolder[] = [];
+    const closedLogs = new ClosedLogs(this.#disk);
+    if (this.cleanStopOf !== null) await closedLogs.load(this.cleanStopOf);
+    for (const folder of await this.#disk.list("")) {
+      const [, topic, digits] = FOLDER.exec(folder) ?? [];
+      if (topic === undefined || folder.endsWith(STRAY_SUFFIX)) continue;
+      const closed = await closedLogs.get(folder);
+      const { topicId, refusal } =
+        closed === null ? await this.#ownerOf(folder) : { topicId: closed.topicId, refusal: null };
+      const last = found.at(-1);
+      // The partitions of a topic share their strings.
+      const of = last?.topic === topic && last.topicId === topicId ? last : { topic, topicId };
+      found.push({
+        folder,
+        topic: of.topic,
+        partition: Number(digits) as PartitionIndex,
+        topicId: of.topicId,
+        refusal,
+        summary: closed?.summary,
+      });
+    }
+    return found;
+  }
+
+  /** For a directory that is opened after the start: restores its `partition.metadata` if that is damaged. */
+  async restoreTopicId(folder: string, topicId: TopicId): Promise<void> {
+    if (this.#checkpoints.get(folder)?.topicId !== topicId || (await this.#disk.list(folder)).length === 0) return;
+    const { refusal } = await this.#ownerOf(folder);
+    if (refusal !== null) throw refusal;
+  }
+
+  /** The topic id of a partition directory. A damaged `partition.metadata` is restored from the checkpoint. */
+  async #ownerOf(folder: string): Promise<{ topicId: TopicId | null; refusal: TidemarkError | null }> {
+    const expected = this.#checkpoints.get(folder)?.topicId ?? null;
+    const path = `${folder}/${METADATA_NAME}`;
+    try {
+      const content = await (expected === null ? this.#disk.readFile(path) : readOrDamaged(this.#disk, path));
+      const topicId = content === null ? null : decodePartitionMetadata(content);
+      if (expected === null || topicId === expected) return { topicId, refusal: null };
+      if (!isDamagedCopy(topicId, { of: expected })) {
+        this.#checkpoints.delete(folder);
+        this.noteIncomplete([{ topicId: expected, partition: partitionOf(folder) }]);
+        return { topicId, refusal: null };
+      }
+      // The file is synced only before the first record, so a power failure may leave an empty log without it.
+      const hasRecords = (await this.#disk.list(folder)).some((name) => name.endsWith(".log"));
+      if (hasRecords) this.#logger.warn(DAMAGED_FILE, { file: path, problem: "the topic id is damaged or missing" });
+      await replaceFile(this.#disk, path, encodePartitionMetadata(expected));
+      return { topicId: expected, refusal: null };
+    } catch (error) {
+      if (!isTidemarkError(error) || error.code === "DISK_FULL") throw error;
+      return { topicId: expected, refusal: error };
+    }
+  }
+
+  /** Whether the log in the folder was closed with everything synced by the process before this one. */
+  wasCleanlyClosed(folder: string): boolean {
+    return this.cleanStopOf !== null && !this.#notOpened.has(folder);
+  }
+
+  /** Whether the process before this one had the log open. If not, the log may have been through a power loss. */
+  wasOpened(folder: string): boolean {
+    return !this.#notOpened.has(folder);
+  }
+
+  /** The folder's log was opened; or it was not, and stays as it is. */
+  noteOpened(folder: string, { isOpen }: { isOpen: boolean }): void {
+    if (isOpen) this.#notOpened.delete(folder);
+    else this.#notOpened.add(folder);
+  }
+
+  /** Recovery found records missing in the folder; told with the next registration. */
+  noteDamage(folder: string): void {
+    this.#damaged.push(folder);
+  }
+
+  /** Null when the checkpoint files do not name the folder. */
+  checkpointOf(folder: string): PartitionCheckpoint | null {
+    return this.#checkpoints.get(folder) ?? null;
+  }
+
+  /** The partitions may lack records that this broker has acknowledged. Stored until a registration has reported it. */
+  noteIncomplete(partitions: readonly StoredPartitionName[]): void {
+    if (partitions.length === 0) return;
+    const all = new Map([...this.unreported, ...partitions].map((one) => [partitionKey(one), one]));
+    this.#checkpoints.update({ unreported: [...all.values()] });
+  }
+
+  /** The next write of the checkpoints stores it. */
+  noteCheckpoint(folder: string, checkpoint: PartitionCheckpoint): void {
+    this.#checkpoints.set(folder, checkpoint);
+  }
+
+  /** Writes the checkpoints of the partitions named; what was last said of others stays. */
+  async writeCheckpoints(checkpoints: Iterable<readonly [folder: string, PartitionCheckpoint]>): Promise<void> {
+    for (const [folder, checkpoint] of checkpoints) this.#checkpoints.set(folder, checkpoint);
+    await this.#checkpoints.save();
+  }
+
+  /** Removes a partition's folder for good: its log is closed. The name is free at once. */
+  async removePartition(folder: string, topicId: TopicId): Promise<void> {
+    const doomed = await this.#freeName(folder, { topicId, suffix: DELETE_SUFFIX });
+    await this.#rename(folder, doomed);
+    await this.#removeDoomed(doomed);
+  }
+
+  /** A folder that cannot be removed has a name that no partition uses. The next start tries again. */
+  async #removeDoomed(folder: string): Promise<void> {
+    try {
+      await this.#disk.remove(folder);
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      this.#logger.warn("cannot delete an obsolete partition directory", { folder, why: error.message });
+    }
+  }
+
+  /** Keeps a partition's folder under a name by which nobody serves it: its log is closed. Resolves to that name. */
+  async setAside(folder: string, topicId: TopicId | null): Promise<string> {
+    const aside = await this.#freeName(folder, { topicId, suffix: STRAY_SUFFIX });
+    await this.#rename(folder, aside);
+    return aside;
+  }
+
+  async #freeName(folder: string, { topicId, suffix }: { topicId: TopicId | null; suffix: string }): Promise<string> {
+    const id = `.${topicId ?? "unknown"}`;
+    let name = besideName(folder, id + suffix);
+    // A rename takes the place of an empty folder.
+    for (let number = 2; (await this.#disk.list(name)).length > 0; number++) {
+      name = besideName(folder, `${id}.${number}${suffix}`);
+    }
+    return name;
+  }
+
+  async #rename(folder: string, to: string): Promise<void> {
+    await this.#disk.rename(folder, to);
+    await this.#sync.run();
+    this.#checkpoints.delete(folder);
+    await this.#checkpoints.save();
+  }
+
+  /** The checkpoints come first: a `meta.properties` with a checksum says that they exist. */
+  async #saveOwner(): Promise<void> {
+    await this.#checkpoints.save();
+    await replaceFile(this.#disk, META_NAME, encodeMetaProperties(this.#checkpoints.state.owner));
+    this.#isMetaCurrent = true;
+  }
+}

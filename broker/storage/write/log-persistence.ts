@@ -1,0 +1,217 @@
+import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import type { OffsetRanges } from "#base/offset-ranges.ts";
+import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
+import type { LogFolder } from "../log-folder.ts";
+import { syncSegment } from "./log-syncer.ts";
+import { type KnownProducers, producersAfterCut } from "../producers/producer-rebuild.ts";
+import { replayProducers } from "../producers/producer-replay.ts";
+import type { ProducerStates } from "../producers/producer-state.ts";
+import type { Segment } from "../segment.ts";
+
+/**
+ * What of one log would survive a power cut as a whole: up to the recovery point the records are synced together with
+ * their index entries, leader epochs and producer state, so that recovery need not read them. Calls take turns.
+ */
+export class LogPersistence {
+  readonly #folder: LogFolder;
+  readonly #epochs: LeaderEpochCache;
+  #recoveryPoint: Offset;
+  /** Offsets of the snapshot files, rising. */
+  #snapshots: readonly Offset[];
+  /** Until all below is synced again, the folder says that the broker's checkpoint is wrong. */
+  #cutUntil: Offset | null;
+  /** See Cut.logStart. */
+  #cutLogStart: Offset;
+  /** Whether the epochs of records are other than what their file says. */
+  areEpochsDirty: boolean;
+  /**
+   * The file may differ in epochs that begin at the log's end. It is written with the next records: recovery forgets
+   * epochs without a record anyway, and every restart begins one in every log.
+   */
+  #hasOtherLastEpoch = true;
+  /** The version of the epochs that their copy has; −1 before this process has written it. */
+  #copiedVersion = -1;
+  #copying: Promise<void> | null = null;
+
+  constructor(
+    folder: LogFolder,
+    loaded: {
+      readonly epochs: LeaderEpochCache;
+      readonly recoveryPoint: Offset;
+      readonly snapshots: readonly Offset[];
+      readonly cutUntil: Offset | null;
+      readonly cutLogStart?: Offset;
+      readonly areEpochsDirty: boolean;
+    },
+  ) {
+    this.#folder = folder;
+    this.#epochs = loaded.epochs;
+    this.#recoveryPoint = loaded.recoveryPoint;
+    this.#snapshots = loaded.snapshots.slice();
+    this.#cutUntil = loaded.cutUntil;
+    this.#cutLogStart = loaded.cutLogStart ?? FIRST_OFFSET;
+    this.areEpochsDirty = loaded.areEpochsDirty;
+  }
+
+  get snapshots(): readonly Offset[] {
+    return this.#snapshots;
+  }
+
+  get recoveryPoint(): Offset {
+    return this.#recoveryPoint;
+  }
+
+  /** Whether everything that belongs to a log ending at `end` is saved, besides cuts of segments. */
+  isComplete(end: Offset, producers: ProducerStates): boolean {
+    return end <= this.#recoveryPoint && !this.areEpochsDirty && (producers.gap !== null || !this.#lacksSnapshot(end));
+  }
+
+  /** Whether producer state at `end` would have to be read out of the records. */
+  #lacksSnapshot(end: Offset): boolean {
+    return end > 0 && this.#snapshots.at(-1) !== end;
+  }
+
+  /**
+   * Syncs everything below `target`, all of it written, with `snapshot` as the producer state there. Null: that state
+   * has a gap. Recovery then replays from an older snapshot, and finds the gap again.
+   */
+  async flushTo(target: Offset, what: { segments: readonly Segment[]; snapshot: Uint8Array | null }): Promise<void> {
+    const isAhead = target > this.#recoveryPoint;
+    for (const segment of what.segments) {
+      if (segment.baseOffset >= target || !segment.isOnDisk) continue;
+      await syncSegment(this.#folder.shared, segment);
+      if (!segment.areIndexesUnsynced) continue;
+      await segment.syncIndexes();
+      this.#folder.entriesChanged();
+    }
+    if (what.snapshot !== null && this.#lacksSnapshot(target)) {
+      await this.#folder.writeSnapshot(target, what.snapshot);
+      this.#snapshots = [...this.#snapshots, target];
+    }
+    if (this.areEpochsDirty || this.#hasOtherLastEpoch) await this.writeEpochs();
+    await this.#folder.syncEntries();
+    if (!isAhead) return;
+    this.#recoveryPoint = target;
+    await this.#forgetCut(target);
+    if (what.snapshot === null) return;
+    const bases = new Set(what.segments.map((segment) => segment.baseOffset));
+    await this.#dropSnapshots((at) => at < target && !bases.has(at));
+  }
+
+  assignEpoch(epoch: LeaderEpoch, start: Offset): void {
+    if (this.#epochs.assign(epoch, start)) this.#hasOtherLastEpoch = true;
+  }
+
+  forgetEmptyEpochs(logEnd: Offset): void {
+    if (this.#epochs.truncateFromEnd(logEnd)) this.#hasOtherLastEpoch = true;
+  }
+
+  async writeEpochs(): Promise<void> {
+    this.areEpochsDirty = false;
+    this.#hasOtherLastEpoch = false;
+    await this.copyEpochs();
+    await this.#folder.writeEpochs(this.#epochs);
+  }
+
+  /**
+   * No record may be written while this is true. Recovery could not tell the first batch of an epoch that is not in the
+   * copy from a batch whose epoch is damaged.
+   */
+  get mustCopyEpochs(): boolean {
+    return this.#copiedVersion !== this.#epochs.version;
+  }
+
+  get isCopyingEpochs(): boolean {
+    return this.#copying !== null;
+  }
+
+  /** Writes both files, whatever they are believed to hold. */
+  async rewriteEpochs(): Promise<void> {
+    this.#copiedVersion = -1;
+    await this.writeEpochs();
+  }
+
+  /** Needs no turn. */
+  async copyEpochs(): Promise<void> {
+    while (this.mustCopyEpochs) await (this.#copying ??= this.#copyOnce());
+  }
+
+  async #copyOnce(): Promise<void> {
+    const { version } = this.#epochs;
+    try {
+      await this.#folder.writeEpochsCopy(this.#epochs);
+      this.#copiedVersion = version;
+    } finally {
+      this.#copying = null;
+    }
+  }
+
+  async #forgetCut(syncedEnd: Offset): Promise<void> {
+    if (this.#cutUntil === null || syncedEnd < this.#cutUntil) return;
+    this.#cutUntil = null;
+    await this.#folder.removeCut();
+  }
+
+  /**
+   * Before the records at and above `end` go: others will stand there, and no checkpoint, however old, may vouch for
+   * them, nor say that the log starts above.
+   */
+  async announceCut(end: Offset, logStart: Offset): Promise<void> {
+    if (end >= this.#recoveryPoint && end >= logStart) return;
+    const until = Math.max(this.#recoveryPoint, this.#cutUntil ?? 0, logStart) as Offset;
+    await this.#folder.writeCut({ cutAt: end, until, logStart: higherOffset(logStart, this.#cutLogStart) });
+    this.#cutLogStart = higherOffset(logStart, this.#cutLogStart);
+    this.#cutUntil = until;
+    if (end < this.#recoveryPoint) this.#recoveryPoint = end;
+  }
+
+  /** Producer state after a truncation: the newest remaining snapshot, and a replay that skips damaged ranges. */
+  async rebuildProducers(
+    current: KnownProducers,
+    segments: readonly Segment[],
+    at: { readonly nowMs: number; readonly supersededEnd: Offset },
+  ): Promise<{ states: ProducerStates; skipped: OffsetRanges }> {
+    const logStart = segments[0]!.baseOffset;
+    const snapshot = await this.#folder.newestSnapshot(this.#snapshots, { from: logStart, ...at });
+    const known = producersAfterCut({ current, snapshot, logStart });
+    const end = segments.at(-1)!.endOffset;
+    const abortedEnd = lowerOffset(current.states.gap?.abortedEnd ?? end, end);
+    const { skipped } = await replayProducers(this.#folder.shared, {
+      segments,
+      known,
+      epochs: this.#epochs,
+      nowMs: at.nowMs,
+      onAborted: (segment, aborted) => {
+        if (aborted.lastOffset >= abortedEnd) segment.noteAborted(aborted);
+      },
+    });
+    known.states.noteAbortedEnd(abortedEnd);
+    return { states: known.states, skipped };
+  }
+
+  async dropSnapshot(offset: Offset): Promise<void> {
+    await this.#dropSnapshots((at) => at === offset);
+  }
+
+  async dropSnapshotsAbove(end: Offset): Promise<void> {
+    await this.#dropSnapshots((at) => at > end);
+  }
+
+  async dropSnapshotsBelow(start: Offset): Promise<void> {
+    await this.#dropSnapshots((at) => at < start);
+  }
+
+  async dropSnapshotsWithin({ from, to }: { from: Offset; to: Offset }): Promise<void> {
+    await this.#dropSnapshots((at) => at >= from && at < to);
+  }
+
+  async dropAllSnapshots(): Promise<void> {
+    await this.#dropSnapshots(() => true);
+  }
+
+  async #dropSnapshots(mustGo: (at: Offset) => boolean): Promise<void> {
+    const doomed = this.#snapshots.filter(mustGo);
+    this.#snapshots = this.#snapshots.filter((at) => !mustGo(at)).slice();
+    for (const at of doomed) await this.#folder.removeSnapshot(at);
+  }
+}

@@ -1,0 +1,125 @@
+import type { Clock } from "#base/clock.ts";
+import type { Offset } from "#base/ids.ts";
+import type { LogFolder } from "../log-folder.ts";
+import type { Tail, TailWrite } from "./tail.ts";
+import { VerifiedRange } from "../read/verified-range.ts";
+
+/** Where an appended batch went. */
+export interface AppendedBatch {
+  readonly baseOffset: Offset;
+  readonly lastOffset: Offset;
+  /** −1 with CreateTime. */
+  readonly logAppendTimeMs: number;
+}
+
+const WRITE_BYTES_MAX = 4 * 1024 * 1024;
+/** What may be copied into the page cache within one turn of the event loop. */
+const WRITE_NOW_BYTES_MAX = 1024 * 1024;
+
+export interface WrittenLog {
+  readonly folder: LogFolder;
+  readonly tail: Tail;
+  readonly clock: Clock;
+  readonly persistence: { readonly mustCopyEpochs: boolean; copyEpochs(): Promise<void> };
+  /** Everything below `endOffset` is in the page cache. */
+  onWritten(endOffset: Offset): void;
+  fail(error: unknown): void;
+}
+
+/** Group commit: one write in flight; what is appended meanwhile goes into the next. */
+export class LogWriter {
+  readonly #log: WrittenLog;
+  #isRunning = false;
+  #hasFailed = false;
+  /** Null while nobody waits for the end of the writes. */
+  #ended: PromiseWithResolvers<void> | null = null;
+
+  constructor(log: WrittenLog) {
+    this.#log = log;
+  }
+
+  /** Something was added to the tail. What is added in the same moment goes along. */
+  kick(): void {
+    if (this.#isRunning || this.#hasFailed) return;
+    this.#isRunning = true;
+    this.#log.clock.soon(() => this.#start());
+  }
+
+  /** Resolves when nothing is being written nor waiting to be; also after a failure. */
+  async idle(): Promise<void> {
+    while (this.#isRunning) {
+      this.#ended ??= Promise.withResolvers();
+      await this.#ended.promise;
+    }
+  }
+
+  /** Writes what it can in this turn; what is left waits for the disk. */
+  #start(): void {
+    try {
+      if (this.#writeNow()) return this.#end();
+    } catch (error) {
+      return this.#fail(error);
+    }
+    void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    try {
+      while (await this.#writeNext()) continue;
+    } catch (error) {
+      return this.#fail(error);
+    }
+    this.#end();
+    // What came since the last look found the writer still at work.
+    if (this.#log.tail.unwrittenBytes > 0) this.kick();
+  }
+
+  #fail(error: unknown): void {
+    this.#hasFailed = true;
+    this.#log.fail(error);
+    this.#end();
+  }
+
+  #end(): void {
+    this.#isRunning = false;
+    this.#ended?.resolve();
+    this.#ended = null;
+  }
+
+  /** True when nothing is left to write. */
+  #writeNow(): boolean {
+    const { folder, tail } = this.#log;
+    const write = tail.nextWrite(WRITE_NOW_BYTES_MAX);
+    if (write === null) return true;
+    const { segment, chunks, position, sizeBytes } = write;
+    if (!segment.isOnDisk || sizeBytes > WRITE_NOW_BYTES_MAX) return false;
+    if (segment.mustPersistIndexes || this.#log.persistence.mustCopyEpochs) return false;
+    if (folder.shared.files.held(segment.path)?.writeNow?.(chunks, position) !== true) return false;
+    this.#wrote(write);
+    return tail.unwrittenBytes === 0;
+  }
+
+  #wrote(write: TailWrite): void {
+    this.#log.tail.wrote(write);
+    const { segment, position, sizeBytes } = write;
+    segment.writtenBytes = position + sizeBytes;
+    // Batches are verified before they are appended.
+    segment.verifiedAtWrite ??= new VerifiedRange();
+    segment.verifiedAtWrite.extend(position, segment.writtenBytes, this.#log.clock.monotonic());
+    this.#log.onWritten(write.endOffset);
+  }
+
+  async #writeNext(): Promise<boolean> {
+    const { folder, tail } = this.#log;
+    const segment = tail.nextWrite(1)?.segment;
+    if (segment === undefined) return false;
+    if (!segment.isOnDisk) await folder.prepare(segment);
+    while (this.#log.persistence.mustCopyEpochs) await this.#log.persistence.copyEpochs();
+    const write = tail.nextWrite(WRITE_BYTES_MAX);
+    if (write === null) return false;
+    await folder.shared.files.use(segment.path, { create: true }, (file) => file.write(write.chunks, write.position));
+    this.#wrote(write);
+    if (segment.mustPersistIndexes) await segment.persistIndexes();
+    return true;
+  }
+}

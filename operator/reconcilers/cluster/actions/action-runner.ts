@@ -1,0 +1,105 @@
+import type { ClusterControl } from "../../../ports/cluster-control.ts";
+import { type KubernetesObject, objectKey, objectNameOf } from "../../../ports/kubernetes.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import type { Caches, OwnedKind } from "../../caches.ts";
+import type { ReconcilerPorts } from "../../ports.ts";
+import type { Action } from "./actions.ts";
+import type { ApplyMemory } from "./apply-memory.ts";
+import type { ClusterObserved } from "../observation/cluster-observed.ts";
+import { type Done, execute } from "./execute.ts";
+
+/** Brokers cannot start on a new template while an object of these kinds is missing. */
+const NEEDED: ReadonlySet<string> = new Set(["ServiceAccount", "ConfigMap", "StatefulSet"]);
+
+/** Executes the planned actions of one Cluster, and reports them in Events and in the log. */
+export class ActionRunner {
+  readonly #ports: ReconcilerPorts;
+  readonly #caches: Caches;
+  readonly #applied: ApplyMemory;
+  readonly #refusals: Map<string, string>;
+  #levellingLeft: number | null = null;
+
+  /** The runner updates `refusals`, which holds the errors of rejected actions by action key. */
+  constructor(
+    ports: ReconcilerPorts,
+    caches: Caches,
+    { applied, refusals }: { applied: ApplyMemory; refusals: Map<string, string> },
+  ) {
+    this.#ports = ports;
+    this.#caches = caches;
+    this.#applied = applied;
+    this.#refusals = refusals;
+  }
+
+  /** Partitions that remained to be moved at the controller's last response; null when none is moving. */
+  get levellingLeft(): number | null {
+    return this.#levellingLeft;
+  }
+
+  /** @returns whether an action failed. */
+  async run(
+    actions: readonly Action[],
+    { cluster, others }: ClusterObserved,
+    control: ClusterControl,
+  ): Promise<boolean> {
+    const { kubernetes } = this.#ports;
+    const { namespace } = objectNameOf(cluster);
+    const observed = ({ kind, metadata: { name } }: KubernetesObject): KubernetesObject | null =>
+      this.#caches.get(kind as OwnedKind, { namespace, name }) ??
+      others.find((other) => other.kind === kind && other.metadata.name === name) ??
+      null;
+    const changes: string[] = [];
+    let hasFailed = false;
+    let remaining: number | null = null;
+    let isStale = false;
+    for (const action of actions) {
+      if (isStale && action.kind === "delete" && action.object.kind === "Pod") continue;
+      const done = await execute(action, { kubernetes, control, applied: this.#applied, observed });
+      if (done.kind === "failed") {
+        hasFailed = true;
+        this.#reportFailure(cluster, action, done);
+        // The budget may still admit an eviction. A refusal is permanent, and must not stop every roll.
+        isStale ||= action.kind === "apply" && action.ifVersion !== undefined && !done.isRefused;
+        // Later actions may restart brokers, which then could not start.
+        if (action.kind === "apply" && NEEDED.has(action.object.kind)) break;
+        continue;
+      }
+      this.#refusals.delete(action.key);
+      isStale ||= done.kind === "stale";
+      if (done.kind !== "done") continue;
+      remaining = done.remaining ?? remaining;
+      if (done.says !== null) this.#reportSuccess(cluster, { action, says: done.says, changes });
+    }
+    if (changes.length > 0) {
+      kubernetes.event(cluster, { type: "Normal", reason: "Applied", message: changes.join(" ") });
+    }
+    this.#levellingLeft = remaining;
+    return hasFailed;
+  }
+
+  /** `changes`: collects applied objects, for one Event about all of them. */
+  #reportSuccess(
+    cluster: ClusterResource,
+    { action, says, changes }: { action: Action; says: string; changes: string[] },
+  ): void {
+    this.#ports.logger.info(says, { cluster: objectKey(objectNameOf(cluster)) });
+    if (action.kind === "apply") {
+      changes.push(says);
+      return;
+    }
+    const reason = action.kind === "delete" && action.object.kind === "Pod" ? "RestartingBroker" : "Deleted";
+    this.#ports.kubernetes.event(cluster, { type: "Normal", reason, message: says });
+  }
+
+  #reportFailure(
+    cluster: ClusterResource,
+    { key }: Action,
+    { message, isRefused }: Extract<Done, { kind: "failed" }>,
+  ): void {
+    const { kubernetes, logger } = this.#ports;
+    logger.warn("reconcile action failed", { cluster: objectKey(objectNameOf(cluster)), what: key, why: message });
+    if (!isRefused || this.#refusals.get(key) === message) return;
+    this.#refusals.set(key, message);
+    kubernetes.event(cluster, { type: "Warning", reason: "Refused", message: `${key}: ${message}` });
+  }
+}

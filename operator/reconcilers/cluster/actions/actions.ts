@@ -1,0 +1,79 @@
+import type { AdminRequest } from "#contract/control.ts";
+import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import type { MoveRequest } from "../../reassignment-requests.ts";
+import type { BrokerPod } from "../observation/pods.ts";
+
+/** One thing that a plan wants done. `key` says what it is for: a refusal is remembered and shown under it. */
+export type Action =
+  | {
+      readonly kind: "apply";
+      readonly key: string;
+      readonly object: KubernetesObject;
+      /** If the object has another resourceVersion, the plan is stale: nothing is applied, and no pod deleted. */
+      readonly ifVersion?: string | undefined;
+    }
+  /** Does nothing when an object of that name exists. */
+  | { readonly kind: "create"; readonly key: string; readonly object: KubernetesObject }
+  | {
+      readonly kind: "delete";
+      readonly key: string;
+      readonly object: ObjectIdentity;
+      /** What the object owns stays. */
+      readonly isOrphaning?: boolean;
+      /** Message of the Event about it; null for none. */
+      readonly says: string | null;
+    }
+  | { readonly kind: "patch"; readonly key: string; readonly object: ObjectIdentity; readonly patch: object }
+  /** An administrative request to the cluster's controller. */
+  | { readonly kind: "ask"; readonly key: string; readonly request: AdminRequest }
+  /** A request that moves partitions: the controller answers how many are left. */
+  | { readonly kind: "move"; readonly key: string; readonly request: MoveRequest };
+
+/** One very object: another one of the same name has another uid, and is left alone. */
+export interface ObjectIdentity {
+  readonly kind: "Pod" | "PersistentVolumeClaim" | "Secret" | "StatefulSet" | "Service" | OtherKind;
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  /** Left alone as well when it has changed since this version. */
+  readonly resourceVersion?: string;
+}
+type OtherKind = "PodDisruptionBudget" | "NetworkPolicy" | "PodMonitor";
+
+/** Keys of the actions whose refusals have conditions of their own. */
+export const RESIZE_KEY = "resize";
+export const CONFIG_KEY = "config";
+
+export const apply = (object: KubernetesObject): Action => ({
+  kind: "apply",
+  key: `${object.kind} ${object.metadata.name}`,
+  object,
+});
+
+export const ask = (key: string, request: AdminRequest): Action => ({ kind: "ask", key, request });
+
+export const identityOf = (object: KubernetesObject): ObjectIdentity => ({
+  kind: object.kind as ObjectIdentity["kind"],
+  namespace: object.metadata.namespace ?? "",
+  name: object.metadata.name,
+  uid: object.metadata.uid ?? "",
+});
+
+export const podIdentity = (cluster: ClusterResource, pod: BrokerPod): ObjectIdentity => ({
+  kind: "Pod",
+  namespace: cluster.metadata.namespace ?? "",
+  name: pod.name,
+  uid: pod.uid,
+});
+
+/** A volume claim of a broker. */
+export const claimIdentity = (
+  cluster: ClusterResource,
+  { name, uid }: { readonly name: string; readonly uid: string },
+): ObjectIdentity => ({
+  kind: "PersistentVolumeClaim",
+  namespace: cluster.metadata.namespace ?? "",
+  name,
+  uid,
+});

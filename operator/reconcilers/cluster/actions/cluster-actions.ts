@@ -1,0 +1,184 @@
+import type { ConfigChange } from "#contract/control.ts";
+import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { httpApiPortOf, listenersOf } from "../../../specs/broker-json.ts";
+import type { SpecContext } from "../../../specs/context.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import { disruptionBudgetOf } from "../../../specs/disruption-budget.ts";
+import { BROKER_LABEL, CLUSTER_LABEL, namesOf } from "../../../specs/naming.ts";
+import { networkPolicyOf, podMonitorOf, serviceAccountOf } from "../../../specs/policies.ts";
+import { bootstrapServiceOf, headlessServiceOf, httpServiceOf, isExternal } from "../../../specs/services.ts";
+import { storageSizeOf } from "../../../specs/stateful-set.ts";
+import type { MoveRequest } from "../../reassignment-requests.ts";
+import { type Action, apply, ask, CONFIG_KEY, claimIdentity, identityOf, podIdentity, RESIZE_KEY } from "./actions.ts";
+import type { BudgetPlan } from "../plans/budget-plan.ts";
+import type { ClusterObserved } from "../observation/cluster-observed.ts";
+import { reclassedServices } from "../listeners/outside-services.ts";
+import type { ReplacePlan } from "../plans/replace-plan.ts";
+import type { RollPlan } from "../plans/roll-plan.ts";
+import type { ScalePlan } from "../plans/scale-plan.ts";
+import type { StoragePlan } from "../plans/storage-plan.ts";
+
+/* The actions that follow from each part of a Cluster's plan. */
+
+const hasInternalListener = (cluster: ClusterResource): boolean =>
+  listenersOf(cluster).some((listener) => !isExternal(listener));
+
+/** The objects that every Cluster has, and those that its spec asks for. */
+export function objectActions(context: SpecContext, { budget, ifVersion }: BudgetPlan): Action[] {
+  const { cluster, operatorNamespace } = context;
+  const { podDisruptionBudget, networkPolicy, monitoring } = cluster.spec;
+  const apiPort = httpApiPortOf(cluster);
+  const objects = [
+    serviceAccountOf(cluster),
+    headlessServiceOf(cluster),
+    ...(hasInternalListener(cluster) ? [bootstrapServiceOf(cluster)] : []),
+    ...(apiPort === null ? [] : [httpServiceOf(cluster, apiPort)]),
+    ...(networkPolicy?.enabled === false ? [] : [networkPolicyOf(cluster, operatorNamespace)]),
+    ...(monitoring?.podMonitor?.enabled === true ? [podMonitorOf(cluster)] : []),
+  ];
+  const budgets = podDisruptionBudget?.enabled === false ? [] : [disruptionBudgetOf(cluster, budget)];
+  return [...objects.map(apply), ...budgets.map((object) => ({ ...apply(object), ifVersion }))];
+}
+
+/** The Services for clients outside Kubernetes. One whose class has changed is deleted; the next look creates it. */
+export function outsideServiceActions(
+  wanted: readonly KubernetesObject[],
+  present: readonly KubernetesObject[],
+): Action[] {
+  const reclassed = reclassedServices(wanted, present);
+  const names = new Set(reclassed.map(({ metadata }) => metadata.name));
+  return [
+    ...reclassed
+      .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+      .map(
+        (service): Action => ({
+          kind: "delete",
+          key: `recreate ${service.metadata.name}`,
+          object: identityOf(service),
+          says: `Recreating Service ${service.metadata.name}, because its loadBalancerClass is immutable.`,
+        }),
+      ),
+    ...wanted.filter(({ metadata }) => !names.has(metadata.name)).map(apply),
+  ];
+}
+
+/** Deletes what the operator made and the spec no longer asks for. */
+export function unwantedObjectActions(
+  { cluster, services, others }: ClusterObserved,
+  { served, outside }: { served: ClusterResource; outside: readonly KubernetesObject[] },
+): Action[] {
+  const { podDisruptionBudget, networkPolicy, monitoring } = cluster.spec;
+  const names = namesOf(cluster.metadata.name);
+  const wanted = new Set([
+    names.headless,
+    ...(hasInternalListener(served) ? [names.bootstrap] : []),
+    ...(httpApiPortOf(served) === null ? [] : [names.http]),
+    ...outside.map(({ metadata }) => metadata.name),
+  ]);
+  // All others were found by the operator's labels. A PodMonitor was looked up by name, and may be somebody else's.
+  const isOurs = ({ metadata }: KubernetesObject): boolean =>
+    metadata.labels?.[CLUSTER_LABEL] === cluster.metadata.name;
+  const isOff = (object: KubernetesObject): boolean =>
+    (object.kind === "PodDisruptionBudget" && podDisruptionBudget?.enabled === false) ||
+    (object.kind === "NetworkPolicy" && networkPolicy?.enabled === false) ||
+    (object.kind === "PodMonitor" && monitoring?.podMonitor?.enabled !== true && isOurs(object));
+  return [...services.filter(({ metadata }) => !wanted.has(metadata.name)), ...others.filter(isOff)].map((object) => ({
+    kind: "delete",
+    key: `${object.kind} ${object.metadata.name}`,
+    object: identityOf(object),
+    says: `Deleted ${object.kind} ${object.metadata.name}, which the spec no longer requires.`,
+  }));
+}
+
+/** Puts the broker's id on each pod as a label, which the StatefulSet cannot do. */
+export const podLabelActions = ({ cluster, pods }: ClusterObserved): Action[] =>
+  pods
+    .filter((pod) => !pod.hasBrokerLabel && !pod.isTerminating)
+    .map((pod) => ({
+      kind: "patch",
+      key: `label ${pod.name}`,
+      object: podIdentity(cluster, pod),
+      patch: { metadata: { labels: { [BROKER_LABEL]: String(pod.broker) } } },
+    }));
+
+export function storageActions({ cluster, statefulSet }: ClusterObserved, storage: StoragePlan): Action[] {
+  const size = storageSizeOf(cluster);
+  const grow = storage.grow.map(
+    (claim): Action => ({
+      kind: "patch",
+      key: RESIZE_KEY,
+      object: claimIdentity(cluster, claim),
+      patch: { spec: { resources: { requests: { storage: size } } } },
+    }),
+  );
+  const discard = storage.discard.map(
+    (claim): Action => ({
+      kind: "delete",
+      key: `PVC ${claim.name}`,
+      // A claim that got its volume meanwhile has another version, and stays.
+      object: { ...claimIdentity(cluster, claim), resourceVersion: claim.version },
+      says: `Recreating the unbound PVC ${claim.name} to match the Cluster's spec.`,
+    }),
+  );
+  if (!storage.isRemade || statefulSet === null) return [...grow, ...discard];
+  const recreate: Action = {
+    kind: "delete",
+    key: "recreate StatefulSet",
+    object: identityOf(statefulSet),
+    isOrphaning: true,
+    says: `Recreating the StatefulSet with PVCs of ${size}; its pods keep running.`,
+  };
+  return [...grow, ...discard, recreate];
+}
+
+/** Settings that running brokers take over without a restart. */
+export function configActions(changes: readonly ConfigChange[]): Action[] {
+  if (changes.length === 0) return [];
+  const resources = [{ kind: "broker" as const, name: "", changes }];
+  return [ask(CONFIG_KEY, { kind: "alterConfigs", resources, validateOnly: false })];
+}
+
+/** The claim goes before the controller forgets its broker. If the operator dies in between, the next one goes on. */
+export function scaleActions({ cluster, claims }: ClusterObserved, scale: ScalePlan): Action[] {
+  const names = namesOf(cluster.metadata.name);
+  const emptied = scale.emptied.flatMap((broker) => claims.filter(({ name }) => name === names.claim(broker)));
+  return [
+    ...emptied.map(
+      (claim): Action => ({
+        kind: "delete",
+        key: `PVC ${claim.name}`,
+        object: claimIdentity(cluster, claim),
+        says: `Deleted PVC ${claim.name} of a drained broker.`,
+      }),
+    ),
+    ...scale.requests.map(
+      (request): Action => ({ kind: "move", key: `${request.kind} ${brokerOf(request)}`, request }),
+    ),
+  ];
+}
+
+const brokerOf = (request: MoveRequest): string => ("broker" in request ? String(request.broker) : "");
+
+/** The claim first: Kubernetes removes it once its pod is gone. */
+export function replaceActions({ cluster }: ClusterObserved, replace: ReplacePlan): Action[] {
+  if (replace.kind !== "replace") return [];
+  const { claim, pod, message: says } = replace;
+  const actions: Action[] = [];
+  if (claim !== null) {
+    actions.push({ kind: "delete", key: `PVC ${claim.name}`, object: claimIdentity(cluster, claim), says });
+  }
+  if (pod !== null) {
+    actions.push({ kind: "delete", key: `replace ${pod.name}`, object: podIdentity(cluster, pod), says });
+  }
+  return actions;
+}
+
+export function rollActions({ cluster }: ClusterObserved, roll: RollPlan): Action[] {
+  if (roll.kind !== "replace") return [];
+  return roll.pods.map((pod, index) => ({
+    kind: "delete",
+    key: `replace ${pod.name}`,
+    object: podIdentity(cluster, pod),
+    says: index === 0 ? roll.message : null,
+  }));
+}

@@ -1,0 +1,83 @@
+import { expect, jest, test } from "@jest/globals";
+import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { secretText } from "../../../specs/certificates.ts";
+import { hasCertificateVolume } from "../../../specs/pod.ts";
+import { clusterObject, World } from "../../testing/world.ts";
+import { templateOf } from "../plans/stateful-set-plan.ts";
+
+jest.setTimeout(30_000);
+
+const TLS = "shop-internal-tls";
+
+const isMounted = (world: World): boolean =>
+  hasCertificateVolume(templateOf(world.kubernetes.see("StatefulSet", "shop-broker")));
+
+const restarts = (world: World): string[] => world.kubernetes.writes.filter((write) => write.startsWith("delete Pod"));
+
+test("brokers of a new Cluster get a certificate that names the cluster", async () => {
+  const world = new World();
+  await world.start();
+  expect(isMounted(world)).toBe(true);
+  expect(secretText(world.kubernetes.see("Secret", TLS), "tls.crt")).toContain("shop.apps.tidemark.internal");
+});
+
+test("brokers of an earlier operator get a certificate with their next restart, and none for that alone", async () => {
+  const world = new World();
+  const refused = { kind: "refused", status: 403, message: "create: 403 forbidden" } as const;
+  world.kubernetes.failures.set(`create Secret ${TLS}`, refused);
+  await world.start();
+  expect(isMounted(world)).toBe(false);
+  world.kubernetes.failures.clear();
+  await world.pass(20_000);
+  expect(world.kubernetes.see("Secret", TLS)).not.toBeNull();
+  expect([isMounted(world), restarts(world)]).toEqual([false, []]);
+  world.edit({}, { "tidemark.dev/restarted-at": "now" });
+  await world.pass(20_000);
+  expect([isMounted(world), restarts(world).length]).toEqual([true, 3]);
+});
+
+test("brokers that the cluster refuses for lack of a certificate are restarted with one", async () => {
+  const world = new World();
+  const refused = { kind: "refused", status: 403, message: "create: 403 forbidden" } as const;
+  world.kubernetes.failures.set(`create Secret ${TLS}`, refused);
+  world.podFate = (_pod, template) =>
+    hasCertificateVolume(template as Record<string, unknown>) ? "ready" : "starting";
+  world.kubernetes.put(clusterObject());
+  await world.pass();
+  const config = { "security.inter.broker.protocol": "SSL" };
+  world.control.set({ condition: "active", brokers: [], brokerConfigs: [{ broker: "", config }] });
+  await world.pass();
+  expect(isMounted(world)).toBe(false);
+  world.kubernetes.failures.clear();
+  await world.pass(120_000);
+  expect(isMounted(world)).toBe(true);
+  expect(restarts(world).length).toBe(3);
+});
+
+test("brokers keep their certificate while its Secret is away, which is created again", async () => {
+  const world = new World();
+  await world.start();
+  world.kubernetes.remove({ kind: "Secret", namespace: "apps", name: TLS });
+  await world.pass();
+  expect([isMounted(world), restarts(world)]).toEqual([true, []]);
+  expect(world.kubernetes.see("Secret", TLS)).not.toBeNull();
+});
+
+test.each([
+  ["a note", { note: "bWluZQ==" }],
+  ["a certificate", { "tls.crt": "bWluZQ==", "tls.key": "bWluZQ==", "ca.crt": "bWluZQ==" }],
+])("a Secret with %s that is not the operator's is neither changed nor used", async (_, data) => {
+  const world = new World();
+  const foreign: KubernetesObject = {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: TLS, namespace: "apps" },
+    data,
+  };
+  world.kubernetes.put(foreign);
+  await world.start();
+  expect(world.kubernetes.see("Secret", TLS)?.["data"]).toEqual(data);
+  expect(isMounted(world)).toBe(false);
+  expect(world.condition("Ready")?.status).toBe("True");
+  expect(world.condition("Progressing")?.message).toContain(`Secret ${TLS}: the operator does not own this Secret`);
+});

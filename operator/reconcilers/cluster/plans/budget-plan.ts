@@ -1,0 +1,124 @@
+import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
+import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { type Budget, budgetIn } from "../../../specs/disruption-budget.ts";
+import type { BrokerPod } from "../observation/pods.ts";
+import type { SharingObserved } from "../observation/shared-nodes.ts";
+
+export interface BudgetInput {
+  /** The PodDisruptionBudget as last observed. */
+  readonly present: KubernetesObject | null;
+  /** Replicas of the StatefulSet. */
+  readonly brokers: number;
+  readonly pods: readonly BrokerPod[];
+  /** Null while the controller is not active. */
+  readonly status: ClusterOverview | null;
+  readonly sharing: SharingObserved;
+  /** A roll is about to delete a pod that is ready. */
+  readonly isRestarting: boolean;
+  /** See `brokersWithNewAddresses`. */
+  readonly newAddresses: readonly number[];
+  /** Wall clock. */
+  readonly nowMs: number;
+}
+
+export interface BudgetPlan {
+  readonly budget: Budget;
+  /**
+   * Write the budget only if the object still has this resourceVersion. Every eviction that the budget admits changes
+   * the version, so the write fails if the plan has missed an eviction.
+   */
+  readonly ifVersion: string | undefined;
+  /** False while an eviction may be in progress that the roll has not seen. */
+  readonly mayRestart: boolean;
+}
+
+interface BudgetStatus {
+  readonly observedGeneration?: number;
+  readonly currentHealthy?: number;
+  /** Pods whose eviction was admitted and that are not terminating yet. */
+  readonly disruptedPods?: Readonly<Record<string, string>>;
+}
+
+/** A pod that has not been ready for this long is not merely restarting. */
+const RESTART_MS_MAX = 60_000;
+
+const statusOf = (present: KubernetesObject | null): BudgetStatus => present?.["status"] ?? {};
+
+/** Plans the brokers' PodDisruptionBudget. docs/adr/0037 explains why each transition is safe. */
+export function planBudget(input: BudgetInput): BudgetPlan {
+  const { present, sharing } = input;
+  const before = present === null ? null : budgetIn(present);
+  const wasExempt = before?.exempt ?? [];
+  const version = present?.metadata.resourceVersion;
+  const plan = (budget: Partial<Budget>, rest: Partial<BudgetPlan> = {}): BudgetPlan => ({
+    budget: { maxUnavailable: 0, exempt: [], sharedNodes: sharing.nodes, ...budget },
+    ifVersion: undefined,
+    mayRestart: true,
+    ...rest,
+  });
+  // A roll deletes pods without the eviction API, so it blocks evictions first.
+  if (input.isRestarting) {
+    const isEvicting = input.pods.some((pod) => pod.isTerminating || isDisrupted(pod, present));
+    return isEvicting || wasExempt.length > 0 ? plan({}, { mayRestart: false }) : plan({}, { ifVersion: version });
+  }
+  const exempt = exemptPods(input);
+  // Evictions of exempt pods leave no trace in the budget: block all evictions before any other pod may go.
+  if (wasExempt.length > 0) return plan(exempt.every((pod) => wasExempt.includes(pod)) ? { exempt } : {});
+  if (exempt.length > 0 && isStatusCurrent(input)) return plan({ exempt }, { ifVersion: version });
+  if (input.newAddresses.length > 0) return plan({});
+  return plan({ maxUnavailable: maxUnavailableOf(input) ?? before?.maxUnavailable ?? 1 });
+}
+
+/**
+ * 0 while a partition cannot lose another replica. The exception: all missing replicas are on one broker whose pod is
+ * not ready. Kubernetes counts that pod as the unavailable one, and evicts no other. Null if unknown.
+ */
+function maxUnavailableOf({ status, pods }: BudgetInput): 0 | 1 | null {
+  if (status === null) return null;
+  const missing = new Set<number>(status.urgentlyMissed);
+  const isAwayAlone = missing.size === 1 && pods.some((pod) => !pod.isReady && missing.has(pod.broker));
+  return missing.size === 0 || isAwayAlone ? 1 : 0;
+}
+
+const isDisrupted = ({ name }: BrokerPod, present: KubernetesObject | null): boolean =>
+  Object.hasOwn(statusOf(present).disruptedPods ?? {}, name);
+
+const availablePods = ({ pods, present }: BudgetInput): BrokerPod[] =>
+  pods.filter((pod) => pod.isReady && !pod.isTerminating && !isDisrupted(pod, present));
+
+/** False if Kubernetes knows of an unavailable pod that the operator's watch has not shown yet. */
+function isStatusCurrent(input: BudgetInput): boolean {
+  const { observedGeneration, currentHealthy = 0 } = statusOf(input.present);
+  return observedGeneration === input.present?.metadata.generation && currentHealthy >= availablePods(input).length;
+}
+
+/**
+ * The pods of the one node that has unavailable brokers, as far as min ISR allows. Only if waiting does not help: an
+ * evicted pod with a local volume stays unschedulable until the drain is over.
+ */
+function exemptPods(input: BudgetInput): string[] {
+  const { pods, status, sharing, nowMs } = input;
+  if (status === null || sharing.partitions === null) return [];
+  const isStuck = (pod: BrokerPod): boolean =>
+    !pod.isReady && (pod.waitsFor === "Unschedulable" || nowMs - pod.waitsSinceMs >= RESTART_MS_MAX);
+  if (!pods.some(isStuck)) return [];
+  const leaving = new Set(Array.from({ length: input.brokers }, (_, id) => id));
+  for (const { broker } of availablePods(input)) leaving.delete(broker);
+  for (const { id, isShuttingDown } of status.brokers) if (isShuttingDown && id < input.brokers) leaving.add(id);
+  const node = Object.values(sharing.nodes).find((ids) => [...leaving].every((id) => ids.includes(id)));
+  const { evictionLimits } = sharing.partitions;
+  const keepsMinIsr = (): boolean =>
+    evictionLimits.every(({ brokers, spare }) => brokers.filter((id) => leaving.has(id)).length <= spare);
+  if (node === undefined || leaving.size === 0 || !keepsMinIsr()) return [];
+  for (const id of node.filter((one) => !leaving.has(one))) {
+    leaving.add(id);
+    if (!keepsMinIsr()) leaving.delete(id);
+  }
+  // An offline partition's last records may be in a pod that is not ready. Unscheduled pods need no exemption.
+  const isNeeded = (pod: BrokerPod): boolean =>
+    (!pod.isReady && status.partitions.offline.count > 0) ||
+    status.brokers.some(
+      ({ id, isFenced, lastIntactCopies }) => id === pod.broker && !isFenced && lastIntactCopies.count > 0,
+    );
+  return pods.filter((pod) => leaving.has(pod.broker) && !isNeeded(pod)).map(({ name }) => name);
+}

@@ -1,0 +1,262 @@
+import { configKeyOf, configMapOf } from "../../../specs/broker-json.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import { endpointsOf } from "../../../specs/listener-endpoints.ts";
+import { isEphemeral, storageSizeOf } from "../../../specs/stateful-set.ts";
+import { conditionOf } from "../../conditions.ts";
+import { type Action, apply, ask, RESIZE_KEY } from "../actions/actions.ts";
+import { type Advertised, advertisedOf, astrayBrokers } from "../listeners/advertised.ts";
+import { type BudgetPlan, planBudget } from "./budget-plan.ts";
+import {
+  configActions,
+  objectActions,
+  outsideServiceActions,
+  podLabelActions,
+  replaceActions,
+  rollActions,
+  scaleActions,
+  storageActions,
+  unwantedObjectActions,
+} from "../actions/cluster-actions.ts";
+import { type AcceptedConfig, acceptConfig, planDynamicConfig } from "../cluster-config.ts";
+import { certificateActions } from "../actions/certificate-actions.ts";
+import { type ClusterObserved, decidingStatus } from "../observation/cluster-observed.ts";
+import { appliedImage } from "./default-image.ts";
+import { heldActions } from "./hold-plan.ts";
+import { claimsBeforehand, lastingActions } from "./lasting-objects.ts";
+import { brokersWithNewAddresses } from "../listeners/new-addresses.ts";
+import { outsideServicesOf } from "../listeners/outside-services.ts";
+import { planRacks, type RackPlan } from "./rack-plan.ts";
+import { planReplace, type ReplacePlan } from "./replace-plan.ts";
+import { planRoll, type RollPlan } from "./roll-plan.ts";
+import { planScale, type ScalePlan } from "./scale-plan.ts";
+import { servedCluster } from "../listeners/served-listeners.ts";
+import { planSpread, type SpreadPlan, schedulableBrokers } from "./spread-plan.ts";
+import {
+  claimTemplateOf,
+  configHashOf,
+  failureOf,
+  hasFixedUser,
+  hasOldTemplate,
+  kubectlRestartOf,
+  planStatefulSet,
+  previousTemplateOf,
+  replacedOf,
+  replicasOf,
+  templateOf,
+  updateRevisionOf,
+  withCertificateOf,
+} from "./stateful-set-plan.ts";
+import { planStorage, type StoragePlan } from "./storage-plan.ts";
+import { areServedListenersWeaker, canRevertRoll } from "../security/weaker-template.ts";
+
+export interface ClusterPlan {
+  readonly actions: readonly Action[];
+  readonly facts: ClusterFacts;
+}
+
+/** The facts from which conditions are derived. */
+export interface ClusterFacts {
+  readonly accepted: AcceptedConfig;
+  /** Advertised addresses of the desired listeners. */
+  readonly advertised: Advertised;
+  /** Every desired listener has its certificate, if it needs one. */
+  readonly isCertified: boolean;
+  /** The Cluster with the listeners that its brokers have. */
+  readonly served: ClusterResource;
+  readonly roll: RollPlan;
+  /** The observed StatefulSet does not have the desired template yet: a roll is about to start. */
+  readonly hasOldTemplate: boolean;
+  /** Why the desired template is not applied. */
+  readonly rollFailure: string | null;
+  readonly scale: ScalePlan;
+  readonly storage: StoragePlan;
+  readonly replace: ReplacePlan;
+  readonly rack: RackPlan;
+  readonly spread: SpreadPlan;
+  /** See `brokersWithNewAddresses`. */
+  readonly newAddresses: readonly number[];
+  /** Number of dynamic configuration changes that are not applied yet. */
+  readonly configChanges: number;
+}
+
+export function planCluster(observed: ClusterObserved): ClusterPlan {
+  const { cluster, statefulSet } = observed;
+  const status = decidingStatus(observed);
+  const scale = scaleOf(observed);
+  const brokers = Math.max(cluster.spec.replicas, replicasOf(statefulSet) ?? 0, scale.replicas);
+  const { wanted, served, advertised, isCertified, startable } = effectiveListeners(observed, brokers);
+  const accepted = acceptConfig(cluster, observed.configMap);
+  const context = withCertificateOf(statefulSet, status, {
+    cluster: served,
+    brokerImage: brokerImageOf(observed),
+    operatorNamespace: observed.settings.namespace,
+    clusterId: "",
+    config: accepted.config,
+    replicas: Math.max(Math.min(scale.replicas, startable), Math.min(scale.replicas, replicasOf(statefulSet) ?? 0)),
+    hasPlatformUser: observed.settings.brokerUser === "platform" && !hasFixedUser(statefulSet, observed.pods),
+    kubectlRestart: kubectlRestartOf(statefulSet, observed.pods),
+    hasCertificate: observed.hasCertificate,
+    advertised: advertised.byListener,
+  });
+  const roll = rollOf(observed, advertised);
+  const replace = replaceOf(observed);
+  const storage = storageOf(observed, roll, failureOf(statefulSet, context) !== null);
+  const desired = planStatefulSet(context, statefulSet, {
+    isProven: observed.pods.some((pod) => pod.isReady && pod.revision === updateRevisionOf(statefulSet)),
+    putBack: roll.kind === "putBack" ? roll.message : null,
+    replaced: replace.kind === "note" ? replace.note : replacedOf(statefulSet),
+  });
+  const dynamic = planDynamicConfig(accepted.config, { configMap: observed.configMap, status });
+  const configMap = configMapOf(context, { ownedKeys: dynamic.ownedKeys, kept: keptVersions(observed) });
+  const facts: ClusterFacts = {
+    accepted,
+    advertised: wanted,
+    isCertified,
+    served,
+    roll,
+    hasOldTemplate: hasOldTemplate(statefulSet, context),
+    rollFailure: roll.kind === "putBack" ? roll.message : failureOf(statefulSet, context),
+    scale,
+    storage,
+    replace,
+    rack: planRacks(observed),
+    spread: planSpread(cluster.spec, status, observed.sharing),
+    newAddresses: brokersWithNewAddresses(observed),
+    configChanges: dynamic.changes.length,
+  };
+  const outside = outsideServicesOf(new Set([cluster, served]), brokers);
+  const isFrozen = statefulSet?.metadata.deletionTimestamp !== undefined || areServedListenersWeaker(observed, served);
+  const budget = budgetOf(observed, facts);
+  const actions: Action[] = [
+    ...objectActions(context, budget),
+    ...outsideServiceActions(outside, observed.services),
+    apply(configMap),
+    ...certificateActions(observed),
+    ...unwantedObjectActions(observed, { served, outside }),
+    ...claimsBeforehand(observed, context.replicas),
+    ...(isFrozen ? [] : [apply(desired)]),
+    ...podLabelActions(observed),
+    ...lastingActions(observed),
+    ...storageActions(observed, storage),
+    ...configActions(dynamic.changes),
+    ...placementActions(facts),
+    ...scaleActions(observed, scale),
+    ...replaceActions(observed, replace),
+    ...(budget.mayRestart ? rollActions(observed, roll) : []),
+  ];
+  const { conditionState, recordActions } = observed.hold;
+  const allowed = conditionState === null ? actions : heldActions(actions, observed, context);
+  return { actions: [...recordActions, ...allowed], facts };
+}
+
+/** Pods may change their nodes during a roll, so replicas are moved apart only while no broker restarts. */
+function placementActions({ rack, spread, roll }: ClusterFacts): Action[] {
+  if (rack.request !== null) return [ask("racks", rack.request)];
+  const isDue = spread.isRebalanceDue && roll.kind === "upToDate";
+  return isDue ? [{ kind: "move", key: "spread", request: { kind: "rebalance" } }] : [];
+}
+
+/** The desired listeners, and the listeners that brokers keep until the desired listeners are ready. */
+function effectiveListeners(
+  { cluster, statefulSet, services, configMap, certificates, pods }: ClusterObserved,
+  brokers: number,
+) {
+  const hasCertificates = (one: ClusterResource): boolean =>
+    endpointsOf(one).every(({ name }) => certificates.ready.has(name));
+  const wanted = advertisedOf(cluster, services, brokers);
+  const isCertified = hasCertificates(cluster);
+  const isReady = isCertified && wanted.ready >= (replicasOf(statefulSet) ?? 0);
+  const served = servedCluster(cluster, { configMap, isReady });
+  const advertised = served === cluster ? wanted : advertisedOf(served, services, brokers);
+  /** Number of brokers that have their addresses and certificates, and may be scheduled now. */
+  const startable = hasCertificates(served) ? Math.min(advertised.ready, schedulableBrokers(cluster.spec, pods)) : 0;
+  return { wanted, served, advertised, isCertified, startable };
+}
+
+/** A Cluster keeps its current image until it is its turn to roll, even if other fields change. */
+const brokerImageOf = (observed: ClusterObserved): string =>
+  (observed.waitsFor === null ? null : appliedImage(observed)) ?? observed.settings.brokerImage;
+
+/** The reason of the stored Progressing condition. */
+const progressReasonOf = (cluster: ClusterResource): string | undefined => conditionOf(cluster, "Progressing")?.reason;
+
+const ROLLING: ReadonlySet<string> = new Set(["Rolling", "WaitingForISR", "WaitingForBroker"]);
+
+function budgetOf(observed: ClusterObserved, { roll, newAddresses }: ClusterFacts): BudgetPlan {
+  const { others, statefulSet, pods, sharing, nowMs } = observed;
+  const present = others.find(({ kind }) => kind === "PodDisruptionBudget") ?? null;
+  const brokers = replicasOf(statefulSet) ?? 0;
+  // A roll that is on hold deletes no pod, and must not block drains meanwhile.
+  const isRestarting =
+    observed.hold.conditionState === null && roll.kind === "replace" && roll.pods.some(({ isReady }) => isReady);
+  const status = decidingStatus(observed);
+  return planBudget({ present, brokers, pods, status, sharing, isRestarting, newAddresses, nowMs });
+}
+
+/** Versions of the configuration that a pod or a template still refers to. */
+function keptVersions({ configMap, pods, statefulSet }: ClusterObserved): Record<string, string> {
+  const data = (configMap?.["data"] ?? {}) as Record<string, string>;
+  const hashes = [
+    ...pods.map((pod) => pod.configHash ?? null),
+    configHashOf(templateOf(statefulSet)),
+    configHashOf(previousTemplateOf(statefulSet)),
+  ];
+  const keys = new Set(hashes.flatMap((hash) => (hash === null ? [] : [configKeyOf(hash)])));
+  return Object.fromEntries(Object.entries(data).filter(([key]) => keys.has(key)));
+}
+
+function scaleOf(observed: ClusterObserved): ScalePlan {
+  const { cluster, statefulSet, pods, memory } = observed;
+  return planScale({
+    wanted: cluster.spec.replicas,
+    brokersPerNode: cluster.spec.brokersPerNode ?? 1,
+    present: replicasOf(statefulSet),
+    pods: new Set(pods.map(({ broker }) => broker)),
+    status: decidingStatus(observed),
+    wasLevelling: progressReasonOf(cluster) === "ScalingUp",
+    levellingLeft: memory.levellingLeft,
+  });
+}
+
+function rollOf(observed: ClusterObserved, advertised: Advertised): RollPlan {
+  const status = decidingStatus(observed);
+  const { statefulSet, pods } = observed;
+  if (statefulSet === null) return { kind: "upToDate" };
+  const sessions = (status?.brokers ?? []).filter(
+    ({ sessionAgeMs, isFenced, isShuttingDown }) => sessionAgeMs !== null && !isFenced && !isShuttingDown,
+  );
+  // Only brokers with a ready pod are known to have registered since the pod was created.
+  const ready = new Set(pods.filter(({ isReady }) => isReady).map(({ broker }) => broker));
+  return planRoll({
+    pods,
+    brokers: Array.from({ length: replicasOf(statefulSet) ?? 0 }, (_, broker) => broker),
+    updateRevision: updateRevisionOf(statefulSet),
+    status,
+    alive: new Set(sessions.map(({ id }) => id as number)),
+    leads: new Map((status?.brokers ?? []).map(({ id, leads }) => [id as number, leads])),
+    hasPreviousTemplate: canRevertRoll(observed),
+    astray: new Set(astrayBrokers(advertised, sessions).filter((broker) => ready.has(broker))),
+    newAddresses: brokersWithNewAddresses(observed),
+    restartsNodes: observed.cluster.spec.brokersPerNode !== undefined,
+    wasRolling: ROLLING.has(progressReasonOf(observed.cluster) ?? ""),
+    nowMs: observed.nowMs,
+  });
+}
+
+function storageOf(observed: ClusterObserved, roll: RollPlan, hasFailedRoll: boolean): StoragePlan {
+  const { cluster, statefulSet, claims, memory } = observed;
+  return planStorage({
+    isEphemeral: isEphemeral(cluster),
+    wanted: storageSizeOf(cluster),
+    wantedClass: cluster.spec.storage?.storageClass ?? null,
+    template: claimTemplateOf(statefulSet),
+    claims,
+    refusal: memory.refusals.get(RESIZE_KEY) ?? null,
+    isSettled: roll.kind === "upToDate" && !hasFailedRoll,
+  });
+}
+
+function replaceOf(observed: ClusterObserved): ReplacePlan {
+  const { cluster, claims, pods, statefulSet } = observed;
+  return planReplace({ cluster, claims, pods, status: decidingStatus(observed), noted: replacedOf(statefulSet) });
+}

@@ -1,0 +1,137 @@
+import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { authenticationProblems } from "../../../resources/authentication-problems.ts";
+import { unknownFieldIn } from "../../../resources/unknown-fields.ts";
+import type { SpecContext } from "../../../specs/context.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import { canonical } from "../../../specs/hash.ts";
+import { SECURITY_RECORD_ANNOTATION } from "../../../specs/naming.ts";
+import {
+  type LostProtection,
+  lostProtections,
+  type Protection,
+  portText,
+  protectionAt,
+  protectionOf,
+} from "../../../specs/protection.ts";
+import {
+  removedLimits,
+  removedProtections,
+  type SecurityRecord,
+  securityRecordIn,
+} from "../../../specs/security-record.ts";
+import { type ConditionState, condition } from "../../conditions.ts";
+import { type Action, apply, identityOf } from "../actions/actions.ts";
+import { type RunningBrokers, type RunningProtection, runningProtectionOf } from "../security/running-protection.ts";
+import { configHashOf, previousTemplateOf, withPreviousTemplate } from "./stateful-set-plan.ts";
+
+/* The operator fails closed: it does not apply a spec that may have been pruned or mistyped (ADR 36). */
+
+export interface HoldInput extends RunningBrokers {
+  /** As it was applied. */
+  readonly applied: ClusterResource;
+  /** With `security` written out. */
+  readonly cluster: ClusterResource;
+  readonly tokenSecret: KubernetesObject | null;
+}
+
+export interface HoldPlan {
+  /** Why the spec is not applied; null if it is. */
+  readonly conditionState: ConditionState | null;
+  /** What the record must be from now on. */
+  readonly record: SecurityRecord;
+  readonly recordActions: readonly Action[];
+  readonly running: RunningProtection;
+}
+
+const NO_PROTECTION: Protection = { ports: [], authorization: "None", isAnonymousSuperUser: false };
+
+export function planHold(input: HoldInput): HoldPlan {
+  const { applied, cluster, tokenSecret } = input;
+  const stored = securityRecordIn(tokenSecret);
+  const running = runningProtectionOf(input);
+  // An older operator keeps no record, so the running configuration is always checked too.
+  const earlier = [stored?.protection, ...running.groups.map(({ protection }) => protection), running.template];
+  const violated = earlier
+    .flatMap((protection) => protection ?? [])
+    .map((protection) => ({ protection, removed: removedProtections(protection, applied, cluster) }))
+    .find(({ removed }) => removed.length > 0);
+  const desired = protectionOf(cluster);
+  // A change that never reached the pod template, for example for lack of a certificate, can simply be reverted.
+  const isApplied =
+    running.template !== null && lostProtections({ before: desired, after: running.template }).length === 0;
+  const current = isApplied ? desired : (stored?.protection ?? running.template ?? NO_PROTECTION);
+  const lostLimits = removedLimits(stored, applied);
+  const limits = applied.spec.allowedNamespaces?.limits ?? lostLimits;
+  const record = { protection: violated?.protection ?? current, ...(limits.length === 0 ? {} : { limits }) };
+  const conditionState =
+    securityRemoved(violated?.removed ?? [], lostLimits.length > 0) ??
+    unknownFieldOf(applied) ??
+    invalidAuthentication(applied);
+  const isDue = stored === null ? requiresAnything(record) : canonical(stored) !== canonical(record);
+  return { conditionState, record, running, recordActions: isDue && tokenSecret ? [write(record, tokenSecret)] : [] };
+}
+
+const requiresAnything = ({ protection: { ports, authorization }, limits }: SecurityRecord): boolean =>
+  limits !== undefined || authorization !== "None" || ports.some(({ tls, authentication }) => tls || authentication);
+
+const write = (record: SecurityRecord, tokenSecret: KubernetesObject): Action => ({
+  kind: "patch",
+  key: `security record in Secret ${tokenSecret.metadata.name}`,
+  object: identityOf(tokenSecret),
+  patch: { metadata: { annotations: { [SECURITY_RECORD_ANNOTATION]: canonical(record) } } },
+});
+
+const KEPT = "The operator keeps the running configuration and restarts no broker.";
+
+function securityRemoved(removed: readonly LostProtection[], hasLostLimits: boolean): ConditionState | null {
+  const parts = [...Map.groupBy(removed, ({ name }) => name)].map(([name, lost]) => {
+    const ports = lost.flatMap(({ port }) => (port === null ? [] : portText(port)));
+    return `${name === "tls" ? "TLS" : name}${ports.length === 0 ? "" : ` on ${ports.join(" and ")}`}`;
+  });
+  const instructions = parts.length === 0 ? [] : ["security: Open in spec, on the listener or in spec.http"];
+  if (hasLostLimits) {
+    parts.push("tenant limits");
+    instructions.push("allowedNamespaces.limits: []");
+  }
+  if (parts.length === 0) return null;
+  const next =
+    "Apply the Cluster's complete manifest again: a rollback of the chart can prune fields. " +
+    `If the change is intended, set ${instructions.join(", and ")}.`;
+  return condition("False", "SecurityRemoved", `The spec no longer requires ${parts.join(", ")}. ${KEPT} ${next}`);
+}
+
+/** The field may be a misspelled protection, or one that a newer operator applied. */
+function unknownFieldOf(cluster: ClusterResource): ConditionState | null {
+  const unknown = unknownFieldIn(cluster);
+  return unknown === null ? null : condition("False", "UnknownField", `${unknown} ${KEPT}`);
+}
+
+/** Brokers would not start with these settings, or would reject every client. */
+function invalidAuthentication({ spec }: ClusterResource): ConditionState | null {
+  const [problem] = authenticationProblems(spec);
+  return problem === undefined ? null : condition("False", "InvalidAuthentication", `${problem}. ${KEPT}`);
+}
+
+type Held = RunningBrokers & { readonly hold: HoldPlan };
+
+/** What is left of a plan during a hold: disruption budgets still follow the ISRs. */
+export function heldActions(planned: readonly Action[], observed: Held, context: SpecContext): Action[] {
+  const isHarmless = (action: Action): boolean =>
+    "object" in action &&
+    (action.object.kind === "PodDisruptionBudget" || (action.object.kind === "Pod" && action.kind === "patch"));
+  const restored = isTemplateOpened(observed) ? withPreviousTemplate(context, observed.statefulSet) : null;
+  return [...(restored === null ? [] : [apply(restored)]), ...planned.filter(isHarmless)];
+}
+
+/**
+ * An older operator wrote a pod template from the pruned spec, and brokers still run with the previous template. A
+ * broker that restarts would be open.
+ */
+function isTemplateOpened({ hold, statefulSet, configMap, pods }: Held): boolean {
+  const isWeaker = (after: Protection): boolean =>
+    lostProtections({ before: hold.record.protection, after }).length > 0;
+  const previousHash = configHashOf(previousTemplateOf(statefulSet));
+  const [present, previous] = [hold.running.template, protectionAt(configMap, previousHash)];
+  if (present === null || previous === null) return false;
+  return isWeaker(present) && !isWeaker(previous) && pods.some(({ configHash }) => configHash === previousHash);
+}

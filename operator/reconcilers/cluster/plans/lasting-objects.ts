@@ -1,0 +1,65 @@
+import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { CLUSTER_ID_ANNOTATION, INSTANCE_LABEL, ownerOf, STORAGE_CLASS_ANNOTATION } from "../../../specs/naming.ts";
+import { claimFor, isDeletedWithCluster, isEphemeral } from "../../../specs/stateful-set.ts";
+import type { Action, ObjectIdentity } from "../actions/actions.ts";
+import { type ClusterObserved, decidingStatus } from "../observation/cluster-observed.ts";
+import { claimTemplateOf } from "./stateful-set-plan.ts";
+import { hasInstanceLabel, ownerUidOf } from "./storage-plan.ts";
+
+/** Claims and token: what may outlive its Cluster, and what others must not take for theirs meanwhile. */
+
+/** Claims that brokers have yet to get. */
+export function claimsBeforehand({ cluster, claims }: ClusterObserved, replicas: number): Action[] {
+  if (isEphemeral(cluster)) return [];
+  const present = new Set(claims.map(({ name }) => name));
+  return Array.from({ length: replicas }, (_, broker) => claimFor(cluster, broker))
+    .filter(({ metadata }) => !present.has(metadata.name))
+    .map((object) => ({ kind: "create", key: `PVC ${object.metadata.name}`, object }));
+}
+
+interface Lasting {
+  readonly kind: "PersistentVolumeClaim" | "Secret";
+  readonly name: string;
+  readonly uid: string;
+  readonly owner: string | null;
+  readonly hasInstanceLabel: boolean;
+}
+
+const secretOf = (secret: KubernetesObject): Lasting => ({
+  kind: "Secret",
+  name: secret.metadata.name,
+  uid: secret.metadata.uid ?? "",
+  owner: ownerUidOf(secret),
+  hasInstanceLabel: hasInstanceLabel(secret),
+});
+
+/**
+ * Under deletionPolicy Delete claims and token go with the Cluster; else they must not. Neither keeps the label by
+ * which Argo CD would prune it: a StatefulSet gives it to claims that it makes, earlier operators gave it to tokens.
+ * Claims are told whose data they hold.
+ */
+export function lastingActions(observed: ClusterObserved): Action[] {
+  const { cluster, claims, lastingSecrets } = observed;
+  const wanted = isDeletedWithCluster(cluster) ? (cluster.metadata.uid ?? null) : null;
+  const ownerReferences = wanted === null ? null : [ownerOf(cluster)];
+  const patch = ({ kind, name, uid }: Lasting, key: string, metadata: object): Action => {
+    const object: ObjectIdentity = { kind, namespace: cluster.metadata.namespace ?? "", name, uid };
+    return { kind: "patch", key: `${key} of ${name}`, object, patch: { metadata } };
+  };
+  const volumes = claims.map((claim) => ({ kind: "PersistentVolumeClaim" as const, ...claim }));
+  const all: readonly Lasting[] = [...volumes, ...lastingSecrets.map(secretOf)];
+  const template = claimTemplateOf(observed.statefulSet);
+  const clusterId = decidingStatus(observed)?.clusterId ?? "";
+  const unnamed = clusterId === "" ? [] : volumes.filter((claim) => claim.clusterId === null);
+  return [
+    ...all
+      .filter((one) => one.hasInstanceLabel)
+      .map((one) => patch(one, "label", { labels: { [INSTANCE_LABEL]: null } })),
+    ...all.filter(({ owner }) => owner !== wanted).map((one) => patch(one, "owner", { ownerReferences })),
+    // One that the StatefulSet made has the class of its template, until the template is another.
+    ...volumes
+      .filter(({ isPending, desiredClass }) => isPending && desiredClass === null && template !== null)
+      .map((one) => patch(one, "class", { annotations: { [STORAGE_CLASS_ANNOTATION]: template?.storageClass ?? "" } })),
+    ...unnamed.map((one) => patch(one, "cluster", { annotations: { [CLUSTER_ID_ANNOTATION]: clusterId } })),
+  ];
+}

@@ -1,0 +1,63 @@
+import { type ClusterOverview, listNames } from "../../../ports/cluster-overview.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import { namesOf, REPLACE_ANNOTATION } from "../../../specs/naming.ts";
+import type { BrokerPod } from "../observation/pods.ts";
+import type { Claim } from "./storage-plan.ts";
+
+export interface ReplaceInput {
+  readonly cluster: ClusterResource;
+  readonly status: ClusterOverview | null;
+  readonly claims: readonly Claim[];
+  readonly pods: readonly BrokerPod[];
+  /** What was noted of the last replacement, on the StatefulSet. */
+  readonly noted: string | null;
+}
+
+export type ReplacePlan =
+  | { readonly kind: "nothing" }
+  /** What was asked for cannot be done, and why. */
+  | { readonly kind: "refused"; readonly message: string }
+  /** Note which claim is given up before it goes, so that its successor never is. */
+  | { readonly kind: "note"; readonly note: string }
+  /** Give up this claim, and the pod that holds it; either may be gone already. */
+  | {
+      readonly kind: "replace";
+      readonly claim: Claim | null;
+      readonly pod: BrokerPod | null;
+      readonly message: string;
+    };
+
+/**
+ * A person gives a disk up, naming broker and storage id: after that the broker comes back empty. Only for a broker
+ * without a session, and never if nobody else is known to have all of a partition.
+ */
+export function planReplace({ cluster, status, claims, pods, noted }: ReplaceInput): ReplacePlan {
+  const requested = cluster.metadata.annotations?.[REPLACE_ANNOTATION];
+  if (requested === undefined || status === null) return { kind: "nothing" };
+  const [, digits, storageId, acceptsLoss] = /^(\d{1,9})@([0-9A-Za-z-]+)(,accept-loss)?$/.exec(requested) ?? [];
+  if (digits === undefined) return refused(`"${requested}" must have the form <broker id>@<storage id>`);
+  const broker = status.brokers.find(({ id }) => id === Number(digits));
+  if (broker === undefined) return refused(`broker ${digits} does not exist`);
+  // Done already, or meant for a disk that is gone.
+  if (broker.storageId !== storageId) return { kind: "nothing" };
+  if (!broker.isFenced) return refused(`broker ${digits} has a controller session, so its volume is not lost`);
+  const last = broker.lastCopies;
+  if (last.count > 0) return refused(`broker ${digits} may have the only complete replica of ${listNames(last)}`);
+  if (broker.lastIntactCopies.count > 0 && acceptsLoss === undefined) {
+    const copies = `broker ${digits} may have the only intact copy of records in ${listNames(broker.lastIntactCopies)}`;
+    return refused(`${copies}; if its volume is lost, set the value to "${requested},accept-loss"`);
+  }
+  const claim = claims.find(({ name }) => name === namesOf(cluster.metadata.name).claim(broker.id)) ?? null;
+  const pod = pods.find((one) => one.broker === broker.id) ?? null;
+  const [notedRequest, notedUid] = (noted ?? "").split(" ");
+  if (notedRequest !== requested) return { kind: "note", note: `${requested} ${claim?.uid ?? ""}` };
+  const old = claim?.uid === notedUid ? claim : null;
+  if (old === null) return { kind: "nothing" };
+  const message = `Replacing volume ${storageId} of broker ${digits}; the broker restarts with an empty volume.`;
+  return { kind: "replace", claim: old, pod: pod?.isTerminating === true ? null : pod, message };
+}
+
+const refused = (why: string): ReplacePlan => ({
+  kind: "refused",
+  message: `The annotation ${REPLACE_ANNOTATION} is ignored: ${why}. Correct or remove it.`,
+});

@@ -1,0 +1,187 @@
+import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
+import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import type { SpecContext } from "../../../specs/context.ts";
+import { hashOf } from "../../../specs/hash.ts";
+import {
+  FAILED_TEMPLATE_ANNOTATION,
+  KUBECTL_RESTART_ANNOTATION,
+  PREVIOUS_TEMPLATE_ANNOTATION,
+  REPLACED_ANNOTATION,
+  TEMPLATE_HASH_ANNOTATION,
+} from "../../../specs/naming.ts";
+import { hasCertificateVolume, podTemplateOf, USER_ID } from "../../../specs/pod.ts";
+import { statefulSetOf } from "../../../specs/stateful-set.ts";
+import { momentOf } from "../../timestamp.ts";
+import { isPlaintextRefused } from "../cluster-config.ts";
+import type { BrokerPod } from "../observation/pods.ts";
+import type { ClaimTemplate } from "./storage-plan.ts";
+
+type Template = Record<string, unknown>;
+
+interface StatefulSetParts {
+  readonly spec?: {
+    readonly replicas?: number;
+    readonly template?: Template;
+    readonly volumeClaimTemplates?: readonly {
+      readonly spec?: {
+        readonly storageClassName?: string;
+        readonly resources?: { readonly requests?: { readonly storage?: string } };
+      };
+    }[];
+  };
+  readonly status?: { readonly updateRevision?: string; readonly observedGeneration?: number };
+}
+
+const partsOf = (statefulSet: KubernetesObject): StatefulSetParts => statefulSet as StatefulSetParts;
+
+/** The newest revision; null until the StatefulSet controller has seen the newest spec. */
+export function updateRevisionOf(statefulSet: KubernetesObject | null): string | null {
+  if (statefulSet === null) return null;
+  const { status } = partsOf(statefulSet);
+  if ((status?.observedGeneration ?? 0) < (statefulSet.metadata.generation ?? 0)) return null;
+  return status?.updateRevision ?? null;
+}
+
+export const replicasOf = (statefulSet: KubernetesObject | null): number | null =>
+  statefulSet === null ? null : (partsOf(statefulSet).spec?.replicas ?? null);
+
+export function claimTemplateOf(statefulSet: KubernetesObject | null): ClaimTemplate | null {
+  const spec = (statefulSet === null ? undefined : partsOf(statefulSet))?.spec?.volumeClaimTemplates?.[0]?.spec;
+  const size = spec?.resources?.requests?.storage;
+  return size === undefined ? null : { size, storageClass: spec?.storageClassName ?? null };
+}
+
+export const templateOf = (statefulSet: KubernetesObject | null): Template | null =>
+  (statefulSet === null ? undefined : partsOf(statefulSet).spec?.template) ?? null;
+
+export function previousTemplateOf(statefulSet: KubernetesObject | null): Template | null {
+  const text = statefulSet?.metadata.annotations?.[PREVIOUS_TEMPLATE_ANNOTATION];
+  if (text === undefined) return null;
+  try {
+    return JSON.parse(text) as Template;
+  } catch {
+    // Edited by hand: then there is nothing to go back to.
+    return null;
+  }
+}
+
+/**
+ * When `kubectl rollout restart` was said last: by the template, or by the pods while the StatefulSet is made anew
+ * around them. Without it the new one's template were another, and all brokers restarted once more.
+ */
+export function kubectlRestartOf(statefulSet: KubernetesObject | null, pods: readonly BrokerPod[]): string | null {
+  if (statefulSet !== null) {
+    const { annotations } = (templateOf(statefulSet)?.["metadata"] ?? {}) as { annotations?: Record<string, string> };
+    return annotations?.[KUBECTL_RESTART_ANNOTATION] ?? null;
+  }
+  const said = pods.flatMap(({ kubectlRestart }) => kubectlRestart ?? []);
+  return said.sort((a, b) => (momentOf(a) ?? 0) - (momentOf(b) ?? 0)).at(-1) ?? null;
+}
+
+/** Which disk was given up last, with the uid of its claim. */
+export const replacedOf = (statefulSet: KubernetesObject | null): string | null =>
+  statefulSet?.metadata.annotations?.[REPLACED_ANNOTATION] ?? null;
+
+/** Why the desired template is not applied: the first broker did not come back with it. Null when it is. */
+export function failureOf(statefulSet: KubernetesObject | null, context: SpecContext): string | null {
+  const failed = statefulSet?.metadata.annotations?.[FAILED_TEMPLATE_ANNOTATION];
+  if (failed === undefined) return null;
+  const [hash = "", ...words] = failed.split(" ");
+  return hash === hashOf(podTemplateOf(context)) ? words.join(" ") : null;
+}
+
+/** Whether it was asked for another template when it was written last than it is now. */
+export const hasOldTemplate = (statefulSet: KubernetesObject | null, context: SpecContext): boolean =>
+  statefulSet !== null &&
+  statefulSet.metadata.annotations?.[TEMPLATE_HASH_ANNOTATION] !== hashOf(podTemplateOf(context));
+
+/**
+ * Brokers get a certificate with the next change of their template: nothing is rolled only for that, unless the cluster
+ * refuses brokers without one. Once they have one they keep it, even if its Secret cannot be read.
+ */
+export function withCertificateOf(
+  statefulSet: KubernetesObject | null,
+  status: ClusterOverview | null,
+  context: SpecContext,
+): SpecContext {
+  const isMounted = hasCertificateVolume(templateOf(statefulSet));
+  const without = { ...context, hasCertificate: false };
+  const isChanging = statefulSet === null || hasOldTemplate(statefulSet, without);
+  const isDue = context.hasCertificate && (isChanging || isPlaintextRefused(status));
+  return isMounted || isDue ? { ...context, hasCertificate: true } : without;
+}
+
+/** Brokers that run as the fixed user go on so, whatever an operator is told later: nobody rolls for that alone. */
+export function hasFixedUser(statefulSet: KubernetesObject | null, pods: readonly BrokerPod[]): boolean {
+  const spec = templateOf(statefulSet)?.["spec"] as { securityContext?: { runAsUser?: number } } | undefined;
+  return pods.length > 0 && spec?.securityContext?.runAsUser === USER_ID;
+}
+
+/** Hash of settings that a template names. */
+export function configHashOf(template: Template | null): string | null {
+  const annotations = (template?.["metadata"] as { annotations?: Record<string, string> } | undefined)?.annotations;
+  return annotations?.["tidemark.dev/config-hash"] ?? null;
+}
+
+export interface StatefulSetOptions {
+  /** The template in force has a broker that is ready. */
+  readonly isProven: boolean;
+  /** Why the template in force must go; null when it may stay. */
+  readonly putBack: string | null;
+  /** Which disk was given up last; null when none was. */
+  readonly replaced: string | null;
+}
+
+/**
+ * The StatefulSet as it is to be. A template that failed is remembered by its hash, so that it is not tried again
+ * before somebody has changed something; the one before it is kept as it was read, so that it makes the same revision.
+ */
+export function planStatefulSet(
+  context: SpecContext,
+  observed: KubernetesObject | null,
+  { isProven, putBack, replaced }: StatefulSetOptions,
+): KubernetesObject {
+  const wanted = podTemplateOf(context);
+  const hash = hashOf(wanted);
+  const note: Record<string, string> = replaced === null ? {} : { [REPLACED_ANNOTATION]: replaced };
+  const make = (template: Template, more: Record<string, string>): KubernetesObject =>
+    withClaims(
+      statefulSetOf(context, { template, annotations: { [TEMPLATE_HASH_ANNOTATION]: hash, ...note, ...more } }),
+      claimTemplateOf(observed),
+    );
+  if (observed === null) return make(wanted, {});
+  const annotations = observed.metadata.annotations ?? {};
+  const kept = annotations[PREVIOUS_TEMPLATE_ANNOTATION];
+  const previous = previousTemplateOf(observed);
+  const failed = annotations[FAILED_TEMPLATE_ANNOTATION];
+  const isFailed = failed?.split(" ")[0] === hash;
+  if (previous !== null && kept !== undefined && (isFailed || putBack !== null)) {
+    const failure = isFailed ? failed : `${hash} ${putBack}`;
+    return make(previous, { [PREVIOUS_TEMPLATE_ANNOTATION]: kept, [FAILED_TEMPLATE_ANNOTATION]: failure });
+  }
+  const isSame = annotations[TEMPLATE_HASH_ANNOTATION] === hash;
+  const present = templateOf(observed);
+  const before = !isSame && isProven && present !== null ? JSON.stringify(present) : kept;
+  return make(wanted, before === undefined ? {} : { [PREVIOUS_TEMPLATE_ANNOTATION]: before });
+}
+
+/** The StatefulSet with its previous template, and otherwise as it is; null if it has no previous template. */
+export function withPreviousTemplate(context: SpecContext, observed: KubernetesObject | null): KubernetesObject | null {
+  const [template, replicas, replaced] = [previousTemplateOf(observed), replicasOf(observed), replacedOf(observed)];
+  if (template === null || replicas === null) return null;
+  const annotations = replaced === null ? {} : { [REPLACED_ANNOTATION]: replaced };
+  return withClaims(statefulSetOf({ ...context, replicas }, { template, annotations }), claimTemplateOf(observed));
+}
+
+/** Claim templates cannot be changed: what is there stays until the StatefulSet is made anew. */
+function withClaims(statefulSet: KubernetesObject, present: ClaimTemplate | null): KubernetesObject {
+  const { spec } = partsOf(statefulSet);
+  if (present === null || spec?.volumeClaimTemplates === undefined) return statefulSet;
+  const { size, storageClass } = present;
+  const volumeClaimTemplates = spec.volumeClaimTemplates.map((claim) => {
+    const { storageClassName: _, ...rest } = claim.spec ?? {};
+    const ofClass = storageClass === null ? {} : { storageClassName: storageClass };
+    return { ...claim, spec: { ...rest, ...ofClass, resources: { requests: { storage: size } } } };
+  });
+  return { ...statefulSet, spec: { ...spec, volumeClaimTemplates } };
+}

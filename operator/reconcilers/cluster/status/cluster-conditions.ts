@@ -1,0 +1,447 @@
+import type { DiskShortage } from "#contract/rows.ts";
+import {
+  type ClusterOverview,
+  NO_PARTITIONS,
+  listNames,
+  type PartitionHealth as Health,
+} from "../../../ports/cluster-overview.ts";
+import type { ClusterConditionType } from "../../../resources/conditions.ts";
+import { listenersOf } from "../../../specs/broker-json.ts";
+import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
+import { RECOVER_ANNOTATION, selectorOf } from "../../../specs/naming.ts";
+import { protectionOf } from "../../../specs/protection.ts";
+import { isExternal } from "../../../specs/services.ts";
+import { conditionOf, conditionsOf, type ConditionState, type ConditionStates, condition } from "../../conditions.ts";
+import { intactOf } from "../../damage-condition.ts";
+import type { Status } from "../../status-writer.ts";
+import { isStuck, summaryOf } from "../../summary.ts";
+import { CONFIG_KEY, RESIZE_KEY } from "../actions/actions.ts";
+import { bootstrapOf } from "../listeners/advertised.ts";
+import { type ClusterObserved, decidingStatus } from "../observation/cluster-observed.ts";
+import type { ClusterFacts } from "../plans/cluster-plan.ts";
+import { nextStepsFor } from "./lost-broker.ts";
+import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
+import { cannotStart } from "../observation/pods.ts";
+import { recoveryRefusal } from "./recovery-request.ts";
+import { securedOf } from "./secured-condition.ts";
+import { certificatesOf } from "./security-conditions.ts";
+import { replicasOf, updateRevisionOf } from "../plans/stateful-set-plan.ts";
+import { ownerUidOf, volumesOf } from "../plans/storage-plan.ts";
+
+const healthOf = (status: ClusterOverview | null): Health => status?.partitions ?? NO_PARTITIONS;
+
+const wasTrue = (cluster: ClusterResource, type: ClusterConditionType): boolean =>
+  conditionOf(cluster, type)?.status === "True";
+
+/** The first rejected request. Resizing and configuration have their own conditions. */
+function refusalOf({ memory }: ClusterObserved): string | null {
+  for (const [key, message] of memory.refusals) {
+    if (key !== RESIZE_KEY && key !== CONFIG_KEY) return `${key}: ${message}`;
+  }
+  return null;
+}
+
+function unready(observed: ClusterObserved): ConditionState | null {
+  const { status } = observed;
+  const refusal = refusalOf(observed);
+  if (refusal !== null && observed.statefulSet === null && !observed.unread.has("StatefulSet")) {
+    return condition(
+      "False",
+      "ObjectRefused",
+      `${refusal}. Correct the cause, such as a resource quota; the operator retries.`,
+    );
+  }
+  const hasNoBrokers = observed.statefulSet === null && !observed.unread.has("StatefulSet");
+  if (observed.hold.conditionState !== null && hasNoBrokers) return observed.hold.conditionState;
+  if (observed.memory.isPreceded) {
+    const message =
+      "The objects of a deleted Cluster of this name are being removed, as its deletion policy requires. This " +
+      "Cluster starts afterwards.";
+    return condition("Unknown", "Starting", message);
+  }
+  if (status === null) return condition("Unknown", "Starting", "The cluster's controller has not started yet.");
+  switch (status.condition) {
+    case "active":
+      return null;
+    case "starting":
+    // Another operator now runs the controller and writes the status, so this value is never written.
+    case "ended":
+      return startingOf(observed.host);
+    case "storeUnreachable":
+      return condition("Unknown", "StoreUnreachable", notTaken(status.reason));
+    case "recovering":
+      return condition("Unknown", "Recovering", `The cluster's controller is ${status.reason ?? "recovering"}.`);
+    case "blocked":
+      return lost(status, observed.cluster);
+  }
+}
+
+function notTaken(reason: string | null): string {
+  const says = reason === null ? "" : ` Error: ${reason}`;
+  return `The metadata cannot be written to the API server, so there is no failover.${says}`;
+}
+
+function lost({ problem, reason }: ClusterOverview, cluster: ClusterResource): ConditionState {
+  const name = problem?.kind === "rolledBack" ? "MetadataRolledBack" : "MetadataLost";
+  const epoch = problem?.newestReported?.controllerEpoch;
+  const says = problem?.reason ?? reason ?? "the cluster's metadata cannot be used";
+  const next =
+    epoch === undefined
+      ? "Start the brokers, so that they report the last metadata they received."
+      : `To recover from the brokers' newest metadata, annotate the Cluster with ${RECOVER_ANNOTATION}="${epoch}".`;
+  const refusal = recoveryRefusal(cluster, epoch ?? null);
+  return condition("False", name, `The controller is halted: ${says}. ${refusal === null ? "" : `${refusal} `}${next}`);
+}
+
+/** Reasons of `Ready` while no broker has served yet. */
+const STARTING: ReadonlySet<string> = new Set(["Starting", "BrokersStarting"]);
+
+function readyOf(observed: ClusterObserved, health: Health): ConditionState {
+  const blocker = unready(observed);
+  if (blocker !== null) return blocker;
+  const { cluster, pods } = observed;
+  const status = observed.status!;
+  if (health.offline.count > 0) {
+    const waits = health.waitingFor;
+    const whom = waits.length === 0 ? "" : ` Waiting for broker ${waits.join(", ")} to return.`;
+    return condition("False", "PartitionsOffline", `No leader: ${listNames(health.offline)}.${whom}`);
+  }
+  if (health.underMinIsr.count > 0) {
+    return condition("False", "BelowMinIsr", `Below min.insync.replicas: ${listNames(health.underMinIsr)}.`);
+  }
+  const registered = status.brokers.filter(({ isFenced }) => !isFenced).length;
+  const wanted = cluster.spec.replicas;
+  if (!wasTrue(cluster, "Ready") && registered < wanted) {
+    return condition(
+      "False",
+      "BrokersStarting",
+      `${registered} of ${wanted} brokers have registered.${podProblem(observed)}`,
+    );
+  }
+  // If pods cannot be read, the controller's sessions show which brokers are serving.
+  const ready = observed.unread.has("Pod") ? registered : pods.filter((pod) => pod.isReady).length;
+  const isNew = STARTING.has(conditionOf(cluster, "Ready")?.reason ?? "Starting");
+  if (ready === 0 && !isNew)
+    return condition("False", "NoBrokerReady", `No broker is serving clients.${podProblem(observed)}`);
+  const areKnown = !observed.unread.has("Pod") && !observed.unread.has("StatefulSet");
+  const own = areKnown ? ownPods(observed).filter((pod) => pod.isReady).length : ready;
+  if (!wasTrue(cluster, "Ready") && own < wanted) {
+    return condition("False", "BrokersStarting", `${own} of ${wanted} brokers are ready.${podProblem(observed)}`);
+  }
+  return condition("True", "Serving", `${ready} of ${wanted} brokers are serving.`);
+}
+
+/** Excludes the pods of a just-deleted Cluster of the same name, which still serve but are about to be deleted. */
+function ownPods({ cluster, statefulSet, pods }: ClusterObserved): ClusterObserved["pods"] {
+  if (statefulSet === null || ownerUidOf(statefulSet) !== cluster.metadata.uid) return [];
+  const { uid = null } = statefulSet.metadata;
+  return pods.filter((pod) => !pod.isTerminating && (pod.owner === null || pod.owner === uid));
+}
+
+/** The reason that Kubernetes reports for a pod that does not start. */
+function podProblem({ pods, cluster, claims }: ObservedParts): string {
+  const pod = pods.find((one) => !one.isRunning && one.waitsFor !== null);
+  if (pod === undefined) return "";
+  const pending = claims.find(({ isPending, name }) => isPending && name.endsWith(pod.name));
+  const storageClass = cluster.spec.storage?.storageClass ?? "the default";
+  const volume =
+    pending === undefined ? "" : ` PVC ${pending.name} is waiting for a volume; check StorageClass ${storageClass}.`;
+  const why = pod.waitsMessage === "" ? "" : ` (${pod.waitsMessage})`;
+  return ` Pod ${pod.name} is waiting: ${pod.waitsFor}${why}.${volume}`;
+}
+type ObservedParts = Pick<ClusterObserved, "pods" | "cluster" | "claims">;
+
+/** Reasons that do not resolve automatically. They take precedence over ReplaceRefused. */
+const GRAVE: ReadonlySet<string> = new Set(["BrokerUnreachable", "BrokerMissing", "PartitionsOffline"]);
+
+/** A rejected replace-broker annotation is reported together with the problem that it was meant to fix. */
+function degradedOf(observed: ClusterObserved, facts: ClusterFacts, health: Health): ConditionState {
+  const { replace } = facts;
+  const state = lackOf(observed, facts, health);
+  if (replace.kind !== "refused" || state.status === "Unknown") return state;
+  if (state.status === "False") return condition("True", "ReplaceRefused", replace.message);
+  const reason = GRAVE.has(state.reason) ? state.reason : "ReplaceRefused";
+  return condition("True", reason, `${replace.message} ${state.message}`);
+}
+
+function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, health: Health): ConditionState {
+  const status = decidingStatus(observed);
+  if (status === null) return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+  const silent = status.brokers.filter(({ isFenced }) => isFenced);
+  // A broker that is shutting down is expected back. The message is about the first one that is not.
+  const isPlanned = silent.every(({ isShuttingDown }) => isShuttingDown);
+  const first = silent.find(({ isShuttingDown }) => !isShuttingDown) ?? silent[0];
+  if (first !== undefined) {
+    const pod = observed.pods.find(({ broker }) => broker === first.id);
+    const where = pod === undefined ? "it has no pod" : `pod ${pod.name} on ${pod.node === "" ? "no node" : pod.node}`;
+    const names = silent.map(({ id }) => id).join(", ");
+    const stuck = observed.pods.filter(({ broker }) => silent.some(({ id }) => id === broker)).find(cannotStart);
+    if (isPlanned && stuck !== undefined) {
+      const says = `Broker ${stuck.broker} was stopped and cannot restart.`;
+      return condition("True", "BrokerCannotStart", `${says}${podProblem({ ...observed, pods: [stuck] })}`);
+    }
+    if (isPlanned) return condition("True", "BrokerRestarting", `Broker ${names} is being restarted.`);
+    const steps = nextStepsFor(first, observed, replace.kind === "refused");
+    const message = [`Broker ${names} has no controller session (${where}).${podProblem(observed)}`, ...steps].join(
+      " ",
+    );
+    return condition("True", "BrokerUnreachable", message);
+  }
+  if (health.offline.count > 0)
+    return condition("True", "PartitionsOffline", `No leader: ${listNames(health.offline)}.`);
+  const full = fullDisks(status, storage.conditionState);
+  if (full !== null) return full;
+  const intact = replicasIntactOf(observed, health);
+  if (intact.status === "False") return { ...intact, status: "True" };
+  if (health.underReplicated.count > 0) {
+    return condition(
+      "True",
+      "UnderReplicated",
+      `Not in sync: ${listNames(health.underReplicated)}; brokers are catching up.`,
+    );
+  }
+  const missing = (replicasOf(observed.statefulSet) ?? observed.cluster.spec.replicas) - status.brokers.length;
+  if (missing > 0) {
+    const isNew = !wasTrue(observed.cluster, "Ready") && !observed.pods.some(cannotStart);
+    const who = missing === 1 ? "1 broker has" : `${missing} brokers have`;
+    const message = `${who} not registered yet.${podProblem(observed)}`;
+    return isNew ? condition("False", "BrokersStarting", message) : condition("True", "BrokerMissing", message);
+  }
+  const keyless = status.brokers.flatMap(({ id, lacksOauthKeys }) => (lacksOauthKeys === true ? [id] : []));
+  if (keyless.length > 0) {
+    const message =
+      `Broker ${keyless.join(", ")} has no key of an OAuth issuer, so clients with its tokens cannot authenticate ` +
+      "there. The broker's log says why the keys cannot be fetched.";
+    return condition("True", "OAuthKeysMissing", message);
+  }
+  return condition("False", "AllWell", "All brokers are running and in sync.");
+}
+
+/** The condition for brokers whose full disks throttle or reject writes; null when there are none. */
+function fullDisks({ brokers }: ClusterOverview, resize: ConditionState): ConditionState | null {
+  const named = (shortage: DiskShortage): string =>
+    brokers.flatMap((one) => (one.diskShortage === shortage ? [one.id] : [])).join(", ");
+  const [refused, slowed] = [named("refused"), named("slowed")];
+  if (refused + slowed === "") return null;
+  const [who, are] = refused === "" ? [slowed, "throttled"] : [refused, "rejected"];
+  const says = `The disk of broker ${who} is nearly full: writes are ${are}.`;
+  const isRaised = resize.status === "False";
+  const next = isRaised ? "The volumes have not been expanded yet: see StorageResized" : "Raise spec.storage.size";
+  return condition("True", "DiskFull", `${says} ${next}, or lower the retention of large topics.`);
+}
+
+function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: Health): ConditionState {
+  const { roll, rollFailure, scale, storage, advertised } = facts;
+  if (isPaused(observed.cluster))
+    return condition("False", "Paused", "Reconciliation is paused; see ReconciliationPaused.");
+  if (observed.hold.conditionState !== null) return observed.hold.conditionState;
+  const refusal = refusalOf(observed);
+  if (refusal !== null) {
+    return condition(
+      "False",
+      "ObjectRefused",
+      `${refusal}. Correct the cause, such as a resource quota; the operator retries.`,
+    );
+  }
+  if (rollFailure !== null) {
+    const message =
+      `${rollFailure} The operator restored the previous pod template, so no other broker uses the failed one. ` +
+      "Correct the Cluster to start a new roll.";
+    return condition("False", "RollFailed", message);
+  }
+  if (advertised.waiting.length > 0) {
+    const isNew = facts.served === observed.cluster;
+    const next = isNew ? "brokers start when it has one" : "the listeners stay unchanged until it has one";
+    const message = `Service ${advertised.waiting.join(", ")} has no address yet; ${next}.`;
+    return condition("False", "WaitingForAddress", message);
+  }
+  if (!facts.isCertified) {
+    const next = facts.served === observed.cluster ? "brokers start" : "listeners change";
+    return condition("False", "WaitingForCertificate", `A listener has no certificate yet; ${next} when it has one.`);
+  }
+  // A StatefulSet gets a new generation by scaling too, which is not a roll.
+  if (scale.conditionState !== null && updateRevisionOf(observed.statefulSet) === null) return scale.conditionState;
+  if (roll.kind === "wait") return condition(roll.reason === "Rolling" ? "True" : "False", roll.reason, roll.message);
+  if (roll.kind === "replace") return condition("True", "Rolling", roll.message);
+  if (facts.hasOldTemplate) return condition("True", "Rolling", "A rolling restart of the brokers is about to start.");
+  if (scale.conditionState !== null) return scale.conditionState;
+  if (storage.conditionState.status === "False" && storage.conditionState.reason === "Resizing") {
+    return condition("True", "Resizing", storage.conditionState.message);
+  }
+  if (health.reassigning > 0) {
+    return condition("True", "Reassigning", `${health.reassigning} partitions are being reassigned.`);
+  }
+  if (!wasTrue(observed.cluster, "Ready") && observed.status?.condition !== "blocked") {
+    return condition("True", "Creating", `Brokers are starting.${podProblem(observed)}`);
+  }
+  if (observed.waitsFor !== null) {
+    const message =
+      `Waiting for Cluster ${observed.waitsFor} to roll to the operator's image first. If that Cluster is stuck, ` +
+      "fix or pause it, or set spec.image in this Cluster.";
+    return condition("False", "WaitingForOtherClusters", message);
+  }
+  const stuck = [configOf(observed, facts), storage.conditionState, facts.rack.conditionState].find(isStuck);
+  if (stuck !== undefined) return condition("False", stuck.reason, stuck.message);
+  return condition("False", "UpToDate", "The cluster matches its spec.");
+}
+
+function replicatedOf(observed: ClusterObserved, { notWhole, count }: Health): ConditionState {
+  if (decidingStatus(observed) === null) {
+    return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+  }
+  if (notWhole.count > 0) return condition("False", "UnderReplicated", `Not in sync: ${listNames(notWhole)}.`);
+  return condition("True", "InSync", `Every replica of ${count} partitions is in sync.`);
+}
+
+function replicasIntactOf(observed: ClusterObserved, health: Health): ConditionState {
+  if (decidingStatus(observed) === null)
+    return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+  const { namespace = "", name } = observed.cluster.metadata;
+  return intactOf(health, { cluster: { namespace, name }, prefix: "" });
+}
+
+function configOf(observed: ClusterObserved, facts: ClusterFacts): ConditionState {
+  const { conditionState: held } = observed.hold;
+  if (held !== null) return condition("False", held.reason, "The spec is not applied; see Progressing.");
+  const { problems } = facts.accepted;
+  if (problems.length > 0) {
+    const message = `${problems.join("; ")}. Correct spec.config; until then the last valid value applies.`;
+    return condition("False", "InvalidConfig", message);
+  }
+  const refusal = observed.memory.refusals.get(CONFIG_KEY);
+  if (refusal !== undefined) return condition("False", "ConfigRefused", `${refusal}. Correct spec.config.`);
+  if (facts.rollFailure !== null)
+    return condition("False", "RollFailed", "The last change is not applied; see Progressing.");
+  if (decidingStatus(observed) === null) return condition("Unknown", "NotDeciding", "The controller is not active.");
+  if (facts.configChanges > 0)
+    return condition("False", "Applying", "The configuration is being applied to running brokers.");
+  if (facts.roll.kind !== "upToDate" || facts.hasOldTemplate)
+    return condition("False", "Rolling", "Each broker applies the configuration when it restarts.");
+  return condition("True", "Applied", "Every broker runs with this configuration.");
+}
+
+export function clusterConditionStates(
+  observed: ClusterObserved,
+  facts: ClusterFacts,
+): ConditionStates<ClusterConditionType> {
+  const health = healthOf(decidingStatus(observed));
+  const paused = isPaused(observed.cluster)
+    ? condition(
+        "True",
+        "Annotated",
+        "The operator changes nothing until the annotation is removed. Leader elections continue.",
+      )
+    : condition("False", "NotPaused", "The operator is reconciling the Cluster.");
+  const states = {
+    Ready: readyOf(observed, health),
+    Progressing: progressingOf(observed, facts, health),
+    Degraded: degradedOf(observed, facts, health),
+    FullyReplicated: replicatedOf(observed, health),
+    ReplicasIntact: replicasIntactOf(observed, health),
+    ConfigApplied: configOf(observed, facts),
+    StorageResized: facts.storage.conditionState,
+    RacksKnown: facts.rack.conditionState,
+    ReplicasSpread: facts.spread.conditionState,
+    CertificatesValid: certificatesOf(observed.certificates, observed.nowMs),
+    Secured: securedOf(observed.hold.running, protectionOf(observed.cluster), {
+      isHeld: observed.hold.conditionState !== null,
+    }),
+    OperatorMemorySufficient: operatorMemoryOf(observed.host),
+    ReconciliationPaused: paused,
+  };
+  return { ...states, ...summaryOf(states.Ready, [observed.hold.conditionState, ...openOf(states)]) };
+}
+
+/** The problems and pending changes of a serving Cluster, most important first. */
+function openOf(states: Readonly<Record<string, ConditionState>>): (ConditionState | null)[] {
+  const unless = (type: string, isSettled: (conditionState: ConditionState) => boolean): ConditionState | null => {
+    const conditionState = states[type];
+    return conditionState === undefined || isSettled(conditionState) ? null : conditionState;
+  };
+  return [
+    unless("Degraded", ({ status }) => status !== "True"),
+    unless("ReplicasIntact", ({ status }) => status !== "False"),
+    // Clients may have hostname verification turned off.
+    unless("CertificatesValid", ({ status, reason }) => status === "True" || reason === "NamesMissing"),
+    unless("Progressing", ({ reason }) => reason === "UpToDate"),
+    unless("ConfigApplied", ({ status }) => status === "True"),
+    unless("StorageResized", ({ status }) => status === "True"),
+    unless("RacksKnown", ({ status }) => status === "True"),
+    // A Cluster may ask for fewer nodes than its topics have replicas.
+    unless("ReplicasSpread", ({ reason }) => reason !== "MovingApart"),
+  ];
+}
+
+export function clusterStatus(observed: ClusterObserved, facts: ClusterFacts, now: string): Status {
+  const { cluster, pods } = observed;
+  const status = decidingStatus(observed);
+  const health = healthOf(status);
+  const { generation = 0 } = cluster.metadata;
+  const selector = Object.entries(selectorOf(cluster.metadata.name)).map(([key, value]) => `${key}=${value}`);
+  const listeners = listenersOf(facts.served);
+  const bootstraps = listeners.flatMap((listener) => {
+    const bootstrap = bootstrapOf(cluster, listener, observed);
+    return bootstrap === null ? [] : [{ name: listener.name, bootstrap }];
+  });
+  const counts =
+    status === null
+      ? keptCounts(cluster)
+      : {
+          clusterId: status.clusterId,
+          topics: status.topicCount,
+          partitions: health.count,
+          underReplicatedPartitions: health.underReplicated.count,
+          offlinePartitions: health.offline.count,
+          minimumReplicas: Math.max(0, ...health.factors),
+          ...progressOf(facts, health),
+        };
+  const internal = listeners.find((listener) => !isExternal(listener));
+  const bootstrap = bootstraps.find(({ name }) => name === internal?.name) ?? bootstraps[0];
+  return {
+    observedGeneration: generation,
+    version: observed.settings.version,
+    ...(observed.memory.security === null ? kept(cluster, ["security"]) : { security: observed.memory.security }),
+    ...(observed.unread.has("Pod") ? keptPods(cluster) : podCounts(pods)),
+    ...(observed.unread.has("PersistentVolumeClaim")
+      ? kept(cluster, ["storage"])
+      : { storage: volumesOf(observed.claims) }),
+    selector: selector.join(","),
+    ...(bootstrap === undefined ? {} : { bootstrap: bootstrap.bootstrap }),
+    listeners: bootstraps,
+    ...counts,
+    conditions: conditionsOf(clusterConditionStates(observed, facts), {
+      previous: cluster.status?.conditions ?? [],
+      generation,
+      now,
+    }),
+  };
+}
+
+const podCounts = (pods: ClusterObserved["pods"]): Record<string, unknown> => ({
+  replicas: pods.length,
+  readyReplicas: pods.filter((pod) => pod.isReady).length,
+});
+
+const COUNTS = [
+  "clusterId",
+  "topics",
+  "partitions",
+  "underReplicatedPartitions",
+  "offlinePartitions",
+  "minimumReplicas",
+];
+const keptPods = (cluster: ClusterResource): Record<string, unknown> => kept(cluster, ["replicas", "readyReplicas"]);
+const keptCounts = (cluster: ClusterResource): Record<string, unknown> => kept(cluster, COUNTS);
+
+/** The counts from the stored status, for use while the controller cannot provide them. */
+function kept({ status }: ClusterResource, names: readonly string[]): Record<string, unknown> {
+  return Object.fromEntries(names.flatMap((name) => (status?.[name] === undefined ? [] : [[name, status[name]]])));
+}
+
+function progressOf({ scale }: ClusterFacts, health: Health): object {
+  const moving = health.reassigning;
+  if (moving === 0 && scale.conditionState === null) return {};
+  const bytes = health.bytesLeft;
+  const message = scale.conditionState?.message ?? `${moving} partitions are being reassigned.`;
+  return { progress: { moving, ...(bytes === null ? {} : { bytesLeft: bytes }), message } };
+}
