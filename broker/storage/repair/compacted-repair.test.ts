@@ -6,6 +6,7 @@ import type { Random } from "#base/random.ts";
 import { buildBatch } from "../../wire/records/record-batch-builder.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { seededRandom } from "../testing/log-fixture.ts";
+import type { Source } from "./supply.ts";
 
 const SEEDS = Number(process.env["REPAIR_SEEDS"] ?? 25);
 const CONFIG = { segmentBytes: 400, indexIntervalBytes: 100, isCompacted: true, deleteRetentionMs: 10 };
@@ -196,4 +197,27 @@ test("aborted records that local compaction had removed from a gap do not become
   await one.damage(0);
   await one.repairFrom([other]);
   expect([one.log.damage.ranges, await one.committed()]).toEqual([[], expected]);
+});
+
+test("the comparison of a compacted log with a source takes a request per segment, not per batch", async () => {
+  const [one, other] = (await DamagedLog.replicas(2, { ...CONFIG, segmentBytes: 4000 })) as [DamagedLog, DamagedLog];
+  for (const replica of [one, other]) {
+    for (let at = 0; at < 100; at++)
+      replica.appendKeyed([
+        [`own-${at}`, "kept"],
+        ["shared", "superseded"],
+      ]);
+    await replica.written();
+  }
+  await one.during(one.compact());
+  await one.damage(0);
+  let requests = 0;
+  const source: Source = (request) => {
+    requests++;
+    return other.source(request);
+  };
+  await one.during(one.log.repair.attempt({ sources: [source], highWatermark: one.log.logEnd, skip: [] }));
+  expect(one.log.damage.ranges).toEqual([]);
+  // The gap itself is requested before and after the comparison.
+  expect(requests).toBeLessThanOrEqual(other.log.segments.length + 2);
 });

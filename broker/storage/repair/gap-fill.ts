@@ -81,7 +81,7 @@ export class GapFill {
         this.#removedEnd = own.end;
         const kept = new Set<number>();
         visitRecords(own.batch, ({ offset }) => void kept.add(offset));
-        await this.#visitTombstones({ from, to: own.end }, (record) => {
+        await this.#visitTombstones({ from, to: own.end, readTo: after.to }, (record) => {
           if (kept.has(record.offset)) return;
           const key = keyOf(record);
           if (!this.#tombstones.has(key)) sizeBytes += key.length + TOMBSTONE_OVERHEAD_BYTES;
@@ -93,9 +93,13 @@ export class GapFill {
     }
   }
 
-  async #visitTombstones(range: OffsetRange, visit: (record: RecordCursor) => void): Promise<void> {
+  /** Requests reach up to `readTo`, so that one response also serves the calls for the following batches. */
+  async #visitTombstones(
+    range: OffsetRange & { readonly readTo: Offset },
+    visit: (record: RecordCursor) => void,
+  ): Promise<void> {
     for (let { from } = range; from < range.to; ) {
-      const found = await askAll(this.#peers, { from, to: range.to });
+      const found = await askAll(this.#peers, { from, to: range.readTo });
       const copies = copiesIn(found);
       for (const { batch } of outcomeOf(copies.filter(knowsOutcome)) === "committed" ? copies : []) {
         visitRecords(batch, (record) => void (!record.hasValue && record.keyStart >= 0 && visit(record)));
