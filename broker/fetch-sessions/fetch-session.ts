@@ -2,15 +2,15 @@ import type { TopicId } from "#base/ids.ts";
 import type { FetchRequest } from "../wire/apis/01-fetch.ts";
 import { FetchedPartition, type PartitionAnswer, type PartitionOwner } from "./fetched-partition.ts";
 
-/** The request of a session that is under way. */
+/** The session's request in flight. */
 export interface SessionUser {
-  /** A partition of the session has moved. */
+  /** A partition of the session has changed. */
   wake(): void;
-  /** Another request of the session has come: answer with what there is. */
+  /** Another request of the session has arrived: respond with the data that is available. */
   hurry(): void;
 }
 
-/** What a request of a session names: only the differences from the request before it. */
+/** The content of an incremental fetch request: only the differences from the previous request. */
 export type SessionChange = Pick<FetchRequest, "topics" | "forgottenTopicsData">;
 
 const FIRST_EPOCH = 1;
@@ -19,10 +19,10 @@ const EPOCH_MAX = 0x7fff_ffff;
 /** Estimates of memory. */
 const SESSION_BYTES = 600;
 const TOPIC_BYTES = 250;
-/** Each partition may have its own copy of the topic's name, which need not be that of any topic. */
+/** Each partition may have its own copy of the topic name, which need not be the name of an existing topic. */
 const partitionBytes = ({ topic }: FetchedPartition): number => 200 + 2 * topic.length;
 
-/** The memory of a session with these partitions, which stand topic by topic. */
+/** The memory of a session with these partitions, which are grouped by topic. */
 export function sessionBytes(partitions: readonly FetchedPartition[]): number {
   let bytes = SESSION_BYTES;
   partitions.forEach((partition, at) => {
@@ -34,35 +34,35 @@ export function sessionBytes(partitions: readonly FetchedPartition[]): number {
 }
 
 /**
- * The partitions that one client fetches from this broker, remembered between its requests (KIP-227). A request names
- * only what has changed.
+ * The partitions that one client fetches from this broker, cached between its requests (KIP-227). A request lists only
+ * what has changed.
  *
- * Only the partitions in the queue are looked at: those that have moved since their last look, those that the request
- * changes, and those that had more records than the last answer could take. The session watches the others, so an idle
- * fetch of a thousand partitions costs as little as one of a single partition.
+ * Only the partitions in the queue are polled: those that have changed since their last poll, those that the request
+ * changes, and those that had more records than fit into the last response. The session watches the others, so an idle
+ * fetch of a thousand partitions costs as little as an idle fetch of one.
  *
- * Partitions that got no room in the last answer stand in the queue before those that gave records: no busy partition
- * can starve the others.
+ * Partitions that did not fit into the last response are queued before those that returned records, so no busy
+ * partition can starve the others.
  */
 export class FetchSession implements PartitionOwner {
   readonly id: number;
   readonly hasTopicIds: boolean;
   readonly createdAtMs: number;
-  /** The session epoch that the next request has to name. */
+  /** The session epoch that the next request must have. */
   epoch = FIRST_EPOCH;
   lastUsedAtMs: number;
   isClosed = false;
   memoryBytes = SESSION_BYTES;
-  /** By topic and partition. The client names topics either by id or by name. */
+  /** By topic and partition. The client identifies topics either by id or by name. */
   readonly #partitions = new Map<string, Map<number, FetchedPartition>>();
   #size = 0;
   #queue: FetchedPartition[] = [];
-  /** Null before the client has named one. */
+  /** Null until the client has sent an isolation level. */
   #isolationLevel: number | null = null;
   #user: SessionUser | null = null;
   readonly #parked: (() => void)[] = [];
 
-  /** Takes over `partitions` as its queue. When the client has named a partition twice, the second one counts. */
+  /** Uses `partitions` as its queue. If the client has listed a partition twice, the second entry takes precedence. */
   constructor(
     of: { readonly id: number; readonly hasTopicIds: boolean; readonly nowMs: number },
     partitions: readonly FetchedPartition[],
@@ -82,19 +82,19 @@ export class FetchSession implements PartitionOwner {
     return this.#size;
   }
 
-  /** The partitions to look at. The queue may grow while a request goes through it. */
+  /** The partitions to poll. The queue may grow while a request iterates over it. */
   get queue(): readonly FetchedPartition[] {
     return this.#queue;
   }
 
-  /** Runs `begin` when no earlier request of the session is under way. One that waits for records is told to hurry. */
+  /** Runs `begin` when no earlier request of the session is in flight. A request that waits for records is hurried. */
   whenFree(begin: () => void): void {
     if (this.#user === null) return begin();
     this.#parked.push(begin);
     this.#user.hurry();
   }
 
-  /** Gives the session to `user` until `release`. */
+  /** Assigns the session to `user` until `release`. */
   use(user: SessionUser, nowMs: number): void {
     this.#user = user;
     this.lastUsedAtMs = nowMs;
@@ -106,7 +106,7 @@ export class FetchSession implements PartitionOwner {
     while (this.#user === null && this.#parked.length > 0) this.#parked.shift()!();
   }
 
-  /** Adds new partitions, moves the offsets of others, and drops those that the client no longer fetches. */
+  /** Adds new partitions, updates the offsets of others, and drops those that the client no longer fetches. */
   update({ topics, forgottenTopicsData }: SessionChange): void {
     for (const topic of topics) {
       const key = this.#keyOf(topic);
@@ -128,8 +128,8 @@ export class FetchSession implements PartitionOwner {
   }
 
   /**
-   * After an answer for the first of the queue: quiet partitions leave it, and served partitions queue behind unserved
-   * ones. Those for which the answer had no room are not touched.
+   * Called with the responses for a prefix of the queue. Idle partitions leave the queue, and served partitions queue
+   * behind unserved ones. Partitions that did not fit into the response are unchanged.
    */
   settle(answers: readonly PartitionAnswer[]): void {
     const unserved: FetchedPartition[] = [];
@@ -147,7 +147,7 @@ export class FetchSession implements PartitionOwner {
     this.#queue = unserved.concat(this.#queue.slice(answers.length), served);
   }
 
-  /** With another isolation level than before, the client sees other records: every partition is looked at again. */
+  /** When the isolation level changes, the client sees other records, so every partition is polled again. */
   readAt(isolationLevel: number): void {
     const hasChanged = this.#isolationLevel !== null && this.#isolationLevel !== isolationLevel;
     this.#isolationLevel = isolationLevel;
@@ -165,7 +165,7 @@ export class FetchSession implements PartitionOwner {
     this.#user?.wake();
   }
 
-  /** Drops all partitions. A request that is under way still answers for those in the queue. */
+  /** Drops all partitions. A request in flight still responds for the partitions in the queue. */
   close(): void {
     this.isClosed = true;
     for (const partitions of this.#partitions.values()) for (const one of partitions.values()) one.unwatch();
@@ -200,7 +200,7 @@ export class FetchSession implements PartitionOwner {
     this.#queue.push(partition);
   }
 
-  /** True when the partition stood in the queue. The caller has to take it out. */
+  /** True if the partition was in the queue. The caller must remove it from there. */
   #remove(key: string, index: number): boolean {
     const partitions = this.#partitions.get(key);
     const partition = partitions?.get(index);

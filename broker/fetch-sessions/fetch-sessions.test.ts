@@ -27,7 +27,7 @@ interface Ask {
   readonly minBytes?: number;
 }
 
-/** A client of topic "t" that keeps a session, and three partitions of it. */
+/** A client that keeps a fetch session for three partitions of topic "t". */
 function setUp({ partitions = 3, config = {} }: { partitions?: number; config?: Record<string, string> } = {}) {
   const broker = new TestBroker({ config });
   const replicas = broker.addTopic({ name: "t", id: 1, partitions });
@@ -63,7 +63,7 @@ const bytesOf = (answer: Response): (number | undefined)[] =>
   answer.responses.flatMap(({ partitions }) => partitions.map(({ records }) => records?.length));
 
 describe.each([7, 12, 13, 17])("a session (v%i)", (version) => {
-  test("begins with a full fetch, and its next answers hold only what is new", async () => {
+  test("starts with a full fetch, and later responses contain only changes", async () => {
     const { client, replicas } = setUp();
     const full = await ask(client, { version, epoch: 0, wanted: { 0: 0, 1: 0, 2: 0 } });
     expect(full.sessionId).toBeGreaterThan(0);
@@ -75,13 +75,13 @@ describe.each([7, 12, 13, 17])("a session (v%i)", (version) => {
     const news = await ask(client, { version, id, epoch: 2 });
     expect(partitionsOf(news)).toEqual([1]);
     expect(bytesOf(news)[0]).toBeGreaterThan(60);
-    // As long as the client does not move on it is given the same.
+    // Until the client advances its offset, it gets the same records.
     expect(partitionsOf(await ask(client, { version, id, epoch: 3 }))).toEqual([1]);
     expect(partitionsOf(await ask(client, { version, id, epoch: 4, wanted: { 1: 1 } }))).toEqual([]);
     expect(partitionsOf(await ask(client, { version, id, epoch: 5 }))).toEqual([]);
   });
 
-  test("takes partitions in and forgets others, and ends when none is left", async () => {
+  test("adds and forgets partitions, and closes when none is left", async () => {
     const { broker, client, replicas } = setUp();
     const { sessionId: id } = await ask(client, { version, epoch: 0, wanted: { 0: 0 } });
     expect(partitionsOf(await ask(client, { version, id, epoch: 1, wanted: { 2: 0 }, forgotten: [0] }))).toEqual([2]);
@@ -95,7 +95,7 @@ describe.each([7, 12, 13, 17])("a session (v%i)", (version) => {
     expect(replicas.map(({ listenerCount }) => listenerCount)).toEqual([0, 0, 0]);
   });
 
-  test("of one kind of names is not gone on with by the other", async () => {
+  test("cannot switch between topic names and topic ids", async () => {
     const { client } = setUp();
     const { sessionId: id } = await ask(client, { version, epoch: 0, wanted: { 0: 0 } });
     expect((await ask(client, { version: version < 13 ? 13 : 12, id, epoch: 1 })).errorCode).toBe(106);
@@ -104,7 +104,7 @@ describe.each([7, 12, 13, 17])("a session (v%i)", (version) => {
 });
 
 describe("the epoch of a session", () => {
-  test("must be the next one, in a session that there is", async () => {
+  test("must be the next epoch of an existing session", async () => {
     const { client } = setUp();
     const { sessionId: id } = await ask(client, { epoch: 0, wanted: { 0: 0 } });
     for (const epoch of [2, 7, -2]) {
@@ -116,7 +116,7 @@ describe("the epoch of a session", () => {
     expect((await ask(client, { id: 0, epoch: 1 })).errorCode).toBe(70);
   });
 
-  test("0 ends the session that is named and begins another, −1 begins none", async () => {
+  test("0 closes the named session and opens another, −1 opens none", async () => {
     const { broker, client, replicas } = setUp();
     const { sessionId: id } = await ask(client, { epoch: 0, wanted: { 0: 0 } });
     const { sessionId: next } = await ask(client, { id, epoch: 0, wanted: { 0: 0, 1: 0 } });
@@ -131,10 +131,10 @@ describe("the epoch of a session", () => {
 });
 
 describe("an incremental fetch", () => {
-  test("tells of a high watermark or log start that moved, once", async () => {
+  test("reports a changed high watermark or log start once", async () => {
     const { client, replicas } = setUp();
     const { sessionId: id } = await ask(client, { epoch: 0, wanted: { 0: 0, 1: 5, 2: 0 } });
-    // Partition 1 is beyond its end: that is told each time, and once more when it is over.
+    // Partition 1 is out of range: that is reported each time, and once more when the error has ended.
     const wrong = await ask(client, { id, epoch: 1 });
     expect(wrong.responses[0]?.partitions).toMatchObject([{ partitionIndex: 1, errorCode: 1 }]);
     for (let count = 0; count < 6; count++) replicas[1]!.append(buildBatch([{ value: "v", timestamp: 1 }]));
@@ -153,7 +153,7 @@ describe("an incremental fetch", () => {
     expect(deleted.responses[0]?.partitions).toMatchObject([{ partitionIndex: 0, logStartOffset: 1 }]);
   });
 
-  test("waits for any of its partitions, and looks only at the one that moved", async () => {
+  test("waits for any of its partitions, and polls only the one that changed", async () => {
     const { client, replicas } = setUp({ partitions: 50 });
     const wanted = Object.fromEntries(replicas.map((_, index) => [index, 0]));
     const { sessionId: id } = await ask(client, { epoch: 0, wanted });
@@ -173,7 +173,7 @@ describe("an incremental fetch", () => {
     expect([partitionsOf(answer), looks]).toEqual([[41], [41]]);
   });
 
-  test("that waits in vain is answered after max.wait, with the news that were not worth ending it", async () => {
+  test("without new records responds after max.wait, with the changes that did not end the wait", async () => {
     const { broker, client, replicas } = setUp();
     const { sessionId: id } = await ask(client, { epoch: 0, wanted: { 0: 0, 1: 0 } });
     const waiting = ask(client, { id, epoch: 1, maxWaitMs: 500, minBytes: 10_000 });
@@ -185,7 +185,7 @@ describe("an incremental fetch", () => {
     expect(bytesOf(await waiting)[0]).toBeGreaterThan(60);
   });
 
-  test("tells of a leader that went, and goes on when it is back", async () => {
+  test("reports a lost leadership, and continues when the leadership returns", async () => {
     const { client, replicas } = setUp();
     const { sessionId: id } = await ask(client, { epoch: 0, wanted: { 0: 0, 1: 0 } });
     const waiting = ask(client, { id, epoch: 1, maxWaitMs: 60_000 });
@@ -200,7 +200,7 @@ describe("an incremental fetch", () => {
     expect(back.responses[0]?.partitions).toMatchObject([{ partitionIndex: 0, errorCode: 0, highWatermark: 0 }]);
   });
 
-  test("serves in turn: a partition without end does not starve the others", async () => {
+  test("serves round-robin: a partition that always has records does not starve the others", async () => {
     const { client, replicas } = setUp();
     for (const replica of replicas) for (let count = 0; count < 20; count++) append(replica, "x".repeat(1000));
     const full = await ask(client, { epoch: 0, wanted: { 0: 0, 1: 0, 2: 0 }, maxBytes: 1100 });
@@ -213,7 +213,7 @@ describe("an incremental fetch", () => {
     expect(served).toEqual([[1], [2], [0], [1], [2], [0]]);
   });
 
-  test("of the same session ends the wait of the one before it, also by another connection", async () => {
+  test("ends the wait of the session's previous request, even from another connection", async () => {
     const { broker, client, replicas } = setUp();
     const { sessionId: id } = await ask(client, { epoch: 0, wanted: { 0: 0 } });
     const first = ask(client, { id, epoch: 1, maxWaitMs: 60_000 });
@@ -225,7 +225,7 @@ describe("an incremental fetch", () => {
     expect(partitionsOf(await third)).toEqual([0]);
   });
 
-  test("that reads from disk is finished before the next one begins", async () => {
+  test("that reads from disk completes before the next one starts", async () => {
     const { client, replicas } = setUp();
     append(replicas[0]!);
     const { sessionId: id } = await ask(client, { epoch: 0, wanted: { 0: 0, 1: 0 } });
@@ -245,7 +245,7 @@ describe("an incremental fetch", () => {
     expect(partitionsOf(await second)).toEqual([1]);
   });
 
-  test("ends the wait of one that was still reading when it came", async () => {
+  test("ends the wait of a request that was still reading when it arrived", async () => {
     const { client, replicas } = setUp();
     const emptied = { baseOffset: 0 as Offset, lastOffset: 6 as Offset, leaderEpoch: 0 as LeaderEpoch };
     replicas[0]!.append(emptyBatch(emptied));
@@ -265,7 +265,7 @@ describe("an incremental fetch", () => {
     expect((await later).errorCode).toBe(0);
   });
 
-  test("that its client did not wait for leaves nothing waiting, and the session as it was", async () => {
+  test("whose client disconnected leaves no waiter, and leaves the session unchanged", async () => {
     const { broker, client, replicas } = setUp();
     const { sessionId: id } = await ask(client, { epoch: 0, wanted: { 0: 0, 1: 0 } });
     void ask(client, { id, epoch: 1, maxWaitMs: 60_000 });
@@ -279,7 +279,7 @@ describe("an incremental fetch", () => {
     expect(replicas.map(({ listenerCount }) => listenerCount)).toEqual([0, 0, 0]);
   });
 
-  test("of a topic made again under its name reads the new one", async () => {
+  test("of a topic that was recreated with the same name reads the new topic", async () => {
     const { broker, client, replicas } = setUp();
     append(replicas[0]!);
     const { sessionId: id } = await ask(client, { version: 12, epoch: 0, wanted: { 0: 1 } });
@@ -294,7 +294,7 @@ describe("an incremental fetch", () => {
   });
 });
 
-test("two wishes for one partition in a request are one partition of the session", async () => {
+test("two entries for one partition in a request are one partition of the session", async () => {
   const { broker, client } = setUp();
   const topic = { topic: "", topicId: idOf(1) };
   const requested = { partition: 0 as PartitionIndex, fetchOffset: 0 as Offset, partitionMaxBytes: 1000 };
@@ -319,7 +319,7 @@ const requestedPartition = (partition: number) => ({
   highWatermark: -1 as Offset,
 });
 
-describe("room for sessions", () => {
+describe("the session cache", () => {
   const newSessions = ({ slots, limitBytes = 100_000 }: { slots: number; limitBytes?: number }) => {
     const clock = new FakeClock();
     const sessions = new FetchSessions({
@@ -343,7 +343,7 @@ describe("room for sessions", () => {
     return { clock, sessions, open, use };
   };
 
-  test("is bounded: without a slot the client goes on with full fetches", async () => {
+  test("is bounded: without a slot the client continues with full fetches", async () => {
     const { client } = setUp({ config: { "max.incremental.fetch.session.cache.slots": "1" } });
     expect((await ask(client, { epoch: 0, wanted: { 0: 0 } })).sessionId).toBeGreaterThan(0);
     const full = await ask(client, { epoch: 0, wanted: { 0: 0 } });
@@ -352,7 +352,7 @@ describe("room for sessions", () => {
     expect((await ask(none.client, { epoch: 0, wanted: { 0: 0 } })).sessionId).toBe(0);
   });
 
-  test("is made by the longest unused, once it was not used for two minutes", async () => {
+  test("evicts the least recently used session, once it was unused for two minutes", async () => {
     const { clock, sessions, open, use } = newSessions({ slots: 2 });
     const [first, second] = [open(50)!, open(1)!];
     await clock.advance(100_000);
@@ -363,7 +363,7 @@ describe("room for sessions", () => {
     expect(sessions).toMatchObject({ size: 2, partitionCount: 51, evictions: 1 });
   });
 
-  test("is made by the smallest that is old enough, for a larger one only", async () => {
+  test("evicts the smallest session that is old enough, but only for a larger one", async () => {
     const { clock, sessions, open, use } = newSessions({ slots: 3 });
     const old = [open(3)!, open(2)!];
     await clock.advance(100_000);
@@ -393,7 +393,7 @@ describe("room for sessions", () => {
     expect(sessions.partitionCount).toBe(3);
   });
 
-  test("is what the metrics tell", () => {
+  test("is reported in the metrics", () => {
     const { sessions, open } = newSessions({ slots: 1 });
     open(7);
     const metrics = new Metrics();

@@ -5,9 +5,7 @@ import type { StatePool } from "../client-state/state-pool.ts";
 import { FetchSession, type SessionChange, type SessionUser, sessionBytes } from "./fetch-session.ts";
 import type { FetchedPartition } from "./fetched-partition.ts";
 
-/**
- * Any new session may evict one that was unused for so long. A larger one may evict one that has existed for so long.
- */
+/** Any new session may evict a session unused for this long. A larger one may evict a session of this age. */
 const PROTECTED_MS = 120_000;
 const IDS = 0x7fff_ffff;
 
@@ -22,10 +20,10 @@ export interface FetchSessionsOptions {
 /**
  * The fetch sessions of one broker. A client may use its session on any connection.
  *
- * When all slots or all memory are taken, a new session evicts one that was unused for two minutes. Without such a one,
- * it evicts the smallest session that is older than two minutes and smaller than the new one. Otherwise no session is
- * opened, and the client goes on naming every partition. Source: KIP-227. Kafka's rules about followers are left out:
- * here followers do not fetch.
+ * When all slots or all memory are in use, a new session evicts a session that was unused for two minutes. If there is
+ * none, it evicts the smallest session that is older than two minutes and smaller than the new session. Otherwise no
+ * session is opened, and the client continues with full fetch requests. Source: KIP-227. Kafka's rules about followers
+ * do not apply: Tidemark's followers do not fetch.
  */
 export class FetchSessions {
   /** Number of sessions that were evicted. */
@@ -35,7 +33,7 @@ export class FetchSessions {
   memoryBytes = 0;
   readonly #pool: StatePool;
   readonly #options: FetchSessionsOptions;
-  /** Sessions by id. The one that was unused for the longest time stands first. */
+  /** Sessions by id, least recently used first. */
   readonly #sessions = new Map<number, FetchSession>();
 
   constructor(options: FetchSessionsOptions) {
@@ -52,7 +50,7 @@ export class FetchSessions {
     return this.#sessions.get(id);
   }
 
-  /** Opens a session with the partitions of a request that named them all. Null when there is no room for it. */
+  /** Opens a session with the partitions of a full fetch request. Null when the session does not fit. */
   open(partitions: readonly FetchedPartition[], { hasTopicIds }: { hasTopicIds: boolean }): FetchSession | null {
     const nowMs = this.#options.clock.monotonic();
     if (!this.#makeRoom({ size: partitions.length, bytes: sessionBytes(partitions) }, nowMs)) return null;
@@ -62,14 +60,14 @@ export class FetchSessions {
     return session;
   }
 
-  /** Gives a session to a request that has named its current epoch. */
+  /** Assigns a session to a request that has its current epoch. */
   use(session: FetchSession, user: SessionUser): void {
     this.#sessions.delete(session.id);
     this.#sessions.set(session.id, session);
     session.use(user, this.#options.clock.monotonic());
   }
 
-  /** Changes a session's partitions. Closes it when it has none left ("empty"), or when there is no room ("full"). */
+  /** Changes a session's partitions. Closes it when it has none left ("empty"), or when it no longer fits ("full"). */
   update(session: FetchSession, request: SessionChange): "kept" | "empty" | "full" {
     const { memoryBytes: bytesBefore } = session;
     this.#count(session, -1);
@@ -121,7 +119,7 @@ export class FetchSessions {
     return smallest;
   }
 
-  /** An unused id from 1 to 2^31−1. It is random, so that no client can guess the session of another one. */
+  /** An unused id from 1 to 2^31−1. It is random, so that no client can guess another client's session. */
   #freeId(): number {
     let id = below(this.#options.random, IDS);
     while (this.#sessions.has(id + 1)) id = (id + 1) % IDS;

@@ -7,7 +7,7 @@ import type { HostedReplica } from "../context/replicas.ts";
 type Topic = FetchRequest["topics"][number];
 type RequestedPartition = Topic["partitions"][number];
 
-/** What the response says about one partition. */
+/** The response for one partition. */
 export interface PartitionAnswer {
   readonly partitionIndex: PartitionIndex;
   readonly errorCode: number;
@@ -18,32 +18,32 @@ export interface PartitionAnswer {
   currentLeader?: { leaderId: BrokerId; leaderEpoch: LeaderEpoch } | undefined;
   /** Null unless the client reads committed records. */
   readonly abortedTransactions: readonly AbortedTransaction[] | null;
-  /** The follower to which the client is sent. Absent when this broker serves the client. */
+  /** The follower to which the client is redirected. Absent when this broker serves the client. */
   readonly preferredReadReplica?: BrokerId;
   readonly records: readonly Uint8Array[];
 }
 
-/** Whether the client has to act before it can go on: it is answered at once. */
+/** Whether the client has to act before it can continue. The broker then responds immediately. */
 export const isObstacle = (answer: PartitionAnswer): boolean =>
   answer.errorCode !== 0 || answer.divergingEpoch !== undefined || answer.preferredReadReplica !== undefined;
 
 /** A request, or the session that it belongs to. */
 export interface PartitionOwner {
-  /** The partition has changed since its last look. Called once after each look. */
+  /** The partition has changed since its last poll. Called once after each poll. */
   onPartitionChange(partition: FetchedPartition): void;
 }
 
 const NOTHING_TOLD = -1 as Offset;
 
 /**
- * One partition that a client fetches: the client's offset, and in a session also what the client knows of the
- * partition. It listens to the replica until that has moved once. A client that never comes back thus costs a busy
- * partition nothing.
+ * One partition that a client fetches: the client's offset, and in a session also the state that the client last
+ * received. It listens to the replica only until the first change, so a client that never returns adds no cost to a
+ * busy partition.
  */
 export class FetchedPartition implements ReplicaListener {
-  /** "" when the client names topics by id. */
+  /** "" when the client identifies topics by id. */
   readonly topic: string;
-  /** NO_TOPIC_ID when the client names topics by name. */
+  /** NO_TOPIC_ID when the client identifies topics by name. */
   readonly topicId: TopicId;
   readonly index: PartitionIndex;
   owner: PartitionOwner;
@@ -51,9 +51,9 @@ export class FetchedPartition implements ReplicaListener {
   fetchOffset: Offset;
   lastFetchedEpoch: LeaderEpoch;
   bytesMax: number;
-  /** The replica has moved since the last look, or there was no look yet. */
+  /** The replica has changed since the last poll, or was not polled yet. */
   hasChanged = true;
-  /** The partition stands in the queue of its session. */
+  /** The partition is in the queue of its session. */
   isQueued = true;
   #toldHighWatermark = NOTHING_TOLD;
   #toldLogStart = NOTHING_TOLD;
@@ -70,7 +70,7 @@ export class FetchedPartition implements ReplicaListener {
     this.bytesMax = requested.partitionMaxBytes;
   }
 
-  /** The client has named the partition again, with another offset. */
+  /** The client has listed the partition again, with another offset. */
   update(requested: RequestedPartition): void {
     this.leaderEpoch = requested.currentLeaderEpoch;
     this.fetchOffset = requested.fetchOffset;
@@ -79,7 +79,7 @@ export class FetchedPartition implements ReplicaListener {
     this.hasChanged = true;
   }
 
-  /** Tells the owner when `replica` moves next. */
+  /** Notifies the owner of the next change of `replica`. */
   watch(replica: HostedReplica): void {
     if (this.#watched === replica) return;
     this.unwatch();
@@ -99,10 +99,9 @@ export class FetchedPartition implements ReplicaListener {
   }
 
   /**
-   * Whether an answer holds news for the client of a session: records, another high watermark or log start, or an
-   * obstacle. Notes what the client knows from then on. After an obstacle it is told the high watermark anew. The last
-   * stable offset moves only with one of the others.
-   * Source: KIP-227.
+   * Whether a response must be sent to the client of a session: it has records, another high watermark or log start, or
+   * an obstacle (`isObstacle`). Records the state that the client has from then on. After an obstacle, the high
+   * watermark is sent again. The last stable offset changes only together with one of the others. Source: KIP-227.
    */
   tell(answer: PartitionAnswer): boolean {
     if (isObstacle(answer)) {
@@ -116,7 +115,7 @@ export class FetchedPartition implements ReplicaListener {
     return isNews || records.length > 0;
   }
 
-  /** Whether the client knows everything after an answer, until the replica moves. */
+  /** Whether the client is up to date after this response, until the replica changes. */
   isQuietAfter(answer: PartitionAnswer): boolean {
     if (isObstacle(answer)) return false;
     const { abortedTransactions, highWatermark, lastStableOffset, records } = answer;

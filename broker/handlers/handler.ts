@@ -6,70 +6,70 @@ import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
 import type { SaslSession } from "../security/sasl-session.ts";
 import type { BrokerContext } from "../context/context.ts";
 
-/** A range of versions, with both ends. */
+/** An inclusive range of versions. */
 export interface Versions {
   readonly min: number;
   readonly max: number;
 }
 
-/** The listener of requests by brokers: no addresses are advertised on it. */
+/** The listener name of inter-broker requests: no addresses are advertised on it. */
 export const NO_LISTENER = "";
 
 /**
- * One request under way. The handler calls one of `answer`, `answerLast`, `answerNothing`, `close` and `fail`, once,
- * before it returns or later. Further calls do nothing, nor do calls after the client has gone. Answers leave in the
- * order of the requests.
+ * One request in flight. The handler calls one of `answer`, `answerLast`, `answerNothing`, `close` and `fail`, once,
+ * before it returns or later. Further calls do nothing, nor do calls after the client has disconnected. Responses are
+ * sent in request order.
  */
 export interface Call<Response> {
   readonly header: RequestHeader;
-  /** Name of the client's listener. Answers name the other brokers' addresses on the same listener. */
+  /** Name of the client's listener. Responses list the other brokers' addresses on the same listener. */
   readonly listener: string;
   /** The client's address, without its port. */
   readonly remoteHost: string;
-  /** Who the client is; null on a listener where nobody logs in. */
+  /** The client's SASL session; null on a listener without SASL authentication. */
   readonly session: SaslSession | null;
-  /** What the request uses of the client's quotas; null when it has none. The answer gets its throttle time from it. */
+  /** The request's charge against the client's quotas, which sets the throttle time; null without quotas. */
   readonly quotaCharge: RequestQuotaCharge | null;
-  /** The client has to wait so long: the answer says so, and nothing more is read from it meanwhile (KIP-219). */
+  /** Throttles the client: the response has this throttle time, and nothing is read meanwhile (KIP-219). */
   holdBack(ms: number): void;
-  /** Whether the client may do what it asks for. A refusal is logged. Always true without authorization. */
+  /** Whether the client is authorized for the operation. A denial is logged. Always true without authorization. */
   may(operation: Operation, type: ResourceType, name: string): boolean;
-  /** Whether the client may do so to any resource of the type. A refusal is logged. */
+  /** Whether the client is authorized for the operation on any resource of the type. A denial is logged. */
   mayAny(operation: Operation, type: ResourceType): boolean;
-  /** Whether the client has a right. Nothing is logged. */
+  /** Whether the client has a permission. Nothing is logged. */
   holds(operation: Operation, type: ResourceType, name: string): boolean;
-  /** Whether an answer shows the client what it has not named. While authorization only reports, it shows all. */
+  /** Whether a response may list a resource that the client did not name. True while denials are only reported. */
   sees(operation: Operation, type: ResourceType, name: string): boolean;
-  /** Each is called once when the client's connection ends: for what lasts longer than a request. */
+  /** Callbacks that run once when the client's connection closes, for state that outlives a request. */
   readonly atDisconnect: Set<() => void>;
-  /** Whether the client still waits for an answer. */
+  /** Whether the client is still waiting for a response. */
   readonly isOpen: boolean;
   answer(response: Response): void;
-  /** Answers, and then closes the connection. */
+  /** Responds, and then closes the connection. */
   answerLast(response: Response): void;
-  /** Ends a request that wants no answer (acks=0). */
+  /** Completes a request that expects no response (acks=0). */
   answerNothing(): void;
-  /** Ends a request that wants no answer and has failed. Earlier answers leave, then the connection closes. */
+  /** Fails a request that expects no response. Earlier responses are sent, then the connection closes. */
   close(): void;
   /** Reports a bug after the handler has returned. Has the same effect as an exception in the handler. */
   fail(error: unknown): void;
-  /** Called once when the client goes before the answer, so that the handler can stop waiting. */
+  /** Called once if the client disconnects before the response, so that the handler can stop waiting. */
   onGone: () => void;
-  /** Called when other clients wait for memory that this request holds: a handler that long-polls answers now. */
+  /** Called when other clients wait for memory that this request holds: a handler that long-polls responds now. */
   onHurry: () => void;
-  /** Charges the memory budget for a response of this size that is being read from disk, until the answer. */
+  /** Charges the memory budget for a response of this size that is being read from disk, until the handler responds. */
   expectResponse(bytes: number): void;
 }
 
 /**
- * How one API key is served. When a handler returns a promise, the connection's next request waits until the promise
- * has settled. Otherwise the next request begins at once.
+ * The handler of one API key. When a handler returns a promise, the connection's next request waits until the promise
+ * has settled. Otherwise the next request starts immediately.
  */
 export interface Handler {
   readonly api: Api;
-  /** The versions in the answer to ApiVersions. Produce names more than it serves. */
+  /** The versions in the ApiVersions response. Produce advertises more versions than it supports. */
   readonly advertised: Versions;
-  /** Requests in other versions are refused. */
+  /** Requests in other versions are rejected. */
   readonly served: Versions;
   handle(request: unknown, call: Call<unknown>, broker: BrokerContext): void | Promise<void>;
 }

@@ -1,10 +1,10 @@
 import type { Metrics } from "#base/metrics.ts";
 
-/** A partition on this broker, as far as transactions hold it up. */
+/** The state of a partition on this broker that shows whether a transaction blocks its consumers. */
 interface Held {
   readonly role: string;
   readonly highWatermark: number;
-  /** What consumers with `read_committed` read ends here: where the oldest open transaction begins. */
+  /** `read_committed` consumers read up to here: the first offset of the oldest open transaction. */
   readonly lastStableOffset: number;
 }
 
@@ -14,8 +14,8 @@ interface Standstill {
 }
 
 /**
- * How long an open transaction has kept committed records from consumers with `read_committed`. Each scrape compares
- * the partitions with what the one before it saw, so appends pay nothing for it.
+ * How long an open transaction has blocked `read_committed` consumers from reading committed records. Each scrape
+ * compares the partitions with the previous scrape, so the metric adds no cost to appends.
  */
 export function addStandstillMetrics(
   metrics: Metrics,

@@ -1,28 +1,28 @@
 import type { Answer } from "./answer.ts";
 
-/** So many answers may have left before the queue is copied without them. */
+/** Up to this many sent responses may remain in the array before it is copied without them. */
 const LEFT_MAX = 64;
 
-/** The answers of one connection. They leave in the order of the requests, whichever is ready first. */
+/** The responses of one connection. They are sent in request order, regardless of which is ready first. */
 export class AnswerQueue {
-  /** Those before `#first` have left. */
+  /** The entries before `#first` have been sent. */
   #answers: Answer[] = [];
   #first = 0;
-  /** Bytes of the requests whose answers are in the queue. */
+  /** Bytes of the requests whose responses are in the queue. */
   requestBytes = 0;
-  /** Bytes of ready answers that have not left. */
+  /** Bytes of responses that are ready and not sent. */
   readyBytes = 0;
 
   get length(): number {
     return this.#answers.length - this.#first;
   }
 
-  /** The answer whose turn it is. */
+  /** The next response to send. */
   get next(): Answer | undefined {
     return this.#answers[this.#first];
   }
 
-  /** The answers that have not left, in their order. */
+  /** The unsent responses, in order. */
   all(): Answer[] {
     return this.#answers.slice(this.#first);
   }
@@ -32,12 +32,12 @@ export class AnswerQueue {
     this.requestBytes += answer.requestBytes;
   }
 
-  /** Counts the bytes of an answer that has become ready. */
+  /** Counts the bytes of a response that has become ready. */
   countReady(answer: Answer): void {
     for (const chunk of answer.chunks) this.readyBytes += chunk.length;
   }
 
-  /** Takes out the answer whose turn it is; null while its handler has not answered. */
+  /** Removes and returns the next response; null while its handler has not responded. */
   takeReady(): Answer | null {
     const answer = this.next;
     if (answer === undefined || answer.state === "waiting") {
@@ -50,7 +50,7 @@ export class AnswerQueue {
     return answer;
   }
 
-  /** The client has gone: nothing will leave. */
+  /** The client has disconnected: nothing more is sent. */
   abandonAll(): void {
     const open = this.all();
     this.#answers = [];

@@ -8,19 +8,19 @@ import { encodeResponse, type RequestHeader, SIZE_BYTES } from "../wire/frame.ts
 import { firstErrorIn } from "./first-error.ts";
 import type { RequestCharge } from "./memory-account.ts";
 
-/** The connection that an answer belongs to. */
+/** The connection that a request belongs to. */
 export interface AnswerOwner {
   readonly listener: string;
   readonly remoteHost: string;
   readonly session: SaslSession | null;
   readonly atDisconnect: Set<() => void>;
-  /** By whose rights requests are begun now; null where nobody's count. */
+  /** The client whose ACLs apply to the requests that start now; null where no ACLs apply. */
   readonly client: Client | null;
-  /** Null when no quota concerns the client that sends such a request. */
+  /** Null when no quota applies to the client that sends such a request. */
   quotaChargeOf(header: RequestHeader): RequestQuotaCharge | null;
   /** The response to a request with a quota charge is about to be written. */
   onQuotaCharge(answer: Answer, quotaCharge: RequestQuotaCharge): void;
-  /** Reads nothing from the client for so long. */
+  /** Throttles the client: reads nothing from the connection for `ms`. */
   holdBack(ms: number): void;
   expectResponse(answer: Answer, bytes: number): void;
   onReady(answer: Answer): void;
@@ -28,24 +28,24 @@ export interface AnswerOwner {
 }
 
 /**
- * - `waiting`: the handler has not answered yet.
- * - `ready`: `chunks` are to be sent; there are none when the client wants no answer.
- * - `closing`: the connection closes behind `chunks`, or instead of an answer.
- * - `abandoned`: the client went before the answer.
+ * - `waiting`: the handler has not responded yet.
+ * - `ready`: `chunks` are to be sent; there are none when the client expects no response.
+ * - `closing`: the connection closes after `chunks`, or instead of a response.
+ * - `abandoned`: the client disconnected before the response.
  */
 type State = "waiting" | "ready" | "closing" | "abandoned";
 
-/** What a connection knows of a request when it begins it. */
+/** What a connection knows about a request when it starts it. */
 export interface BegunRequest {
   readonly header: RequestHeader;
   readonly handler: Handler;
   readonly requestBytes: number;
   readonly startedAtMs: number;
-  /** A message of a login that came without a header (KIP-43). Its answer has none either. */
+  /** A SASL token that arrived without a request header (KIP-43). Its response has no header either. */
   readonly isBareToken?: boolean;
 }
 
-/** One request under way, as its handler sees it, and then its answer. */
+/** One request in flight, as its handler sees it, and then its response. */
 export class Answer implements Call<unknown> {
   readonly header: RequestHeader;
   readonly handler: Handler;
@@ -53,23 +53,23 @@ export class Answer implements Call<unknown> {
   readonly remoteHost: string;
   readonly session: SaslSession | null;
   readonly #isBareToken: boolean;
-  /** Who the client was when the request was begun: it may log in anew before the answer. */
+  /** The client's identity when the request started: it may reauthenticate before the response. */
   readonly #client: Client | null;
   readonly quotaCharge: RequestQuotaCharge | null;
-  /** How long the client has to wait. */
+  /** The throttle time of the response. */
   throttleMs = 0;
   readonly requestBytes: number;
   readonly startedAtMs: number;
   readonly #owner: AnswerOwner;
   state: State = "waiting";
   chunks: readonly Uint8Array[] = [];
-  /** The first error code in the answer; 0 when there is none. */
+  /** The first error code in the response; 0 when there is none. */
   errorCode = 0;
   onGone: () => void = ignore;
   onHurry: () => void = ignore;
-  /** What the request holds of the memory budget; null for nothing. */
+  /** The request's share of the memory budget; null if it has none. */
   charge: RequestCharge | null = null;
-  /** Told what the handler answers, also when the client has gone meanwhile; null: nobody wants to know. */
+  /** Called with the handler's response, even if the client has disconnected meanwhile. */
   onSaid: ((response: unknown) => void) | null = null;
 
   constructor(request: BegunRequest, owner: AnswerOwner) {
@@ -138,7 +138,7 @@ export class Answer implements Call<unknown> {
     if (this.isOpen) this.#owner.onFailed(this, error);
   }
 
-  /** The client has gone: tells the handler, if it still waits for something. */
+  /** The client has disconnected: notifies the handler, if it is still waiting. */
   abandon(): void {
     if (!this.isOpen) return;
     this.state = "abandoned";
@@ -186,7 +186,7 @@ export class Answer implements Call<unknown> {
 export const unencodable = (cause: unknown): Error =>
   new Error(`a response could not be encoded: ${String(cause)}`, { cause });
 
-/** A failed login has no answer of this kind: the client sees the connection close. */
+/** A failed authentication has no response of this kind: the client sees the connection close. */
 function bareToken({ errorCode, authBytes }: SaslAuthenticateResponse): Uint8Array[] {
   if (errorCode !== 0) return [];
   const size = Buffer.alloc(SIZE_BYTES);

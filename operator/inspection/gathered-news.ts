@@ -3,7 +3,7 @@ import type { MetadataRows } from "#contract/rows.ts";
 import type { ControllerView } from "../../controller/view.ts";
 import type { ClusterNews } from "../ports/cluster-overview.ts";
 
-/** What several commits have touched, so that reconcilers look at that and at nothing else. */
+/** Collects what several commits have changed, so that reconcilers process only the affected resources. */
 export class GatheredNews {
   #isEverything = false;
   #hasBrokers = false;
@@ -11,7 +11,7 @@ export class GatheredNews {
   readonly #topics = new Set<string>();
   readonly #partitionsOf = new Set<TopicId>();
 
-  /** @param rows  of one commit; null: anything may have changed. */
+  /** @param rows  the rows of one commit; null if anything may have changed. */
   add(rows: MetadataRows | null): void {
     this.#isEverything ||= rows === null;
     if (rows === null) return;

@@ -5,7 +5,7 @@ import type { CommittedOffset } from "../../groups/group-records.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Purpose, type TargetTopic, topicByIdFor, topicByNameFor } from "../shared/leaders.ts";
 
-/** Offsets of a topic, as OffsetCommit and TxnOffsetCommit name them. */
+/** The offsets of one topic in an OffsetCommit or TxnOffsetCommit request. */
 interface AskedTopic {
   readonly name: string;
   readonly topicId: TopicId;
@@ -30,20 +30,20 @@ type Commit = { topic: string; partition: number; value: CommittedOffset };
 export interface AskedCommits {
   /** The offsets that can be committed. */
   readonly commits: readonly Commit[];
-  /** The answer for each partition, when `commits` have come to this error code. */
+  /** The response for each partition, given the error code with which `commits` completed. */
   answers(errorCode: number): TopicAnswer[];
 }
 
 /**
- * The offsets of a request are one batch, and each of its records repeats the group's name: a small request can make a
- * huge batch. Above 128 MiB no follower takes it, and recovery takes it for damage.
+ * The offsets of a request are one batch, and each of its records repeats the group's name: a small request can produce
+ * a huge batch. Followers reject a batch above 128 MiB, and recovery treats it as damage.
  */
 const COMMIT_BYTES_MAX = 100 * 1024 * 1024;
-/** A record takes no more than this besides its group, topic and metadata. */
+/** Maximum size of a record, excluding its group, topic and metadata. */
 const RECORD_BYTES_MAX = 80;
 
 /**
- * Looks for what keeps offsets from being committed: their topics, the client's rights, and too much metadata. All get
+ * Checks the offsets' topics, the client's ACLs, and the size of the metadata. All offsets get
  * INVALID_COMMIT_OFFSET_SIZE when they are too large together.
  */
 export function askedCommits(
@@ -52,7 +52,7 @@ export function askedCommits(
   of: { groupId: string; isById: boolean },
 ): AskedCommits {
   const { broker } = purpose;
-  // Of a partition that is named several times, the last offset counts.
+  // If a partition is listed several times, its last offset takes precedence.
   const lastCommits = new Map<string, Commit>();
   const nowMs = broker.clock.now();
   const checked = topics.map(({ name, topicId, partitions }) => {
@@ -81,7 +81,7 @@ export function askedCommits(
   };
 }
 
-/** At least the size of their records. */
+/** An upper bound for the size of the commits' records. */
 function bytesOf(groupId: string, commits: readonly Commit[]): number {
   let bytes = commits.length * (Buffer.byteLength(groupId) + RECORD_BYTES_MAX);
   for (const { topic, value } of commits) bytes += topic.length + Buffer.byteLength(value.metadata);
@@ -112,7 +112,7 @@ const commitOf = ({ name, topicId }: TopicRow, partition: AskedPartition, nowMs:
   },
 });
 
-/** Gives the error of the whole commit to the partitions that have none of their own. */
+/** Applies the error of the entire commit to the partitions that have no error of their own. */
 const withError = (topic: TopicAnswer, errorCode: number): TopicAnswer => ({
   ...topic,
   partitions: topic.partitions.map((partition) =>
@@ -120,7 +120,7 @@ const withError = (topic: TopicAnswer, errorCode: number): TopicAnswer => ({
   ),
 });
 
-/** The answer when a request is refused as a whole. */
+/** The response when the entire request is rejected. */
 export const allRefused = (topics: readonly AskedTopic[], errorCode: number): TopicAnswer[] =>
   topics.map(({ name, topicId, partitions }) => ({
     name,

@@ -72,7 +72,7 @@ function fill(replica: FakeReplica, ...sizes: number[]): Buffer[] {
 }
 
 describe("records", () => {
-  test.each([4, 12, 13, 18])("come back byte for byte, with the partition's bounds (v%i)", async (version) => {
+  test.each([4, 12, 13, 18])("are returned byte for byte, with the partition's bounds (v%i)", async (version) => {
     const { client, replica } = setUp();
     const batches = fill(replica, 10, 5000);
     const answer = await ask(client, [{}], { version });
@@ -83,7 +83,7 @@ describe("records", () => {
     expect(Buffer.concat(batches).equals(partition!.records!)).toBe(true);
   });
 
-  test("above the high watermark are not shown: empty without an error up to the log's end", async () => {
+  test("above the high watermark are hidden: the response is empty, without an error, up to the log end", async () => {
     const { client, replica } = setUp();
     fill(replica, 10);
     replica.append(buildBatch([{ value: "uncommitted", timestamp: 1 }]));
@@ -93,7 +93,7 @@ describe("records", () => {
     expect(await askOne(client, { offset: 3 })).toMatchObject({ errorCode: 1, highWatermark: -1 });
   });
 
-  test("of the first partition come whatever their size; of later ones only what fits", async () => {
+  test("of the first partition are returned whatever their size; of later partitions only if they fit", async () => {
     const { broker, client, replica } = setUp();
     const [other] = broker.addTopic({ name: "u", id: 2 });
     fill(replica, 3000);
@@ -108,7 +108,7 @@ describe("records", () => {
     expect(small.responses[1]?.partitions[0]?.records?.length).toBe(0);
   });
 
-  test("from disk are answered without waiting for more, and a broken disk is KAFKA_STORAGE_ERROR", async () => {
+  test("from disk are returned without waiting for more, and a failed disk is KAFKA_STORAGE_ERROR", async () => {
     const { broker, client, replica } = setUp();
     fill(replica, 50);
     replica.disk = { fails: false };
@@ -139,7 +139,7 @@ describe("records", () => {
     expect(read).toHaveBeenCalledTimes(2);
   });
 
-  test("of which compaction has left none are worth no answer of their own: they wait", async () => {
+  test("that compaction has replaced by placeholders do not end the wait", async () => {
     const { broker, client, replica } = setUp();
     replica.append(emptyBatch({ baseOffset: 0 as Offset, lastOffset: 6 as Offset, leaderEpoch: 0 as LeaderEpoch }));
     replica.commit();
@@ -152,32 +152,29 @@ describe("records", () => {
     expect((await answer).records).toHaveLength(61);
   });
 
-  test.each([0, 1])(
-    "of which compaction has left none do not hide what came while they were read (%i)",
-    async (moved) => {
-      const { broker, client, replica } = setUp();
-      const [other] = broker.addTopic({ name: "u", id: 2 });
-      replica.append(emptyBatch({ baseOffset: 0 as Offset, lastOffset: 6 as Offset, leaderEpoch: 0 as LeaderEpoch }));
-      replica.commit();
-      const { promise: isRead, resolve: giveRead } = Promise.withResolvers<void>();
-      const { read } = replica;
-      replica.read = (from, options) => {
-        // As a replica does: in front of records nothing empty is given.
-        const found = read.call(replica, replica.logEnd > 7 ? (7 as Offset) : from, options);
-        return isRead.then(() => found);
-      };
-      const answer = ask(client, [{ topic: "u" }, { offset: 0 }], { maxWaitMs: 60_000 });
-      await settle();
-      fill([replica, other!][moved]!, 10);
-      giveRead();
-      await broker.clock.advance(10);
-      expect(client.openCount).toBe(0);
-      const found = (await answer).responses.map(({ partitions: [one] }) => one!.records!.length > 61);
-      expect(found).toEqual([moved === 1, moved === 0]);
-    },
-  );
+  test.each([0, 1])("that are appended while placeholders are being read are not hidden (%i)", async (moved) => {
+    const { broker, client, replica } = setUp();
+    const [other] = broker.addTopic({ name: "u", id: 2 });
+    replica.append(emptyBatch({ baseOffset: 0 as Offset, lastOffset: 6 as Offset, leaderEpoch: 0 as LeaderEpoch }));
+    replica.commit();
+    const { promise: isRead, resolve: giveRead } = Promise.withResolvers<void>();
+    const { read } = replica;
+    replica.read = (from, options) => {
+      // Like a replica, it returns no placeholders before records.
+      const found = read.call(replica, replica.logEnd > 7 ? (7 as Offset) : from, options);
+      return isRead.then(() => found);
+    };
+    const answer = ask(client, [{ topic: "u" }, { offset: 0 }], { maxWaitMs: 60_000 });
+    await settle();
+    fill([replica, other!][moved]!, 10);
+    giveRead();
+    await broker.clock.advance(10);
+    expect(client.openCount).toBe(0);
+    const found = (await answer).responses.map(({ partitions: [one] }) => one!.records!.length > 61);
+    expect(found).toEqual([moved === 1, moved === 0]);
+  });
 
-  test("read committed come with an empty list of aborted transactions", async () => {
+  test("fetched with read_committed come with an empty list of aborted transactions", async () => {
     const { client, replica } = setUp();
     fill(replica, 1);
     expect((await askOne(client, {}, { isolationLevel: 1 })).abortedTransactions).toEqual([]);
@@ -185,7 +182,7 @@ describe("records", () => {
 });
 
 describe("waiting", () => {
-  test("ends as soon as enough is committed", async () => {
+  test("ends as soon as enough bytes are committed", async () => {
     const { client, replica } = setUp();
     const answer = askOne(client, {}, { maxWaitMs: 60_000 });
     await settle();
@@ -198,7 +195,7 @@ describe("waiting", () => {
     expect(replica.listenerCount).toBe(0);
   });
 
-  test("ends after max.wait with what there is", async () => {
+  test("ends after max.wait with the available records", async () => {
     const { broker, client, replica } = setUp();
     fill(replica, 10);
     const answer = askOne(client, {}, { maxWaitMs: 500, minBytes: 10_000 });
@@ -208,7 +205,7 @@ describe("waiting", () => {
     expect((await answer).records!.length).toBeGreaterThan(60);
   });
 
-  test("for many bytes goes on over small commits", async () => {
+  test("for many bytes continues across small commits", async () => {
     const { broker, client, replica } = setUp();
     const answer = askOne(client, {}, { maxWaitMs: 60_000, minBytes: 300 });
     await settle();
@@ -222,7 +219,7 @@ describe("waiting", () => {
     expect((await answer).records!.length).toBeGreaterThan(300);
   });
 
-  test("ends when leadership goes", async () => {
+  test("ends when the leadership ends", async () => {
     const { client, replica } = setUp();
     const answer = askOne(client, {}, { maxWaitMs: 60_000 });
     await settle();
@@ -231,13 +228,13 @@ describe("waiting", () => {
     expect((await answer).errorCode).toBe(6);
   });
 
-  test("is not done for errors, nor without partitions", async () => {
+  test("is skipped for errors, and for a request without partitions", async () => {
     const { client } = setUp();
     expect((await askOne(client, { topicId: idOf(9) }, { maxWaitMs: 60_000 })).errorCode).toBe(100);
     expect((await ask(client, [], { maxWaitMs: 60_000 })).responses).toEqual([]);
   });
 
-  test("leaves nothing behind when the client goes", async () => {
+  test("leaves nothing behind when the client disconnects", async () => {
     const { client, replica } = setUp();
     void askOne(client, {}, { maxWaitMs: 60_000 });
     await settle();
@@ -247,7 +244,7 @@ describe("waiting", () => {
     expect(replica.listenerCount).toBe(0);
   });
 
-  test("does not hold up the connection's next request", async () => {
+  test("does not block the connection's next request", async () => {
     const { client, replica } = setUp();
     const waiting = askOne(client, {}, { maxWaitMs: 60_000 });
     const next = askOne(client, { offset: 7 });
@@ -266,7 +263,7 @@ describe("leadership", () => {
     expect((await askOne(client, { partition: 5 })).errorCode).toBe(3);
   });
 
-  test("another leader is named, with its address from v16 on", async () => {
+  test("the new leader is returned, with its address from v16", async () => {
     const { client } = setUp({ leader: 2 });
     const answer = await askOne(client);
     expect(answer).toMatchObject({ errorCode: 6, currentLeader: { leaderId: 2, leaderEpoch: 5 } });
@@ -274,14 +271,14 @@ describe("leadership", () => {
     expect((await askOne(client, {}, { version: 15 })).nodeEndpoints).toEqual([]);
   });
 
-  test("a client with an old epoch is fenced and shown the leader, one that is ahead is asked to wait", async () => {
+  test("a client with an old epoch is fenced and gets the leader; one with a newer epoch must retry", async () => {
     const { client } = setUp();
     expect(await askOne(client, { epoch: 4 })).toMatchObject({ errorCode: 74, currentLeader: { leaderId: 1 } });
     expect((await askOne(client, { epoch: 6 })).errorCode).toBe(75);
     expect((await askOne(client, { epoch: 5 })).errorCode).toBe(0);
   });
 
-  test("a client whose last epoch ended earlier here is told where", async () => {
+  test("a client whose last epoch ended earlier in this log gets the diverging offset", async () => {
     const { client, replica } = setUp();
     fill(replica, 1, 1, 1);
     replica.epochEnds.set(4, { epoch: 3 as LeaderEpoch, endOffset: 1 as Offset });

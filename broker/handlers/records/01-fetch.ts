@@ -29,41 +29,41 @@ import type { HostedReplica } from "../../context/replicas.ts";
 /*
  * Fetch: 4–18.
  *
- * Behaviour: a partition's answer has whole batches, from the one that holds the fetch offset up to the high watermark.
- * A client that reads committed records gets them up to the last stable offset, where the oldest open transaction
- * begins. The answer then lists the aborted transactions among them, and the client drops their records.
- * The first partition with records gives at least one batch, however large; the others share the bytes that are left.
- * The broker answers when it has min.bytes, or after max.wait. It answers at once when a partition has an error, when a
- * client's log has diverged, and when records came from disk: there are more of them.
+ * Behaviour: a partition's response has complete batches, from the batch that contains the fetch offset up to the high
+ * watermark. A `read_committed` client gets them up to the last stable offset, where the oldest open transaction
+ * starts. The response then lists the aborted transactions among them, and the client drops their records. The first
+ * partition with records returns at least one batch, however large; the others share the remaining bytes. The broker
+ * responds when it has min.bytes, or after max.wait. It responds immediately when a partition has an error, when a
+ * client's log has diverged, and when records came from disk, because more records are then available.
  *
- * Compaction leaves batches without records, which hold the place of their offsets. They are left out in front of a
- * record. When no record follows, they do not end the wait, and are sent when it is over: clients that can step over
- * them do so, and the others do not ask again without a pause. The markers that end transactions count as records: all
- * clients step over them, and take a producer's later records for aborted ones if they miss the marker before.
+ * Compaction leaves placeholders: batches without records that cover the removed offsets. Placeholders before a record
+ * are skipped. When no record follows, they do not end the wait, and are sent when it expires: clients that can skip
+ * them do so, and other clients do not refetch in a tight loop. Transaction markers count as records: all clients skip
+ * them, and treat a producer's later records as aborted if they miss the preceding marker.
  *
  * Record bytes go from the log's memory to the socket without a copy. v7 has fetch sessions (KIP-227), v13 topic ids,
- * v16 the addresses of new leaders (KIP-951). The requests of one session are handled one after the other, whichever
+ * v16 the addresses of new leaders (KIP-951). The requests of one session are handled sequentially, whichever
  * connections they use: a later request ends the wait of an earlier one.
  *
- * With RackAwareReplicaSelector in `replica.selector.class`, the leader sends a consumer that names its rack (v11) to
- * an in-sync follower in that rack. The follower serves it up to its own high watermark (KIP-392).
+ * With RackAwareReplicaSelector in `replica.selector.class`, the leader redirects a consumer that sends its rack (v11)
+ * to an in-sync follower in that rack. The follower serves it up to its own high watermark (KIP-392).
  *
- * Left out: replicas. Followers replicate by another protocol, so a replica id and a replica's high watermark (v18) are
- * ignored.
+ * Not supported: fetches by replicas. Followers replicate by another protocol, so a replica id and a replica's high
+ * watermark (v18) are ignored.
  */
 
-/** One request reads so many bytes from disk, which stay in memory until the client has taken them. */
+/** Limit of the bytes that one request reads from disk. They stay in memory until the client has received them. */
 const DISK_BYTES_MAX = 1024 * 1024;
-/** When a partition has moved and there is still too little to answer, the request looks again after this pause. */
+/** When a partition has changed and there is still too little data, the request polls again after this pause. */
 const WAKE_PAUSE_MS = 5;
-/** A request for more partitions looks at them in steps. */
+/** A request with more partitions than this polls them in steps. */
 const STEP_PARTITIONS = 1000;
 const SESSIONS_SINCE = 7;
 /** First version whose clients can read zstd. */
 const ZSTD_SINCE = 10;
 const TOPIC_IDS_SINCE = 13;
 const HINTS_SINCE = 16;
-/** Session epochs of requests that name every partition. 0 begins a session with them; −1 ends the session. */
+/** Session epochs of full fetch requests. 0 opens a session with their partitions; −1 closes the session. */
 const OPENING_EPOCH = 0;
 const CLOSING_EPOCH = -1;
 const NO_SESSION = 0;
@@ -75,40 +75,40 @@ const READ_COMMITTED = 1;
 
 type TopicAnswer = Pick<FetchedPartition, "topic" | "topicId"> & { readonly partitions: PartitionAnswer[] };
 
-/** One fetch request under way. It looks at its partitions, and looks again at those that move while it waits. */
+/** One fetch request in flight. It polls its partitions, and again those that change while it waits. */
 class Fetching implements PartitionOwner, SessionUser {
   readonly #request: FetchRequest;
   readonly #call: Call<FetchResponse>;
   readonly #broker: BrokerContext;
   readonly #bytesMax: number;
-  /** With so many bytes the request is answered at once. */
+  /** With this many bytes, the broker responds immediately. */
   readonly #bytesMin: number;
   readonly #readRole: ReadRole;
   readonly #readsCommitted: boolean;
   #session: FetchSession | null;
-  /** The partitions to look at. For a session this is its queue, which grows when other partitions move. */
+  /** The partitions to poll. For a session this is its queue, which grows when other partitions change. */
   readonly #wanted: readonly FetchedPartition[];
-  /** The answers for the first of `#wanted`: as far as they were looked at, and there was room. */
+  /** The responses for a prefix of `#wanted`: the partitions that were polled and fit into the response. */
   readonly #answers: PartitionAnswer[] = [];
   /** The replica of each of `#wanted`. */
   readonly #replicas: (HostedReplica | undefined)[] = [];
   #bytes = 0;
   #diskBytes = 0;
   #hasErrors = false;
-  /** Something was found that the client has to know at once. */
+  /** The request has found something that the client must be sent immediately. */
   #isImmediate = false;
-  /** `over`: the request is answered, it has failed, or the client has gone. */
+  /** `over`: the response is complete, the request has failed, or the client has disconnected. */
   #phase: "firstLook" | "waiting" | "lookingAgain" | "over" = "firstLook";
-  /** A partition has moved since the last look began. */
+  /** A partition has changed since the last poll started. */
   #isWoken = false;
-  /** Another request of the session waits for this one to end. */
+  /** Another request of the session is waiting for this request to complete. */
   #isHurried = false;
-  /** The end of max.wait; null when it has come, and during the first look. */
+  /** The max.wait deadline; null when it has passed, and during the first poll. */
   #deadline: Deadline | null = null;
-  /** Keeps looks apart while partitions move all the time. */
+  /** Spaces out the polls while partitions change continuously. */
   #pause: Deadline | null = null;
 
-  /** @param session  its queue is looked at; null for a request that names every partition. */
+  /** @param session  the session whose queue is polled; null for a full fetch request. */
   constructor(
     request: FetchRequest,
     { call, broker, session }: { call: Call<FetchResponse>; broker: BrokerContext; session: FetchSession | null },
@@ -127,7 +127,7 @@ class Fetching implements PartitionOwner, SessionUser {
   }
 
   start(): void {
-    // An arrow function here would keep the answer until the whole heap is collected (docs/adr/0009).
+    // An arrow function here would keep the response until the whole heap is collected (docs/adr/0009).
     this.#call.onGone = this.#end.bind(this);
     this.#look();
   }
@@ -165,13 +165,13 @@ class Fetching implements PartitionOwner, SessionUser {
     this.#lookFrom(0);
   }
 
-  /** Looks at the partitions from `at` on, and waits for each that is read from disk. */
+  /** Polls the partitions from index `at`, and waits for each partition that is read from disk. */
   #lookFrom(at: number): void {
     const startMs = this.#wanted.length > STEP_PARTITIONS ? this.#broker.clock.monotonic() : null;
     for (let next = at; next < this.#wanted.length; next++) {
       if (startMs !== null && next - at === STEP_PARTITIONS) return this.#continueAt(next, startMs);
       if (this.#isFull && this.#session !== null) {
-        // The others stay in the session's queue, for one of the next requests.
+        // The other partitions stay in the session's queue for a later request.
         this.#answers.length = next;
         break;
       }
@@ -190,7 +190,7 @@ class Fetching implements PartitionOwner, SessionUser {
     if (startMs !== null) this.#broker.slices.spendSince(startMs);
   }
 
-  /** Ends a step of a long look. The next step runs at once, or in the next time slice. */
+  /** Ends one step of polling many partitions. The next step runs immediately, or in the next time slice. */
   #continueAt(next: number, startMs: number): void {
     const { slices } = this.#broker;
     slices.spendSince(startMs);
@@ -201,12 +201,12 @@ class Fetching implements PartitionOwner, SessionUser {
       .catch((error: unknown) => this.#fail(error));
   }
 
-  /** The answer takes no more records. */
+  /** Whether the response has no space for more records. */
   get #isFull(): boolean {
     return this.#bytes > 0 && (this.#bytes >= this.#bytesMax || this.#diskBytes >= DISK_BYTES_MAX);
   }
 
-  /** Looks at one partition. Returns a promise when its records come from disk. */
+  /** Polls one partition. Returns a promise when its records come from disk. */
   #lookAt(partition: FetchedPartition, at: number): Promise<PartitionAnswer> | null {
     const { index, leaderEpoch, fetchOffset } = partition;
     const isFirst = this.#bytes === 0;
@@ -242,14 +242,14 @@ class Fetching implements PartitionOwner, SessionUser {
     partition.watch(replica);
     return result.then((read) => {
       const answer = this.#answerOf(partition, read, limits);
-      // Also records that did not fit: otherwise each further partition would be read in vain.
+      // Records that did not fit are counted too: otherwise each further partition would be read in vain.
       if (read.kind !== "refused") this.#diskBytes += sizeOf(read.chunks);
       if (!isWithoutRecord(answer.records)) this.#isImmediate = true;
       return answer;
     });
   }
 
-  /** Where the client may read the partition's topic. */
+  /** The partition's topic, if the client is authorized to read it. */
   #readable({ topic, topicId }: FetchedPartition): TargetTopic {
     const purpose = { broker: this.#broker, call: this.#call, operation: "READ" } as const;
     const hasIds = this.#call.header.apiVersion >= TOPIC_IDS_SINCE;
@@ -273,7 +273,7 @@ class Fetching implements PartitionOwner, SessionUser {
   #watch(at: number): void {
     const partition = this.#wanted[at]!;
     const replica = this.#replicas[at];
-    // A partition that has moved since its look is looked at again anyway.
+    // A partition that has changed since it was polled is polled again anyway.
     if (replica !== undefined && !partition.hasChanged) partition.watch(replica);
   }
 
@@ -284,7 +284,7 @@ class Fetching implements PartitionOwner, SessionUser {
     return this.#refusal(index, kafkaErrors.KAFKA_STORAGE_ERROR);
   }
 
-  /** Sends the client to a follower in its rack. Null when there is none, so that the leader serves it. */
+  /** Redirects the client to a follower in its rack. Null when there is none, so that the leader serves it. */
   #elsewhere(partition: FetchedPartition, topic: TopicRow, replica: HostedReplica): PartitionAnswer | null {
     const { index, fetchOffset } = partition;
     const place = { rack: this.#request.rackId, listener: this.#call.listener, from: fetchOffset };
@@ -294,8 +294,8 @@ class Fetching implements PartitionOwner, SessionUser {
   }
 
   /**
-   * Tells a client that it has read records which this log does not have: the leader epoch of its last record ended
-   * here before its fetch offset (KIP-320). Null when the logs agree.
+   * Reports to a client that it has read records which this log does not have: in this log, the leader epoch of its
+   * last record ends before its fetch offset (KIP-320). Null when the logs agree.
    */
   #divergence(replica: HostedReplica, partition: FetchedPartition): PartitionAnswer | null {
     const { lastFetchedEpoch, fetchOffset, index } = partition;
@@ -312,7 +312,7 @@ class Fetching implements PartitionOwner, SessionUser {
     { room, isFirst }: { room: number; isFirst: boolean },
   ): PartitionAnswer {
     if (read.kind === "refused") return this.#refusal(partition.index, read.errorCode);
-    // Only the first partition may return more than there is room for.
+    // Only the first partition may exceed the size limit.
     const fits = isFirst || sizeOf(read.chunks) <= room;
     const marks = this.#marks({ ...read, log: read }, partition.index);
     return fits
@@ -320,7 +320,7 @@ class Fetching implements PartitionOwner, SessionUser {
       : { ...marks, records: NO_RECORDS };
   }
 
-  /** The answer for a partition without room for its records: the client's offset is checked all the same. */
+  /** The response for a partition whose records do not fit. The client's offset is still checked. */
   #boundsOnly(replica: HostedReplica, { index, fetchOffset }: FetchedPartition): PartitionAnswer {
     const { log, role } = replica;
     if (fetchOffset < log.logStart) return this.#refusal(index, kafkaErrors.OFFSET_OUT_OF_RANGE);
@@ -357,7 +357,7 @@ class Fetching implements PartitionOwner, SessionUser {
     };
   }
 
-  /** After a look: answers, or waits for more records. */
+  /** After a poll: responds, or waits for more records. */
   #decide(): void {
     if (this.#phase === "over") return;
     const isFirst = this.#phase === "firstLook";
@@ -405,7 +405,7 @@ class Fetching implements PartitionOwner, SessionUser {
     this.#end();
   }
 
-  /** The id of the session with which the client may go on. A request that names every partition may begin one. */
+  /** The id of the session with which the client may continue. A full fetch request may open a session. */
   #sessionId(): number {
     const { sessionEpoch } = this.#request;
     if (this.#session !== null) return this.#session.isClosed ? NO_SESSION : this.#session.id;
@@ -417,7 +417,7 @@ class Fetching implements PartitionOwner, SessionUser {
     return this.#session?.id ?? NO_SESSION;
   }
 
-  /** Adds the new leaders to the answers that are errors. Returns where those brokers listen. */
+  /** Adds the new leaders to the partitions that have errors. Returns the endpoints of those brokers. */
   #hints(): ReturnType<LeaderHints["endpoints"]> {
     if (this.#call.header.apiVersion < HINTS_SINCE) return [];
     const hints = new LeaderHints(this.#broker, this.#call.listener);
@@ -453,13 +453,13 @@ function partitionsOf({ topics }: FetchRequest, owner: PartitionOwner): FetchedP
   return partitions;
 }
 
-/** The client has had more than its quota allows: the answer is empty, and says how long to wait (KIP-219). */
+/** Whether the client has exceeded its quota. The response is then empty, and has a throttle time (KIP-219). */
 const isOverQuota = ({ quotaCharge }: Call<FetchResponse>): boolean =>
   quotaCharge !== null && quotaCharge.bytesToFetch() === 0;
 
 const IDLE: SessionUser = { wake: () => {}, hurry: () => {} };
 
-/** Handles a request that goes on with a session: it names only what is different from the session's last request. */
+/** Handles an incremental fetch request: it lists only the differences from the session's previous request. */
 function fetchOn(
   session: FetchSession,
   request: FetchRequest,
@@ -474,12 +474,12 @@ function fetchOn(
     return respond(kafkaErrors.FETCH_SESSION_TOPIC_ID_ERROR);
   }
   const outcome = broker.fetchSessions.update(session, request);
-  // An empty session has nothing to wait for. When there is no room for a larger one, the client begins a new session.
+  // An empty session has nothing to wait for. If a larger session does not fit, the client opens a new session.
   if (outcome === "empty") return respond(kafkaErrors.NONE);
   if (outcome === "full") return respond(kafkaErrors.FETCH_SESSION_ID_NOT_FOUND);
   session.readAt(request.isolationLevel);
   if (isOverQuota(call)) {
-    // The client has heard of the change of its session, and names the next epoch in its next request.
+    // The client has seen the change of its session, and sends the next epoch in its next request.
     broker.fetchSessions.use(session, IDLE);
     call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId: session.id, responses: [] });
     return session.release();
@@ -489,7 +489,7 @@ function fetchOn(
   fetching.start();
 }
 
-/** Whether the first batch holds no record, only the place of offsets whose records compaction has removed. */
+/** Whether the first batch is a placeholder: it has no records, and covers offsets that compaction has removed. */
 const isWithoutRecord = (records: readonly Uint8Array[]): boolean =>
   records[0] !== undefined && recordsCountOf(records[0], 0) === 0;
 

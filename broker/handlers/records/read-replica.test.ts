@@ -48,14 +48,14 @@ function setUp(options: { config?: Record<string, string>; spec?: Partial<TopicS
 }
 
 describe("a leader", () => {
-  test.each([11, 12, 17])("sends a consumer of another rack to the follower there, at once (v%i)", async (version) => {
+  test.each([11, 12, 17])("redirects a consumer of another rack to its follower at once (v%i)", async (version) => {
     const { client, replica } = setUp();
     const answer = await ask(client, { version, rack: "b", maxWaitMs: 60_000 });
     expect(answer).toMatchObject({ errorCode: 0, preferredReadReplica: 2, highWatermark: 3, logStartOffset: 0 });
     expect([answer.records?.length, replica.listenerCount]).toEqual([0, 0]);
   });
 
-  test("serves those of its own rack, of none, and of one without a replica", async () => {
+  test("serves consumers of its own rack, without a rack, and of a rack without a replica", async () => {
     const { client } = setUp();
     for (const rack of ["a", "", "nowhere"]) {
       const answer = await ask(client, { rack });
@@ -65,14 +65,14 @@ describe("a leader", () => {
     expect((await ask(client, { rack: "b", version: 10 })).records?.length).toBeGreaterThan(100);
   });
 
-  test("serves everybody where replica.selector.class does not say otherwise", async () => {
+  test("serves all consumers unless replica.selector.class is set", async () => {
     for (const config of [{}, { "replica.selector.class": "org.apache.kafka.common.replica.LeaderSelector" }]) {
       const { client } = setUp({ config });
       expect((await ask(client, { rack: "b" })).records?.length).toBeGreaterThan(100);
     }
   });
 
-  test("sends nobody to one that is out of sync, behind, dead, leaving, or not on the client's listener", async () => {
+  test("never redirects to a follower that is out of sync, behind, dead, leaving, or not on the listener", async () => {
     const { broker, client, replica } = setUp();
     const preferred = async (): Promise<number> => (await ask(client, { rack: "b", offset: 2 })).preferredReadReplica;
     expect(await preferred()).toBe(2);
@@ -90,7 +90,7 @@ describe("a leader", () => {
     expect(await preferred()).toBe(-1);
   });
 
-  test("prefers the follower that has got furthest, then the lowest id", async () => {
+  test("prefers the follower with the highest log end, then the lowest id", async () => {
     const { broker, client, replica } = setUp();
     broker.apply({ brokers: [brokerRow(3, { rack: "b" })] });
     expect((await ask(client, { rack: "b" })).preferredReadReplica).toBe(2);
@@ -98,7 +98,7 @@ describe("a leader", () => {
     expect((await ask(client, { rack: "b" })).preferredReadReplica).toBe(3);
   });
 
-  test("says it in a session each time, until there is no such follower", async () => {
+  test("repeats the redirect in every response of a session, until there is no such follower", async () => {
     const { client, replica } = setUp();
     const first = await ask(client, { rack: "b", session: { id: 0, epoch: 0 } });
     expect(first.preferredReadReplica).toBe(2);
@@ -110,7 +110,7 @@ describe("a leader", () => {
 });
 
 describe("a follower", () => {
-  test("serves consumers of its rack, and refuses others, who are shown the leader", async () => {
+  test("serves consumers of its rack, and rejects others with the current leader", async () => {
     const { client } = setUp({ spec: { leader: 2 } });
     const near = await ask(client, { rack: "a" });
     expect(near).toMatchObject({ errorCode: 0, highWatermark: 3, preferredReadReplica: -1 });
@@ -121,7 +121,7 @@ describe("a follower", () => {
     expect((await ask(client, { rack: "a", version: 10 })).errorCode).toBe(6);
   });
 
-  test("checks the leader epoch, and serves nobody where replica.selector.class does not say so", async () => {
+  test("checks the leader epoch, and serves no consumer unless replica.selector.class is set", async () => {
     const { client } = setUp({ spec: { leader: 2 } });
     const codes = [];
     for (const epoch of [4, 5, 6]) codes.push((await ask(client, { rack: "a", epoch })).errorCode);
@@ -129,7 +129,7 @@ describe("a follower", () => {
     expect((await ask(setUp({ config: {}, spec: { leader: 2 } }).client, { rack: "a" })).errorCode).toBe(6);
   });
 
-  test("has consumers wait until its own high watermark moves", async () => {
+  test("makes consumers wait until its own high watermark advances", async () => {
     const { client, replica } = setUp({ spec: { leader: 2 } });
     const answer = ask(client, { rack: "a", offset: 3, maxWaitMs: 60_000 });
     await settle();
@@ -139,7 +139,7 @@ describe("a follower", () => {
     expect(await answer).toMatchObject({ errorCode: 0, highWatermark: 4 });
   });
 
-  test("that becomes the leader goes on serving, and one that is being opened refuses", async () => {
+  test("that becomes the leader keeps serving, and one that is being opened rejects fetches", async () => {
     const { client, replica } = setUp({ spec: { leader: 2 } });
     replica.role = "leader";
     expect((await ask(client, { rack: "a" })).errorCode).toBe(0);

@@ -4,19 +4,19 @@ import type { BrokerContext } from "../../context/context.ts";
 import { endpointOf } from "../shared/leaders.ts";
 import type { HostedReplica } from "../../context/replicas.ts";
 
-/** A consumer's rack ("" when it names none) and listener. */
+/** A consumer's rack ("" when it sends none) and listener. */
 export interface ConsumerPlace {
   readonly rack: string;
   readonly listener: string;
 }
 
-/** What this broker does for a consumer: serves it as the leader only, sends it to a follower, or is that follower. */
+/** How this broker treats a consumer: serves it only as the leader, redirects it to a follower, or is that follower. */
 export type ReadRole = "leaderOnly" | "sendsAway" | "servesAsFollower";
 
 /**
- * The role of this broker for a consumer, by `replica.selector.class` and the consumer's rack (KIP-392). In the
- * broker's own rack it serves as a follower, too. Consumers of another rack are sent to a follower there, if there is
- * one. Consumers without a rack read from leaders.
+ * The role of this broker for a consumer, by `replica.selector.class` and the consumer's rack (KIP-392). The broker
+ * also serves consumers of its own rack as a follower. Consumers of another rack are redirected to a follower there, if
+ * there is one. Consumers without a rack read from leaders.
  */
 export function readRoleFor(broker: BrokerContext, rack: string): ReadRole {
   if (rack === "" || broker.config().replicaSelector !== "rackAware") return "leaderOnly";
@@ -24,9 +24,9 @@ export function readRoleFor(broker: BrokerContext, rack: string): ReadRole {
 }
 
 /**
- * The follower from which a consumer in another rack than the leader's reads, or null. It must be in the consumer's
- * rack and on its listener, in sync, not about to stop, and have the offset `from`. Of several, the one with the
- * greatest log end counts, then the one with the lowest id. Source: KIP-392, RackAwareReplicaSelector.
+ * The follower that serves a consumer outside the leader's rack, or null. It must be in the consumer's rack and on its
+ * listener, in sync, not shutting down, and have the offset `from`. Among several, the highest log end wins, then the
+ * lowest id. Source: KIP-392, RackAwareReplicaSelector.
  */
 export function preferredReplica(
   broker: BrokerContext,

@@ -1,9 +1,10 @@
 /*
- * What a request names several times is answered once. Otherwise a request of some kilobytes that repeats a large topic
- * or group would have an answer of gigabytes. Everything else keeps its place: some clients read answers by position.
+ * Duplicate entries of a request get one response entry. Otherwise a request of a few kilobytes that repeats a large
+ * topic or group would get a response of gigabytes. All other entries keep their order: some clients read responses by
+ * position.
  */
 
-/** Without the items whose key an earlier one has. Those with the key `null` all stay. */
+/** Removes the items that have the same key as an earlier item. Items with the key `null` are all kept. */
 export function askedOnce<T>(items: readonly T[], keyOf: (item: T) => string | null): T[] {
   const seen = new Set<string>();
   return items.filter((item) => {
@@ -12,7 +13,7 @@ export function askedOnce<T>(items: readonly T[], keyOf: (item: T) => string | n
   });
 }
 
-/** The same topics, without the partitions that were named before. */
+/** The same topics, without duplicate partitions. */
 export function partitionsAskedOnce<T extends { readonly partitionIndexes: readonly number[] }>(
   topics: readonly T[],
   keyOf: (topic: T) => string,

@@ -1,6 +1,6 @@
 /**
- * Why a request is not done, in the form of REST Proxy v2: a status, and a body with `error_code` and `message`. A code
- * is the status itself, or five digits that begin with it. Source: Confluent REST Proxy API reference, "Errors".
+ * An error response in the format of REST Proxy v2: a status, and a body with `error_code` and `message`. A code is the
+ * status itself, or five digits that start with it. Source: Confluent REST Proxy API reference, "Errors".
  */
 export class Refusal {
   readonly status: number;
@@ -26,7 +26,7 @@ export class Refusal {
 
 export const isRefusal = (value: unknown): value is Refusal => value instanceof Refusal;
 
-/** Codes of errors within an answer, or in a stream that has begun. */
+/** Codes of errors within a response, or in a stream that has started. */
 export const KAFKA_ERROR = 50002;
 export const KAFKA_RETRIABLE_ERROR = 50003;
 
@@ -51,12 +51,12 @@ export const bodyTooLarge = (bytesMax: number): Refusal =>
 export const unsupportedMediaType = (why: string): Refusal =>
   new Refusal({ status: 415 }, `HTTP 415 Unsupported Media Type: ${why}`);
 export const unprocessable = (message: string): Refusal => new Refusal({ status: 422 }, message);
-/** The client has used up a quota. Nothing was done. */
+/** The client has exceeded a quota. The request had no effect. */
 export const overQuota = (waitMs: number): Refusal => {
   const seconds = Math.ceil(waitMs / 1000);
   const says = `quota exceeded; retry in ${seconds} s`;
   return new Refusal({ status: 429 }, says, { "retry-after": String(seconds) });
 };
-/** Nothing was done, and the client may send the same request again. */
+/** The request had no effect, and the client may retry it. */
 export const tryAgain = (message: string): Refusal =>
   new Refusal({ status: 503, errorCode: KAFKA_RETRIABLE_ERROR }, message, { "retry-after": "1" });

@@ -17,43 +17,43 @@ import {
 } from "../../security/login.ts";
 import { Refusal, tryAgain } from "./refusal.ts";
 
-/** Name of this API in the log of what clients were refused. */
+/** Name of this API in the log of authorization denials. */
 const API = "HTTP";
 const BASIC = /^Basic +([A-Za-z0-9+/=]+) *$/i;
 const BEARER = /^Bearer +([\w.-]+) *$/i;
 
-/** Who sent one request, for as long as its answer takes. */
+/** The sender of one request, for the duration of its response. */
 export interface Visitor {
-  /** Its name, for quotas. */
+  /** The user name, for quotas. */
   readonly user: string;
-  /** Whether it may do what it asks for. A refusal is logged. */
+  /** Whether the caller is authorized for the operation. A denial is logged. */
   may(operation: Operation, type: ResourceType, name: string): boolean;
-  /** The same of what it did not ask for by name, and of what it goes on doing. Nobody hears of it. */
+  /** Like `may`, for resources that the caller did not name and for operations in progress. Nothing is logged. */
   sees(operation: Operation, type: ResourceType, name: string): boolean;
 }
 
-/** On pages that tell nothing. */
+/** The caller of endpoints that disclose nothing. */
 export const ANYBODY: Visitor = { user: "", may: () => false, sees: () => false };
 
 export interface VisitorRules {
-  /** Null: nobody has a name here. */
+  /** If null, callers are not authenticated. */
   readonly authentication: Authentication | null;
-  /** Null: everybody may do everything. */
+  /** If null, every operation is allowed. */
   readonly access: AccessControl | null;
-  /** Every listener asks who its clients are, and so does this API. */
+  /** Every listener requires authentication, so this API does too. */
   readonly mustLogIn: boolean;
   /** The verified client certificate of a connection. If omitted, no connection has one. */
   readonly certificateOf?: (socket: Socket) => PresentedCertificate | null;
 }
 
-/** A certificate names its user for as long as the connection lasts. */
+/** A certificate identifies its user for the lifetime of the connection. */
 type Identity = Proven | { readonly user: string; readonly isByCertificate: true };
 
-/** Names come with each request (RFC 7617, RFC 6750): users and their rights are those of the Kafka listeners. */
+/** Authenticates each request (RFC 7617, RFC 6750). Users and ACLs are the same as on the Kafka listeners. */
 export class Visitors {
   readonly #rules: VisitorRules;
   readonly #audit: BrokerContext["audit"];
-  /** Who came last by a connection: further requests of the same user are no logins. */
+  /** The last user of each connection. Further requests of the same user are not audited as logins. */
   readonly #lastUsers = new WeakMap<Socket, string>();
 
   constructor(rules: VisitorRules, audit: BrokerContext["audit"]) {
@@ -84,7 +84,7 @@ export class Visitors {
     return "kind" in outcome ? notLoggedIn(listeners) : this.#visitor(host, outcome);
   }
 
-  /** Writes a login into the audit log. */
+  /** Writes a login to the audit log. */
   #tell(outcome: Identity | Failed, { by, host, socket }: { by: string; host: string; socket: Socket }): void {
     const { user } = outcome;
     const principal = user === undefined ? "unknown" : principalOf(user);
@@ -98,7 +98,7 @@ export class Visitors {
     const { access, authentication } = this.#rules;
     const principal = proven === null ? ANONYMOUS : principalOf(proven.user);
     const client = access === null ? null : new Client(access, { principal, host });
-    // A stream may last longer than its user's password.
+    // A stream may outlive its user's password.
     const isKnown = (): boolean =>
       proven === null || "isByCertificate" in proven || authentication?.isCurrent(proven) === true;
     return {
@@ -113,7 +113,7 @@ const UNPREPARED = tryAgain("this broker has not loaded its users yet; try anoth
 
 const PASSWORDS_OFF: Failed = { kind: "failed", why: "no listener accepts a password from this client" };
 
-/** Who has sent that header. @param listeners  those whose client certificate settings the client meets. */
+/** Authenticates the header's sender. @param listeners  those whose client certificate settings the client meets. */
 async function provenBy(
   header: string,
   {
@@ -138,7 +138,7 @@ async function provenBy(
   return authentication.knows(user) ? { ...WRONG_PASSWORD, user } : WRONG_PASSWORD;
 }
 
-/** Both empty when there are none. */
+/** Both are empty when the header has no credentials. */
 function credentialsIn(header: string): [string, string] {
   const text = Buffer.from(BASIC.exec(header)?.[1] ?? "", "base64").toString("utf8");
   const colon = text.indexOf(":");
