@@ -23,7 +23,7 @@ import { addCleanerMetrics } from "./http/cleaner-metrics.ts";
 import { addDamageMetrics } from "./http/damage-metrics.ts";
 import { addGroupMetrics } from "./http/group-metrics.ts";
 import { addReplicaMetrics } from "./http/replica-metrics.ts";
-import { addStandstillMetrics } from "./http/standstill-metrics.ts";
+import { addStableOffsetMetrics } from "./http/stable-offset-metrics.ts";
 import { addTransactionMetrics } from "./http/transaction-metrics.ts";
 import { earlierLogConfigs, logConfigOf } from "./log-manager/log-config-of.ts";
 import { LogFolders } from "./log-manager/log-folders.ts";
@@ -122,7 +122,7 @@ export class RunningBroker {
     this.repair = new RepairService(ports, { replicas, cluster: image, quarantine: logs.quarantine, onBug });
     addDamageMetrics(metrics, replicas, this.repair.figures);
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
-    addStandstillMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
+    addStableOffsetMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
     this.context = new BrokerContext({
       brokerId: setup.brokerId,
       clusterId: () => session.clusterId,

@@ -219,7 +219,7 @@ async function apiOf(broker: Broker, { listeners, api }: ServeOptions, logger: L
   }
   return new HttpApi({
     ...gateway,
-    visitors: { authentication, access: gateway.broker.access, mustLogIn, certificateOf: clientCertificateOf },
+    callers: { authentication, access: gateway.broker.access, mustLogIn, certificateOf: clientCertificateOf },
     metrics: broker.metrics,
     logger,
     clock: nodeClock,

@@ -19,7 +19,7 @@ import { addGroupMetrics } from "../../broker/http/group-metrics.ts";
 import { addTransactionMetrics } from "../../broker/http/transaction-metrics.ts";
 import { addPageMetrics } from "../../broker/http/pages.ts";
 import { addReplicaMetrics, type MeasuredReplica } from "../../broker/http/replica-metrics.ts";
-import { addStandstillMetrics } from "../../broker/http/standstill-metrics.ts";
+import { addStableOffsetMetrics } from "../../broker/http/stable-offset-metrics.ts";
 import { DiskSpace } from "../../broker/quotas/disk-space.ts";
 import { ClientQuotas } from "../../broker/quotas/client-quotas.ts";
 import { DEFAULT_HEAP_BYTES, RequestMemory } from "../../broker/quotas/request-memory.ts";
@@ -64,7 +64,7 @@ function brokerMetrics(): Metrics {
   const repair = { repairedRanges: 0, repairedBytes: 0, failedAttempts: 0, skippedRanges: 0 };
   addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0, logConflictCount: 0 }, repair);
   addScrubMetrics(metrics, { figures: { bytesRead: 0, verifiedAtMs: 0 }, nowMs: () => 0 });
-  addStandstillMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
+  addStableOffsetMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
   new ApiMetrics(metrics, { readers: () => 1 }).answered("GET", "/topics", 200);
   new StateMemory({ clock: nodeClock, logger: silent }, 1).addMetrics(metrics);
   addCleanerMetrics(metrics, new CleanerFigures());

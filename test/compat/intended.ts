@@ -92,7 +92,7 @@ export const corrected: readonly Corrected[] = [
   {
     title: "The HTTP API accepts what listeners accept",
     reason: "It bypassed the listeners' authentication settings.",
-    test: "broker/http/api/visitor-credentials.test.ts",
+    test: "broker/http/api/caller-credentials.test.ts",
   },
   {
     title: "Requests have limits",

@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Meter } from "../../quotas/meter.ts";
 import { ERROR_TYPE } from "./media-types.ts";
-import type { Refusal } from "./refusal.ts";
-import type { Visitor } from "./visitors.ts";
+import type { Refusal } from "./api-error.ts";
+import type { Caller } from "./callers.ts";
 
 /** What a page answers. Null: it has written the answer itself. */
 export type Reply = { readonly status: number; readonly json: string } | Refusal | null;
@@ -16,13 +16,13 @@ export interface ApiCall {
   readonly query: URLSearchParams;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  readonly visitor: Visitor;
+  readonly caller: Caller;
   /** What the visitor uses of its quotas. */
   readonly meter: Meter;
 }
 
 /** Answers with a refusal. Node reads what is left of the request's body and throws it away. */
-export function sendRefusal(response: ServerResponse, refusal: Refusal): void {
+export function sendApiError(response: ServerResponse, refusal: Refusal): void {
   const text = JSON.stringify(refusal.body);
   response.writeHead(refusal.status, {
     ...refusal.headers,

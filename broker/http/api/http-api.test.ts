@@ -33,7 +33,7 @@ class World {
       random: { next: () => 0, id: () => "" },
       metrics: this.broker.metrics,
       logger: broker.logger,
-      visitors: { authentication: null, access: null, mustLogIn: false },
+      callers: { authentication: null, access: null, mustLogIn: false },
       isServing: () => this.isServing,
       onBug: (error) => this.broker.bugs.push(error),
     });

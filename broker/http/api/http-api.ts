@@ -8,7 +8,7 @@ import type { BrokerContext } from "../../context/context.ts";
 import type { Peers } from "../../peers/peers.ts";
 import { afterPause } from "../../security/login-pause.ts";
 import { Meter } from "../../quotas/meter.ts";
-import { type ApiCall, sendRefusal } from "./api-call.ts";
+import { type ApiCall, sendApiError } from "./api-call.ts";
 import type { ApiContext } from "./api-context.ts";
 import { ApiMetrics } from "./api-metrics.ts";
 import { answerType } from "./media-types.ts";
@@ -16,9 +16,9 @@ import { HttpMemory, OVER_BUDGET } from "./http-memory.ts";
 import { Producer } from "./produce/producer.ts";
 import { namesProblem } from "./query.ts";
 import { Readers } from "./read/readers.ts";
-import { isRefusal, methodNotAllowed, noSuchRoute, overQuota, Refusal, tryAgain } from "./refusal.ts";
+import { isRefusal, methodNotAllowed, noSuchRoute, overQuota, Refusal, serviceUnavailable } from "./api-error.ts";
 import { type Matched, match, type Route } from "./routes.ts";
-import { ANYBODY, type VisitorRules, Visitors } from "./visitors.ts";
+import { UNPRIVILEGED_CALLER, type CallerRules, CallerAuthenticator } from "./callers.ts";
 
 /** The kernel takes a smaller response at once, so it holds no memory here. */
 const COUNTED_RESPONSE_BYTES = 16 * 1024;
@@ -32,7 +32,7 @@ export interface ApiParts {
   readonly random: Random;
   readonly metrics: Metrics;
   readonly logger: Logger;
-  readonly visitors: VisitorRules;
+  readonly callers: CallerRules;
   /** Whether this broker serves clients. */
   isServing(): boolean;
   /** Called when a page threw, after its request was refused. */
@@ -45,13 +45,13 @@ export class HttpApi {
   readonly #parts: ApiParts;
   /** Limits the lines that clients can cause. */
   readonly #logger: Logger;
-  readonly #visitors: Visitors;
+  readonly #callers: CallerAuthenticator;
   #isStopped = false;
 
   constructor(parts: ApiParts) {
     const { broker, peers, random } = parts;
     this.#parts = parts;
-    this.#visitors = new Visitors(parts.visitors, broker.audit);
+    this.#callers = new CallerAuthenticator(parts.callers, broker.audit);
     const readers: Readers = new Readers({ broker, peers, metrics: () => metrics });
     const metrics: ApiMetrics = new ApiMetrics(parts.metrics, { readers: () => readers.count });
     const producer = new Producer({ broker, peers });
@@ -95,29 +95,30 @@ export class HttpApi {
     { matched, search }: { matched: Matched | null; search: string },
   ): Promise<void> {
     const found = this.#routeOf(request, matched);
-    if (isRefusal(found)) return sendRefusal(response, found);
+    if (isRefusal(found)) return sendApiError(response, found);
     const { route, params } = found;
     const type = route.isStream === true ? "" : answerType(request.headers.accept);
-    if (isRefusal(type)) return sendRefusal(response, type);
+    if (isRefusal(type)) return sendApiError(response, type);
     const query = new URLSearchParams(search);
     const problem = route.isStream === true ? null : namesProblem(query, []);
-    if (problem !== null) return sendRefusal(response, problem);
-    const visitor = route.isForAll === true ? ANYBODY : await this.#visitors.visitorOf(request);
-    if (isRefusal(visitor)) return this.#refuseVisitor(request, response, visitor);
-    const meter = new Meter(this.#parts.broker.quotas, { user: visitor.user, clientId: "" });
+    if (problem !== null) return sendApiError(response, problem);
+    const caller = route.isForAll === true ? UNPRIVILEGED_CALLER : await this.#callers.callerOf(request);
+    if (isRefusal(caller)) return this.#rejectCaller(request, response, caller);
+    const meter = new Meter(this.#parts.broker.quotas, { user: caller.user, clientId: "" });
     const waitMs = route.isForAll === true ? 0 : meter.tellWait("request_percentage");
-    if (waitMs > 0) return sendRefusal(response, overQuota(waitMs));
-    const call: ApiCall = { params, query, request, response, visitor, meter };
+    if (waitMs > 0) return sendApiError(response, overQuota(waitMs));
+    const call: ApiCall = { params, query, request, response, caller, meter };
     const { slices } = this.#parts.broker;
     if (slices.isUsedUp) await slices.wait();
-    if (route.isStream !== true && !this.#api.memory.hasRoom) return sendRefusal(response, tryAgain(OVER_BUDGET));
+    if (route.isStream !== true && !this.#api.memory.hasRoom)
+      return sendApiError(response, serviceUnavailable(OVER_BUDGET));
     const startMs = this.#parts.clock.monotonic();
     const running = route.page(this.#api, call);
     slices.spendSince(startMs);
     // Without an `await`, a response is counted before the next pipelined request is admitted.
     const reply = running !== null && "then" in running ? await running : running;
     if (reply === null || response.destroyed) return;
-    if (isRefusal(reply)) return sendRefusal(response, reply);
+    if (isRefusal(reply)) return sendApiError(response, reply);
     const sizeBytes = Buffer.byteLength(reply.json);
     if (sizeBytes > COUNTED_RESPONSE_BYTES) this.#countUntilSent(call, sizeBytes);
     response.writeHead(reply.status, { "content-type": type, "content-length": sizeBytes });
@@ -131,17 +132,13 @@ export class HttpApi {
     response.once("close", () => holding.release());
   }
 
-  async #refuseVisitor(
-    { headers, socket }: IncomingMessage,
-    response: ServerResponse,
-    refusal: Refusal,
-  ): Promise<void> {
+  async #rejectCaller({ headers, socket }: IncomingMessage, response: ServerResponse, refusal: Refusal): Promise<void> {
     // Browsers first ask without a password.
     if (refusal.status === 401 && headers.authorization !== undefined) {
       this.#logger.warn("HTTP API authentication failed", { remote: socket.remoteAddress });
       await afterPause(this.#api.broker);
     }
-    sendRefusal(response, refusal);
+    sendApiError(response, refusal);
   }
 
   #routeOf(
@@ -149,7 +146,7 @@ export class HttpApi {
     matched: Matched | null,
   ): { readonly route: Route; readonly params: ApiCall["params"] } | Refusal {
     if (this.#isStopped || !this.#parts.isServing())
-      return tryAgain("this broker is not serving requests; try another broker");
+      return serviceUnavailable("this broker is not serving requests; try another broker");
     const forbidden = whyForbidden(request);
     if (forbidden !== null) return new Refusal({ status: 403 }, forbidden);
     if (matched === null) return noSuchRoute();
@@ -163,7 +160,7 @@ export class HttpApi {
     const fields = { method: request.method, path: request.url, error: String(error), stack };
     this.#logger.error("HTTP request failed with an internal error (a bug in the broker)", fields);
     if (response.headersSent) response.destroy();
-    else sendRefusal(response, new Refusal({ status: 500 }, "Internal Server Error"));
+    else sendApiError(response, new Refusal({ status: 500 }, "Internal Server Error"));
     this.#parts.onBug(error);
   }
 }

@@ -1,4 +1,4 @@
-import { notAcceptable, type Refusal, unsupportedMediaType } from "./refusal.ts";
+import { notAcceptable, type Refusal, unsupportedMediaType } from "./api-error.ts";
 
 /** How keys and values stand in JSON: as JSON, in base64, or as text. */
 export type Format = "json" | "binary" | "text";

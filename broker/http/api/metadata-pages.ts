@@ -5,10 +5,10 @@ import { resourceTypes } from "../../wire/resource-types.ts";
 import { type ApiCall, ok, type Reply } from "./api-call.ts";
 import type { ApiContext } from "./api-context.ts";
 import { offsetsAt } from "./offsets-at.ts";
-import { isRefusal, type Refusal } from "./refusal.ts";
+import { isRefusal, type Refusal } from "./api-error.ts";
 import { listedTopics, partitionNamed, topicNamed } from "./topics.ts";
 
-export const listTopics = ({ broker }: ApiContext, { visitor }: ApiCall): Reply => ok(listedTopics(broker, visitor));
+export const listTopics = ({ broker }: ApiContext, { caller }: ApiCall): Reply => ok(listedTopics(broker, caller));
 
 export const listBrokers = ({ broker }: ApiContext): Reply =>
   ok({
@@ -33,7 +33,7 @@ export async function showTopic({ broker, peers }: ApiContext, call: ApiCall): P
       includeDocumentation: false,
     },
   });
-  const isShown = call.visitor.sees("DESCRIBE_CONFIGS", "TOPIC", topic.name);
+  const isShown = call.caller.sees("DESCRIBE_CONFIGS", "TOPIC", topic.name);
   const described = asked.kind === "answered" && isShown ? (asked.body.results[0]?.configs ?? []) : [];
   const configs = Object.fromEntries(described.map(({ name, value }) => [name, value]));
   return ok({ name: topic.name, configs, partitions });

@@ -6,11 +6,11 @@ import type { BrokerContext } from "../../context/context.ts";
 import { offsetRequest } from "../../peers/offset-request.ts";
 import { leaderOf, unlessMoved } from "../../peers/partition-leader.ts";
 import type { Peers } from "../../peers/peers.ts";
-import { partitionNotFound, type Refusal, tryAgain } from "./refusal.ts";
+import { partitionNotFound, type Refusal, serviceUnavailable } from "./api-error.ts";
 
 const PAUSE_MS = 50;
 /** How long offsets are asked for while leaders change or do not answer. */
-const PATIENCE_MS = 10_000;
+const RETRY_MS_MAX = 10_000;
 
 /**
  * The offset in each of `partitions` of the first record that is not older than `timestamp` (milliseconds since 1970,
@@ -21,7 +21,7 @@ export async function offsetsAt(
   { topic, partitions, timestamp }: { topic: TopicRow; partitions: readonly number[]; timestamp: number },
 ): Promise<readonly number[] | Refusal> {
   const found = new Map<number, number>();
-  const endMs = broker.clock.monotonic() + PATIENCE_MS;
+  const endMs = broker.clock.monotonic() + RETRY_MS_MAX;
   for (;;) {
     const open = partitions.filter((partition) => !found.has(partition));
     if (open.length === 0) return partitions.map((partition) => found.get(partition)!);
@@ -35,7 +35,7 @@ export async function offsetsAt(
     });
     await Promise.all(asks);
     if (found.size === partitions.length) continue;
-    if (broker.clock.monotonic() >= endMs) return tryAgain(`offsets are unavailable: ${why}`);
+    if (broker.clock.monotonic() >= endMs) return serviceUnavailable(`offsets are unavailable: ${why}`);
     await sleep(broker.clock, PAUSE_MS);
   }
 }
@@ -53,7 +53,7 @@ async function askOne(
   { broker, peers }: { broker: BrokerContext; peers: Peers },
   { topic, leader, partitions, timestamp, found }: ToOne,
 ): Promise<string | null> {
-  const request = offsetRequest(new Map([[topic.name, partitions]]), { timestamp, timeoutMs: PATIENCE_MS });
+  const request = offsetRequest(new Map([[topic.name, partitions]]), { timestamp, timeoutMs: RETRY_MS_MAX });
   const at = { topic: topic.topicId, partition: partitions[0]!, leader };
   const asked = await unlessMoved(broker, at, peers.ask(leader, request));
   if (asked.kind !== "answered") return "a partition leader does not respond";

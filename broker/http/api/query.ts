@@ -1,5 +1,5 @@
 import type { Format } from "./media-types.ts";
-import { badRequest, type Refusal } from "./refusal.ts";
+import { badRequest, type Refusal } from "./api-error.ts";
 
 const FORMATS: readonly string[] = ["json", "text", "binary"] satisfies Format[];
 

@@ -4,41 +4,48 @@ import type { TopicRow } from "#contract/rows.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import type { ApiCall } from "./api-call.ts";
-import { forbidden, isRefusal, partitionNotFound, type Refusal, topicNotFound, tryAgain } from "./refusal.ts";
-import type { Visitor } from "./visitors.ts";
+import {
+  forbidden,
+  isRefusal,
+  partitionNotFound,
+  type Refusal,
+  topicNotFound,
+  serviceUnavailable,
+} from "./api-error.ts";
+import type { Caller } from "./callers.ts";
 
 /** The names of all topics that a visitor may see, without internal ones: Kafka's tools do not list those either. */
-export const listedTopics = (broker: BrokerContext, visitor: Visitor): string[] =>
+export const listedTopics = (broker: BrokerContext, caller: Caller): string[] =>
   broker.image
     .topics()
     .map(({ name }) => name)
-    .filter((name) => !isInternalTopic(name) && visitor.sees("DESCRIBE", "TOPIC", name))
+    .filter((name) => !isInternalTopic(name) && caller.sees("DESCRIBE", "TOPIC", name))
     .sort();
 
 /** The topic of a path. A visitor without the right for it does not learn whether the topic exists. */
 export function topicNamed(
   broker: BrokerContext,
-  { params, visitor }: Pick<ApiCall, "params" | "visitor">,
+  { params, caller }: Pick<ApiCall, "params" | "caller">,
   operation: Operation = "DESCRIBE",
 ): TopicRow | Refusal {
   const name = params["topic"]!;
-  if (!visitor.may(operation, "TOPIC", name)) return forbidden(operation, `topic ${name}`);
+  if (!caller.may(operation, "TOPIC", name)) return forbidden(operation, `topic ${name}`);
   return broker.image.topicByName(name) ?? topicNotFound();
 }
 
 /** The topic to write to. It is created if there is none, where `auto.create.topics.enable` allows that. */
 export async function topicToWrite(
   broker: BrokerContext,
-  { params, visitor }: Pick<ApiCall, "params" | "visitor">,
+  { params, caller }: Pick<ApiCall, "params" | "caller">,
 ): Promise<TopicRow | Refusal> {
   const name = params["topic"]!;
-  const known = topicNamed(broker, { params, visitor }, "WRITE");
+  const known = topicNamed(broker, { params, caller }, "WRITE");
   if (!isRefusal(known) || known.status === 403) return known;
   if (topicNameProblem(name) !== null || !broker.config().autoCreateTopicsEnable) return known;
-  const mayCreate = visitor.sees("CREATE", "CLUSTER", CLUSTER_NAME) || visitor.may("CREATE", "TOPIC", name);
+  const mayCreate = caller.sees("CREATE", "CLUSTER", CLUSTER_NAME) || caller.may("CREATE", "TOPIC", name);
   if (!mayCreate) return forbidden("CREATE", `topic ${name}`);
   await broker.autoCreator.create([name]);
-  return broker.image.topicByName(name) ?? tryAgain("the topic cannot be created now");
+  return broker.image.topicByName(name) ?? serviceUnavailable("the topic cannot be created now");
 }
 
 /** The partition whose number stands in a path. */

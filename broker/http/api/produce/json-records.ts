@@ -1,6 +1,6 @@
 import { isObject } from "#base/shape.ts";
 import type { Format } from "../media-types.ts";
-import { badRequest, Refusal, unprocessable } from "../refusal.ts";
+import { badRequest, Refusal, unprocessable } from "../api-error.ts";
 import { isSyntaxError, LargeJson } from "../large-json.ts";
 import { bytesIn, type IncomingRecord, isFault, partitionIn } from "./incoming-record.ts";
 

@@ -13,11 +13,11 @@ import {
   KAFKA_ERROR,
   KAFKA_RETRIABLE_ERROR,
   Refusal,
-  tryAgain,
+  serviceUnavailable,
   unprocessable,
-} from "../refusal.ts";
+} from "../api-error.ts";
 import { topicToWrite } from "../topics.ts";
-import type { Visitor } from "../visitors.ts";
+import type { Caller } from "../callers.ts";
 import { type IncomingRecord, isFault, type RecordFault } from "./incoming-record.ts";
 import { recordOfLine } from "./record-line.ts";
 import { RecordRouter } from "./record-router.ts";
@@ -54,7 +54,7 @@ export async function produceLines(api: ApiContext, call: ApiCall): Promise<Repl
 class LineIntake {
   readonly #api: ApiContext;
   readonly #response: ServerResponse;
-  readonly #visitor: Visitor;
+  readonly #caller: Caller;
   readonly #meter: Meter;
   readonly #topic: TopicRow;
   readonly #format: Format;
@@ -66,12 +66,12 @@ class LineIntake {
 
   constructor(
     api: ApiContext,
-    { request, response, visitor, meter }: ApiCall,
+    { request, response, caller, meter }: ApiCall,
     { topic, format }: { topic: TopicRow; format: Format },
   ) {
     this.#api = api;
     this.#response = response;
-    this.#visitor = visitor;
+    this.#caller = caller;
     this.#meter = meter;
     this.#topic = topic;
     this.#format = format;
@@ -82,7 +82,7 @@ class LineIntake {
   async run(request: ApiCall["request"]): Promise<Refusal | null> {
     try {
       for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-        if (!this.#holding.take(chunk.length)) return tryAgain(OVER_BUDGET);
+        if (!this.#holding.take(chunk.length)) return serviceUnavailable(OVER_BUDGET);
         this.#api.metrics.bytesIn.add(chunk.length);
         const refused = await this.#take(this.#cutter.push(chunk));
         if (refused !== null) return refused;
@@ -168,7 +168,7 @@ class LineIntake {
     this.#holding.endTransfer();
     const { name } = this.#topic;
     // A client may send lines for days, and lose its right meanwhile.
-    if (!this.#visitor.sees("WRITE", "TOPIC", name)) return forbidden("WRITE", `topic ${name}`);
+    if (!this.#caller.sees("WRITE", "TOPIC", name)) return forbidden("WRITE", `topic ${name}`);
     const { records } = this.#router;
     this.#router = null;
     const outcomes = await this.#api.producer.send(this.#topic, records);

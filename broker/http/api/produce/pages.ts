@@ -4,7 +4,7 @@ import type { Meter } from "../../../quotas/meter.ts";
 import type { ApiCall, Reply } from "../api-call.ts";
 import type { ApiContext } from "../api-context.ts";
 import { type Format, formatOf } from "../media-types.ts";
-import { isRefusal, KAFKA_ERROR, KAFKA_RETRIABLE_ERROR, overQuota } from "../refusal.ts";
+import { isRefusal, KAFKA_ERROR, KAFKA_RETRIABLE_ERROR, overQuota } from "../api-error.ts";
 import { partitionNamed, topicToWrite } from "../topics.ts";
 import { readJsonRecords } from "./json-records.ts";
 import type { BatchOutcome } from "./producer.ts";

@@ -1,6 +1,6 @@
 import type { TopicRow } from "#contract/rows.ts";
 import type { ApiContext } from "../api-context.ts";
-import { partitionNotFound, type Refusal } from "../refusal.ts";
+import { partitionNotFound, type Refusal } from "../api-error.ts";
 import { partitionsWithLeader } from "../topics.ts";
 import type { IncomingRecord } from "./incoming-record.ts";
 import { type Partitioner, partitionerOf } from "./partitioner.ts";

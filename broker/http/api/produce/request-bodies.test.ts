@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { Compile } from "typebox/compile";
 import { acceptedOf, answerType, type Format, formatOf, ndjsonProblem } from "../media-types.ts";
 import { openApi } from "../openapi.ts";
-import { isRefusal } from "../refusal.ts";
+import { isRefusal } from "../api-error.ts";
 import { runAtOnce } from "#base/time-slices.ts";
 import { parseExact } from "./exact-json.ts";
 import { type IncomingRecord, isFault } from "./incoming-record.ts";

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { GatheredBytes } from "#base/gathered-bytes.ts";
 import type { BrokerContext } from "../../../context/context.ts";
-import { badRequest, bodyTooLarge, type Refusal, tryAgain } from "../refusal.ts";
+import { badRequest, bodyTooLarge, type Refusal, serviceUnavailable } from "../api-error.ts";
 import { type HttpMemory, OVER_BUDGET } from "../http-memory.ts";
 
 /** Clients with more records send them as newline-delimited JSON (lines.ts), which is read piece by piece. */
@@ -34,7 +34,7 @@ export async function readBody(
   try {
     // By default, leaving this loop would close the connection before the client is told why.
     for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-      if (!holding.take(chunk.length)) return refuse(tryAgain(OVER_BUDGET));
+      if (!holding.take(chunk.length)) return refuse(serviceUnavailable(OVER_BUDGET));
       sizeBytes += chunk.length;
       if (sizeBytes > BODY_BYTES_MAX) return refuse(bodyTooLarge(BODY_BYTES_MAX));
       gathered.add(chunk);

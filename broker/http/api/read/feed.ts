@@ -47,9 +47,9 @@ export class PartitionFeed {
 
   /** Calls `tell` once, in a later turn, with the records from `offset` on, unless `cancel` is called before. */
   listen(offset: number, tell: Tell): void {
-    const tellers = this.#waits.get(offset);
-    if (tellers !== undefined) {
-      tellers.add(tell);
+    const listeners = this.#waits.get(offset);
+    if (listeners !== undefined) {
+      listeners.add(tell);
       return;
     }
     this.#waits.set(offset, new Set([tell]));
@@ -68,14 +68,14 @@ export class PartitionFeed {
     for (;;) {
       const fetched = await this.#fetches.fetch(topic, partition, offset);
       if (this.#waits.get(offset)?.size === 0) return void this.#waits.delete(offset);
-      const told = await this.#toldOf(fetched, offset);
+      const told = await this.#eventOf(fetched, offset);
       if (told !== null) return this.#tell(offset, told);
       if (fetched.kind === "again") await sleep(this.#broker.clock, PAUSE_MS);
     }
   }
 
   /** Null when there is nothing to deliver yet. */
-  #toldOf(fetched: Fetched, offset: number): Told | null | Promise<Told | null> {
+  #eventOf(fetched: Fetched, offset: number): Told | null | Promise<Told | null> {
     switch (fetched.kind) {
       case "again":
         return null;
@@ -113,8 +113,8 @@ export class PartitionFeed {
   }
 
   #tell(offset: number, told: Told): void {
-    const tellers = this.#waits.get(offset) ?? [];
+    const listeners = this.#waits.get(offset) ?? [];
     this.#waits.delete(offset);
-    for (const tell of tellers) tell(told);
+    for (const tell of listeners) tell(told);
   }
 }

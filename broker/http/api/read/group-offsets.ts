@@ -12,9 +12,9 @@ import type { Asked } from "../../../wire/question.ts";
 import type { Peers } from "../../../peers/peers.ts";
 import { offsetCommit } from "../../../wire/apis/08-offset-commit.ts";
 import { offsetFetch } from "../../../wire/apis/09-offset-fetch.ts";
-import { badRequest, conflict, KAFKA_ERROR, Refusal, tryAgain } from "../refusal.ts";
+import { badRequest, conflict, KAFKA_ERROR, Refusal, serviceUnavailable } from "../api-error.ts";
 
-const PATIENCE_MS = 10_000;
+const RETRY_MS_MAX = 10_000;
 const PAUSE_MS = 100;
 const NOTHING_COMMITTED = -1;
 /** Commits wait for in-sync replicas. On a lane of their own they hold up no other request. */
@@ -100,14 +100,14 @@ export class GroupOffsets {
 
   /** Asks the group's coordinator again and again, until its answer is a success or an error that will not pass. */
   async #untilDone(ask: (coordinator: BrokerId) => Promise<number>): Promise<Refusal | null> {
-    const endMs = this.#broker.clock.monotonic() + PATIENCE_MS;
+    const endMs = this.#broker.clock.monotonic() + RETRY_MS_MAX;
     for (;;) {
       const coordinator = await this.#coordinator();
       const errorCode = typeof coordinator === "number" ? await ask(coordinator) : coordinator.errorCode;
       if (errorCode === 0) return null;
       if (!isRetriableCode(errorCode)) return refusalOf(errorCode, this.#group);
       if (this.#broker.clock.monotonic() >= endMs) {
-        return tryAgain(`the group coordinator is unavailable: ${kafkaErrorName(errorCode)}`);
+        return serviceUnavailable(`the group coordinator is unavailable: ${kafkaErrorName(errorCode)}`);
       }
       await sleep(this.#broker.clock, PAUSE_MS);
     }
@@ -132,7 +132,7 @@ export class GroupOffsets {
     return this.#peers.ask(coordinator, {
       api: offsetFetch,
       version: 8,
-      timeoutMs: PATIENCE_MS,
+      timeoutMs: RETRY_MS_MAX,
       body: { groupId: "", topics: [], groups, requireStable: true },
     });
   }
@@ -150,7 +150,7 @@ export class GroupOffsets {
     return this.#peers.ask(coordinator, {
       api: offsetCommit,
       version: 8,
-      timeoutMs: PATIENCE_MS,
+      timeoutMs: RETRY_MS_MAX,
       lane: COMMIT_LANE,
       body: {
         groupId: this.#group,

@@ -3,9 +3,9 @@ import { EARLIEST, LATEST } from "../../../peers/offset-request.ts";
 import type { ApiCall, Reply } from "../api-call.ts";
 import type { ApiContext } from "../api-context.ts";
 import { offsetsAt } from "../offsets-at.ts";
-import { badRequest, forbidden, isRefusal, type Refusal, tryAgain } from "../refusal.ts";
+import { badRequest, forbidden, isRefusal, type Refusal, serviceUnavailable } from "../api-error.ts";
 import { partitionNamed, topicNamed } from "../topics.ts";
-import type { Visitor } from "../visitors.ts";
+import type { Caller } from "../callers.ts";
 import { GroupOffsets } from "./group-offsets.ts";
 import { eventQuery, type ReadQuery, type ReadStart, recordQuery } from "./query.ts";
 import type { ReaderPlan } from "./reader.ts";
@@ -50,25 +50,25 @@ export async function streamRecords(api: ApiContext, call: ApiCall): Promise<Rep
 
 function open(
   { readers }: ApiContext,
-  { response, visitor, meter }: ApiCall,
+  { response, caller, meter }: ApiCall,
   { asked: { topic, query }, plan }: { asked: Asked; plan: Omit<ReaderPlan, "mayGoOn" | "meter"> },
 ): Reply {
-  if (readers.isFull) return tryAgain("this broker has reached its limit of readers; try another broker");
+  if (readers.isFull) return serviceUnavailable("this broker has reached its limit of readers; try another broker");
   // The client may have gone while the broker looked up offsets.
   if (response.destroyed) return null;
-  const mayGoOn = (): boolean => mayRead(visitor, topic.name, query);
+  const mayGoOn = (): boolean => mayRead(caller, topic.name, query);
   readers.open(response, { topic, format: query.format, plan: { ...plan, mayGoOn, meter } });
   return null;
 }
 
-const mayRead = ({ sees }: Visitor, topic: string, { group }: ReadQuery): boolean =>
+const mayRead = ({ sees }: Caller, topic: string, { group }: ReadQuery): boolean =>
   sees("READ", "TOPIC", topic) && (group === null || sees("READ", "GROUP", group));
 
 function askedFor({ broker }: ApiContext, call: ApiCall, query: ReadQuery | Refusal): Asked | Refusal {
   const topic = topicNamed(broker, call, "READ");
   if (isRefusal(topic) || isRefusal(query)) return isRefusal(topic) ? topic : (query as Refusal);
   const { group } = query;
-  if (group !== null && !call.visitor.may("READ", "GROUP", group)) return forbidden("READ", `group ${group}`);
+  if (group !== null && !call.caller.may("READ", "GROUP", group)) return forbidden("READ", `group ${group}`);
   const all = broker.image.partitions(topic.topicId).map(({ partition }) => partition);
   if (query.partition === null) {
     if (all.length > PARTITIONS_MAX) {

@@ -1,7 +1,7 @@
 import { instantMs } from "#base/instant.ts";
 import type { Format } from "../media-types.ts";
 import { formatIn } from "../query.ts";
-import { badRequest, isRefusal, type Refusal } from "../refusal.ts";
+import { badRequest, isRefusal, type Refusal } from "../api-error.ts";
 
 /** Where reading begins. */
 export type ReadStart =

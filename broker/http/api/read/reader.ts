@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 import type { Clock } from "#base/clock.ts";
 import type { Meter } from "../../../quotas/meter.ts";
 import type { ApiMetrics } from "../api-metrics.ts";
-import { isRefusal, KAFKA_ERROR, Refusal, topicNotFound, withdrawn } from "../refusal.ts";
+import { isRefusal, KAFKA_ERROR, Refusal, topicNotFound, withdrawn } from "../api-error.ts";
 import type { EncodedRecords } from "./encoded-records.ts";
 import type { PartitionFeed, Tell, Told } from "./feed.ts";
 import type { ReaderPlace, ReaderStyle } from "./reader-style.ts";

@@ -7,7 +7,7 @@ import type { Peers } from "../../../peers/peers.ts";
 import type { ApiMetrics } from "../api-metrics.ts";
 import type { Format } from "../media-types.ts";
 import { offsetsAt } from "../offsets-at.ts";
-import { isRefusal, type Refusal, tryAgain } from "../refusal.ts";
+import { isRefusal, type Refusal, serviceUnavailable } from "../api-error.ts";
 import { PartitionFeed } from "./feed.ts";
 import { Fetches } from "./fetches.ts";
 import { Reader, type ReaderPlan } from "./reader.ts";
@@ -84,7 +84,8 @@ export class Readers {
   /** Ends every stream. Clients go on at another broker. */
   stop(): void {
     this.#sweeper.cancel();
-    for (const reader of this.#readers) reader.end(tryAgain("this broker is shutting down; resume on another broker"));
+    for (const reader of this.#readers)
+      reader.end(serviceUnavailable("this broker is shutting down; resume on another broker"));
   }
 
   #flushSoon(reader: Reader): void {

@@ -8,7 +8,7 @@ interface Held {
   readonly lastStableOffset: number;
 }
 
-interface Standstill {
+interface Stall {
   readonly offset: number;
   readonly sinceMs: number;
 }
@@ -17,28 +17,28 @@ interface Standstill {
  * How long an open transaction has blocked `read_committed` consumers from reading committed records. Each scrape
  * compares the partitions with the previous scrape, so the metric adds no cost to appends.
  */
-export function addStandstillMetrics(
+export function addStableOffsetMetrics(
   metrics: Metrics,
   { replicas, nowMs }: { readonly replicas: () => Iterable<Held>; readonly nowMs: () => number },
 ): void {
-  let seen = new Map<Held, Standstill>();
+  let seen = new Map<Held, Stall>();
   metrics.gauge(
     "tidemark_stable_offset_standstill_seconds",
     "Longest time that one open transaction has blocked read_committed consumers of a partition led by this broker.",
     () => {
       const now = nowMs();
-      const standing = new Map<Held, Standstill>();
+      const stalls = new Map<Held, Stall>();
       let longestMs = 0;
       for (const replica of replicas()) {
         if (replica.role !== "leader") continue;
         const { highWatermark, lastStableOffset: offset } = replica;
         if (offset >= highWatermark) continue;
         const before = seen.get(replica);
-        const standstill = before?.offset === offset ? before : { offset, sinceMs: now };
-        standing.set(replica, standstill);
-        longestMs = Math.max(longestMs, now - standstill.sinceMs);
+        const stall = before?.offset === offset ? before : { offset, sinceMs: now };
+        stalls.set(replica, stall);
+        longestMs = Math.max(longestMs, now - stall.sinceMs);
       }
-      seen = standing;
+      seen = stalls;
       return [{ labels: {}, value: longestMs / 1000 }];
     },
   );

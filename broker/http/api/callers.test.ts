@@ -43,7 +43,7 @@ async function serve({ mustLogIn, hasLogins = true }: { mustLogIn: boolean; hasL
     random,
     metrics,
     logger: context.logger,
-    visitors: { authentication: hasLogins ? authentication : null, access: context.access, mustLogIn },
+    callers: { authentication: hasLogins ? authentication : null, access: context.access, mustLogIn },
     isServing: () => true,
     onBug: (error) => broker.bugs.push(error),
   });
@@ -61,14 +61,14 @@ const usersWith = (password: string): SecurityRows["users"] =>
     ),
   }));
 
-function tell(change: Partial<SecurityRows>): void {
+function auditLogin(change: Partial<SecurityRows>): void {
   security = { ...security, ...change };
   broker.apply({ security });
 }
 
 function allow(operation: Operation, resourceType: ResourceType, resourceName: string, user = "alice"): void {
   const of = { patternType: "LITERAL", host: "*", permission: "ALLOW", principal: `User:${user}` } as const;
-  tell({ acls: [...security.acls, { ...of, resourceType, resourceName, operation }] });
+  auditLogin({ acls: [...security.acls, { ...of, resourceType, resourceName, operation }] });
 }
 
 /** What is asked by a user, or by nobody when it is null. */
@@ -120,7 +120,7 @@ describe("where every listener asks who its clients are", () => {
   });
 
   test("users come with their name and password, and others are asked for them", async () => {
-    tell({});
+    auditLogin({});
     const refused = await ask(null, "/topics");
     expect([refused.status, refused.headers.get("www-authenticate")]).toEqual([401, expect.stringMatching(/^Basic /)]);
     expect(await refused.json()).toMatchObject({ error_code: 40101 });
@@ -144,7 +144,7 @@ describe("where every listener asks who its clients are", () => {
   });
 
   test("a login is a line in the audit log once for each user of a connection, a refused one each time", async () => {
-    tell({});
+    auditLogin({});
     broker.apply({ brokerConfigs: [{ broker: "", config: { "audit.log.enable": "true" } }] });
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     const come = (user: string, password: string): Promise<number | undefined> =>
@@ -180,7 +180,7 @@ test("where logins are demanded and no listener has any, nobody is let in", asyn
   api.stop();
   await listener.close(0);
   await serve({ mustLogIn: true, hasLogins: false });
-  tell({});
+  auditLogin({});
   expect((await ask(null, "/topics")).status).toBe(401);
 });
 
@@ -221,10 +221,10 @@ describe("a user", () => {
   test("is told so when its right is withdrawn while it reads, or when its password is another", async () => {
     allow("READ", "TOPIC", "orders");
     for (const withdraw of [
-      () => tell({ acls: [], removedAcls: security.acls }),
-      () => tell({ users: usersWith("new") }),
+      () => auditLogin({ acls: [], removedAcls: security.acls }),
+      () => auditLogin({ users: usersWith("new") }),
     ]) {
-      tell({ users: usersWith(PASSWORD), removedAcls: [] });
+      auditLogin({ users: usersWith(PASSWORD), removedAcls: [] });
       allow("READ", "TOPIC", "orders");
       const response = await whileTimePasses(ask("alice", "/topics/orders/events"));
       withdraw();

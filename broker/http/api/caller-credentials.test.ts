@@ -13,8 +13,8 @@ import { httpCertificateRules } from "../../security/http-logins.ts";
 import type { IssuerRules } from "../../security/oauth/token-issuer.ts";
 import { TokenMaker } from "../../security/testing/token-maker.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
-import { isRefusal } from "./refusal.ts";
-import { Visitors } from "./visitors.ts";
+import { isRefusal } from "./api-error.ts";
+import { CallerAuthenticator } from "./callers.ts";
 
 const [server, partners, staff] = [authorityOf("server"), authorityOf("partners"), authorityOf("staff")];
 const maker = new TokenMaker();
@@ -53,7 +53,7 @@ async function seenAs(
     },
   );
   const rules = { authentication, access: null, mustLogIn: true, certificateOf: clientCertificateOf };
-  const visitors = new Visitors(rules, context.audit);
+  const callers = new CallerAuthenticator(rules, context.audit);
   const asked = httpCertificateRules(listeners);
   const credentials = credentialsOf({ ...processFiles(server), authorities: asked?.authorities ?? "" }, Date.now());
   const startTls = new Handshakes(silent).with(always(credentials), {
@@ -63,9 +63,9 @@ async function seenAs(
   const listener = await listenApi(
     { host: "127.0.0.1", port: 0 },
     (request, response) => {
-      void visitors.visitorOf(request).then((visitor) => {
-        if (isRefusal(visitor)) response.writeHead(visitor.status, visitor.headers).end();
-        else response.writeHead(200, { user: visitor.user }).end();
+      void callers.callerOf(request).then((caller) => {
+        if (isRefusal(caller)) response.writeHead(caller.status, caller.headers).end();
+        else response.writeHead(200, { user: caller.user }).end();
       });
     },
     { startTls },

@@ -58,5 +58,5 @@ export const overQuota = (waitMs: number): Refusal => {
   return new Refusal({ status: 429 }, says, { "retry-after": String(seconds) });
 };
 /** The request had no effect, and the client may retry it. */
-export const tryAgain = (message: string): Refusal =>
+export const serviceUnavailable = (message: string): Refusal =>
   new Refusal({ status: 503, errorCode: KAFKA_RETRIABLE_ERROR }, message, { "retry-after": "1" });

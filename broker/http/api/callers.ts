@@ -15,7 +15,7 @@ import {
   type Unavailable,
   WRONG_PASSWORD,
 } from "../../security/login.ts";
-import { Refusal, tryAgain } from "./refusal.ts";
+import { Refusal, serviceUnavailable } from "./api-error.ts";
 
 /** Name of this API in the log of authorization denials. */
 const API = "HTTP";
@@ -23,7 +23,7 @@ const BASIC = /^Basic +([A-Za-z0-9+/=]+) *$/i;
 const BEARER = /^Bearer +([\w.-]+) *$/i;
 
 /** The sender of one request, for the duration of its response. */
-export interface Visitor {
+export interface Caller {
   /** The user name, for quotas. */
   readonly user: string;
   /** Whether the caller is authorized for the operation. A denial is logged. */
@@ -33,9 +33,9 @@ export interface Visitor {
 }
 
 /** The caller of endpoints that disclose nothing. */
-export const ANYBODY: Visitor = { user: "", may: () => false, sees: () => false };
+export const UNPRIVILEGED_CALLER: Caller = { user: "", may: () => false, sees: () => false };
 
-export interface VisitorRules {
+export interface CallerRules {
   /** If null, callers are not authenticated. */
   readonly authentication: Authentication | null;
   /** If null, every operation is allowed. */
@@ -50,42 +50,43 @@ export interface VisitorRules {
 type Identity = Proven | { readonly user: string; readonly isByCertificate: true };
 
 /** Authenticates each request (RFC 7617, RFC 6750). Users and ACLs are the same as on the Kafka listeners. */
-export class Visitors {
-  readonly #rules: VisitorRules;
+export class CallerAuthenticator {
+  readonly #rules: CallerRules;
   readonly #audit: BrokerContext["audit"];
   /** The last user of each connection. Further requests of the same user are not audited as logins. */
   readonly #lastUsers = new WeakMap<Socket, string>();
 
-  constructor(rules: VisitorRules, audit: BrokerContext["audit"]) {
+  constructor(rules: CallerRules, audit: BrokerContext["audit"]) {
     this.#rules = rules;
     this.#audit = audit;
   }
 
-  async visitorOf({ headers, socket }: IncomingMessage): Promise<Visitor | Refusal> {
+  async callerOf({ headers, socket }: IncomingMessage): Promise<Caller | Refusal> {
     const { authentication, access, mustLogIn, certificateOf } = this.#rules;
     const host = plainAddress(socket.remoteAddress ?? "");
-    if (access?.isReady === false) return UNPREPARED;
-    if (authentication === null) return mustLogIn ? notLoggedIn([]) : this.#visitor(host, null);
+    if (access?.isReady === false) return USERS_NOT_LOADED;
+    if (authentication === null) return mustLogIn ? unauthenticated([]) : this.#caller(host, null);
     const { authorization } = headers;
     const certificate = certificateOf?.(socket) ?? null;
-    if (authorization === undefined && certificate === null && !mustLogIn) return this.#visitor(host, null);
-    if (!authentication.isReady) return UNPREPARED;
+    if (authorization === undefined && certificate === null && !mustLogIn) return this.#caller(host, null);
+    if (!authentication.isReady) return USERS_NOT_LOADED;
     const listeners = listenersOpenTo(authentication.logins, certificate);
     if (authorization === undefined) {
       const user = certificate && authentication.userOfCertificate(certificate.subject, listeners);
-      if (user === null) return mustLogIn ? notLoggedIn(listeners) : this.#visitor(host, null);
+      if (user === null) return mustLogIn ? unauthenticated(listeners) : this.#caller(host, null);
       const identity = { user, isByCertificate: true } as const;
-      this.#tell(identity, { by: "HTTP certificate", host, socket });
-      return this.#visitor(host, identity);
+      this.#auditLogin(identity, { by: "HTTP certificate", host, socket });
+      return this.#caller(host, identity);
     }
     const outcome = await provenBy(authorization, { authentication, listeners, host });
-    if ("kind" in outcome && outcome.kind === "unavailable") return tryAgain(`${outcome.why}; retry the request`);
-    this.#tell(outcome, { by: BEARER.test(authorization) ? "HTTP Bearer" : "HTTP Basic", host, socket });
-    return "kind" in outcome ? notLoggedIn(listeners) : this.#visitor(host, outcome);
+    if ("kind" in outcome && outcome.kind === "unavailable")
+      return serviceUnavailable(`${outcome.why}; retry the request`);
+    this.#auditLogin(outcome, { by: BEARER.test(authorization) ? "HTTP Bearer" : "HTTP Basic", host, socket });
+    return "kind" in outcome ? unauthenticated(listeners) : this.#caller(host, outcome);
   }
 
   /** Writes a login to the audit log. */
-  #tell(outcome: Identity | Failed, { by, host, socket }: { by: string; host: string; socket: Socket }): void {
+  #auditLogin(outcome: Identity | Failed, { by, host, socket }: { by: string; host: string; socket: Socket }): void {
     const { user } = outcome;
     const principal = user === undefined ? "unknown" : principalOf(user);
     if ("kind" in outcome) return this.#audit.login({ principal, host }, { by, refusal: outcome.why });
@@ -94,7 +95,7 @@ export class Visitors {
     this.#audit.login({ principal, host }, { by, refusal: null });
   }
 
-  #visitor(host: string, proven: Identity | null): Visitor {
+  #caller(host: string, proven: Identity | null): Caller {
     const { access, authentication } = this.#rules;
     const principal = proven === null ? ANONYMOUS : principalOf(proven.user);
     const client = access === null ? null : new Client(access, { principal, host });
@@ -109,7 +110,7 @@ export class Visitors {
   }
 }
 
-const UNPREPARED = tryAgain("this broker has not loaded its users yet; try another broker");
+const USERS_NOT_LOADED = serviceUnavailable("this broker has not loaded its users yet; try another broker");
 
 const PASSWORDS_OFF: Failed = { kind: "failed", why: "no listener accepts a password from this client" };
 
@@ -152,7 +153,7 @@ const BASIC_SCHEME = {
 const BEARER_SCHEME = { challenge: 'Bearer realm="Tidemark"', what: "a bearer token" };
 
 /** Offers only the schemes that these listeners accept. */
-function notLoggedIn(listeners: readonly ListenerLogins[]): Refusal {
+function unauthenticated(listeners: readonly ListenerLogins[]): Refusal {
   const unauthorized = { status: 401, errorCode: 40101 };
   const schemes = [
     ...(passwordMechanismsOf(listeners).length > 0 ? [BASIC_SCHEME] : []),

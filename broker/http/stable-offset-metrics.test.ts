@@ -1,13 +1,13 @@
 import { expect, test } from "@jest/globals";
 import { Metrics } from "#base/metrics.ts";
-import { addStandstillMetrics } from "./standstill-metrics.ts";
+import { addStableOffsetMetrics } from "./stable-offset-metrics.ts";
 
 test("a stable offset stands still for as long as the same transaction holds it up", () => {
   const metrics = new Metrics();
   const replica = { role: "leader", highWatermark: 10, lastStableOffset: 5 };
   let nowMs = 1000;
   const follower = { role: "follower", highWatermark: 10, lastStableOffset: 1 };
-  addStandstillMetrics(metrics, { replicas: () => [replica, follower], nowMs: () => nowMs });
+  addStableOffsetMetrics(metrics, { replicas: () => [replica, follower], nowMs: () => nowMs });
   const after = (ms: number, change: Partial<typeof replica> = {}): number | undefined => {
     nowMs += ms;
     Object.assign(replica, change);
