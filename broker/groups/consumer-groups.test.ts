@@ -30,7 +30,7 @@ async function commit(
   return told;
 }
 
-const NOBODY = { memberId: "", generationId: -1 };
+const NO_MEMBER = { memberId: "", generationId: -1 };
 
 describe("a heartbeat of KIP-848", () => {
   test("is answered once what it has changed is on all replicas, and so is one that builds on it", async () => {
@@ -134,7 +134,7 @@ describe("a group of KIP-848", () => {
 
   test("takes the place of an empty classic group and keeps its offsets; it can be deleted", async () => {
     const life = await ConsumerLife.begin();
-    expect(await commit(life, NOBODY, { partition: 0, offset: 7 })).toBe(0);
+    expect(await commit(life, NO_MEMBER, { partition: 0, offset: 7 })).toBe(0);
     expect(life.partition.kindOf(GROUP)).toBe("classic");
     const one = life.member("one");
     await life.settle(one);

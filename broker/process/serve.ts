@@ -26,7 +26,7 @@ import { Broker } from "../broker.ts";
 import type { BrokerPorts, ClientSecurity } from "../broker-setup.ts";
 import { readKeys } from "#adapters/jwks-fetch.ts";
 import type { AuthorizationRules } from "../security/access-control.ts";
-import { type ListenerLogins, namesEverybody } from "../security/authentication.ts";
+import { type ListenerLogins, authenticatesAllClients } from "../security/authentication.ts";
 import { namesBy } from "../security/certificate-names.ts";
 import { httpCertificateRules } from "../security/http-logins.ts";
 import { METADATA_FILES } from "../control/metadata-file.ts";
@@ -213,7 +213,7 @@ async function apiOf(broker: Broker, { listeners, api }: ServeOptions, logger: L
   const { gateway } = broker;
   assert(gateway !== null, "a started broker has the dependencies of its HTTP API");
   const { authentication } = gateway;
-  const mustLogIn = api?.mustLogIn === true || listeners.every(({ logins }) => namesEverybody(logins));
+  const mustLogIn = api?.mustLogIn === true || listeners.every(({ logins }) => authenticatesAllClients(logins));
   if (api?.certificates === undefined && apiHandshakeOf({ listeners }).clientCertificates === "required") {
     logger.warn("the HTTP API rejects every client: all listeners require client certificates, and it has no TLS");
   }

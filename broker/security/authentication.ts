@@ -22,7 +22,7 @@ export interface ListenerLogins {
 }
 
 /** Whether every client of such a listener has a name. */
-export const namesEverybody = (logins: ListenerLogins | null): boolean =>
+export const authenticatesAllClients = (logins: ListenerLogins | null): boolean =>
   logins !== null && (logins.mechanisms.length > 0 || logins.certificates?.isRequired === true);
 
 export interface AuthenticationOptions {

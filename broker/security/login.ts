@@ -45,7 +45,7 @@ export interface Login {
 
 /** Also of users who do not exist: a log is read by more people than may know who does. */
 export const WRONG_PASSWORD: Failed = { kind: "failed", why: "invalid user name or password" };
-export const CROWDED: Unavailable = {
+export const TOO_MANY_LOGINS: Unavailable = {
   kind: "unavailable",
   why: "too many concurrent authentication attempts from the client's address",
 };

@@ -6,7 +6,7 @@ import { verifierFrom } from "#contract/verifier.ts";
 import { type Credentials, decoyVerifier, hmac, isSameSecret, validVerifiers } from "./credentials.ts";
 import { networkOf } from "./host.ts";
 import {
-  CROWDED,
+  TOO_MANY_LOGINS,
   type Login,
   type LoginStep,
   MALFORMED,
@@ -124,7 +124,7 @@ export class PlainLogin implements Login {
     if (user === "" || password === "" || others.length > 0) return MALFORMED;
     if (actsAs !== "" && actsAs !== user) return AUTHZID_MISMATCH;
     const proven = await this.#passwords.check({ user, password, host: this.#host });
-    if (proven === "crowded") return CROWDED;
+    if (proven === "crowded") return TOO_MANY_LOGINS;
     if (proven !== null) return { kind: "done", token: new Uint8Array(0), proven };
     return this.#passwords.knows(user) ? { ...WRONG_PASSWORD, user } : WRONG_PASSWORD;
   }

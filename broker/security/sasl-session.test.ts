@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "@jest/globals";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { Verifier } from "#contract/users.ts";
-import { CROWDED, type Login, type LoginStep, WRONG_PASSWORD } from "./login.ts";
+import { TOO_MANY_LOGINS, type Login, type LoginStep, WRONG_PASSWORD } from "./login.ts";
 import { SaslSession } from "./sasl-session.ts";
 
 const [PRODUCE, HANDSHAKE, API_VERSIONS, AUTHENTICATE] = [0, 17, 18, 36];
@@ -34,7 +34,7 @@ const nameIsEnough: Login = {
   take(token): LoginStep {
     const user = Buffer.from(token).toString();
     if (user === "…") return { kind: "next", token: NOTHING };
-    if (user === "late") return CROWDED;
+    if (user === "late") return TOO_MANY_LOGINS;
     const found = verifiers.get(user);
     if (found === undefined) return WRONG_PASSWORD;
     return { kind: "done", token: NOTHING, proven: { user, mechanism: "SCRAM-SHA-256", verifier: found } };

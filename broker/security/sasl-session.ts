@@ -102,7 +102,7 @@ export class SaslSession {
     if (this.#login !== null) {
       return answer(kafkaErrors.ILLEGAL_SASL_STATE, "a SASL mechanism was already selected", { isLast: true });
     }
-    if (isLoggedIn && !this.#mayLogInAnew()) {
+    if (isLoggedIn && !this.#mayReauthenticate()) {
       return answer(kafkaErrors.ILLEGAL_SASL_STATE, "this connection is already authenticated", { isLast: false });
     }
     const known = mechanisms.find((one) => one === mechanism);
@@ -164,7 +164,7 @@ export class SaslSession {
     return { ...answer(kafkaErrors.NONE, null, { isLast: false }), token, lifetimeMs, ended };
   }
 
-  #mayLogInAnew(): boolean {
+  #mayReauthenticate(): boolean {
     const isTimed = this.#endMs !== Number.POSITIVE_INFINITY;
     return isTimed && this.#options.clock.monotonic() - this.#provenAtMs >= REAUTHENTICATION_PAUSE_MS;
   }

@@ -12,8 +12,8 @@ import { type RequestHeader, type RequestStart, readRequestHeaderRest, readReque
 import { isMalformed } from "../wire/malformed.ts";
 import { Reader } from "../wire/reader.ts";
 import { decodedBytesOf, limitRequest } from "../wire/request-limits.ts";
-import { Answer, type AnswerOwner, type BegunRequest } from "./answer.ts";
-import { AnswerQueue } from "./answer-queue.ts";
+import { InFlightRequest, type RequestOwner, type StartedRequest } from "./in-flight-request.ts";
+import { ResponseQueue } from "./response-queue.ts";
 import type { ConnectionShared } from "./connection-shared.ts";
 import { type FrameProblem, ownBytes, VIEW_BYTES_MAX } from "./frames.ts";
 import { handleInParts } from "./handle-in-parts.ts";
@@ -61,7 +61,7 @@ const HTTP_ANSWER =
  * One client connection. Requests start in arrival order, each after the previous handler has returned, so the previous
  * request's records are already in the log. Responses are sent in the same order.
  */
-export class Connection implements AnswerOwner {
+export class Connection implements RequestOwner {
   readonly #stream: ByteStream;
   readonly listener: string;
   readonly host: string;
@@ -79,11 +79,11 @@ export class Connection implements AnswerOwner {
   #throttle: ConnectionThrottle | null = null;
   readonly #shared: ConnectionShared<Connection>;
   readonly #inbox: Inbox;
-  readonly #answers = new AnswerQueue();
+  readonly #answers = new ResponseQueue();
   /** `open`: requests are started. `closing`: only ready responses are sent. `gone`: the stream is closed. */
   #stage: "open" | "closing" | "gone" = "open";
   /** The request whose handler has returned a promise; the next request waits for it. */
-  #running: Answer | null = null;
+  #running: InFlightRequest | null = null;
   readonly #account: MemoryAccount;
   /** A complete request that waits for memory or for a time slice. */
   #parked: Uint8Array | null = null;
@@ -163,7 +163,7 @@ export class Connection implements AnswerOwner {
 
   /** Sends the responses that are ready, then closes the connection. */
   close(): void {
-    this.#beginNoMore();
+    this.#stopStartingRequests();
     this.#stream.close();
   }
 
@@ -186,7 +186,7 @@ export class Connection implements AnswerOwner {
     this.#work();
   }
 
-  expectResponse(answer: Answer, bytes: number): void {
+  expectResponse(answer: InFlightRequest, bytes: number): void {
     if (this.#isBudgeted) answer.charge = this.#account.expectResponse(answer.charge, bytes);
   }
 
@@ -208,13 +208,13 @@ export class Connection implements AnswerOwner {
   }
 
   /** A running handler holds its request's memory, even after it has responded or the client has disconnected. */
-  #release(answer: Answer): void {
+  #release(answer: InFlightRequest): void {
     if (answer.charge === null || answer === this.#running) return;
     this.#account.release(answer.charge);
     answer.charge = null;
   }
 
-  #beginNoMore(): void {
+  #stopStartingRequests(): void {
     if (this.#stage !== "open") return;
     this.#stage = "closing";
     this.#parked = null;
@@ -374,13 +374,13 @@ export class Connection implements AnswerOwner {
     return false;
   }
 
-  #runInParts(body: unknown, answer: Answer, cut: Cut): void {
+  #runInParts(body: unknown, answer: InFlightRequest, cut: Cut): void {
     const { broker, logger } = this.#shared;
     const audit = (part: unknown) => broker.audit.watch(answer.handler.api, part, this);
     this.#await(answer, handleInParts({ body, cut, answer, broker, logger, audit }));
   }
 
-  async #runLater(body: unknown, answer: Answer): Promise<void> {
+  async #runLater(body: unknown, answer: InFlightRequest): Promise<void> {
     const { broker, clock } = this.#shared;
     await broker.slices.wait();
     // A producer with acks=0 may close its connection right after the request.
@@ -401,22 +401,22 @@ export class Connection implements AnswerOwner {
     this.#run(handler, { authBytes: ownBytes(frame) }, answer);
   }
 
-  #enqueue(request: BegunRequest): Answer {
-    const answer = new Answer(request, this);
+  #enqueue(request: StartedRequest): InFlightRequest {
+    const answer = new InFlightRequest(request, this);
     answer.charge = this.#account.start();
     this.#answers.add(answer);
     return answer;
   }
 
-  #run(handler: Handler, body: unknown, answer: Answer): void {
+  #run(handler: Handler, body: unknown, answer: InFlightRequest): void {
     const running = this.#handle(handler, body, answer);
     if (running !== undefined) this.#await(answer, running);
     else if (waitsForRebalance(handler.api.key)) this.#release(answer);
   }
 
-  #handle(handler: Handler, body: unknown, answer: Answer): void | Promise<void> {
+  #handle(handler: Handler, body: unknown, answer: InFlightRequest): void | Promise<void> {
     // Inter-broker requests are not audited as changes by a client.
-    if (this.listener !== NO_LISTENER) answer.onSaid = this.#shared.broker.audit.watch(handler.api, body, this);
+    if (this.listener !== NO_LISTENER) answer.onResponse = this.#shared.broker.audit.watch(handler.api, body, this);
     const { quotaCharge } = answer;
     if (quotaCharge !== null && handler.api.key === PRODUCE_KEY) quotaCharge.produced(answer.requestBytes);
     let running: void | Promise<void>;
@@ -432,7 +432,7 @@ export class Connection implements AnswerOwner {
   }
 
   /** The connection's next request waits for `running`. */
-  #await(answer: Answer, running: Promise<void>): void {
+  #await(answer: InFlightRequest, running: Promise<void>): void {
     const { handler } = answer;
     this.#running = answer;
     running
@@ -458,7 +458,7 @@ export class Connection implements AnswerOwner {
       error: String(error),
       stack,
     });
-    this.#beginNoMore();
+    this.#stopStartingRequests();
     this.#stream.destroy();
     this.#shared.onBug(error);
   }
@@ -470,16 +470,16 @@ export class Connection implements AnswerOwner {
     this.#enqueue({ header, handler, requestBytes: 0, startedAtMs }).answer(this.#shared.apiVersionsRefusal);
   }
 
-  onQuotaCharge(answer: Answer, quotaCharge: RequestQuotaCharge): void {
+  onQuotaCharge(answer: InFlightRequest, quotaCharge: RequestQuotaCharge): void {
     quotaCharge.took(this.#shared.clock.monotonic() - answer.startedAtMs);
     answer.holdBack(quotaCharge.throttleMs);
   }
 
-  onFailed(answer: Answer, error: unknown): void {
+  onFailed(answer: InFlightRequest, error: unknown): void {
     this.#handlerThrew(answer.handler, error);
   }
 
-  onReady(answer: Answer): void {
+  onReady(answer: InFlightRequest): void {
     const { metrics, clock } = this.#shared;
     const latencyMs = clock.monotonic() - answer.startedAtMs;
     metrics.answered(answer.header.apiKey, { latencyMs, errorCode: answer.errorCode });
@@ -487,7 +487,7 @@ export class Connection implements AnswerOwner {
     this.#countOutput();
     this.#release(answer);
     // The response may have to wait for earlier responses. Later requests are not started meanwhile.
-    if (answer.state === "closing") this.#beginNoMore();
+    if (answer.state === "closing") this.#stopStartingRequests();
     if (this.#stage === "gone" || this.#isFlushDue || this.#answers.next !== answer) return;
     this.#isFlushDue = true;
     queueMicrotask(() => this.#flush());
@@ -540,7 +540,7 @@ export class Connection implements AnswerOwner {
   #refuse(what: string, fields: Record<string, unknown>): void {
     this.#shared.metrics.refusals.add(1);
     this.#shared.logger.warn(`${what}; closing the connection`, { remote: this.remote, ...fields });
-    this.#beginNoMore();
+    this.#stopStartingRequests();
     this.#inbox.clear();
     this.#stream.destroy();
   }

@@ -3,7 +3,7 @@ import type { Logger } from "#base/logging.ts";
 import type { BrokerContext } from "../context/context.ts";
 import type { Call } from "../handlers/handler.ts";
 import { EncodedArray } from "../wire/encoded-array.ts";
-import { type Answer, unencodable } from "./answer.ts";
+import { type InFlightRequest, unencodable } from "./in-flight-request.ts";
 import { firstErrorIn } from "./first-error.ts";
 import { type Cut, hasError, joinResults, type Part, partsOf } from "./request-parts.ts";
 
@@ -15,7 +15,7 @@ const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 interface LargeRequest {
   readonly body: unknown;
   readonly cut: Cut;
-  readonly answer: Answer;
+  readonly answer: InFlightRequest;
   readonly broker: BrokerContext;
   readonly logger: Logger;
   /** Starts the audit of one part; the result is to be called with the part's response. */
@@ -78,18 +78,21 @@ function* nextOf(parts: Iterator<Part | null>): Generator<void, Part | null> {
 async function handlePart(large: LargeRequest, { request }: Part): Promise<Struct> {
   const { answer, broker } = large;
   const { promise, resolve, reject } = Promise.withResolvers<unknown>();
-  const onSaid = large.audit(request);
+  const onResponse = large.audit(request);
   const startMs = broker.clock.monotonic();
   const running = answer.handler.handle(request, callFor(answer, { resolve, reject }), broker);
   const [response] = await Promise.all([promise, running]);
   // Handlers continue in microtasks, so their time is known only now. Time spent waiting costs one slice too many.
   broker.slices.spendSince(startMs);
-  onSaid?.(response);
+  onResponse?.(response);
   return response as Struct;
 }
 
 /** A call that has the client's identity, and hands the response to `resolve`. */
-function callFor(whole: Answer, to: { resolve(response: unknown): void; reject(error: unknown): void }): Call<unknown> {
+function callFor(
+  whole: InFlightRequest,
+  to: { resolve(response: unknown): void; reject(error: unknown): void },
+): Call<unknown> {
   const unexpected = (): void => assert(false, "an API that is handled in parts has a response to each request");
   const { header, listener, remoteHost, session, quotaCharge } = whole;
   return {

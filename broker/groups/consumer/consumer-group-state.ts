@@ -7,7 +7,7 @@ import { type AdmitsGrowth, memberBytes, NO_MEMORY, withRecords } from "../group
 import type { Assignor, Partitions, Subscriber } from "./assignment.ts";
 import type { ConsumerGroupChange, MemberMetadata, ResolvedRegex } from "./group-changes.ts";
 import { ASSIGNMENT_WEIGHTS, GroupTables, regexBytes } from "./group-tables-state.ts";
-import { answerOf, type ConsumerHeartbeat, type HeartbeatAnswer, isWhole, refusal } from "./heartbeat.ts";
+import { answerOf, type ConsumerHeartbeat, type HeartbeatAnswer, isFullHeartbeat, refusal } from "./heartbeat.ts";
 import {
   type CurrentAssignment,
   type HeldPartitions,
@@ -80,7 +80,7 @@ export class ConsumerGroup {
   #changes: ConsumerGroupChange[] = [];
   /** The inverse of each of `#changes`. */
   #inverses: ConsumerGroupChange[] = [];
-  #sharedOutAtMs = Number.NEGATIVE_INFINITY;
+  #assignedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(ports: ConsumerGroupPorts, admits: AdmitsGrowth = () => true) {
     this.#ports = ports;
@@ -103,7 +103,7 @@ export class ConsumerGroup {
   undo(): void {
     for (const inverse of this.#inverses.toReversed()) this.tables.apply(inverse);
     this.keep();
-    this.#sharedOutAtMs = Number.NEGATIVE_INFINITY;
+    this.#assignedAtMs = Number.NEGATIVE_INFINITY;
   }
 
   change(change: ConsumerGroupChange): void {
@@ -167,8 +167,13 @@ export class ConsumerGroup {
     const heartbeatIntervalMs = Math.ceil(this.limits.heartbeatIntervalMs / (isWaiting ? HASTE : 1));
     // A member that is still in its previous epoch has missed a response, which may have had its assignment.
     const isBehind = memberEpoch !== before?.epoch;
-    const isNews = memberEpoch === JOINS || isBehind || isWhole(request) || !isSame(before?.assigned, after.assigned);
-    return answerOf({ memberEpoch: after.epoch, assignment: isNews ? after.assigned : null, heartbeatIntervalMs });
+    const sendsAssignment =
+      memberEpoch === JOINS || isBehind || isFullHeartbeat(request) || !isSame(before?.assigned, after.assigned);
+    return answerOf({
+      memberEpoch: after.epoch,
+      assignment: sendsAssignment ? after.assigned : null,
+      heartbeatIntervalMs,
+    });
   }
 
   #problemOf(request: ConsumerHeartbeat): HeartbeatAnswer | null {
@@ -194,12 +199,12 @@ export class ConsumerGroup {
       const isNew = holder === undefined && !members.has(memberId);
       return isNew ? this.fullProblem() : null;
     }
-    const isNobody = instanceId !== null && holder === undefined;
-    if (!isNobody && holder !== undefined && holder !== memberId) {
+    const isUnknownInstance = instanceId !== null && holder === undefined;
+    if (!isUnknownInstance && holder !== undefined && holder !== memberId) {
       return refusal(kafkaErrors.FENCED_INSTANCE_ID, `instance id ${instanceId} is in use by member ${holder}`);
     }
     const current = currents.get(memberId);
-    if (isNobody || current === undefined) {
+    if (isUnknownInstance || current === undefined) {
       return refusal(kafkaErrors.UNKNOWN_MEMBER_ID, `${memberId} is not a member of the group`);
     }
     if (memberEpoch < JOINS || isIn(current, request)) return null;
@@ -324,7 +329,7 @@ export class ConsumerGroup {
         before !== undefined && before.topicRegex === metadata.topicRegex && hasSame(before.topics, metadata.topics);
       if (!isAsBefore || (assignorBefore !== null && assignorBefore !== this.assignor)) this.#bump();
     }
-    this.#shareOut(nowMs);
+    this.#updateAssignment(nowMs);
     return this.#reconcile(member, owned, nowMs);
   }
 
@@ -368,7 +373,7 @@ export class ConsumerGroup {
   refresh(nowMs: number): void {
     if (this.tables.members.size === 0) return;
     if (this.tables.topicsHash !== this.#topicsHash()) this.#bump();
-    this.#shareOut(nowMs);
+    this.#updateAssignment(nowMs);
   }
 
   /** Regular expressions were resolved. */
@@ -399,9 +404,9 @@ export class ConsumerGroup {
   }
 
   /** Computes a new assignment, if anything has changed and the assignment interval has passed. */
-  #shareOut(nowMs: number): void {
+  #updateAssignment(nowMs: number): void {
     const { epoch, targetEpoch, members, targets } = this.tables;
-    if (epoch === targetEpoch || nowMs < this.#sharedOutAtMs + this.limits.assignmentIntervalMs) return;
+    if (epoch === targetEpoch || nowMs < this.#assignedAtMs + this.limits.assignmentIntervalMs) return;
     const partitionCounts = new Map<TopicId, number>();
     for (const name of this.tables.topicNames()) {
       const topic = this.#ports.topic(name);
@@ -409,7 +414,7 @@ export class ConsumerGroup {
     }
     if (!this.#hasRoomToAssign(partitionCounts)) {
       // Members keep their partitions, and the group stays in the state Assigning.
-      this.#sharedOutAtMs = nowMs + NO_MEMORY_RETRY_MS;
+      this.#assignedAtMs = nowMs + NO_MEMORY_RETRY_MS;
       return;
     }
     // In most groups all members read the same topics. Then they share one set.
@@ -425,7 +430,7 @@ export class ConsumerGroup {
       if (!isSame(targets.get(member), value)) this.change({ kind: "memberTarget", member, value });
     }
     this.change({ kind: "target", value: { epoch } });
-    this.#sharedOutAtMs = nowMs;
+    this.#assignedAtMs = nowMs;
   }
 
   #hasRoomToAssign(partitionCounts: ReadonlyMap<TopicId, number>): boolean {
@@ -475,7 +480,7 @@ export class ConsumerGroup {
     for (const waits of this.#changedWaits) this.#firstEndMs = Math.min(this.#firstEndMs, endOf(waits));
     this.#changedWaits.clear();
     const isDue = this.state === "Assigning";
-    return Math.min(this.#firstEndMs, isDue ? this.#sharedOutAtMs + this.limits.assignmentIntervalMs : NEVER);
+    return Math.min(this.#firstEndMs, isDue ? this.#assignedAtMs + this.limits.assignmentIntervalMs : NEVER);
   }
 
   /** Removes members whose session or revocation has timed out. Computes a new assignment if one is due. */
@@ -492,7 +497,7 @@ export class ConsumerGroup {
       if (endMs <= nowMs) gone.push(member);
     }
     this.remove(gone);
-    if (this.tables.members.size > 0) this.#shareOut(nowMs);
+    if (this.tables.members.size > 0) this.#updateAssignment(nowMs);
   }
 
   /**

@@ -45,5 +45,5 @@ export const refusal = (errorCode: number, errorMessage: string | null = null): 
   answerOf({ errorCode, errorMessage });
 
 /** A member that says everything wants to hear everything. */
-export const isWhole = ({ rebalanceTimeoutMs, topics, topicRegex, owned }: ConsumerHeartbeat): boolean =>
+export const isFullHeartbeat = ({ rebalanceTimeoutMs, topics, topicRegex, owned }: ConsumerHeartbeat): boolean =>
   rebalanceTimeoutMs >= 0 && (topics !== null || topicRegex !== null) && owned !== null;

@@ -207,8 +207,8 @@ export class HostedConsumerGroup implements HostedGroup {
   }
 
   transactionalCommitProblem(who: Committer, commits: Commits): number {
-    const isNobody = who.generationId === -1 && who.memberId === "" && who.instanceId === null;
-    return isNobody ? 0 : this.commitProblem(who, commits);
+    const isNonMember = who.generationId === -1 && who.memberId === "" && who.instanceId === null;
+    return isNonMember ? 0 : this.commitProblem(who, commits);
   }
 
   #problemOf({ memberId, generationId: memberEpoch }: Committer, commits: Commits): number {

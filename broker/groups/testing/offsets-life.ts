@@ -8,7 +8,7 @@ import { FakeReplica } from "../../testing/fake-replica.ts";
 import { GroupPartition } from "../group-partition.ts";
 
 const TOPIC = "t";
-const NOBODY = { memberId: "", instanceId: null, generationId: -1 };
+const NO_MEMBER = { memberId: "", instanceId: null, generationId: -1 };
 
 /** What a record or marker says. Keys are `GROUP/PARTITION`. */
 type Said =
@@ -81,7 +81,7 @@ export class OffsetsLife {
   async commit(key: string, value: number): Promise<void> {
     const { group, at } = placeOf(key);
     this.#note({ kind: "commit", key, value });
-    this.partition.commit(group, NOBODY, { commits: [{ ...at, value: offsetOf(value) }], done: this.#answered });
+    this.partition.commit(group, NO_MEMBER, { commits: [{ ...at, value: offsetOf(value) }], done: this.#answered });
     await this.settled();
   }
 
@@ -90,7 +90,7 @@ export class OffsetsLife {
     const { group, at } = placeOf(key);
     this.#note({ kind: "stage", key, value, producer });
     this.partition.commitInTransaction(group, {
-      who: NOBODY,
+      who: NO_MEMBER,
       commits: [{ ...at, value: offsetOf(value) }],
       producer: { id: producer, epoch: 0 },
       takePart: () => this.takePart(),

@@ -4,8 +4,8 @@ import { isInternalTopic, isReservedTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } f
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
 import { type MetadataRequest, type MetadataResponse, metadata } from "../../wire/apis/03-metadata.ts";
-import { askedOnce } from "../shared/deduplicate.ts";
-import { NOT_ASKED, operationsOn, operationsOnCluster } from "../shared/authorized-operations.ts";
+import { deduplicated } from "../shared/deduplicate.ts";
+import { NOT_REQUESTED, operationsOn, operationsOnCluster } from "../shared/authorized-operations.ts";
 import { isAllowedOnCluster } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
@@ -73,14 +73,14 @@ function answer(
     describeTopic(topic, {
       broker,
       listener: call.listener,
-      operations: request.includeTopicAuthorizedOperations ? operationsOn(call, "TOPIC", topic.name) : NOT_ASKED,
+      operations: request.includeTopicAuthorizedOperations ? operationsOn(call, "TOPIC", topic.name) : NOT_REQUESTED,
     });
   const topics = isForAll(request.topics, call.header.apiVersion)
     ? broker.image
         .topics()
         .filter(({ name }) => call.sees("DESCRIBE", "TOPIC", name))
         .map(describe)
-    : askedOnce(request.topics ?? [], keyOf).map((asked) =>
+    : deduplicated(request.topics ?? [], keyOf).map((asked) =>
         describeAsked(asked, { broker, call, describe, creationErrors }),
       );
   call.answer({
@@ -89,7 +89,7 @@ function answer(
     clusterId: broker.clusterId,
     controllerId: controllerOf(broker, listed),
     topics,
-    clusterAuthorizedOperations: request.includeClusterAuthorizedOperations ? operationsOnCluster(call) : NOT_ASKED,
+    clusterAuthorizedOperations: request.includeClusterAuthorizedOperations ? operationsOnCluster(call) : NOT_REQUESTED,
   });
 }
 

@@ -5,7 +5,7 @@ import {
   type ListPartitionReassignmentsResponse,
   listPartitionReassignments,
 } from "../../wire/apis/46-list-partition-reassignments.ts";
-import { partitionsAskedOnce } from "../shared/deduplicate.ts";
+import { deduplicatedPartitions } from "../shared/deduplicate.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { askController } from "../../context/controller-calls.ts";
@@ -27,7 +27,7 @@ async function list(
   const partitions =
     topics === undefined
       ? null
-      : partitionsAskedOnce(topics, ({ name }) => name).flatMap(({ name: topic, partitionIndexes }) =>
+      : deduplicatedPartitions(topics, ({ name }) => name).flatMap(({ name: topic, partitionIndexes }) =>
           partitionIndexes.map((partition) => ({ topic, partition })),
         );
   const response =

@@ -4,7 +4,7 @@ import {
   type DescribeClusterResponse,
   describeCluster,
 } from "../../wire/apis/60-describe-cluster.ts";
-import { NOT_ASKED, operationsOnCluster } from "../shared/authorized-operations.ts";
+import { NOT_REQUESTED, operationsOnCluster } from "../shared/authorized-operations.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { controllerOf, endpointOf, listedBrokers } from "../shared/leaders.ts";
@@ -46,7 +46,7 @@ function describe(
     clusterId,
     controllerId: controllerOf(broker, listedBrokers(broker, listener)),
     brokers,
-    clusterAuthorizedOperations: includeClusterAuthorizedOperations ? operationsOnCluster(call) : NOT_ASKED,
+    clusterAuthorizedOperations: includeClusterAuthorizedOperations ? operationsOnCluster(call) : NOT_REQUESTED,
   };
 }
 

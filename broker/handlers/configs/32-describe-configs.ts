@@ -13,7 +13,7 @@ import {
   type DescribeConfigsResponse,
   describeConfigs,
 } from "../../wire/apis/32-describe-configs.ts";
-import { askedOnce } from "../shared/deduplicate.ts";
+import { deduplicated } from "../shared/deduplicate.ts";
 import { configDenial, isResourceType, resourceKind, unknownResourceType } from "./config-resources.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
@@ -41,7 +41,7 @@ export const describeConfigsHandler = handler(
 
 /** The answer to an entry that names its keys grows with the entry. */
 const resourcesOnce = (resources: readonly Asked[]): Asked[] =>
-  askedOnce(resources, ({ resourceType, resourceName, configurationKeys }) =>
+  deduplicated(resources, ({ resourceType, resourceName, configurationKeys }) =>
     configurationKeys === null ? `${resourceType} ${resourceName}` : null,
   );
 

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { GroupPartition } from "../../groups/group-partition.ts";
 import { type OffsetCommitRequest, type OffsetCommitResponse, offsetCommit } from "../../wire/apis/08-offset-commit.ts";
-import { allRefused, askedCommits } from "./asked-commits.ts";
+import { allRefused, checkCommits } from "./checked-commits.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";
 import { type Call, handler } from "../handler.ts";
@@ -25,7 +25,7 @@ function commit(request: OffsetCommitRequest, call: Call<OffsetCommitResponse>, 
     return call.answer({ throttleTimeMs: 0, topics: allRefused(topics, found.errorCode) });
   }
   const version = call.header.apiVersion;
-  const { commits, answers } = askedCommits(purpose, topics, { groupId, isById: version >= BY_ID_SINCE });
+  const { commits, answers } = checkCommits(purpose, topics, { groupId, isById: version >= BY_ID_SINCE });
   const done = (errorCode: number): void => call.answer({ throttleTimeMs: 0, topics: answers(errorCode) });
   const problem = problemOf(request, version, found.partition);
   if (problem !== 0) return done(problem);

@@ -3,7 +3,7 @@ import { type LeaderEpoch, NO_OFFSET, NO_TOPIC_ID, type PartitionIndex, type Top
 import type { CommittedOffsets, TopicPartition } from "../../groups/offsets/committed-offsets.ts";
 import type { CommittedOffset } from "../../groups/group-records.ts";
 import { type OffsetFetchRequest, type OffsetFetchResponse, offsetFetch } from "../../wire/apis/09-offset-fetch.ts";
-import { askedOnce, partitionsAskedOnce } from "../shared/deduplicate.ts";
+import { deduplicated, deduplicatedPartitions } from "../shared/deduplicate.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead, replacedAmong } from "./group-calls.ts";
 import { type Call, handler } from "../handler.ts";
@@ -52,10 +52,10 @@ const BY_ID_SINCE = 10;
 const WHOLE_ERROR_SINCE = 2;
 const UNSTABLE = kafkaErrors.UNSTABLE_OFFSET_COMMIT;
 const TOPIC_DENIED = kafkaErrors.TOPIC_AUTHORIZATION_FAILED;
-const NOBODY: ReadonlySet<string> = new Set();
+const NO_NAMES: ReadonlySet<string> = new Set();
 
 function fetch(request: OffsetFetchRequest, call: Call<OffsetFetchResponse>, broker: BrokerContext): void {
-  if (!request.requireStable) return answer(request, { call, broker, replaced: NOBODY });
+  if (!request.requireStable) return answer(request, { call, broker, replaced: NO_NAMES });
   // The connection's next requests do not wait for this one.
   replacedAmong(broker, groupsOf(request))
     .then((replaced) => answer(request, { call, broker, replaced }))
@@ -103,7 +103,7 @@ function answer(request: OffsetFetchRequest, { call, broker, replaced }: Asking)
 
 /** The answer to an entry that names its partitions grows with the entry. */
 const groupsOnce = (groups: OffsetFetchRequest["groups"]): OffsetFetchRequest["groups"] =>
-  askedOnce(groups, ({ groupId, topics }) => (topics === null ? groupId : null));
+  deduplicated(groups, ({ groupId, topics }) => (topics === null ? groupId : null));
 
 function offsetsOf(purpose: Purpose, { groupId, topics, isById, requireStable, isReplaced, who }: AskedGroup): Group {
   const { broker, call } = purpose;
@@ -115,7 +115,7 @@ function offsetsOf(purpose: Purpose, { groupId, topics, isById, requireStable, i
   const offsets = found.partition.offsets(groupId);
   const isUnstable: IsUnstable = (at) => requireStable && found.partition.isUnstable(groupId, at);
   if (topics === null) return { groupId, errorCode: 0, topics: everything(purpose, { offsets, isById, isUnstable }) };
-  const asked = partitionsAskedOnce(topics, ({ name, topicId }) => (isById ? topicId : name));
+  const asked = deduplicatedPartitions(topics, ({ name, topicId }) => (isById ? topicId : name));
   const told = asked.map(({ name, topicId, partitionIndexes }) => {
     const topic = isById ? broker.image.topic(topicId) : (broker.image.topicByName(name) ?? { name, topicId: null });
     const isDenied = topic !== undefined && !call.may("DESCRIBE", "TOPIC", topic.name);

@@ -37,7 +37,7 @@ const SHARES_SINCE = 6;
 const SHARE_KEY = /^.+:[\w-]{22}:\d+$/s;
 /** The single-coordinator fields, which are unused in a batched response. */
 const UNUSED = { errorCode: 0, nodeId: 0 as BrokerId, host: "", port: 0 };
-const NOBODY = { nodeId: -1 as BrokerId, host: "", port: -1 };
+const NO_COORDINATOR = { nodeId: -1 as BrokerId, host: "", port: -1 };
 
 async function find(
   request: FindCoordinatorRequest,
@@ -124,17 +124,17 @@ function found(
   { key, place, problem, listener }: { key: string; place: Place; problem: Problem | null; listener: string },
 ): Found {
   const ownProblem = problem ?? (key === "" ? place.namelessProblem : null);
-  if (ownProblem !== null) return { key, ...NOBODY, ...ownProblem };
+  if (ownProblem !== null) return { key, ...NO_COORDINATOR, ...ownProblem };
   const topic = broker.image.topicByName(place.topic);
   const rows = topic === undefined ? [] : broker.image.partitions(topic.topicId);
   const row = rows[place.partitionOf(key, rows.length)];
-  const leader = row === undefined ? NOBODY.nodeId : reachableLeader(broker, row, listener);
+  const leader = row === undefined ? NO_COORDINATOR.nodeId : reachableLeader(broker, row, listener);
   const leaderRow = broker.image.broker(leader);
   const endpoint = leaderRow === undefined ? undefined : endpointOf(leaderRow, listener);
   if (endpoint === undefined) {
     return {
       key,
-      ...NOBODY,
+      ...NO_COORDINATOR,
       errorCode: kafkaErrors.COORDINATOR_NOT_AVAILABLE,
       errorMessage: "the coordinator partition has no leader",
     };

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicPartition } from "../../groups/offsets/committed-offsets.ts";
 import { type OffsetDeleteRequest, type OffsetDeleteResponse, offsetDelete } from "../../wire/apis/47-offset-delete.ts";
-import { askedOnce } from "../shared/deduplicate.ts";
+import { deduplicated } from "../shared/deduplicate.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "./group-calls.ts";
 import { type Call, handler } from "../handler.ts";
@@ -30,7 +30,7 @@ function remove(request: OffsetDeleteRequest, call: Call<OffsetDeleteResponse>, 
     const row = denied.has(topic) ? undefined : topicByName(broker, topic).topic;
     return row !== undefined && broker.image.partitions(row.topicId)[partition] !== undefined;
   };
-  const known = askedOnce(asked.filter(isThere), ({ topic, partition }) => `${topic}/${partition}`);
+  const known = deduplicated(asked.filter(isThere), ({ topic, partition }) => `${topic}/${partition}`);
   found.partition.deleteOffsets(groupId, known, (errors) => {
     if (typeof errors === "number") return refuse(errors);
     const codes = new Map(known.map(({ topic, partition }, at) => [`${topic}/${partition}`, errors[at] ?? 0]));

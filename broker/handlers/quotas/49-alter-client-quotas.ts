@@ -75,8 +75,8 @@ async function alter(
 }
 
 function isAdopted({ image }: BrokerContext, { entity, values }: QuotaChange): boolean {
-  const inForce: QuotaValues = image.quotas.get(quotaEntityKey(entity))?.values ?? {};
-  return Object.entries(values).every(([key, value]) => (inForce[key as keyof QuotaValues] ?? null) === value);
+  const current: QuotaValues = image.quotas.get(quotaEntityKey(entity))?.values ?? {};
+  return Object.entries(values).every(([key, value]) => (current[key as keyof QuotaValues] ?? null) === value);
 }
 
 export const alterClientQuotasHandler = handler(alterClientQuotas, { served: { min: 0, max: 1 } }, alter);

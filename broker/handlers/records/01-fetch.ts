@@ -76,7 +76,7 @@ const READ_COMMITTED = 1;
 type TopicAnswer = Pick<FetchedPartition, "topic" | "topicId"> & { readonly partitions: PartitionAnswer[] };
 
 /** One fetch request in flight. It polls its partitions, and again those that change while it waits. */
-class Fetching implements PartitionOwner, SessionUser {
+class FetchOperation implements PartitionOwner, SessionUser {
   readonly #request: FetchRequest;
   readonly #call: Call<FetchResponse>;
   readonly #broker: BrokerContext;
@@ -129,7 +129,7 @@ class Fetching implements PartitionOwner, SessionUser {
   start(): void {
     // An arrow function here would keep the response until the whole heap is collected (docs/adr/0009).
     this.#call.onGone = this.#end.bind(this);
-    this.#look();
+    this.#poll();
   }
 
   onPartitionChange(): void {
@@ -139,7 +139,7 @@ class Fetching implements PartitionOwner, SessionUser {
   wake(): void {
     if (this.#isWoken || this.#phase === "firstLook") return;
     this.#isWoken = true;
-    if (this.#pause === null) queueMicrotask(() => this.#lookAgain());
+    if (this.#pause === null) queueMicrotask(() => this.#pollAgain());
   }
 
   hurry(): void {
@@ -147,26 +147,26 @@ class Fetching implements PartitionOwner, SessionUser {
     if (this.#phase === "waiting") this.#answer();
   }
 
-  #lookAgain(): void {
+  #pollAgain(): void {
     if (this.#phase !== "waiting" || !this.#isWoken) return;
     this.#phase = "lookingAgain";
     this.#isWoken = false;
     try {
-      this.#look();
+      this.#poll();
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  #look(): void {
+  #poll(): void {
     this.#bytes = 0;
     this.#diskBytes = 0;
     this.#isImmediate = this.#request.maxWaitMs <= 0 || (this.#session === null && this.#wanted.length === 0);
-    this.#lookFrom(0);
+    this.#pollFrom(0);
   }
 
   /** Polls the partitions from index `at`, and waits for each partition that is read from disk. */
-  #lookFrom(at: number): void {
+  #pollFrom(at: number): void {
     const startMs = this.#wanted.length > STEP_PARTITIONS ? this.#broker.clock.monotonic() : null;
     for (let next = at; next < this.#wanted.length; next++) {
       if (startMs !== null && next - at === STEP_PARTITIONS) return this.#continueAt(next, startMs);
@@ -177,12 +177,12 @@ class Fetching implements PartitionOwner, SessionUser {
       }
       const partition = this.#wanted[next]!;
       if (!partition.hasChanged && this.#answers[next]?.records.length === 0) continue;
-      const result = this.#lookAt(partition, next);
+      const result = this.#pollPartition(partition, next);
       if (result === null) continue;
       result
         .catch((error: unknown) => this.#unreadable(partition, error))
         .then((answer) => this.#accept(next, answer))
-        .then(() => this.#lookFrom(next + 1))
+        .then(() => this.#pollFrom(next + 1))
         .catch((error: unknown) => this.#fail(error));
       return;
     }
@@ -194,10 +194,10 @@ class Fetching implements PartitionOwner, SessionUser {
   #continueAt(next: number, startMs: number): void {
     const { slices } = this.#broker;
     slices.spendSince(startMs);
-    if (!slices.isUsedUp) return this.#lookFrom(next);
+    if (!slices.isUsedUp) return this.#pollFrom(next);
     slices
       .wait()
-      .then(() => this.#phase === "over" || this.#lookFrom(next))
+      .then(() => this.#phase === "over" || this.#pollFrom(next))
       .catch((error: unknown) => this.#fail(error));
   }
 
@@ -207,7 +207,7 @@ class Fetching implements PartitionOwner, SessionUser {
   }
 
   /** Polls one partition. Returns a promise when its records come from disk. */
-  #lookAt(partition: FetchedPartition, at: number): Promise<PartitionAnswer> | null {
+  #pollPartition(partition: FetchedPartition, at: number): Promise<PartitionAnswer> | null {
     const { index, leaderEpoch, fetchOffset } = partition;
     const isFirst = this.#bytes === 0;
     partition.hasChanged = false;
@@ -221,8 +221,8 @@ class Fetching implements PartitionOwner, SessionUser {
       return this.#accept(at, this.#refusal(index, kafkaErrors.UNSUPPORTED_COMPRESSION_TYPE));
     }
     this.#replicas[at] = replica;
-    const elsewhere = this.#readRole === "sendsAway" ? this.#elsewhere(partition, topic, replica) : null;
-    if (elsewhere !== null) return this.#accept(at, elsewhere);
+    const redirect = this.#readRole === "sendsAway" ? this.#redirect(partition, topic, replica) : null;
+    if (redirect !== null) return this.#accept(at, redirect);
     const divergence = this.#divergence(replica, partition);
     if (divergence !== null) return this.#accept(at, divergence);
     const room = Math.min(partition.bytesMax, this.#bytesMax - this.#bytes);
@@ -285,7 +285,7 @@ class Fetching implements PartitionOwner, SessionUser {
   }
 
   /** Redirects the client to a follower in its rack. Null when there is none, so that the leader serves it. */
-  #elsewhere(partition: FetchedPartition, topic: TopicRow, replica: HostedReplica): PartitionAnswer | null {
+  #redirect(partition: FetchedPartition, topic: TopicRow, replica: HostedReplica): PartitionAnswer | null {
     const { index, fetchOffset } = partition;
     const place = { rack: this.#request.rackId, listener: this.#call.listener, from: fetchOffset };
     const preferredReadReplica = preferredReplica(this.#broker, { topic, index, replica }, place);
@@ -370,7 +370,7 @@ class Fetching implements PartitionOwner, SessionUser {
     if (!isFirst || this.#isWoken) {
       this.#pause ??= this.#broker.deadlines.after(WAKE_PAUSE_MS, () => {
         this.#pause = null;
-        this.#lookAgain();
+        this.#pollAgain();
       });
     }
     this.#phase = "waiting";
@@ -379,7 +379,7 @@ class Fetching implements PartitionOwner, SessionUser {
     this.#deadline = this.#broker.deadlines.after(this.#request.maxWaitMs, () => {
       this.#deadline = null;
       this.#isWoken = true;
-      this.#lookAgain();
+      this.#pollAgain();
     });
   }
 
@@ -460,7 +460,7 @@ const isOverQuota = ({ quotaCharge }: Call<FetchResponse>): boolean =>
 const IDLE: SessionUser = { wake: () => {}, hurry: () => {} };
 
 /** Handles an incremental fetch request: it lists only the differences from the session's previous request. */
-function fetchOn(
+function fetchIncrementally(
   session: FetchSession,
   request: FetchRequest,
   on: { call: Call<FetchResponse>; broker: BrokerContext },
@@ -484,7 +484,7 @@ function fetchOn(
     call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId: session.id, responses: [] });
     return session.release();
   }
-  const fetching = new Fetching(request, { call, broker, session });
+  const fetching = new FetchOperation(request, { call, broker, session });
   broker.fetchSessions.use(session, fetching);
   fetching.start();
 }
@@ -510,13 +510,13 @@ export const fetchHandler = handler(fetch, { served: { min: 4, max: 18 } }, (req
     if (isOverQuota(call)) {
       return call.answer({ throttleTimeMs: 0, errorCode: 0, sessionId: NO_SESSION, responses: [] });
     }
-    return new Fetching(request, { call, broker, session: null }).start();
+    return new FetchOperation(request, { call, broker, session: null }).start();
   }
   if (session === undefined) {
     const errorCode = kafkaErrors.FETCH_SESSION_ID_NOT_FOUND;
     return call.answer({ throttleTimeMs: 0, errorCode, sessionId: NO_SESSION, responses: [] });
   }
   session.whenFree(() => {
-    if (call.isOpen) fetchOn(session, request, { call, broker });
+    if (call.isOpen) fetchIncrementally(session, request, { call, broker });
   });
 });

@@ -17,9 +17,9 @@ const ABORTABLE_SINCE = 11;
 /** First version whose batches add their partitions to the transaction (KIP-890). Older clients add them first. */
 const ADDING_SINCE = 12;
 /** The backoff before a retry, like Kafka's `add.partitions.to.txn.retry.backoff.ms`. */
-const ASK_AGAIN_MS = 20;
+const RETRY_BACKOFF_MS = 20;
 /** Like Kafka's `add.partitions.to.txn.retry.backoff.max.ms`. */
-const ASKING_MS_MAX = 100;
+const RETRY_BACKOFF_MS_MAX = 100;
 
 /** The producer of the transactional batches, or the error with which the entire request is rejected. */
 interface Writer {
@@ -28,14 +28,14 @@ interface Writer {
   readonly producer: { readonly id: number; readonly epoch: number } | null;
 }
 
-const NOBODY: Writer = { errorCode: 0, producer: null };
+const NO_WRITER: Writer = { errorCode: 0, producer: null };
 
 /**
  * The producer of a request's transactional batches. They require a transactional id, and must all belong to one
  * producer; otherwise Kafka rejects the entire request. The request may contain non-transactional batches too.
  */
 export function writerOf({ transactionalId, topicData }: ProduceRequest): Writer {
-  let writer = NOBODY;
+  let writer = NO_WRITER;
   for (const { partitionData } of topicData) {
     for (const { records } of partitionData) {
       if (records === null || records.length < BATCH_HEADER_BYTES || !isTransactional(records, 0)) continue;
@@ -87,12 +87,12 @@ export class ProduceTransaction {
    */
   async ask(partitions: Participation["partitions"]): Promise<readonly number[]> {
     const { clock, transactions } = this.#broker;
-    const endMs = clock.monotonic() + ASKING_MS_MAX;
+    const endMs = clock.monotonic() + RETRY_BACKOFF_MS_MAX;
     for (;;) {
       const codes = await transactions.takePart({ ...this.#who, partitions });
       const isTooEarly = this.#who.mayAdd && codes.includes(kafkaErrors.CONCURRENT_TRANSACTIONS);
       if (!isTooEarly || clock.monotonic() >= endMs) return codes;
-      await sleep(clock, ASK_AGAIN_MS);
+      await sleep(clock, RETRY_BACKOFF_MS);
     }
   }
 
@@ -106,13 +106,13 @@ export class ProduceTransaction {
         return { errorCode, errorMessage: "the partition is not in the producer's transaction" };
       }
       case kafkaErrors.CONCURRENT_TRANSACTIONS:
-        return this.#who.mayAdd ? { errorCode: code, errorMessage: null } : tryAgain(code);
+        return this.#who.mayAdd ? { errorCode: code, errorMessage: null } : retriable(code);
       case kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS:
       case kafkaErrors.COORDINATOR_NOT_AVAILABLE:
       case kafkaErrors.NOT_COORDINATOR:
       // Another partition of the request was rejected, so this partition was not checked.
       case kafkaErrors.OPERATION_NOT_ATTEMPTED:
-        return tryAgain(code);
+        return retriable(code);
       default:
         return { errorCode: code, errorMessage: null };
     }
@@ -120,7 +120,7 @@ export class ProduceTransaction {
 }
 
 /** After this code every client resends its records, without refreshing its metadata first. */
-const tryAgain = (code: number): { errorCode: number; errorMessage: string } => ({
+const retriable = (code: number): { errorCode: number; errorMessage: string } => ({
   errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS,
   errorMessage: `the transaction coordinator cannot verify the transaction yet: ${kafkaErrorName(code)}`,
 });

@@ -168,7 +168,7 @@ class ShareFetching implements ShareSessionUser {
   }
 
   get #isEnough(): boolean {
-    return this.#isFull || (this.#bytes > 0 && this.#bytes >= this.#request.minBytes) || this.#answer.hasNews;
+    return this.#isFull || (this.#bytes > 0 && this.#bytes >= this.#request.minBytes) || this.#answer.hasNewError;
   }
 
   /** The partition as the group reads it here; null when this broker does not lead it. */

@@ -18,7 +18,7 @@ interface Told {
 /** What a share fetch answers: the partitions with records, errors or acknowledgements. */
 export class ShareAnswer {
   /** The client has to know of an error at once. */
-  hasNews = false;
+  hasNewError = false;
   readonly #topics = new Map<TopicId, Map<PartitionIndex, Told>>();
 
   give(partition: SessionPartition, { records, acquired }: ShareDelivery): void {
@@ -30,7 +30,7 @@ export class ShareAnswer {
   /** The client hears of it in every answer, and at once when it is news: it may take a while to turn elsewhere. */
   refuse(partition: SessionPartition, errorCode: number): void {
     this.#of(partition.topicId, partition.index).errorCode = errorCode;
-    if (partition.toldError !== errorCode) this.hasNews = true;
+    if (partition.toldError !== errorCode) this.hasNewError = true;
     partition.toldError = errorCode;
   }
 

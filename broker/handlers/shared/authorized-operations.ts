@@ -9,7 +9,7 @@ const supported = {
 } as const satisfies { readonly [T in ResourceType]?: readonly Operation[] };
 
 /** The answer when it was not asked for. */
-export const NOT_ASKED = -0x8000_0000;
+export const NOT_REQUESTED = -0x8000_0000;
 const NONE = 0;
 
 /** What the client may do to a resource, as bits: that of an operation is its number (KIP-430). */

@@ -5,7 +5,7 @@
  */
 
 /** Removes the items that have the same key as an earlier item. Items with the key `null` are all kept. */
-export function askedOnce<T>(items: readonly T[], keyOf: (item: T) => string | null): T[] {
+export function deduplicated<T>(items: readonly T[], keyOf: (item: T) => string | null): T[] {
   const seen = new Set<string>();
   return items.filter((item) => {
     const key = keyOf(item);
@@ -14,7 +14,7 @@ export function askedOnce<T>(items: readonly T[], keyOf: (item: T) => string | n
 }
 
 /** The same topics, without duplicate partitions. */
-export function partitionsAskedOnce<T extends { readonly partitionIndexes: readonly number[] }>(
+export function deduplicatedPartitions<T extends { readonly partitionIndexes: readonly number[] }>(
   topics: readonly T[],
   keyOf: (topic: T) => string,
 ): T[] {

@@ -80,7 +80,7 @@ function codesOf(broker: BrokerContext, transaction: Transaction): Promise<CodeO
   const { transactionalId, producerId, producerEpoch, verifyOnly, topics } = transaction;
   const found: FoundTransactions = transactionalId === "" ? NAMELESS : broker.transactions.find(transactionalId);
   if (found.kind === "refused") return Promise.resolve(() => found.errorCode);
-  const problems = problemsOf(broker, topics, NOBODY);
+  const problems = problemsOf(broker, topics, NO_NAMES);
   if (problems !== null) return Promise.resolve(problems);
   const producer = { producerId, producerEpoch };
   const partitions = partitionsOf(topics);
@@ -100,7 +100,7 @@ function codesOf(broker: BrokerContext, transaction: Transaction): Promise<CodeO
 }
 
 const NAMELESS = { kind: "refused", errorCode: kafkaErrors.INVALID_REQUEST } as const;
-const NOBODY: ReadonlySet<string> = new Set();
+const NO_NAMES: ReadonlySet<string> = new Set();
 
 /** Null when every partition may be added. */
 function problemsOf(broker: BrokerContext, topics: Topics, denied: ReadonlySet<string>): CodeOf | null {

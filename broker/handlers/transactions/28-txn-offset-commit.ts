@@ -5,7 +5,7 @@ import {
   type TxnOffsetCommitResponse,
   txnOffsetCommit,
 } from "../../wire/apis/28-txn-offset-commit.ts";
-import { allRefused, askedCommits } from "../groups/asked-commits.ts";
+import { allRefused, checkCommits } from "../groups/checked-commits.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { findGroup, onceRead } from "../groups/group-calls.ts";
 import { type Call, handler } from "../handler.ts";
@@ -38,7 +38,7 @@ function commit(request: TxnOffsetCommitRequest, call: Call<TxnOffsetCommitRespo
   const found = findGroup(purpose, groupId, { mayBeUnnamed: true });
   if (found.kind === "refused") return refuse(found.errorCode);
   const { partition } = found;
-  const { commits, answers } = askedCommits(purpose, topics, { groupId, isById: version >= BY_ID_SINCE });
+  const { commits, answers } = checkCommits(purpose, topics, { groupId, isById: version >= BY_ID_SINCE });
   const { producerId, producerEpoch, memberId, groupInstanceId: instanceId } = request;
   partition.commitInTransaction(groupId, {
     who: { memberId, instanceId, generationId: request.generationIdOrMemberEpoch },

@@ -1,6 +1,6 @@
 import type { LeaderEpoch, PartitionIndex } from "#base/ids.ts";
 import { type DescribeProducersResponse, describeProducers } from "../../wire/apis/61-describe-producers.ts";
-import { partitionsAskedOnce } from "../shared/deduplicate.ts";
+import { deduplicatedPartitions } from "../shared/deduplicate.ts";
 import { handler } from "../handler.ts";
 import { findReplica, type Purpose, topicByNameFor } from "../shared/leaders.ts";
 
@@ -34,7 +34,7 @@ export const describeProducersHandler = handler(
   ({ topics }, call, broker) =>
     call.answer({
       throttleTimeMs: 0,
-      topics: partitionsAskedOnce(topics, ({ name }) => name).map(({ name, partitionIndexes }) => ({
+      topics: deduplicatedPartitions(topics, ({ name }) => name).map(({ name, partitionIndexes }) => ({
         name,
         partitions: partitionIndexes.map((partition) => describe({ broker, call, operation: "READ" }, name, partition)),
       })),

@@ -8,7 +8,7 @@ import type { Authentication, ListenerLogins } from "../../security/authenticati
 import { plainAddress } from "../../security/host.ts";
 import { listenersOpenTo, type PresentedCertificate, passwordMechanismsOf } from "../../security/http-logins.ts";
 import {
-  CROWDED,
+  TOO_MANY_LOGINS,
   type Failed,
   MALFORMED,
   type Proven,
@@ -134,7 +134,7 @@ async function provenBy(
   const mechanisms = passwordMechanismsOf(listeners);
   if (mechanisms.length === 0) return PASSWORDS_OFF;
   const proven = await authentication.checkPassword({ user, password, host, mechanisms });
-  if (proven === "crowded") return CROWDED;
+  if (proven === "crowded") return TOO_MANY_LOGINS;
   if (proven !== null) return proven;
   return authentication.knows(user) ? { ...WRONG_PASSWORD, user } : WRONG_PASSWORD;
 }

@@ -42,7 +42,7 @@ const FILE_PACE: Pace = { everyMs: 60_000, againMs: 5000 };
 const RETRY_MS_FIRST = 1000;
 const RETRY_MS_MAX = 60_000;
 /** A login whose key is being read waits so long. No other login ever waits. */
-const PATIENCE_MS = 5000;
+const KEY_WAIT_MS_MAX = 5000;
 
 /**
  * The keys of one issuer, read again now and then. While they cannot be read the earlier ones count: a login does not
@@ -109,7 +109,7 @@ export class IssuerKeys {
     const reading = this.#reading ?? (isDue ? this.#readNow() : null);
     if (reading === null) return this.#keys;
     const { promise: isOver, resolve } = Promise.withResolvers<void>();
-    const timer = this.#clock.after(PATIENCE_MS, resolve);
+    const timer = this.#clock.after(KEY_WAIT_MS_MAX, resolve);
     await Promise.race([reading, isOver]);
     timer.cancel();
     return this.#keys;

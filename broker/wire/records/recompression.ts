@@ -9,7 +9,13 @@ import {
   compressionOf,
   withBody,
 } from "./record-batch.ts";
-import { type BatchFault, type BatchLimits, tooLarge, UNREADABLE, validateOpened } from "./record-batch-validation.ts";
+import {
+  type BatchFault,
+  type BatchLimits,
+  tooLarge,
+  UNREADABLE,
+  validateDecompressed,
+} from "./record-batch-validation.ts";
 
 export type Recompressed =
   | { readonly kind: "batch"; readonly bytes: Uint8Array }
@@ -33,7 +39,9 @@ export async function recompress(batch: Uint8Array, target: RecompressionTarget)
   try {
     return await withDecompressed({ codec: from, body, slices: target.slices }, async (records) => {
       const isChecked = from === compressionCodecs.none;
-      const fault = isChecked ? undefined : await target.slices.run(validateOpened(batch, records, target.limits));
+      const fault = isChecked
+        ? undefined
+        : await target.slices.run(validateDecompressed(batch, records, target.limits));
       return fault === undefined ? await compressed(batch, records, target) : { kind: "fault", fault };
     });
   } catch (error) {

@@ -163,7 +163,7 @@ export async function validateInThread(
 ): Promise<BatchFault | undefined> {
   try {
     const batch = { codec: compressionOf(bytes, 0), body: bytes.subarray(BATCH_HEADER_BYTES), slices };
-    return await withDecompressed(batch, (body) => slices.run(validateOpened(bytes, body, limits)));
+    return await withDecompressed(batch, (body) => slices.run(validateDecompressed(bytes, body, limits)));
   } catch (error) {
     if (isMalformed(error)) return UNREADABLE;
     throw error;
@@ -175,7 +175,7 @@ const KEYLESS = "a record for a compacted topic must have a key";
 const UNNAMED = Symbol("unnamed");
 
 /** Checks the records of a compressed batch, after they were decompressed to `body`. Steps for `TimeSlices.run`. */
-export function* validateOpened(
+export function* validateDecompressed(
   bytes: Uint8Array,
   body: Uint8Array,
   limits: BatchLimits,

@@ -52,7 +52,7 @@ export class ShareGroup {
   #changes: ShareGroupChange[] = [];
   /** The inverse of each of `#changes`. */
   #inverses: ShareGroupChange[] = [];
-  #sharedOutAtMs = Number.NEGATIVE_INFINITY;
+  #assignedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(ports: ShareGroupPorts, admits: AdmitsGrowth = () => true) {
     this.#ports = ports;
@@ -75,7 +75,7 @@ export class ShareGroup {
   undo(): void {
     for (const inverse of this.#inverses.toReversed()) this.apply(inverse);
     this.keep();
-    this.#sharedOutAtMs = Number.NEGATIVE_INFINITY;
+    this.#assignedAtMs = Number.NEGATIVE_INFINITY;
   }
 
   #change(change: ShareGroupChange): void {
@@ -145,12 +145,12 @@ export class ShareGroup {
     this.#sessions.set(memberId, nowMs + sessionTimeoutMs);
     if (before === undefined || !hasSame(before.topics, after.topics)) this.#bump();
     this.#keepRead();
-    this.#shareOut(nowMs);
+    this.#updateAssignment(nowMs);
     // A member in its previous epoch has missed a response, which may have had the assignment.
     const isBehind = memberEpoch !== this.currents.get(memberId)?.epoch;
-    const isNews = this.#reconcile(memberId) || memberEpoch === JOINS || topics !== null || isBehind;
+    const sendsAssignment = this.#reconcile(memberId) || memberEpoch === JOINS || topics !== null || isBehind;
     const { epoch, assigned } = this.currents.get(memberId)!;
-    const assignment = isNews ? assigned : null;
+    const assignment = sendsAssignment ? assigned : null;
     return { errorCode: 0, errorMessage: null, memberEpoch: epoch, assignment, heartbeatIntervalMs };
   }
 
@@ -194,7 +194,7 @@ export class ShareGroup {
     if (this.members.size === 0) return;
     if (this.#topicsHash !== this.#hashOfTopics()) this.#bump();
     this.#keepRead();
-    this.#shareOut(nowMs);
+    this.#updateAssignment(nowMs);
   }
 
   /** Restarts the sessions of all members, because another coordinator received their last heartbeats. */
@@ -206,7 +206,7 @@ export class ShareGroup {
   /** When `advance` has to be called, in monotonic milliseconds. */
   get nextDeadlineMs(): number {
     const isDue = this.members.size > 0 && this.epoch > this.targetEpoch;
-    let next = isDue ? this.#sharedOutAtMs + this.#ports.limits().assignmentIntervalMs : NEVER;
+    let next = isDue ? this.#assignedAtMs + this.#ports.limits().assignmentIntervalMs : NEVER;
     for (const endMs of this.#sessions.values()) next = Math.min(next, endMs);
     return next;
   }
@@ -219,7 +219,7 @@ export class ShareGroup {
       else if (endMs <= nowMs) gone.push(member);
     }
     this.#remove(gone);
-    if (this.members.size > 0) this.#shareOut(nowMs);
+    if (this.members.size > 0) this.#updateAssignment(nowMs);
   }
 
   /** The share state of these partitions is initialized, so members can consume them. */
@@ -227,7 +227,7 @@ export class ShareGroup {
     this.changeKept(withInitialized(this.kept, partitions));
     if (this.members.size === 0) return;
     this.#bump();
-    this.#shareOut(nowMs);
+    this.#updateAssignment(nowMs);
   }
 
   changeKept(value: KeptPartitions): void {
@@ -283,9 +283,9 @@ export class ShareGroup {
   }
 
   /** Computes a new assignment, if anything has changed and the assignment interval has passed. */
-  #shareOut(nowMs: number): void {
+  #updateAssignment(nowMs: number): void {
     const { epoch, targetEpoch, members } = this;
-    if (epoch === targetEpoch || nowMs < this.#sharedOutAtMs + this.#ports.limits().assignmentIntervalMs) return;
+    if (epoch === targetEpoch || nowMs < this.#assignedAtMs + this.#ports.limits().assignmentIntervalMs) return;
     const readable = new Map<TopicId, ReadonlySet<number>>();
     const subscribers: Subscriber[] = [...members].map(([id, { topics: names }]) => {
       const topics = new Set<TopicId>();
@@ -302,7 +302,7 @@ export class ShareGroup {
       if (!isSame(this.#targets.get(member), value)) this.#change({ kind: "memberTarget", member, value });
     }
     this.#change({ kind: "target", value: { epoch } });
-    this.#sharedOutAtMs = nowMs;
+    this.#assignedAtMs = nowMs;
   }
 
   /** Moves the member to the epoch of the last assignment. Returns whether its partitions changed. */

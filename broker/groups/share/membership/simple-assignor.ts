@@ -15,7 +15,7 @@ export function assignSimply(members: readonly Subscriber[], readable: Partition
     const partitions = topics.flatMap((topic) =>
       Array.from(readable.get(topic) ?? [], (partition): At => [topic, partition]),
     );
-    if (partitions.length > 0 && readers.length > 0) shareOut(shares, readers, partitions);
+    if (partitions.length > 0 && readers.length > 0) distribute(shares, readers, partitions);
   }
   return shares.all;
 }
@@ -36,7 +36,7 @@ function pools(members: readonly Subscriber[]): readonly Pool[] {
   return all.map((topic) => ({ readers: members.filter(({ topics }) => topics.has(topic)), topics: [topic] }));
 }
 
-function shareOut(shares: Shares, readers: readonly Subscriber[], partitions: readonly At[]): void {
+function distribute(shares: Shares, readers: readonly Subscriber[], partitions: readonly At[]): void {
   const readersOfEach = Math.ceil(readers.length / partitions.length);
   const places = partitions.length * readersOfEach;
   const least = Math.floor(places / readers.length);

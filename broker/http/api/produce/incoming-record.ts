@@ -36,8 +36,8 @@ export function bytesIn(format: Format, field: "key" | "value", given: unknown):
 }
 
 export function fromBase64(field: string, text: string): Buffer | RecordFault {
-  const isSound = BASE64.test(text) && text.replace(/=+$/, "").length % 4 !== 1;
-  return isSound ? Buffer.from(text, "base64") : new RecordFault(`${field} contains invalid base64 encoding`);
+  const isValid = BASE64.test(text) && text.replace(/=+$/, "").length % 4 !== 1;
+  return isValid ? Buffer.from(text, "base64") : new RecordFault(`${field} contains invalid base64 encoding`);
 }
 
 /** The partition that a record names; null when it names none. */

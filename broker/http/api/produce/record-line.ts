@@ -83,8 +83,8 @@ function bytesOf(given: Given, field: "key" | "value", format: Format): Buffer |
 
 function timestampIn(given: unknown): number | null | RecordFault {
   if (given === undefined || given === null) return null;
-  const isSound = typeof given === "number" && Number.isInteger(given) && given >= 0 && given <= TIMESTAMP_MAX;
-  return isSound ? given : new RecordFault("timestamp must be milliseconds since 1970");
+  const isValid = typeof given === "number" && Number.isInteger(given) && given >= 0 && given <= TIMESTAMP_MAX;
+  return isValid ? given : new RecordFault("timestamp must be milliseconds since 1970");
 }
 
 const NO_HEADERS: IncomingRecord["headers"] = [];

@@ -82,8 +82,8 @@ export class GroupOffsets {
 
   /** Commits in the background, one commit at a time. A failure is logged, and the next commit makes up for it. */
   commitLater(positions: readonly number[]): void {
-    const isNews = positions.some((offset, index) => offset !== this.#committed[index]);
-    if (!isNews || this.#running !== null) return;
+    const hasAdvanced = positions.some((offset, index) => offset !== this.#committed[index]);
+    if (!hasAdvanced || this.#running !== null) return;
     this.#running = this.commit(positions).then((refused) => {
       this.#running = null;
       if (refused === null) return;

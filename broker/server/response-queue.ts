@@ -1,12 +1,12 @@
-import type { Answer } from "./answer.ts";
+import type { InFlightRequest } from "./in-flight-request.ts";
 
 /** Up to this many sent responses may remain in the array before it is copied without them. */
 const LEFT_MAX = 64;
 
 /** The responses of one connection. They are sent in request order, regardless of which is ready first. */
-export class AnswerQueue {
+export class ResponseQueue {
   /** The entries before `#first` have been sent. */
-  #answers: Answer[] = [];
+  #answers: InFlightRequest[] = [];
   #first = 0;
   /** Bytes of the requests whose responses are in the queue. */
   requestBytes = 0;
@@ -18,27 +18,27 @@ export class AnswerQueue {
   }
 
   /** The next response to send. */
-  get next(): Answer | undefined {
+  get next(): InFlightRequest | undefined {
     return this.#answers[this.#first];
   }
 
   /** The unsent responses, in order. */
-  all(): Answer[] {
+  all(): InFlightRequest[] {
     return this.#answers.slice(this.#first);
   }
 
-  add(answer: Answer): void {
+  add(answer: InFlightRequest): void {
     this.#answers.push(answer);
     this.requestBytes += answer.requestBytes;
   }
 
   /** Counts the bytes of a response that has become ready. */
-  countReady(answer: Answer): void {
+  countReady(answer: InFlightRequest): void {
     for (const chunk of answer.chunks) this.readyBytes += chunk.length;
   }
 
   /** Removes and returns the next response; null while its handler has not responded. */
-  takeReady(): Answer | null {
+  takeReady(): InFlightRequest | null {
     const answer = this.next;
     if (answer === undefined || answer.state === "waiting") {
       this.#compact();

@@ -27,7 +27,7 @@ interface TopicAnswer {
 
 type Commit = { topic: string; partition: number; value: CommittedOffset };
 
-export interface AskedCommits {
+export interface CheckedCommits {
   /** The offsets that can be committed. */
   readonly commits: readonly Commit[];
   /** The response for each partition, given the error code with which `commits` completed. */
@@ -46,11 +46,11 @@ const RECORD_BYTES_MAX = 80;
  * Checks the offsets' topics, the client's ACLs, and the size of the metadata. All offsets get
  * INVALID_COMMIT_OFFSET_SIZE when they are too large together.
  */
-export function askedCommits(
+export function checkCommits(
   purpose: Purpose,
   topics: readonly AskedTopic[],
   of: { groupId: string; isById: boolean },
-): AskedCommits {
+): CheckedCommits {
   const { broker } = purpose;
   // If a partition is listed several times, its last offset takes precedence.
   const lastCommits = new Map<string, Commit>();

@@ -9,7 +9,7 @@ import { firstErrorIn } from "./first-error.ts";
 import type { RequestCharge } from "./memory-account.ts";
 
 /** The connection that a request belongs to. */
-export interface AnswerOwner {
+export interface RequestOwner {
   readonly listener: string;
   readonly remoteHost: string;
   readonly session: SaslSession | null;
@@ -19,12 +19,12 @@ export interface AnswerOwner {
   /** Null when no quota applies to the client that sends such a request. */
   quotaChargeOf(header: RequestHeader): RequestQuotaCharge | null;
   /** The response to a request with a quota charge is about to be written. */
-  onQuotaCharge(answer: Answer, quotaCharge: RequestQuotaCharge): void;
+  onQuotaCharge(answer: InFlightRequest, quotaCharge: RequestQuotaCharge): void;
   /** Throttles the client: reads nothing from the connection for `ms`. */
   holdBack(ms: number): void;
-  expectResponse(answer: Answer, bytes: number): void;
-  onReady(answer: Answer): void;
-  onFailed(answer: Answer, error: unknown): void;
+  expectResponse(answer: InFlightRequest, bytes: number): void;
+  onReady(answer: InFlightRequest): void;
+  onFailed(answer: InFlightRequest, error: unknown): void;
 }
 
 /**
@@ -36,7 +36,7 @@ export interface AnswerOwner {
 type State = "waiting" | "ready" | "closing" | "abandoned";
 
 /** What a connection knows about a request when it starts it. */
-export interface BegunRequest {
+export interface StartedRequest {
   readonly header: RequestHeader;
   readonly handler: Handler;
   readonly requestBytes: number;
@@ -46,7 +46,7 @@ export interface BegunRequest {
 }
 
 /** One request in flight, as its handler sees it, and then its response. */
-export class Answer implements Call<unknown> {
+export class InFlightRequest implements Call<unknown> {
   readonly header: RequestHeader;
   readonly handler: Handler;
   readonly listener: string;
@@ -60,7 +60,7 @@ export class Answer implements Call<unknown> {
   throttleMs = 0;
   readonly requestBytes: number;
   readonly startedAtMs: number;
-  readonly #owner: AnswerOwner;
+  readonly #owner: RequestOwner;
   state: State = "waiting";
   chunks: readonly Uint8Array[] = [];
   /** The first error code in the response; 0 when there is none. */
@@ -70,9 +70,9 @@ export class Answer implements Call<unknown> {
   /** The request's share of the memory budget; null if it has none. */
   charge: RequestCharge | null = null;
   /** Called with the handler's response, even if the client has disconnected meanwhile. */
-  onSaid: ((response: unknown) => void) | null = null;
+  onResponse: ((response: unknown) => void) | null = null;
 
-  constructor(request: BegunRequest, owner: AnswerOwner) {
+  constructor(request: StartedRequest, owner: RequestOwner) {
     this.header = request.header;
     this.handler = request.handler;
     this.listener = owner.listener;
@@ -149,8 +149,8 @@ export class Answer implements Call<unknown> {
   }
 
   #say(response: unknown, state: State): void {
-    const tell = this.onSaid;
-    this.onSaid = null;
+    const tell = this.onResponse;
+    this.onResponse = null;
     tell?.(response);
     if (!this.isOpen) return;
     const { apiVersion: version, correlationId } = this.header;
