@@ -4,7 +4,7 @@ import { nodeClock } from "#adapters/node-clock.ts";
 import { openFolder } from "#adapters/node-disk.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { readOptionsFile } from "#adapters/options-file.ts";
-import { endOnBugs, reasonOf, stopOnSignals } from "#adapters/process-end.ts";
+import { exitOnUncaughtErrors, reasonOf, stopOnSignals } from "#adapters/process-end.ts";
 import { tokenGuard } from "#adapters/request-guard.ts";
 import { certificatesIn } from "#adapters/tls/certificate-folder.ts";
 import { ProcessTls } from "#adapters/tls/process-tls.ts";
@@ -44,7 +44,7 @@ export async function runController(args: readonly string[]): Promise<void> {
     const { text, file } = await readOptionsFile(args, "controller/main.ts");
     const options = parseControllerOptions(text, file);
     const logger = winstonLogger({ controller: options.http.port }, options.logLevel);
-    endOnBugs(logger, (reason) => die(EXIT.failed, reason));
+    exitOnUncaughtErrors(logger, (reason) => die(EXIT.failed, reason));
     await serve(options, logger);
   } catch (error) {
     die(EXIT.badStart, reasonOf(error));

@@ -2,7 +2,7 @@ import { processMetrics } from "#adapters/process-metrics.ts";
 import { type HttpServer, serveHttp } from "#adapters/http-network.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
-import { endOnBugs, reasonOf, stopOnSignals } from "#adapters/process-end.ts";
+import { exitOnUncaughtErrors, reasonOf, stopOnSignals } from "#adapters/process-end.ts";
 import { type RequestGuard, tokenGuard } from "#adapters/request-guard.ts";
 import { Handshakes } from "#adapters/tls/handshakes.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
@@ -43,7 +43,7 @@ export async function runOperator(env: NodeJS.ProcessEnv): Promise<void> {
   try {
     const options = operatorOptions(env);
     const logger = winstonLogger({ operator: options.podName }, options.logLevel);
-    endOnBugs(
+    exitOnUncaughtErrors(
       logger,
       (reason) => die(EXIT.failed, reason),
       (error) => BugFence.claims(error),

@@ -1,6 +1,6 @@
 import { nodeClock } from "#adapters/node-clock.ts";
 import { readOptionsFile } from "#adapters/options-file.ts";
-import { endOnBugs, reasonOf } from "#adapters/process-end.ts";
+import { exitOnUncaughtErrors, reasonOf } from "#adapters/process-end.ts";
 import { CertificateFolder, certificatesIn } from "#adapters/tls/certificate-folder.ts";
 import { TokenFiles } from "#adapters/token-files.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
@@ -13,7 +13,7 @@ export async function runBroker(args: readonly string[]): Promise<void> {
     const { text, file } = await readOptionsFile(args, "broker/main.ts");
     const options = parseBrokerOptions(text, file);
     const logger = winstonLogger({ broker: options.brokerId }, options.logLevel);
-    endOnBugs(logger, (reason) => die(EXIT.failed, reason));
+    exitOnUncaughtErrors(logger, (reason) => die(EXIT.failed, reason));
     const tokens = new TokenFiles({ current: options.tokenFile }, () => nodeClock.monotonic());
     const { kafka, http, api, tlsFolder } = options;
     const certificates = certificatesIn(tlsFolder, { clock: nodeClock, logger });

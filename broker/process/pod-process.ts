@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { nodeClock } from "#adapters/node-clock.ts";
-import { endOnBugs, reasonOf } from "#adapters/process-end.ts";
+import { exitOnUncaughtErrors, reasonOf } from "#adapters/process-end.ts";
 import { certificatesIn } from "#adapters/tls/certificate-folder.ts";
 import { TokenFiles } from "#adapters/token-files.ts";
 import { winstonLogger } from "#adapters/winston-logger.ts";
@@ -29,7 +29,7 @@ export async function runPod(env: NodeJS.ProcessEnv, folders: PodFolders): Promi
     );
     const { listeners, http, api, ...options } = podOptions(text, env, file);
     const logger = winstonLogger({ broker: options.brokerId }, options.logLevel);
-    endOnBugs(logger, (reason) => die(EXIT.failed, reason));
+    exitOnUncaughtErrors(logger, (reason) => die(EXIT.failed, reason));
     const ports = { clock: nodeClock, logger };
     const files = { current: `${folders.token}/current`, previous: `${folders.token}/previous` };
     const tokens = new TokenFiles(files, () => nodeClock.monotonic());

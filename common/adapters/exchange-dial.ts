@@ -4,7 +4,7 @@ import { FEATURES_HEADER, featuresIn } from "../contract/features.ts";
 import type { Address, ExchangeResult } from "../ports/network.ts";
 import { intoOneBuffer } from "./receive-buffer.ts";
 import { earlyFirst, socketStream } from "./socket-stream.ts";
-import { type Credentials, speaksNoTls } from "./tls/credentials.ts";
+import { type Credentials, isPlaintextPeerError } from "./tls/credentials.ts";
 import { dial as openSocket } from "./tls/secure-dial.ts";
 
 const HEAD_BYTES_MAX = 16 * 1024;
@@ -64,7 +64,7 @@ class Dial {
   }
 
   onError({ code, message }: NodeJS.ErrnoException): void {
-    if (speaksNoTls(code)) this.#end("plaintext");
+    if (isPlaintextPeerError(code)) this.#end("plaintext");
     else this.fail(message);
   }
 

@@ -13,7 +13,7 @@ import { nodeHttp } from "./node-http.ts";
 import type { GuardedRequest, RequestGuard } from "./request-guard.ts";
 import { reusingSocket } from "./reusing-socket.ts";
 import type { StartTls } from "./tcp-listener.ts";
-import { type Credentials, speaksNoTls } from "./tls/credentials.ts";
+import { type Credentials, isPlaintextPeerError } from "./tls/credentials.ts";
 import { clusterOf } from "./tls/handshakes.ts";
 import { acceptTls } from "./tls/http-over-tls.ts";
 import { type PeerTls, tryTlsFirst } from "./tls/peer-tls.ts";
@@ -40,7 +40,7 @@ export function httpNetwork(
   const question = async (address: Address, options: Question): Promise<Reply> => {
     const attempt = async (credentials: Credentials | null): Promise<Reply | "plaintext"> => {
       const reply = await ask(address, options, { credentials });
-      return "errorCode" in reply && speaksNoTls(reply.errorCode) ? "plaintext" : reply;
+      return "errorCode" in reply && isPlaintextPeerError(reply.errorCode) ? "plaintext" : reply;
     };
     const reply = await tryTlsFirst(address, { tls, attempt });
     return typeof reply === "string" ? { errorCode: "BROKEN" } : reply;

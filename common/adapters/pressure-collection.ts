@@ -4,14 +4,14 @@ import { trimAllocator } from "./idle-collection.ts";
 /** A collection must be able to free at least this much. */
 const WORTH_BYTES = 48 * 1024 * 1024;
 
-export interface PressedProcess {
+export interface MonitoredProcess {
   /** Half of a pod's memory limit. */
   readonly heapLimitBytes: number;
   residentBytes(): number;
   collect(): void;
 }
 
-const thisProcess = (): PressedProcess => ({
+const thisProcess = (): MonitoredProcess => ({
   heapLimitBytes: getHeapStatistics().heap_size_limit,
   residentBytes: () => process.memoryUsage.rss(),
   collect() {

@@ -13,7 +13,7 @@ export const reasonOf = (error: unknown): string => {
  * Ends the process after an uncaught exception or rejection: its state cannot be trusted then.
  * @param isContained  true for a rejection after which only a part of the process was ended.
  */
-export function endOnBugs(
+export function exitOnUncaughtErrors(
   logger: Logger,
   die: (reason: string) => never,
   isContained: (error: unknown) => boolean = () => false,

@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { processorWaitMs } from "./processor-waits.ts";
+import { cpuWaitMs } from "./cpu-waits.ts";
 import { SlowWrites } from "./slow-writes.ts";
 
 /** `write` says whether the next write, right behind it, may be made in the calling thread. */
@@ -29,7 +29,7 @@ test("on a busy machine, time without a processor does not count as the disk's",
 });
 
 test("what a thread has waited for a processor never falls", () => {
-  const before = processorWaitMs();
+  const before = cpuWaitMs();
   expect(before).toBeGreaterThanOrEqual(0);
-  expect(processorWaitMs()).toBeGreaterThanOrEqual(before);
+  expect(cpuWaitMs()).toBeGreaterThanOrEqual(before);
 });

@@ -1,4 +1,4 @@
-import { processorWaitMs } from "./processor-waits.ts";
+import { cpuWaitMs } from "./cpu-waits.ts";
 
 const SLOW_WRITE_MS = 5;
 /** After a slow write the disk uses the pool for so many times as long, at most for `SLOW_PERIOD_MS`. */
@@ -24,7 +24,7 @@ export class SlowWrites {
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #waitedBeforeMs = 0;
 
-  constructor(waitedMs = processorWaitMs) {
+  constructor(waitedMs = cpuWaitMs) {
     this.#waitedMs = waitedMs;
   }
 

@@ -2,7 +2,7 @@ import { isMainThread, parentPort, Worker, workerData } from "node:worker_thread
 import { type ErrorCode, isTidemarkError, TidemarkError } from "../base/errors.ts";
 import type { Compactor, KeyJob, KeyResult, RewriteJob, RewriteResult } from "../ports/compactor.ts";
 import { reasonOf } from "./process-end.ts";
-import { standBehind } from "./thread-priority.ts";
+import { lowerThreadPriority } from "./thread-priority.ts";
 
 /** Limit for V8's heap in the thread. The buffers of keys and blocks lie outside that heap. */
 const HEAP_MB_MAX = 64;
@@ -81,7 +81,7 @@ function conclude<T>(answer: Answer, resolve: (result: T) => void, reject: (erro
 export function serveCompactor(compactorFor: (dataFolder: string) => Compactor): void {
   const port = parentPort;
   if (isMainThread || port === null) throw new Error("this module must run as a worker thread of a broker");
-  standBehind();
+  lowerThreadPriority();
   const compactor = compactorFor(workerData as string);
   port.on("message", (asked: Asked) => {
     const work: Promise<unknown> =

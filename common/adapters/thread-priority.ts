@@ -5,6 +5,6 @@ const STEPS_BEHIND = 10;
 const STEPS_MAX = 19;
 
 /** Lowers the thread's priority. On other systems than Linux this would lower the priority of the whole process. */
-export function standBehind(): void {
+export function lowerThreadPriority(): void {
   if (process.platform === "linux") setPriority(Math.min(STEPS_MAX, getPriority() + STEPS_BEHIND));
 }

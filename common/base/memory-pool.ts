@@ -34,7 +34,7 @@ export class MemoryPool {
 const VIEW_BYTES_MIN = 64 * 1024;
 
 /** Gives the block of which `chunk` is a view back to its pool, if it comes from one. */
-export function giveBackBlock(chunk: Uint8Array): void {
+export function releaseBlock(chunk: Uint8Array): void {
   const owner = chunk.length < VIEW_BYTES_MIN ? undefined : owners.get(chunk.buffer);
   owner?.giveBack(new Uint8Array(chunk.buffer));
 }

@@ -3,7 +3,7 @@ import { type AclChange, withExclusions } from "./default-ids.ts";
 import type { QuotaRow, QuotaValues } from "./quotas.ts";
 import { isSameOwner, type ResourceOwner } from "./resource-owner.ts";
 import type { SecurityRows } from "./security.ts";
-import { type HeldQuotas, keysOf, tenantQuotas, withoutKeys } from "./tenant-quotas.ts";
+import { type CurrentQuotas, keysOf, tenantQuotas, withoutKeys } from "./tenant-quotas.ts";
 import { NO_EXPIRY_MS, principalOf, scramMechanismNames, type UserRow, type Verifier } from "./users.ts";
 
 /** All that a User resource gives its user. */
@@ -26,7 +26,7 @@ export interface ManagedUser {
 }
 
 /** What there is of a user: its row, and the rules. Those of other principals matter only for default-ids.ts. */
-export interface HeldUser extends HeldQuotas {
+export interface CurrentUser extends CurrentQuotas {
   readonly row: UserRow | undefined;
   readonly acls: readonly AclRow[];
 }
@@ -43,7 +43,7 @@ export interface UserChange {
  *
  * @param nowMs  Unix time: brokers compare it with the end of the earlier password.
  */
-export function changeOfUser(held: HeldUser, wanted: ManagedUser, nowMs: number): UserChange | null {
+export function changeOfUser(held: CurrentUser, wanted: ManagedUser, nowMs: number): UserChange | null {
   const { name, owner, overlapMs, saltUid, keepsPassword = false } = wanted;
   const verifiers = Object.fromEntries(
     scramMechanismNames.flatMap((mechanism) => {
@@ -68,7 +68,7 @@ export function changeOfUser(held: HeldUser, wanted: ManagedUser, nowMs: number)
   return { security: isSecuritySame ? null : rows, quotas };
 }
 
-function changedAcls(held: HeldUser, wanted: ManagedUser): AclChange {
+function changedAcls(held: CurrentUser, wanted: ManagedUser): AclChange {
   const own = held.acls.filter(({ principal }) => principal === principalOf(wanted.name));
   const stored = new Map(own.map((acl) => [aclKey(acl), acl]));
   const wantedKeys = new Set(wanted.acls.map(aclKey));
@@ -84,14 +84,14 @@ function changedAcls(held: HeldUser, wanted: ManagedUser): AclChange {
   };
 }
 
-function changedQuotas(held: HeldUser, wanted: ManagedUser): QuotaRow[] {
+function changedQuotas(held: CurrentUser, wanted: ManagedUser): QuotaRow[] {
   const { values, managedKeys = [] } = quotasAfter(held, wanted);
   const isSameValues = keysOf(values, held.quotas).every((key) => values[key] === held.quotas[key]);
   if (isSameValues && managedKeys.join() === (held.managedQuotaKeys ?? []).join()) return [];
   return [{ entity: { user: wanted.name }, values, ...(managedKeys.length === 0 ? {} : { managedKeys }) }];
 }
 
-function quotasAfter(held: HeldUser, { quotas, tenant }: ManagedUser): Omit<QuotaRow, "entity"> {
+function quotasAfter(held: CurrentUser, { quotas, tenant }: ManagedUser): Omit<QuotaRow, "entity"> {
   if (tenant === undefined) return { values: quotas ?? quotasOfTools(held) };
   const requested = quotas ?? {};
   // 0.1.0 did not record who set which key. A value that differs from the User's may be an administrator's.
@@ -103,11 +103,11 @@ function quotasAfter(held: HeldUser, { quotas, tenant }: ManagedUser): Omit<Quot
 }
 
 /** The quotas that remain without those that the resource set. */
-const quotasOfTools = ({ row, quotas, managedQuotaKeys = [] }: HeldUser): QuotaValues =>
+const quotasOfTools = ({ row, quotas, managedQuotaKeys = [] }: CurrentUser): QuotaValues =>
   row?.hasQuotas === true ? {} : withoutKeys(quotas, managedQuotaKeys);
 
 /** What goes with a user whose resource is gone. */
-export function removalOfUser(name: string, held: HeldUser): UserChange {
+export function removalOfUser(name: string, held: CurrentUser): UserChange {
   const principal = principalOf(name);
   const values = quotasOfTools(held);
   const own = held.acls.filter((acl) => acl.principal === principal);

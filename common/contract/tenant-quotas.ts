@@ -13,7 +13,7 @@ import {
  */
 
 /** The stored quotas that concern one user, whatever client id it uses. */
-export interface HeldQuotas {
+export interface CurrentQuotas {
   readonly quotas: QuotaValues;
   /** Keys of `quotas` that a tenant's User set. */
   readonly managedQuotaKeys?: readonly QuotaKey[] | undefined;
@@ -24,7 +24,7 @@ export interface HeldQuotas {
 /** Lowest precedence first (KIP-55). Quotas of named client ids are missing: a client chooses its id. */
 const DEFAULTS: readonly QuotaEntity[] = [{ "client-id": null }, { user: null }, { user: null, "client-id": null }];
 
-export function heldQuotasOf(quotas: Quotas, user: string): HeldQuotas {
+export function currentQuotasOf(quotas: Quotas, user: string): CurrentQuotas {
   const rowOf = (entity: QuotaEntity): QuotaRow | undefined => quotas.get(quotaEntityKey(entity));
   const own = rowOf({ user });
   const defaultQuotas: QuotaValues = Object.assign({}, ...DEFAULTS.map((entity) => rowOf(entity)?.values));
@@ -39,7 +39,7 @@ export const withoutKeys = (values: QuotaValues, keys: readonly string[]): Quota
 
 /** The quotas that a tenant's user gets, and which of them are its User's. */
 export function tenantQuotas(
-  { quotas, managedQuotaKeys = [], defaultQuotas = {} }: HeldQuotas,
+  { quotas, managedQuotaKeys = [], defaultQuotas = {} }: CurrentQuotas,
   { requested, ceilings }: { requested: QuotaValues; ceilings: QuotaValues },
 ): Required<Omit<QuotaRow, "entity">> {
   const ofAdministrator = withoutKeys(quotas, managedQuotaKeys);

@@ -4,7 +4,7 @@ import type { AclFilter, AclRow } from "#contract/acls.ts";
 import type { AdminResponse } from "#contract/control.ts";
 import type { ManagedUser } from "#contract/managed-user.ts";
 import { type QuotaChange, quotasOfUser, type QuotaValues } from "#contract/quotas.ts";
-import { heldQuotasOf } from "#contract/tenant-quotas.ts";
+import { currentQuotasOf } from "#contract/tenant-quotas.ts";
 import type { ScramMechanism, Verifier } from "#contract/users.ts";
 import { apply, rowsOf } from "./apply.ts";
 import { decide } from "./decide.ts";
@@ -254,7 +254,7 @@ describe("a user of a User resource", () => {
     const RATE = "producer_byte_rate";
     const tenant = (quotas?: QuotaValues, maxQuotas: QuotaValues = {}): ManagedUser =>
       wanted("x", { tenant: { maxQuotas }, ...(quotas && { quotas }) });
-    const quotasIn = (machine: Machine): QuotaValues => heldQuotasOf(machine.state.quotas, "alice").quotas;
+    const quotasIn = (machine: Machine): QuotaValues => currentQuotasOf(machine.state.quotas, "alice").quotas;
     const set = (machine: Machine, values: QuotaChange["values"], entity: QuotaChange["entity"] = { user: "alice" }) =>
       machine.take({
         kind: "quotasAlterRequested",

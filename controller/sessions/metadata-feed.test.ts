@@ -8,7 +8,12 @@ import type { MetadataVersion } from "#contract/rows.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { MetadataImage } from "../../broker/control/metadata-image.ts";
 import { parseToBroker } from "../../broker/control/parse.ts";
-import { brokerLost, emptyState, topicGone, topicMade } from "../../operator/adapters/kubernetes/testing/commits.ts";
+import {
+  brokerLost,
+  emptyState,
+  topicDeleted,
+  topicCreated,
+} from "../../operator/adapters/kubernetes/testing/commits.ts";
 import { anyChanges } from "../../test/simulation/store/workload.ts";
 import { SeededRandom } from "../../test/simulation/world/random.ts";
 import { apply, rowsOf } from "../machine/apply.ts";
@@ -75,7 +80,7 @@ test("what has changed since any version gives a broker the same image as a snap
 
 test("brokers that come at different versions share one snapshot, and get what has changed since", async () => {
   const world = new World();
-  world.commit(topicMade(1, 5000));
+  world.commit(topicCreated(1, 5000));
   const first = world.join();
   world.commit(brokerLost(world.state).slice(0, 1));
   const second = world.join();
@@ -91,14 +96,14 @@ test("brokers that come at different versions share one snapshot, and get what h
 
 test("brokers that lack the same changes get the same bytes, until the next commit", async () => {
   const world = new World();
-  world.commit(topicMade(1, 1));
+  world.commit(topicCreated(1, 1));
   const metadataVersion = world.state.version;
-  world.commit(topicMade(2, 5000));
+  world.commit(topicCreated(2, 5000));
   const [first, second] = [world.join({ metadataVersion }), world.join({ metadataVersion })];
   await settle();
   expect(second.chunks.length).toBeGreaterThan(2);
   expect(second.chunks.filter((chunk) => !first.chunks.includes(chunk))).toHaveLength(1);
-  world.commit(topicMade(3, 1));
+  world.commit(topicCreated(3, 1));
   const third = world.join({ metadataVersion });
   await settle();
   expect(third.messages()).toMatchObject([{ since: metadataVersion, snapshot: { partitions: { length: 5001 } } }]);
@@ -106,10 +111,10 @@ test("brokers that lack the same changes get the same bytes, until the next comm
 
 test("a broker that reads slowly is given little at a time, and gets everything in order", async () => {
   const world = new World();
-  world.commit(topicMade(1, 30_000));
+  world.commit(topicCreated(1, 30_000));
   const { near, far, messages } = world.join();
   near.pause();
-  world.commit(topicMade(2, 1));
+  world.commit(topicCreated(2, 1));
   await settle();
   expect(far.pendingBytes).toBeLessThan(150_000);
   near.resume();
@@ -119,20 +124,20 @@ test("a broker that reads slowly is given little at a time, and gets everything 
 
 test("a broker of an earlier release gets all rows in the messages themselves", async () => {
   const world = new World();
-  world.commit(topicMade(1, 1200));
+  world.commit(topicCreated(1, 1200));
   const snapshot = snapshotRows(world.state);
   const { lines } = world.join({ isOld: true });
-  world.commit(topicMade(2, 1));
+  world.commit(topicCreated(2, 1));
   await settle();
-  expect(lines()).toMatchObject([{ snapshot }, { rows: rowsOf(topicMade(2, 1)) }]);
+  expect(lines()).toMatchObject([{ snapshot }, { rows: rowsOf(topicCreated(2, 1)) }]);
 });
 
 test("after very many deleted topics the index forgets them, and brokers get a new snapshot", async () => {
   const world = new World();
-  world.commit(topicMade(1, 1));
+  world.commit(topicCreated(1, 1));
   const { version } = world.state;
   world.join();
-  world.commit(Array.from({ length: 10_001 }, (_, number) => topicGone(number)));
+  world.commit(Array.from({ length: 10_001 }, (_, number) => topicDeleted(number)));
   world.commit([]);
   expect(world.changes.rowsSince({ version, writer: "w" }, world.state)).toBeNull();
   const { messages } = world.join();

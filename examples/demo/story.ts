@@ -15,8 +15,8 @@ const KILL_SHARE = 0.25;
 export const RECORDS_MIN = 20_000;
 const OPEN_MIN = 5;
 /** The kill waits this long for more requests than the least. */
-const OPEN_WISH = 7;
-const OPEN_WISH_MS = 300;
+const OPEN_TARGET = 7;
+const OPEN_TARGET_MS = 300;
 const BY_SUCCESSOR = 5000;
 const QUEUED_MAX = 20_000;
 const LOOK_MS = 50;
@@ -221,8 +221,8 @@ export class Story {
     const wishedAtMs = performance.now();
     await new Promise<void>((resolve) => {
       tap.onProduce = (at) => {
-        const isLate = performance.now() - wishedAtMs > OPEN_WISH_MS;
-        if (at !== port || tap.openAt(port) < (isLate ? OPEN_MIN : OPEN_WISH)) return;
+        const isLate = performance.now() - wishedAtMs > OPEN_TARGET_MS;
+        if (at !== port || tap.openAt(port) < (isLate ? OPEN_MIN : OPEN_TARGET)) return;
         this.#openAtKill = tap.openAt(port);
         cluster.kill(pid);
         this.#killedAtMs = performance.now();

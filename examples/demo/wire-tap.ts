@@ -4,7 +4,7 @@ const PRODUCE = 0;
 const HEADER_BYTES = 8;
 
 /** What the client's socket factory is asked for. */
-export interface SocketWish {
+export interface SocketRequest {
   readonly host: string;
   readonly port: number;
   readonly onConnect: () => void;
@@ -31,7 +31,7 @@ export class WireTap {
     return this.#connected.get(port) ?? 0;
   }
 
-  readonly factory = ({ host, port, onConnect }: SocketWish): Socket => {
+  readonly factory = ({ host, port, onConnect }: SocketRequest): Socket => {
     const socket = connect({ host, port, noDelay: true }, onConnect);
     const id = this.#sockets++;
     const open = this.#open.get(port) ?? new Set<string>();

@@ -4,7 +4,7 @@ import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { ControllerCondition } from "../../controller/status.ts";
 import type { Breakdown, ClusterControlOptions, ClusterName, RecoverOutcome } from "../ports/cluster-control.ts";
-import type { ClusterNews, ClusterOverview, ClusterQuestions } from "../ports/cluster-overview.ts";
+import type { ClusterUpdate, ClusterOverview, ClusterQuestions } from "../ports/cluster-overview.ts";
 
 /** What a controller is asked, in whichever thread it runs. Arguments and answers are plain values. */
 export interface ControllerCalls {
@@ -45,7 +45,7 @@ export interface Heap {
 }
 
 export interface RunEvents {
-  onNews(news: ClusterNews): void;
+  onClusterUpdate(clusterUpdate: ClusterUpdate): void;
   onVitals(vitals: Vitals): void;
   /** The cluster is too large for the shared thread, or a request would make it so. Null in its own thread. */
   readonly onOutgrown: (() => void) | null;

@@ -13,7 +13,7 @@ import { Controller, type ControllerEnd, type ControllerOptions } from "../../co
 import { MetadataReports } from "../../controller/recovery/metadata-reports.ts";
 import type { ControllerStanding, MetadataProblem } from "../../controller/status.ts";
 import type { MetadataStore } from "../../controller/store/metadata-store.ts";
-import { GatheredNews } from "../inspection/gathered-news.ts";
+import { PendingUpdate } from "../inspection/pending-update.ts";
 import { Inspector } from "../inspection/inspector.ts";
 import type { ClusterControlOptions, MetadataOwner, RecoverOutcome } from "../ports/cluster-control.ts";
 import type { ClusterOverview } from "../ports/cluster-overview.ts";
@@ -86,7 +86,7 @@ export class HostedController implements ControllerCalls {
   #store: HostedStore | null = null;
   #problem: MetadataProblem | null = null;
   #vitals = STARTING;
-  #news = new GatheredNews();
+  #clusterUpdate = new PendingUpdate();
   #hasState = false;
   #isOutgrown = false;
   #isStopped = false;
@@ -303,7 +303,7 @@ export class HostedController implements ControllerCalls {
 
   #onChange(rows: MetadataRows | null): void {
     this.#inspector.onChange(rows);
-    this.#news.add(rows);
+    this.#clusterUpdate.add(rows);
     this.#look(this.#controller.allowsPlaintext);
     this.#tell();
   }
@@ -318,7 +318,7 @@ export class HostedController implements ControllerCalls {
     if (isDeepStrictEqual(vitals, before)) return before;
     this.#vitals = vitals;
     this.#hosting.onVitals(this.#vitals);
-    if ((condition === "active") !== (before.condition === "active")) this.#news.add(null);
+    if ((condition === "active") !== (before.condition === "active")) this.#clusterUpdate.add(null);
     this.#tell();
     return this.#vitals;
   }
@@ -326,11 +326,11 @@ export class HostedController implements ControllerCalls {
   #tell(): void {
     if (this.#telling !== null || this.#isStopped) return;
     this.#telling = this.#ports.clock.after(TELL_MS, () => {
-      const news = this.#news.toNews(this.#controller.view());
-      this.#news = new GatheredNews();
+      const clusterUpdate = this.#clusterUpdate.toUpdate(this.#controller.view());
+      this.#clusterUpdate = new PendingUpdate();
       this.#telling = null;
       if (this.#vitals.condition === "active") this.#fits(() => this.#isSmallWith(0));
-      this.#hosting.onNews(news);
+      this.#hosting.onClusterUpdate(clusterUpdate);
     });
   }
 }

@@ -32,7 +32,7 @@ export class MainThreadController implements ControllerRun {
       () =>
         new HostedController(this.#ports, options, {
           address,
-          onNews: (news) => BugFence.outside(() => events.onNews(news)),
+          onClusterUpdate: (clusterUpdate) => BugFence.outside(() => events.onClusterUpdate(clusterUpdate)),
           onVitals: (vitals) => BugFence.outside(() => events.onVitals(vitals)),
           onOutgrown: onOutgrown === null ? null : () => BugFence.outside(onOutgrown),
         }),

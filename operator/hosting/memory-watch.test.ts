@@ -20,8 +20,8 @@ function watched() {
     controllers: () =>
       (["small", "large", "larger"] as const).map((name) => ({
         heap: name === "small" ? null : heapOf(name),
-        giveUp: (kind) => events.push(`${name} ${kind}`),
-        tell: () => events.push(`${name} told`),
+        abandon: (kind) => events.push(`${name} ${kind}`),
+        notify: () => events.push(`${name} told`),
       })),
   });
   watch.start();

@@ -1,6 +1,6 @@
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import type { Logger } from "#base/logging.ts";
-import { NO_NEWS } from "../ports/cluster-overview.ts";
+import { EMPTY_UPDATE } from "../ports/cluster-overview.ts";
 import type { Heap } from "./controller-run.ts";
 import type { SupervisedController } from "./supervised-controller.ts";
 
@@ -18,7 +18,7 @@ const THREAD_HEAP_BYTES_MAX = 4096 * MIB;
 /** A thread that was ended needs a moment to give its memory back. */
 const RELEASE_MS = 3000;
 
-type Watched = Pick<SupervisedController, "heap" | "giveUp" | "tell">;
+type Watched = Pick<SupervisedController, "heap" | "abandon" | "notify">;
 
 export interface MemoryPorts {
   readonly clock: Clock;
@@ -75,7 +75,7 @@ export class MemoryWatch {
     this.isShort = isShort;
     const percent = Math.round(this.share * 100);
     if (isShort) ports.logger.warn("memory is near the limit; raise capacity in the chart's values", { percent });
-    for (const controller of controllers) controller.tell(NO_NEWS);
+    for (const controller of controllers) controller.notify(EMPTY_UPDATE);
   }
 
   #endLargest(controllers: readonly Watched[]): void {
@@ -83,6 +83,6 @@ export class MemoryWatch {
     const [largest] = controllers.filter(({ heap }) => heap !== null).sort((a, b) => usedBy(b) - usedBy(a));
     if (largest === undefined || nowMs - this.#endedAtMs < RELEASE_MS) return;
     this.#endedAtMs = nowMs;
-    largest.giveUp("outOfMemory", "the operator is at its memory limit, and this is its largest controller");
+    largest.abandon("outOfMemory", "the operator is at its memory limit, and this is its largest controller");
   }
 }

@@ -161,7 +161,7 @@ test("the Lease is left only when all controllers stand still again after a rest
   const [one, two] = [await fixture.ensure("one"), await fixture.ensure("two")];
   for (const stuck of [[one, two], [one], [one, two]]) {
     expect(fixture.standstills).toBe(0);
-    for (const control of stuck) control.giveUp("standstill", "");
+    for (const control of stuck) control.abandon("standstill", "");
     await fixture.clock.advance(10_000);
   }
   expect(fixture.standstills).toBe(1);

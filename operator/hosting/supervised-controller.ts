@@ -14,7 +14,12 @@ import type {
   ClusterName,
   RecoverOutcome,
 } from "../ports/cluster-control.ts";
-import { type ClusterNews, type ClusterOverview, type ClusterQuestions, NO_NEWS } from "../ports/cluster-overview.ts";
+import {
+  type ClusterUpdate,
+  type ClusterOverview,
+  type ClusterQuestions,
+  EMPTY_UPDATE,
+} from "../ports/cluster-overview.ts";
 import { isLarge } from "./cluster-size.ts";
 import {
   type AnswerTo,
@@ -72,7 +77,7 @@ export class SupervisedController implements ClusterControl {
   readonly #logger: Logger;
   readonly #network: Network;
   readonly #delays: RestartDelays;
-  readonly #listeners = new Set<(news: ClusterNews) => void>();
+  readonly #listeners = new Set<(clusterUpdate: ClusterUpdate) => void>();
   #options: ClusterControlOptions;
   #isLarge: boolean;
   #run: ControllerRun | null = null;
@@ -150,7 +155,7 @@ export class SupervisedController implements ClusterControl {
   }
 
   /** Ends this controller alone, and starts another after a while. */
-  giveUp(kind: Breakdown["kind"], detail: string): void {
+  abandon(kind: Breakdown["kind"], detail: string): void {
     this.#logger.error("controller failed; restarting it", { why: kind, detail });
     this.restarts[kind]++;
     this.#breakdown = { kind, isRepeated: this.breakdown?.kind === kind, atMs: this.#ports.clock.monotonic() };
@@ -209,13 +214,13 @@ export class SupervisedController implements ClusterControl {
     return this.#run === null ? null : statusPiecesOf(this.#run, ++this.#readers);
   }
 
-  subscribe(listener: (news: ClusterNews) => void): () => void {
+  subscribe(listener: (clusterUpdate: ClusterUpdate) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  tell(news: ClusterNews): void {
-    for (const listener of this.#listeners) listener(news);
+  notify(clusterUpdate: ClusterUpdate): void {
+    for (const listener of this.#listeners) listener(clusterUpdate);
   }
 
   async #call<Name extends keyof ControllerCalls>(
@@ -240,10 +245,10 @@ export class SupervisedController implements ClusterControl {
         if (run === this.#run || run === this.#next) handle(...given);
       };
     const events: RunSetup["events"] = {
-      onNews: whileInUse((news) => this.tell(news)),
+      onClusterUpdate: whileInUse((clusterUpdate) => this.notify(clusterUpdate)),
       onVitals: whileInUse((vitals) => this.#onVitals(vitals)),
       onOutgrown: this.#isLarge ? null : whileInUse(() => this.#onOutgrown()),
-      onBreakdown: whileInUse((kind, detail) => this.giveUp(kind, detail)),
+      onBreakdown: whileInUse((kind, detail) => this.abandon(kind, detail)),
     };
     const ports = { logger: this.#logger, network: this.#network };
     const setup = { cluster, address, events, isSuspect: this.breakdown !== null };
@@ -282,7 +287,7 @@ export class SupervisedController implements ClusterControl {
     this.#settled.resolve();
     void this.#end("starting");
     this.#again = this.#ports.clock.after(delayMs, () => this.#start());
-    this.tell({ ...NO_NEWS, isEverything: true });
+    this.notify({ ...EMPTY_UPDATE, isEverything: true });
   }
 
   /** A write that is still on its way cannot harm the next controller: the store refuses it. */

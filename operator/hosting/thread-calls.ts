@@ -25,7 +25,7 @@ export interface ToThread extends SocketEvents {
 /** What a controller's thread asks of the main thread, which keeps the certificates and the operator's token. */
 export interface ToMain
   extends SocketCalls,
-    Pick<RunEvents, "onNews" | "onVitals">,
+    Pick<RunEvents, "onClusterUpdate" | "onVitals">,
     Pick<Network, "probe" | "post">,
     Pick<ApiAccess, "headers"> {
   log(level: keyof Logger, ...line: Parameters<Logger["info"]>): void;

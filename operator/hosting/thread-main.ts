@@ -2,7 +2,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
-import { standBehind } from "#adapters/thread-priority.ts";
+import { lowerThreadPriority } from "#adapters/thread-priority.ts";
 import { assert } from "#base/assert.ts";
 import { ApiClient } from "../adapters/kubernetes/api-client.ts";
 import { storePorts } from "./store-ports.ts";
@@ -12,7 +12,7 @@ import { loggerThrough, serveController } from "./thread-service.ts";
 
 assert(parentPort !== null, "this program is a thread of the operator");
 const { cluster, address, api, pod, isSuspect } = workerData as ThreadData;
-if (isSuspect) standBehind();
+if (isSuspect) lowerThreadPriority();
 const link = new ThreadLink<ToMain>(nodeClock, parentPort);
 const headers = async () => (await link.ask("headers")) ?? {};
 const client = new ApiClient({ server: new URL(api.server), tls: api.tls, headers });

@@ -90,7 +90,7 @@ export class ThreadRun implements ControllerRun {
   #services({ logger, network, access }: ThreadPorts): ToMain {
     return {
       ...this.#sockets.calls,
-      onNews: (news) => this.#events.onNews(news),
+      onClusterUpdate: (clusterUpdate) => this.#events.onClusterUpdate(clusterUpdate),
       onVitals: (vitals) => {
         this.#isOpen = vitals.isOpen;
         this.#events.onVitals(vitals);

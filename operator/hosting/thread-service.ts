@@ -58,7 +58,7 @@ export function serveController(
     start(options) {
       hosted = new HostedController(ports, options, {
         address,
-        onNews: (news) => link.tell("onNews", news),
+        onClusterUpdate: (clusterUpdate) => link.tell("onClusterUpdate", clusterUpdate),
         onVitals: (vitals) => link.tell("onVitals", vitals),
         onOutgrown: null,
       });

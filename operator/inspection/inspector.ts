@@ -1,8 +1,8 @@
 import type { TopicId } from "#base/ids.ts";
 import type { AclRow } from "#contract/acls.ts";
 import { relatedIdAcls } from "#contract/default-ids.ts";
-import type { HeldUser } from "#contract/managed-user.ts";
-import { heldQuotasOf } from "#contract/tenant-quotas.ts";
+import type { CurrentUser } from "#contract/managed-user.ts";
+import { currentQuotasOf } from "#contract/tenant-quotas.ts";
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import { principalOf } from "#contract/users.ts";
 import type { ControllerCondition } from "../../controller/status.ts";
@@ -98,13 +98,13 @@ export class Inspector implements ClusterQuestions {
     return { used: this.#partitionsByNamespace.get(namespace) ?? 0, defaultCount: view.defaultPartitionCount() };
   }
 
-  user(name: string): HeldUser {
+  user(name: string): CurrentUser {
     const { security, quotas } = this.#view();
     this.#aclsByPrincipal ??= Map.groupBy(security.acls.values(), ({ principal }) => principal);
     const idAcls = (this.#idAcls ??= new IdAclIndex(security.acls.values()));
     const own = this.#aclsByPrincipal.get(principalOf(name)) ?? [];
     const acls = [...own, ...relatedIdAcls(own, (prefix) => idAcls.near(prefix))];
-    return { row: security.users.get(name), acls, ...heldQuotasOf(quotas, name) };
+    return { row: security.users.get(name), acls, ...currentQuotasOf(quotas, name) };
   }
 
   ownedUsers(): ReturnType<ClusterQuestions["ownedUsers"]> {

@@ -16,7 +16,7 @@ import {
   damagedBrokers,
   dependsOn,
   hasNoIntactCopy,
-  isBrittle,
+  isAtRisk,
   isMissing,
   isOnlyRepairSource,
   isUnderReplicated,
@@ -67,7 +67,7 @@ export function overviewOf(view: ControllerView, census: Census): ClusterOvervie
     },
     partitionsOutOfSync: unsettled.filter(({ isr, replicas }) => isr.length < replicas.length).length,
     urgentlyMissed: brokersIn(unsettled, (row) => [
-      ...(isBrittle(row) ? row.replicas.filter((id) => isMissing(row, id)) : []),
+      ...(isAtRisk(row) ? row.replicas.filter((id) => isMissing(row, id)) : []),
       ...(row.isr.some((id) => isOnlyRepairSource(row, id)) ? damagedBrokers(row) : []),
     ]),
     stopLimits: census.stopLimits(),

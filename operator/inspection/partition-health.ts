@@ -44,7 +44,7 @@ export function isOnlyRepairSource(row: PartitionRow, broker: BrokerId): boolean
  * be then though it has replicas enough. One that can never afford a loss (a single replica) bars nothing while it is
  * whole: waiting would not help it.
  */
-export const isBrittle = (row: PartitionRow): boolean =>
+export const isAtRisk = (row: PartitionRow): boolean =>
   isOffline(row) || (row.isr.length <= row.minIsr && isUnderReplicated(row));
 
 /** With no more replicas than it needs, a partition never affords a loss: whole is the best that it will be. */

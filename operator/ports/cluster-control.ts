@@ -2,7 +2,7 @@ import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { ControllerCondition } from "../../controller/status.ts";
-import type { ClusterNews, ClusterOverview, ClusterQuestions } from "./cluster-overview.ts";
+import type { ClusterUpdate, ClusterOverview, ClusterQuestions } from "./cluster-overview.ts";
 
 /** Which Cluster object. */
 export interface ClusterName {
@@ -74,7 +74,7 @@ export interface ClusterControl {
    */
   recover(epoch: ControllerEpoch): Promise<RecoverOutcome>;
   /** Calls `listener` after each commit and each change of condition, coalesced; returns what ends it. */
-  subscribe(listener: (news: ClusterNews) => void): () => void;
+  subscribe(listener: (clusterUpdate: ClusterUpdate) => void): () => void;
 }
 
 /** The controllers of all clusters; one for each, here while this process holds the Lease. */

@@ -1,6 +1,6 @@
 import type { BrokerId } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
-import type { HeldUser } from "#contract/managed-user.ts";
+import type { CurrentUser } from "#contract/managed-user.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { BrokerStatus, ControllerStanding } from "../../controller/status.ts";
@@ -125,12 +125,12 @@ export interface ClusterQuestions {
   /** Names of the topics that a Topic resource manages. */
   ownedTopics(): readonly string[];
   partitionUsage(namespace: string): PartitionUsage;
-  user(name: string): HeldUser;
+  user(name: string): CurrentUser;
   ownedUsers(): readonly { readonly name: string; readonly owner: ResourceOwner }[];
 }
 
 /** What has changed in a cluster since its reconcilers were last told. */
-export interface ClusterNews {
+export interface ClusterUpdate {
   /** The controller has begun or ceased to decide: anything may differ. */
   readonly isEverything: boolean;
   /** Topics that were made, changed or deleted. */
@@ -142,7 +142,7 @@ export interface ClusterNews {
   readonly hasAccess: boolean;
 }
 
-export const NO_NEWS: ClusterNews = {
+export const EMPTY_UPDATE: ClusterUpdate = {
   isEverything: false,
   topics: [],
   partitionsOf: [],

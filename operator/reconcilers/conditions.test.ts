@@ -9,8 +9,11 @@ const conditionOf = (type: string, status: "True" | "False" | "Unknown", reason:
   lastTransitionTime: "2026-01-01T00:00:00Z",
 });
 
-const isNews = (type: string, before: [status: "True" | "False", reason: string], after: typeof before): boolean =>
-  changedConditions([conditionOf(type, ...before)], [conditionOf(type, ...after)]).length > 0;
+const hasStatusChanged = (
+  type: string,
+  before: [status: "True" | "False", reason: string],
+  after: typeof before,
+): boolean => changedConditions([conditionOf(type, ...before)], [conditionOf(type, ...after)]).length > 0;
 
 test.each([
   ["Ready", ["False", "PartitionsOffline"], ["True", "Serving"], true],
@@ -23,7 +26,7 @@ test.each([
   ["FullyReplicated", ["False", "UnderReplicated"], ["True", "InSync"], false],
   ["Ready", ["True", "Serving"], ["True", "Serving"], false],
 ] as const)("%s from %j to %j is told: %s", (type, before, after, isTold) => {
-  expect(isNews(type, [...before], [...after])).toBe(isTold);
+  expect(hasStatusChanged(type, [...before], [...after])).toBe(isTold);
 });
 
 test("control characters of a quoted name are escaped in the message of a condition", () => {

@@ -46,7 +46,7 @@ export function conditionsOf<Type extends string>(
 }
 
 /** Reasons for a normal or not yet known state, which need no Event. */
-const NO_NEWS = new Set([
+const QUIET_REASONS = new Set([
   "Creating",
   "Starting",
   "NotDeciding",
@@ -58,7 +58,7 @@ const NO_NEWS = new Set([
 ]);
 
 /** Every transition of these conditions is an Event. For the others, only the start or end of a problem is. */
-const ALWAYS_NEWS = new Set(["Ready", "Degraded", "ReconciliationPaused"]);
+const ALWAYS_REPORTED = new Set(["Ready", "Degraded", "ReconciliationPaused"]);
 
 /** These conditions summarize other conditions. */
 const SUMMARIES: ReadonlySet<string> = new Set(SUMMARY_CONDITIONS);
@@ -68,8 +68,8 @@ export function changedConditions(before: readonly Condition[], after: readonly 
   const old = new Map(before.map((condition) => [condition.type, condition]));
   return after.filter(({ type, status, reason }) => {
     const was = old.get(type);
-    if (was === undefined || NO_NEWS.has(reason) || SUMMARIES.has(type)) return false;
-    if (ALWAYS_NEWS.has(type)) return was.status !== status || was.reason !== reason;
+    if (was === undefined || QUIET_REASONS.has(reason) || SUMMARIES.has(type)) return false;
+    if (ALWAYS_REPORTED.has(type)) return was.status !== status || was.reason !== reason;
     if (was.reason === reason || status === "Unknown") return false;
     if (type === "ReplicasIntact") return status === "False" || was.status === "False";
     return status === "False" || type === "Progressing";

@@ -43,11 +43,11 @@ export function startReconcilers(ports: ReconcilerPorts, options: ReconcilersOpt
   const [topics, users] = [startTopics(ports, options), startUsers(ports, options)];
   const clusters = new ClusterReconciler(ports, caches, {
     settings: options.settings,
-    onNews(name, news) {
+    onClusterUpdate(name, clusterUpdate) {
       if (phase !== "reconciling") return;
       clusterQueue.add(objectKey(name));
-      topics.onNews(name, news);
-      users.onNews(name, news);
+      topics.onClusterUpdate(name, clusterUpdate);
+      users.onClusterUpdate(name, clusterUpdate);
     },
   });
   const clusterQueue: WorkQueue = new WorkQueue(ports, {

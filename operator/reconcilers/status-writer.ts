@@ -24,7 +24,7 @@ export function isWarning({ type, status, reason }: Pick<Condition, "type" | "st
 }
 
 /** Whether a status differs from the one that the object shows, in the fields that the operator writes. */
-export function isNews(object: KubernetesObject, status: Status): boolean {
+export function hasStatusChanged(object: KubernetesObject, status: Status): boolean {
   const shown = (object["status"] ?? {}) as Record<string, unknown>;
   const ours = new Set([...PASSING_FIELDS, ...Object.keys(status)]);
   return hashOf(Object.fromEntries(Object.entries(shown).filter(([key]) => ours.has(key)))) !== hashOf(status);

@@ -62,7 +62,7 @@ const LEVEL = "(has(one.security) ? one.security == 'Secure' : has(self.security
 const SECURE_HTTP = "(has(self.http) && has(self.http.security) && self.http.security == 'Secure')";
 
 /** A rule of spec, because listeners stand beside the rest. */
-export const somebodyCanLogIn = {
+export const requiresAuthenticatingListener = {
   rule:
     `!(has(self.authorization) || (has(self.security) && self.security == 'Secure') || ${SECURE_HTTP}) || ` +
     `(has(self.listeners) && self.listeners.exists(one, has(one.authentication) || ${LEVEL}))`,

@@ -1,7 +1,7 @@
 import Type, { type Static } from "typebox";
 import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { rules } from "./cel.ts";
-import { secretsAreEncrypted, securitySchema, somebodyCanLogIn } from "./cluster-security.ts";
+import { secretsAreEncrypted, securitySchema, requiresAuthenticatingListener } from "./cluster-security.ts";
 import { clusterStatusSchema } from "./cluster-status.ts";
 import {
   API_VERSION,
@@ -18,7 +18,7 @@ import { configSchema, numberIn, numberOf } from "./kafka-config.ts";
 import { annotationsSchema, labelKey, labelsSchema } from "./label-fields.ts";
 import { advertisedPortsFit, listenersSchema } from "./listeners.ts";
 import { podFields } from "./pod-fields.ts";
-import { ENTRIES_MAX, grantSchema } from "./rights.ts";
+import { ENTRIES_MAX, grantSchema } from "./permissions.ts";
 import { authorizationSchema } from "./security.ts";
 import { storageSchema, volumesStay } from "./storage.ts";
 import { adoptionSchema, limitsSchema } from "./tenants.ts";
@@ -178,7 +178,7 @@ const specSchema = closed(
       },
       { ...advertisedPortsFit },
       { ...httpPortIsFree },
-      { ...somebodyCanLogIn },
+      { ...requiresAuthenticatingListener },
       { ...secretsAreEncrypted },
       {
         rule: `${numberIn("self.config", DEFAULT_FACTOR, "0")} <= self.replicas`,

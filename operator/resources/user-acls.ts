@@ -8,11 +8,11 @@ import {
   type ResourceType,
 } from "#contract/acls.ts";
 import { principalOf } from "#contract/users.ts";
-import { GROUP_OPERATIONS, ID_OPERATIONS, type UserAccess } from "./rights.ts";
+import { GROUP_OPERATIONS, ID_OPERATIONS, type UserAccess } from "./permissions.ts";
 import type { User, UserSpec } from "./user.ts";
 
 /** Kafka's word for one of ours: DESCRIBE_CONFIGS for DescribeConfigs. */
-export const kafkaWord = <Word extends string>(word: string): Word =>
+export const kafkaEnumName = <Word extends string>(word: string): Word =>
   word.replaceAll(/(?<=[a-z])(?=[A-Z])/g, "_").toUpperCase() as Word;
 
 /** "orders*" is every name that begins with "orders", and "*" alone every name. */
@@ -50,7 +50,7 @@ export function aclsOf({ access = [], acls = [] }: UserSpec, username: string): 
   const rows = access.flatMap(namedIn).flatMap(({ type, names, operations }) =>
     names.flatMap((name) =>
       operations.map((operation): AclRow => {
-        const rule = { principal, host: EVERY_HOST, operation: kafkaWord<Operation>(operation) };
+        const rule = { principal, host: EVERY_HOST, operation: kafkaEnumName<Operation>(operation) };
         return { resourceType: type, ...patternOf(name), ...rule, permission: "ALLOW" };
       }),
     ),
@@ -58,13 +58,13 @@ export function aclsOf({ access = [], acls = [] }: UserSpec, username: string): 
   const raw = acls.flatMap(({ type = "Allow", resource, operations, host = EVERY_HOST }) =>
     operations.map(
       (operation): AclRow => ({
-        resourceType: kafkaWord(resource.type),
+        resourceType: kafkaEnumName(resource.type),
         resourceName: resource.name ?? CLUSTER_NAME,
-        patternType: kafkaWord(resource.patternType ?? "Literal"),
+        patternType: kafkaEnumName(resource.patternType ?? "Literal"),
         principal,
         host,
-        operation: kafkaWord(operation),
-        permission: kafkaWord(type),
+        operation: kafkaEnumName(operation),
+        permission: kafkaEnumName(type),
       }),
     ),
   );

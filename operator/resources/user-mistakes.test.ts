@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import type { UserAcl } from "./rights.ts";
+import type { UserAcl } from "./permissions.ts";
 import { mistakesOf } from "./user-mistakes.ts";
 import { type UserSpec, usernameOf } from "./user.ts";
 

@@ -6,7 +6,7 @@ import { clusterRefOf } from "./cluster-ref.ts";
 import { conditionsSchema } from "./conditions.ts";
 import { API_VERSION, closed, metadata, objectName, onKubernetes, wholeNumber } from "./fields.ts";
 import { annotationsSchema, labelsSchema } from "./label-fields.ts";
-import { accessSchema, aclSchema, ENTRIES_MAX } from "./rights.ts";
+import { accessSchema, aclSchema, ENTRIES_MAX } from "./permissions.ts";
 
 /** With it the Secret's own name is one of at most 253 characters. */
 const OBJECT_NAME_LENGTH_MAX = 200;

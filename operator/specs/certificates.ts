@@ -3,7 +3,7 @@ import type { CertificateFiles } from "../ports/certificate-issuer.ts";
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
-import { lastingLabelsOf, namesOf, ownerOf } from "./naming.ts";
+import { retainedLabelsOf, namesOf, ownerOf } from "./naming.ts";
 import { isDeletedWithCluster } from "./stateful-set.ts";
 
 export const base64 = (text: string): string => Buffer.from(text).toString("base64");
@@ -16,22 +16,21 @@ export function secretText(secret: KubernetesObject | null, key: string): string
 
 const AUTHORITIES_KEY = "authorities.pem";
 
-export const authoritiesInSecret = (secret: KubernetesObject | null): string | null =>
-  secretText(secret, AUTHORITIES_KEY);
+export const casInSecret = (secret: KubernetesObject | null): string | null => secretText(secret, AUTHORITIES_KEY);
 
 /** Like the token, it outlives the Cluster with its data: clients of a restored Cluster then still trust it. */
-export const lastingMeta = (cluster: ClusterResource, name: string): KubernetesObject["metadata"] => ({
+export const retainedMetadata = (cluster: ClusterResource, name: string): KubernetesObject["metadata"] => ({
   name,
   namespace: namespaceOf(cluster),
-  labels: lastingLabelsOf(cluster.metadata.name),
+  labels: retainedLabelsOf(cluster.metadata.name),
   ...(isDeletedWithCluster(cluster) ? { ownerReferences: [ownerOf(cluster)] } : {}),
 });
 
 /** Authorities with their private keys, under the name of such a Secret. */
-export const authoritySecretOf = (cluster: ClusterResource, name: string, authorities: string): KubernetesObject => ({
+export const caSecretOf = (cluster: ClusterResource, name: string, authorities: string): KubernetesObject => ({
   apiVersion: "v1",
   kind: "Secret",
-  metadata: lastingMeta(cluster, name),
+  metadata: retainedMetadata(cluster, name),
   type: "Opaque",
   data: { [AUTHORITIES_KEY]: base64(authorities) },
 });
@@ -49,7 +48,7 @@ export const certificateSecretOf = (
 ): KubernetesObject => ({
   apiVersion: "v1",
   kind: "Secret",
-  metadata: lastingMeta(cluster, namesOf(cluster.metadata.name).certificate),
+  metadata: retainedMetadata(cluster, namesOf(cluster.metadata.name).certificate),
   type: "kubernetes.io/tls",
   data: { "tls.crt": base64(chain), "tls.key": base64(key), "ca.crt": base64(authorities) },
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import type { ClusterSpec } from "../resources/cluster.ts";
-import { signsClients, withClientAuthority } from "./client-authority.ts";
+import { signsClients, withClientCa } from "./client-ca.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { listenerAccessOf } from "./listener-access.ts";
 
@@ -53,7 +53,7 @@ test("a Cluster's own authority for clients goes to its listeners without its pr
     signsCertificates: true,
     securityProtocol: "SSL",
   });
-  const filled = withClientAuthority(cluster, certificate + key);
+  const filled = withClientCa(cluster, certificate + key);
   expect(filled.spec.listeners?.[0]?.authentication?.certificates).toEqual({ authorities: certificate });
   expect(signsClients(filled)).toBe(false);
 });

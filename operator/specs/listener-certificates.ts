@@ -1,7 +1,7 @@
 import type { CertificateFiles } from "../ports/certificate-issuer.ts";
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import { ISSUER_GROUP, ISSUER_KIND } from "../resources/listener-tls.ts";
-import { base64, lastingMeta, secretText } from "./certificates.ts";
+import { base64, retainedMetadata, secretText } from "./certificates.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { type Endpoint, MOUNTED_FILES } from "./listener-endpoints.ts";
@@ -35,7 +35,7 @@ export const listenerSecretOf = (
 ): KubernetesObject => ({
   apiVersion: "v1",
   kind: "Secret",
-  metadata: lastingMeta(cluster, namesOf(cluster.metadata.name).listenerCertificates),
+  metadata: retainedMetadata(cluster, namesOf(cluster.metadata.name).listenerCertificates),
   type: "Opaque",
   data: Object.fromEntries(
     [...kept].flatMap(([name, { chain, key, authorities, earlier }]) => [

@@ -107,7 +107,7 @@ export const INSTANCE_LABEL = "app.kubernetes.io/instance";
  * Labels of what may outlive its Cluster and so has no owner. Argo CD takes an object without an owner whose instance
  * label is an application's name for a part of that application, and prunes it: these have none.
  */
-export function lastingLabelsOf(cluster: string): Record<string, string> {
+export function retainedLabelsOf(cluster: string): Record<string, string> {
   const { [INSTANCE_LABEL]: _, ...labels } = labelsOf(cluster);
   return labels;
 }

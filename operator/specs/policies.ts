@@ -3,7 +3,7 @@ import { BROKER_HTTP_PORT, BROKER_HTTP_PORT_NAME } from "../resources/listeners.
 import { httpApiPortOf, listenersOf, OPERATOR_SERVICE } from "./broker-json.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
-import { labelsOf, lastingLabelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
+import { labelsOf, retainedLabelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
 
 const meta = (cluster: ClusterResource, name: string) => ({
   name,
@@ -55,7 +55,7 @@ export const serviceAccountOf = (cluster: ClusterResource): KubernetesObject => 
 /** The token that every internal HTTP endpoint demands. It outlives the Cluster with the data that it guards. */
 export const secretOf = (cluster: ClusterResource, token: string, isOwned: boolean): KubernetesObject => {
   const { ownerReferences, ...others } = meta(cluster, namesOf(cluster.metadata.name).secret);
-  const rest = { ...others, labels: lastingLabelsOf(cluster.metadata.name) };
+  const rest = { ...others, labels: retainedLabelsOf(cluster.metadata.name) };
   return {
     apiVersion: "v1",
     kind: "Secret",

@@ -4,7 +4,7 @@ import type { ClusterResource } from "./custom-resources.ts";
 import {
   CLUSTER_LABEL,
   labelsOf,
-  lastingLabelsOf,
+  retainedLabelsOf,
   MANAGED_LABELS,
   namesOf,
   ownerOf,
@@ -81,7 +81,7 @@ export const claimFor = (cluster: ClusterResource, broker: number): KubernetesOb
   metadata: {
     name: namesOf(cluster.metadata.name).claim(broker),
     namespace: namespaceOf(cluster),
-    labels: lastingLabelsOf(cluster.metadata.name),
+    labels: retainedLabelsOf(cluster.metadata.name),
     annotations: { [STORAGE_CLASS_ANNOTATION]: cluster.spec.storage?.storageClass ?? "" },
     ...(isDeletedWithCluster(cluster) ? { ownerReferences: [ownerOf(cluster)] } : {}),
   },

@@ -88,7 +88,7 @@ function askedBefore(secret: KubernetesObject): { labels: readonly string[]; ann
 }
 
 /** Another password is asked for than the one in the Secret. */
-export const isRenewalAsked = (secret: KubernetesObject, { metadata }: UserResource): boolean => {
+export const isRenewalRequested = (secret: KubernetesObject, { metadata }: UserResource): boolean => {
   const asked = metadata.annotations?.[RENEW_PASSWORD_ANNOTATION];
   return asked !== undefined && asked !== secret.metadata.annotations?.[RENEW_PASSWORD_ANNOTATION];
 };

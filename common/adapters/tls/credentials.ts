@@ -123,4 +123,4 @@ const NO_TLS: ReadonlySet<string | undefined> = new Set([
 ]);
 
 /** The handshake failed with that error because the other side does not speak TLS. */
-export const speaksNoTls = (errorCode: string | undefined): boolean => NO_TLS.has(errorCode);
+export const isPlaintextPeerError = (errorCode: string | undefined): boolean => NO_TLS.has(errorCode);

@@ -3,7 +3,7 @@ import { createSecureContext, type SecureContext, TLSSocket } from "node:tls";
 import type { Logger } from "../../base/logging.ts";
 import type { StartTls } from "../tcp-listener.ts";
 import { ClientCertificate } from "./client-certificate.ts";
-import { type Certificates, type Credentials, speaksNoTls } from "./credentials.ts";
+import { type Certificates, type Credentials, isPlaintextPeerError } from "./credentials.ts";
 import { subjectOf } from "./distinguished-name.ts";
 import { type Alert, alertFor, alerts, FatalAlert } from "./fatal-alert.ts";
 
@@ -178,7 +178,7 @@ export class Handshakes {
   #log({ code, message }: NodeJS.ErrnoException, remote: string): void {
     // Load balancers connect only to see whether the port is open.
     if (code === "ECONNRESET" || code === "EPIPE") return;
-    if (speaksNoTls(code)) this.#logger.warn("plaintext client connected to a TLS port; closing", { remote });
+    if (isPlaintextPeerError(code)) this.#logger.warn("plaintext client connected to a TLS port; closing", { remote });
     else this.#logger.warn("a TLS handshake failed; closing", { remote, reason: code ?? message });
   }
 }

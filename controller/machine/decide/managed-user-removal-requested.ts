@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { removalOfUser } from "#contract/managed-user.ts";
-import { heldQuotasOf } from "#contract/tenant-quotas.ts";
+import { currentQuotasOf } from "#contract/tenant-quotas.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import type { State } from "../state.ts";
@@ -15,6 +15,6 @@ export function decideManagedUserRemovalRequested(
   // Another resource has the name by now.
   const row = security.users.get(name);
   if (row?.owner?.uid !== uid) return decided([], { kind: "admin", response });
-  const held = { row, acls: [...security.acls.values()], ...heldQuotasOf(quotas, name) };
+  const held = { row, acls: [...security.acls.values()], ...currentQuotasOf(quotas, name) };
   return decided(changesOf(removalOfUser(name, held), security.decoyKey), { kind: "admin", response });
 }

@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { aclProblem } from "#contract/acls.ts";
 import { changeOfUser, type ManagedUser, type UserChange } from "#contract/managed-user.ts";
-import { heldQuotasOf } from "#contract/tenant-quotas.ts";
+import { currentQuotasOf } from "#contract/tenant-quotas.ts";
 import { quotaProblem, quotasOfUser } from "#contract/quotas.ts";
 import { principalOf, userNameProblem, verifierProblem } from "#contract/users.ts";
 import type { Change } from "../changes.ts";
@@ -31,7 +31,7 @@ export function decideUserManageRequested(
   }
   const problem = problemOf(user);
   if (problem !== null) return decided([], answer(kafkaErrors.INVALID_REQUEST, problem, { hasChanged: false }));
-  const held = { row, acls: [...security.acls.values()], ...heldQuotasOf(quotas, name) };
+  const held = { row, acls: [...security.acls.values()], ...currentQuotasOf(quotas, name) };
   const change = changeOfUser(held, user, nowMs);
   if (change === null) return decided([], answer(kafkaErrors.NONE, null, { hasChanged: false }));
   const changes = changesOf(change, security.decoyKey === "" ? decoyKey : security.decoyKey);

@@ -61,7 +61,7 @@ export class ApiLease implements LeaseObject {
     const stream = this.#client.stream(`${this.#path}?watch=true&fieldSelector=${selector}`, {
       silenceMsMax: 10 * this.#retryMs,
       onLine: (line) => {
-        if (!isGivenUp(line)) return;
+        if (!isReleased(line)) return;
         resolve(true);
         stream.close();
       },
@@ -111,7 +111,7 @@ export class ApiLease implements LeaseObject {
   }
 }
 
-function isGivenUp(line: unknown): boolean {
+function isReleased(line: unknown): boolean {
   const { type, object } = line as { type?: string; object?: LeaseBody };
   if (type === "DELETED") return true;
   return (type === "ADDED" || type === "MODIFIED") && (object?.spec?.holderIdentity ?? "") === "";

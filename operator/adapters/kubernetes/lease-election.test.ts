@@ -10,7 +10,7 @@ import {
   type LeaseWrite,
   type ReadLease,
 } from "./lease-election.ts";
-import { DEFAULT_LEASE_TIMING, firstView, type LeaseRecord, mayTake, outOfTouch, seen } from "./lease-state.ts";
+import { DEFAULT_LEASE_TIMING, firstView, type LeaseRecord, mayTake, disconnected, seen } from "./lease-state.ts";
 
 /** The Lease of a cluster, with the API server in front of it. */
 class FakeLease {
@@ -230,6 +230,6 @@ test("a clock that is wrong in the Lease, or ours, decides nothing", () => {
   const view = seen(firstView("me"), record, 1000);
   expect(mayTake(view, 5999)).toBe(false);
   expect(mayTake(seen(view, record, 6000), 6000)).toBe(true);
-  expect(mayTake(seen(outOfTouch(view), record, 6000), 6000)).toBe(false);
+  expect(mayTake(seen(disconnected(view), record, 6000), 6000)).toBe(false);
   expect(mayTake(seen(view, { ...record, renewed: "1969" }, 6000), 6000)).toBe(false);
 });

@@ -9,7 +9,7 @@ import {
   type LeaseTiming,
   type LeaseView,
   mayTake,
-  outOfTouch,
+  disconnected,
   overdueHolder,
   renewed,
   retryMsOf,
@@ -163,7 +163,7 @@ export class LeaseElection implements Election {
     const read = await this.#lease.read();
     if (this.#isStopped) return;
     if (read.kind === "unreachable") {
-      this.#view = outOfTouch(this.#view);
+      this.#view = disconnected(this.#view);
       return this.#tell(read.reason);
     }
     const nowMs = this.#clock.monotonic();
@@ -192,7 +192,7 @@ export class LeaseElection implements Election {
     const sentAtMs = this.#clock.monotonic();
     const written = await this.#lease.write(record, before);
     if (written.kind === "written") this.#view = renewed(this.#view, record, sentAtMs);
-    else if (written.kind === "unknown") this.#view = outOfTouch(this.#view);
+    else if (written.kind === "unknown") this.#view = disconnected(this.#view);
   }
 
   #tell(reason: string): void {

@@ -19,7 +19,7 @@ export interface LeaseView {
   /** When the record was last seen to change. What happens while nothing can be read says nothing of the holder. */
   readonly changedAtMs: number;
   /** The last attempt reached the API server. */
-  readonly isInTouch: boolean;
+  readonly isConnected: boolean;
   /** When the newest renewal that is known to count was sent; null when we do not hold it. */
   readonly renewedAtMs: number | null;
 }
@@ -43,7 +43,7 @@ export const firstView = (me: string): LeaseView => ({
   me,
   record: null,
   changedAtMs: 0,
-  isInTouch: false,
+  isConnected: false,
   renewedAtMs: null,
 });
 
@@ -52,28 +52,28 @@ const isSameRecord = (a: LeaseRecord | null, b: LeaseRecord | null): boolean =>
 
 /** The Lease was read. */
 export function seen(view: LeaseView, record: LeaseRecord | null, nowMs: number): LeaseView {
-  const isUnchanged = view.isInTouch && isSameRecord(view.record, record);
+  const isUnchanged = view.isConnected && isSameRecord(view.record, record);
   const changedAtMs = isUnchanged ? view.changedAtMs : nowMs;
   const renewedAtMs = record?.holder === view.me ? view.renewedAtMs : null;
-  return { ...view, record, changedAtMs, isInTouch: true, renewedAtMs };
+  return { ...view, record, changedAtMs, isConnected: true, renewedAtMs };
 }
 
 /** It could not be read, or a write's outcome is not known. */
-export const outOfTouch = (view: LeaseView): LeaseView => ({ ...view, isInTouch: false });
+export const disconnected = (view: LeaseView): LeaseView => ({ ...view, isConnected: false });
 
 /** A write of ours counts; it was sent at `sentAtMs`. */
 export const renewed = (view: LeaseView, record: LeaseRecord, sentAtMs: number): LeaseView => ({
   ...view,
   record,
   changedAtMs: sentAtMs,
-  isInTouch: true,
+  isConnected: true,
   renewedAtMs: sentAtMs,
 });
 
 /** Ours, free, or not renewed for as long as its holder has stated, by this process's own observation. */
 export function mayTake(view: LeaseView, nowMs: number, { isHolderGone = false } = {}): boolean {
-  const { me, record, changedAtMs, isInTouch } = view;
-  if (!isInTouch) return false;
+  const { me, record, changedAtMs, isConnected } = view;
+  if (!isConnected) return false;
   if (record === null || record.holder === "" || record.holder === me) return true;
   return nowMs - changedAtMs >= (isHolderGone ? record.failoverMs : record.durationMs);
 }

@@ -10,7 +10,7 @@ import type { ShardObject, ShardSpec } from "./shard-objects.ts";
 export const textOf = (data: object, attempt: number): string => checkedText({ ...data, attempt });
 
 /** Noted on the root when a commit is given up whose write may still arrive. It too differs each time. */
-export const givenUpNote = ({ resourceVersion }: ShardObject["metadata"]): string => `at ${resourceVersion}`;
+export const abandonedNote = ({ resourceVersion }: ShardObject["metadata"]): string => `at ${resourceVersion}`;
 
 /**
  * Whether a controller may replace a shard or page that it finds changed. It reads the root after that object. A

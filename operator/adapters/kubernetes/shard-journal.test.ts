@@ -3,7 +3,7 @@ import { settle } from "#base/testing/fake-clock.ts";
 import type { OtherOperator } from "./operator-pods.ts";
 import { decodeRoot } from "./shard-codec.ts";
 import { SHARD_LIMITS } from "./shard-limits.ts";
-import { brokerLost, comparable, topicMade } from "./testing/commits.ts";
+import { brokerLost, comparable, topicCreated } from "./testing/commits.ts";
 import { FakeApi } from "./testing/fake-shard-objects.ts";
 import { codeOf, stateIn, tookOver, Writer } from "./testing/store-writer.ts";
 
@@ -11,7 +11,7 @@ import { codeOf, stateIn, tookOver, Writer } from "./testing/store-writer.ts";
 async function large(options: Parameters<typeof tookOver>[2] = {}, partitions = 1500) {
   const api = new FakeApi();
   const writer = await tookOver(api, "w", options);
-  await writer.commit(topicMade(1, partitions));
+  await writer.commit(topicCreated(1, partitions));
   await writer.commit(brokerLost(writer.state));
   const format = (): number => decodeRoot(api.objects.get("demo-root")!).format;
   const isWhole = async () => comparable(await stateIn(api)).join() === comparable(writer.state).join();
@@ -59,14 +59,14 @@ test("a quota of objects refuses a topic that needs another shard, and no electi
   const { writer, isWhole } = await large();
   writer.objects.create = async () => ({ kind: "refused", reason: "403: exceeded quota" });
   for (let commit = 0; commit < 5; commit++) expect(await writer.commit(brokerLost(writer.state))).toBe("committed");
-  expect(await writer.commit(topicMade(2, 490))).toBe("committed");
-  expect(await writer.commit(topicMade(3, 20))).toEqual({ refused: "403: exceeded quota" });
+  expect(await writer.commit(topicCreated(2, 490))).toBe("committed");
+  expect(await writer.commit(topicCreated(3, 20))).toEqual({ refused: "403: exceeded quota" });
   expect(await isWhole()).toBe(true);
 });
 
 test("the next controller learns what the last commits have changed", async () => {
   const { api, writer } = await large();
-  const { expected: _, ...commit } = writer.writeOf(topicMade(2, 1));
+  const { expected: _, ...commit } = writer.writeOf(topicCreated(2, 1));
   await writer.commit(commit.changes);
   const { recent = [] } = await new Writer(api, "next").store.load();
   expect([recent.map(({ version }) => version.sequence), recent.at(-1)]).toEqual([[1, 2, 3], commit]);
@@ -120,7 +120,7 @@ describe("for operators of earlier releases", () => {
   test("a controller that stops during the commit that begins a journal leaves none", async () => {
     const api = new FakeApi();
     const writer = await tookOver(api, "w");
-    await writer.commit(topicMade(1, 1500));
+    await writer.commit(topicCreated(1, 1500));
     await Promise.all([writer.commit(brokerLost(writer.state)), writer.store.handOn()]);
     expect(decodeRoot(api.objects.get("demo-root")!).format).toBe(1);
     expect(comparable(await stateIn(api))).toEqual(comparable(writer.state));

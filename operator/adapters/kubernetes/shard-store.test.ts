@@ -5,14 +5,14 @@ import { stateOf } from "../../../controller/machine/state.ts";
 import { type StoreWrite, usedEpochOf } from "../../../controller/store/metadata-store.ts";
 import type { OtherOperator } from "./operator-pods.ts";
 import type { ShardObject } from "./shard-objects.ts";
-import { after, brokerLost, comparable, takeoverOf, topicGone, topicIdOf, topicMade } from "./testing/commits.ts";
+import { after, brokerLost, comparable, takeoverOf, topicDeleted, topicIdOf, topicCreated } from "./testing/commits.ts";
 import { FakeApi, type WriteFault } from "./testing/fake-shard-objects.ts";
 import { codeOf, LABELS, stateIn, tookOver, Writer } from "./testing/store-writer.ts";
 
 test("an empty namespace is a new store, and what was committed is read back", async () => {
   const api = new FakeApi();
   const first = await tookOver(api, "w1");
-  expect(await first.commit(topicMade(1, 3))).toBe("committed");
+  expect(await first.commit(topicCreated(1, 3))).toBe("committed");
   expect(comparable(await stateIn(api))).toEqual(comparable(first.state));
   expect(await first.store.newest()).toEqual({ version: first.state.version, writer: "w1" });
 });
@@ -20,7 +20,7 @@ test("an empty namespace is a new store, and what was committed is read back", a
 test("a takeover does not make the API server read the objects of other clusters", async () => {
   const api = new FakeApi();
   const first = await tookOver(api, "w1");
-  await first.commit(topicMade(1, 3));
+  await first.commit(topicCreated(1, 3));
   const second = await tookOver(api, "w2");
   expect([second.objects.quorumLists, second.state.topics.size]).toEqual([0, 1]);
 });
@@ -35,16 +35,16 @@ test("a recovery does not trust the API server's cache", async () => {
 test("a store that must exist creates nothing until its objects are restored", async () => {
   const api = new FakeApi();
   await expect(new Writer(api, "w1", { mustExist: true }).load()).rejects.toMatchObject({ code: "STORE_LOST" });
-  await (await tookOver(api, "w2")).commit(topicMade(1, 3));
+  await (await tookOver(api, "w2")).commit(topicCreated(1, 3));
   expect((await tookOver(api, "w3", { mustExist: true })).state.topics.size).toBe(1);
 });
 
 test("no object comes near what etcd takes: rows that grow move to other shards", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
-  await writer.commit(topicMade(1, 3000));
+  await writer.commit(topicCreated(1, 3000));
   await writer.commit(brokerLost(writer.state));
-  for (let topic = 2; topic < 9; topic++) await writer.commit(topicMade(topic, 1));
+  for (let topic = 2; topic < 9; topic++) await writer.commit(topicCreated(topic, 1));
   for (const letter of "xy") {
     for (const row of writer.state.topics.values()) {
       const config = { long: letter.repeat(190_000) };
@@ -59,7 +59,7 @@ test("no object comes near what etcd takes: rows that grow move to other shards"
 
 test("a change of the registry alone is one write", async () => {
   const writer = await tookOver(new FakeApi(), "w");
-  await writer.commit(topicMade(1, 1));
+  await writer.commit(topicCreated(1, 1));
   const before = writer.objects.writes;
   await writer.commit([{ kind: "nextProducerId", value: 1000 }]);
   expect(writer.objects.writes - before).toBe(1);
@@ -68,10 +68,10 @@ test("a change of the registry alone is one write", async () => {
 test("a topic that goes makes room for another", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
-  await writer.commit(topicMade(1, 900));
-  await writer.commit([topicGone(1)]);
+  await writer.commit(topicCreated(1, 900));
+  await writer.commit([topicDeleted(1)]);
   await writer.commit([{ kind: "deletion", row: { topicId: topicIdOf(1), name: "topic-1", waitingFor: [] } }]);
-  await writer.commit(topicMade(2, 900));
+  await writer.commit(topicCreated(2, 900));
   await writer.store.handOn();
   expect(api.objects.has("demo-1")).toBe(false);
   expect(comparable(await stateIn(api))).toEqual(comparable(writer.state));
@@ -83,7 +83,7 @@ test("an answer that was lost is unknown, and the same write again is committed 
       const api = new FakeApi();
       const writer = new Writer(api, `w${at}`, { fault: (write) => (write === at ? fault : "none") });
       await (await writer.load()).takeOver();
-      const write = writer.writeOf(topicMade(at, 2));
+      const write = writer.writeOf(topicCreated(at, 2));
       const outcomes = [await writer.send(write)];
       while (outcomes.at(-1) === "unknown") outcomes.push(await writer.send(write));
       expect(outcomes.at(-1)).toBe("committed");
@@ -102,7 +102,7 @@ test("what the API server refuses is given up, wherever in the commit, and what 
       expect(await settledOf(writer, takeoverOf(writer.state, "w"))).toBe("committed");
       let refused = 0;
       for (let number = 1; number < 7; number++) {
-        const changes = number === 3 ? brokerLost(writer.state) : topicMade(number, 3);
+        const changes = number === 3 ? brokerLost(writer.state) : topicCreated(number, 3);
         const outcome = await settledOf(writer, writer.writeOf(changes));
         if (outcome === "refused") refused++;
         else expect(outcome).toBe("committed");
@@ -119,7 +119,7 @@ test("what the API server refuses is given up, wherever in the commit, and what 
 test("settings that would take the room of elections are refused, and elections go on", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
-  await writer.commit(topicMade(1, 900));
+  await writer.commit(topicCreated(1, 900));
   const row = { ...[...writer.state.topics.values()][0]!, config: { long: "x".repeat(600_000) } };
   expect(await writer.commit([{ kind: "topic", row }])).toMatchObject({
     refused: expect.stringContaining("too large"),
@@ -134,7 +134,7 @@ test("settings that would take the room of elections are refused, and elections 
 test("a label of somebody else changes nothing and stays", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
-  await writer.commit(topicMade(1, 2));
+  await writer.commit(topicCreated(1, 2));
   for (const name of api.objects.keys()) api.label(name, "kept");
   expect(await writer.commit(brokerLost(writer.state))).toBe("committed");
   expect([...api.objects.values()].map(({ metadata }) => metadata.labels?.["foreign"])).toEqual(["kept", "kept"]);
@@ -144,7 +144,7 @@ test("a label of somebody else changes nothing and stays", async () => {
 test("a predecessor that was paused can commit nothing after a takeover", async () => {
   const api = new FakeApi();
   const old = await tookOver(api, "old");
-  await old.commit(topicMade(1, 2));
+  await old.commit(topicCreated(1, 2));
   const next = await tookOver(api, "next");
   expect(await old.commit(brokerLost(old.state))).toBe("conflict");
   const { version, writer } = await old.store.newest();
@@ -156,7 +156,7 @@ test("what a predecessor left half-done in a shard does not count", async () => 
   const api = new FakeApi();
   const old = new Writer(api, "old", { fault: (write) => (write === 5 ? "stopped" : "none") });
   await (await old.load()).takeOver();
-  await old.commit(topicMade(1, 2));
+  await old.commit(topicCreated(1, 2));
   const before = comparable(old.state);
   // Write 4 is the shard's, write 5 would be the root's.
   void old.commit(brokerLost(old.state));
@@ -169,7 +169,7 @@ test("what a predecessor left half-done in a shard does not count", async () => 
 
 test("two takeovers at the same time: one of them counts", async () => {
   const api = new FakeApi();
-  await (await tookOver(api, "first")).commit(topicMade(1, 2));
+  await (await tookOver(api, "first")).commit(topicCreated(1, 2));
   const a = await new Writer(api, "a").load();
   const b = await new Writer(api, "b").load();
   const outcomes = await Promise.all([a.takeOver(), b.takeOver()]);
@@ -182,10 +182,10 @@ test("two takeovers at the same time: one of them counts", async () => {
 test("a takeover that is under way ends the predecessor, and has used its epoch up", async () => {
   const api = new FakeApi();
   const old = await tookOver(api, "old");
-  await old.commit(topicMade(1, 2));
+  await old.commit(topicCreated(1, 2));
   // Its first write is the fence.
   const next = new Writer(api, "next", { fault: (write) => (write === 2 ? "stopped" : "none") });
-  void (await next.load()).send({ ...takeoverOf(next.state, "next"), changes: topicMade(2, 1) });
+  void (await next.load()).send({ ...takeoverOf(next.state, "next"), changes: topicCreated(2, 1) });
   await new Promise((resolve) => setImmediate(resolve));
   expect(await old.commit(brokerLost(old.state))).toBe("conflict");
   expect((await old.store.newest()).version.controllerEpoch).toBe(2);
@@ -195,7 +195,7 @@ test("a takeover that is under way ends the predecessor, and has used its epoch 
 test("a shard that is gone, or an older copy of one, is said, and never guessed", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
-  await writer.commit(topicMade(1, 2));
+  await writer.commit(topicCreated(1, 2));
   const old = api.objects.get("demo-0");
   await writer.commit(brokerLost(writer.state));
   const now = api.objects.get("demo-0");
@@ -215,7 +215,7 @@ test("a shard that is gone, or an older copy of one, is said, and never guessed"
 test("recovering, whatever is left is taken, and the store is whole after the takeover", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
-  await writer.commit(topicMade(1, 1500));
+  await writer.commit(topicCreated(1, 1500));
   await writer.commit([{ kind: "nextBrokerEpoch", value: 8 }]);
   api.objects.delete("demo-1");
   const { store } = new Writer(api, "r", { isRecovering: true });
@@ -224,7 +224,7 @@ test("recovering, whatever is left is taken, and the store is whole after the ta
   // Whatever a broker was told is news to such a store, so that brokers' metadata fills the gap.
   expect(isForeign(writer.state.version, stateOf(state, version, {}))).toBe(true);
   const left = stateOf(state, version, {});
-  const write = { ...takeoverOf(left, "r"), changes: [...topicMade(2, 700), ...takeoverOf(left, "r").changes] };
+  const write = { ...takeoverOf(left, "r"), changes: [...topicCreated(2, 700), ...takeoverOf(left, "r").changes] };
   expect(await store.commit(write)).toBe("committed");
   expect(comparable(await stateIn(api))).toEqual(comparable(after(left, write)));
 });
@@ -232,7 +232,7 @@ test("recovering, whatever is left is taken, and the store is whole after the ta
 test("recovering an intact store, it is as it was, history and all", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
-  await writer.commit(topicMade(1, 3));
+  await writer.commit(topicCreated(1, 3));
   const { state, version } = await new Writer(api, "r", { isRecovering: true }).store.load();
   expect(comparable(stateOf(state, version, {}))).toEqual(comparable(writer.state));
 });
@@ -240,7 +240,7 @@ test("recovering an intact store, it is as it was, history and all", async () =>
 test("recovering without a root, it goes on beyond the newest shard", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
-  await writer.commit(topicMade(1, 2));
+  await writer.commit(topicCreated(1, 2));
   api.objects.delete("demo-root");
   const { store } = new Writer(api, "r", { isRecovering: true });
   const { state, version } = await store.load();
@@ -255,14 +255,14 @@ test("an API server that cannot be reached fails a load for now, and leaves a co
   writer.objects.isUnreachable = true;
   expect(await codeOf(writer.store.load())).toBe("STORE_FAILED");
   expect(await codeOf(writer.store.newest())).toBe("STORE_FAILED");
-  const write = writer.writeOf(topicMade(1, 2));
+  const write = writer.writeOf(topicCreated(1, 2));
   await expect(writer.send(write)).resolves.toBe("unknown");
 });
 
 test("a root that has lost its label is found by its name", async () => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
-  await writer.commit(topicMade(1, 2));
+  await writer.commit(topicCreated(1, 2));
   const reader = new Writer(api, "r");
   reader.objects.list = async () => ({ kind: "ok", value: [api.objects.get("demo-0")!] });
   expect(comparable((await reader.load()).state)).toEqual(comparable(writer.state));
@@ -279,7 +279,7 @@ test("a commit that is given up and made again is safe from the late write of an
   const writer = await tookOver(api, "w", { fault });
   faults.push("none", "refused", "dropped", "refused");
   const outcomes = [];
-  for (const topic of [1, 2, 1]) outcomes.push(await settledOf(writer, writer.writeOf(topicMade(topic, 1))));
+  for (const topic of [1, 2, 1]) outcomes.push(await settledOf(writer, writer.writeOf(topicCreated(topic, 1))));
   expect(outcomes).toEqual(["refused", "refused", "committed"]);
   for (const late of sent) api.write(late);
   expect(comparable(await stateIn(api))).toEqual(comparable(writer.state));
@@ -314,7 +314,7 @@ describe("users and rules", () => {
   test("stand in rows of their own, in a format that the first release refuses", async () => {
     const api = new FakeApi();
     const writer = await tookOver(api, "w");
-    await writer.commit(topicMade(1, 3));
+    await writer.commit(topicCreated(1, 3));
     expect(new Set(formatsOf(api))).toEqual(new Set(['{"format":1']));
     for (const name of ["alice", "bob"]) expect(await writer.commit([user(name)])).toBe("committed");
     expect(new Set(formatsOf(api))).toEqual(new Set(['{"format":2']));
@@ -328,7 +328,7 @@ describe("users and rules", () => {
   test("are followed by quotas, in a format that a release without them refuses", async () => {
     const api = new FakeApi();
     const writer = await tookOver(api, "w");
-    await writer.commit(topicMade(1, 3));
+    await writer.commit(topicCreated(1, 3));
     const quota = (client: string | null, rate?: number) => ({
       entity: { user: "a/b", "client-id": client },
       values: rate === undefined ? {} : { request_percentage: rate },
@@ -361,7 +361,7 @@ describe("users and rules", () => {
       { kind: "topic", row: { topicId: topicIdOf(1), name: "__transaction_state", config: {}, partitionCount: 1 } },
     ]);
     expect(formatsOf(api).sort()).toEqual(['{"format":1', '{"format":4']);
-    await writer.commit(topicMade(2, 1));
+    await writer.commit(topicCreated(2, 1));
     expect(formatsOf(api)).toContain('{"format":4');
     expect(comparable(await stateIn(api))).toEqual(comparable(writer.state));
   });
@@ -372,7 +372,7 @@ describe("users and rules", () => {
     let older: OtherOperator | null = old;
     const writer = await tookOver(api, "w", { whoIsOlder: async () => older });
     expect(await writer.commit([user("alice")])).toEqual({ refused: "pod x is older" });
-    expect(await writer.commit(topicMade(1, 1))).toBe("committed");
+    expect(await writer.commit(topicCreated(1, 1))).toBe("committed");
     older = null;
     expect(await writer.commit([user("alice")])).toBe("committed");
     older = old;
@@ -385,7 +385,7 @@ describe("users and rules", () => {
 test.each(["demo-root", "demo-0"])("a changed value in %s is detected, unless it has no checksum", async (name) => {
   const api = new FakeApi();
   const writer = await tookOver(api, "w");
-  await writer.commit(topicMade(1, 3));
+  await writer.commit(topicCreated(1, 3));
   const object = api.objects.get(name)!;
   const put = (data: string): unknown => api.put({ ...object, spec: { ...object.spec, data } });
   put(object.spec.data.replace(/("nextProducerId"|"partitionCount"):\d+/, "$1:77"));

@@ -1,5 +1,5 @@
 import type { MetadataOwner } from "../../ports/cluster-control.ts";
-import { givenUpNote, mayOverwrite } from "./shard-fencing.ts";
+import { abandonedNote, mayOverwrite } from "./shard-fencing.ts";
 import {
   isSameSpec,
   lost,
@@ -96,7 +96,7 @@ export class ShardWriter {
       }
       const reply = await this.#write(this.#rootName, this.#root?.metadata, spec);
       if (reply.kind === "ok") return this.#settle(reply.value, "done");
-      if (reply.kind === "refused") return this.#giveUp({ refused: reply.reason });
+      if (reply.kind === "refused") return this.#abandon({ refused: reply.reason });
       if (reply.kind !== "unknown") continue;
       this.#isInDoubt = true;
       break;
@@ -115,11 +115,11 @@ export class ShardWriter {
   }
 
   /** The same write may have been sent before. It cannot arrive any more once the root has another resource version. */
-  async #giveUp(refusal: PutOutcome): Promise<PutOutcome> {
+  async #abandon(refusal: PutOutcome): Promise<PutOutcome> {
     if (!this.#isInDoubt) return refusal;
     if (this.#root === null) return "unknown";
     const { metadata, spec } = this.#root;
-    const annotations = { ...metadata.annotations, [GIVEN_UP_ANNOTATION]: givenUpNote(metadata) };
+    const annotations = { ...metadata.annotations, [GIVEN_UP_ANNOTATION]: abandonedNote(metadata) };
     const reply = await this.#objects.replace({ metadata: { ...metadata, annotations }, spec });
     return reply.kind === "ok" ? this.#settle(reply.value, refusal) : "unknown";
   }

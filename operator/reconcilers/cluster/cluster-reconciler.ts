@@ -1,4 +1,4 @@
-import type { ClusterNews } from "../../ports/cluster-overview.ts";
+import type { ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type ObjectName, objectKey, objectNameIn, objectNameOf } from "../../ports/kubernetes.ts";
 import { type ClusterResource, clusterIn } from "../../specs/custom-resources.ts";
 import type { Caches } from "../caches.ts";
@@ -14,7 +14,7 @@ const FORBIDDEN_MS = 30_000;
 export interface ClusterReconcilerOptions {
   readonly settings: OperatorSettings;
   /** The controller of this cluster has committed something. */
-  readonly onNews: (cluster: ObjectName, news: ClusterNews) => void;
+  readonly onClusterUpdate: (cluster: ObjectName, clusterUpdate: ClusterUpdate) => void;
 }
 
 /** Reconciles all Clusters, and ends the controllers of those that were deleted. */
@@ -62,7 +62,7 @@ export class ClusterReconciler {
     const cluster = new ReconciledCluster(this.#ports, this.#caches, {
       uid,
       settings: this.#options.settings,
-      onNews: (news) => this.#options.onNews(name, news),
+      onClusterUpdate: (clusterUpdate) => this.#options.onClusterUpdate(name, clusterUpdate),
       nodeRacks: this.#nodeRacks,
     });
     this.#clusters.set(objectKey(name), cluster);

@@ -1,5 +1,5 @@
 import type { ClusterControl } from "../../ports/cluster-control.ts";
-import type { ClusterNews } from "../../ports/cluster-overview.ts";
+import type { ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type KubernetesObject, type ObjectName, objectNameOf } from "../../ports/kubernetes.ts";
 import { staticConfig } from "../../specs/broker-json.ts";
 import { type ClusterResource, isPaused, partitionCountOf } from "../../specs/custom-resources.ts";
@@ -17,7 +17,7 @@ export interface ControlLinkOptions {
   /** What the API server refused, by what was asked. */
   readonly refusals: Map<string, string>;
   /** The cluster's controller has committed something. */
-  readonly onNews: (news: ClusterNews) => void;
+  readonly onClusterUpdate: (clusterUpdate: ClusterUpdate) => void;
   /** `spec.security` of new Clusters that do not say it. */
   readonly security: SecurityLevel;
   readonly clientDnsCacheMs: number;
@@ -148,7 +148,7 @@ export class ControlLink {
     if (this.#control === control) return;
     this.#unsubscribe();
     this.#control = control;
-    this.#unsubscribe = control.subscribe(this.#options.onNews);
+    this.#unsubscribe = control.subscribe(this.#options.onClusterUpdate);
   }
 }
 

@@ -1,6 +1,6 @@
 import { controllerEpoch } from "#base/ids.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";
-import type { ClusterNews } from "../../ports/cluster-overview.ts";
+import type { ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type Kind, objectNameOf } from "../../ports/kubernetes.ts";
 import { type ClusterResource, isPaused } from "../../specs/custom-resources.ts";
 import { hasUsers } from "../../specs/admin-user.ts";
@@ -9,7 +9,7 @@ import { namesOf, RECOVER_ANNOTATION } from "../../specs/naming.ts";
 import { securedCluster } from "../../specs/secured-cluster.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
-import { isNews, StatusWriter } from "../status-writer.ts";
+import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
 import { timestamp } from "../timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { ActionRunner } from "./actions/action-runner.ts";
@@ -18,7 +18,7 @@ import { ApplyMemory } from "./actions/apply-memory.ts";
 import { AccountKeys } from "./security/account-keys.ts";
 import { ensureAdminUser, type VerifiedPassword } from "./security/admin-user.ts";
 import { ClusterCertificates } from "./certificates/certificates.ts";
-import { ClientAuthority } from "./certificates/client-authority.ts";
+import { ClientCa } from "./certificates/client-ca.ts";
 import { clusterStatus } from "./status/cluster-conditions.ts";
 import type { ClusterObserved, OperatorSettings } from "./observation/cluster-observed.ts";
 import { ClusterObserver } from "./observation/cluster-observer.ts";
@@ -51,7 +51,7 @@ export interface ReconciledClusterOptions {
   readonly uid: string;
   readonly settings: OperatorSettings;
   /** The cluster's controller has committed something. */
-  readonly onNews: (news: ClusterNews) => void;
+  readonly onClusterUpdate: (clusterUpdate: ClusterUpdate) => void;
   readonly nodeRacks: NodeRacks;
 }
 
@@ -66,7 +66,7 @@ export class ReconciledCluster {
   readonly #link: ControlLink;
   readonly #certificates: ClusterCertificates;
   readonly #listenerCertificates: ListenerCertificates;
-  readonly #clientAuthority: ClientAuthority;
+  readonly #clientAuthority: ClientCa;
   readonly #accountKeys: AccountKeys;
   readonly #observer: ClusterObserver;
   readonly #runner: ActionRunner;
@@ -79,16 +79,21 @@ export class ReconciledCluster {
   readonly #sinceMs: number;
 
   constructor(ports: ReconcilerPorts, caches: Caches, options: ReconciledClusterOptions) {
-    const { uid, settings, onNews, nodeRacks } = options;
+    const { uid, settings, onClusterUpdate, nodeRacks } = options;
     this.uid = uid;
     this.#ports = ports;
     this.#caches = caches;
     const { security, clientDnsCacheMs } = settings;
-    this.#link = new ControlLink(ports, caches, { refusals: this.#refusals, onNews, security, clientDnsCacheMs });
+    this.#link = new ControlLink(ports, caches, {
+      refusals: this.#refusals,
+      onClusterUpdate,
+      security,
+      clientDnsCacheMs,
+    });
     const writer = new SecretWriter(ports, caches, this.#refusals);
     this.#certificates = new ClusterCertificates(ports, caches, writer);
     this.#listenerCertificates = new ListenerCertificates(ports, caches, writer);
-    this.#clientAuthority = new ClientAuthority(ports, caches, writer);
+    this.#clientAuthority = new ClientCa(ports, caches, writer);
     this.#accountKeys = new AccountKeys(ports, caches, this.#refusals);
     this.#observer = new ClusterObserver(ports, caches, { nodeRacks, settings });
     this.#runner = new ActionRunner(ports, caches, { applied: new ApplyMemory(), refusals: this.#refusals });
@@ -204,7 +209,7 @@ export class ReconciledCluster {
     const status = clusterStatus(observed, facts, timestamp(this.#ports.clock.now()));
     // After another operator has taken over, it alone knows the state and writes it.
     const isOthers = observed.status?.condition === "ended" || this.#isTakingOver(observed);
-    if (!isNews(cluster, status) || isOthers) return true;
+    if (!hasStatusChanged(cluster, status) || isOthers) return true;
     return (await this.#status.write(cluster, status)) === "written";
   }
 

@@ -12,14 +12,14 @@ import {
 import { changeConfig } from "#contract/change-config.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import { changeOfUser, removalOfUser } from "#contract/managed-user.ts";
-import { heldQuotasOf } from "#contract/tenant-quotas.ts";
+import { currentQuotasOf } from "#contract/tenant-quotas.ts";
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { NO_SECURITY, type Security, type SecurityRows, withSecurityRows } from "#contract/security.ts";
 import { withOwner } from "../../../controller/machine/decide/topics-own-requested.ts";
 import type { BrokerStatus, ControllerCondition, ControllerStatus } from "../../../controller/status.ts";
 import type { ControllerView } from "../../../controller/view.ts";
-import { GatheredNews } from "../../inspection/gathered-news.ts";
+import { PendingUpdate } from "../../inspection/pending-update.ts";
 import { Inspector } from "../../inspection/inspector.ts";
 import type {
   Breakdown,
@@ -29,7 +29,7 @@ import type {
   ClusterName,
   RecoverOutcome,
 } from "../../ports/cluster-control.ts";
-import type { ClusterNews, ClusterOverview, ClusterQuestions } from "../../ports/cluster-overview.ts";
+import type { ClusterUpdate, ClusterOverview, ClusterQuestions } from "../../ports/cluster-overview.ts";
 
 export const idOf = (digit: string) => topicId(digit.repeat(32));
 
@@ -152,7 +152,7 @@ export class FakeControl implements ClusterControl {
     () => this.#view(),
     () => this.storeUid,
   );
-  #listeners = new Set<(news: ClusterNews) => void>();
+  #listeners = new Set<(clusterUpdate: ClusterUpdate) => void>();
   #nextId = 10;
 
   constructor(cluster: ClusterName, options: ClusterControlOptions) {
@@ -164,10 +164,10 @@ export class FakeControl implements ClusterControl {
     const before = this.#status;
     this.#status = { ...before, ...different };
     const rows = before.condition === this.condition ? { ...rowsBetween(before, this.#status), ...also } : null;
-    const news = new GatheredNews();
-    news.add(rows);
+    const clusterUpdate = new PendingUpdate();
+    clusterUpdate.add(rows);
     this.#inspector.onChange(rows);
-    for (const listener of this.#listeners) listener(news.toNews(this.#view()));
+    for (const listener of this.#listeners) listener(clusterUpdate.toUpdate(this.#view()));
   }
 
   get condition(): ControllerCondition {
@@ -220,7 +220,7 @@ export class FakeControl implements ClusterControl {
     return Promise.resolve({ kind: "recovered" });
   }
 
-  subscribe(listener: (news: ClusterNews) => void): () => void {
+  subscribe(listener: (clusterUpdate: ClusterUpdate) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -317,7 +317,7 @@ export class FakeControl implements ClusterControl {
     const fine = { errorCode: 0, errorMessage: null };
     const name = request.kind === "manageUser" ? request.user.name : request.name;
     const { users, acls } = this.#security;
-    const held = { row: users.get(name), acls: [...acls.values()], ...heldQuotasOf(this.#quotas, name) };
+    const held = { row: users.get(name), acls: [...acls.values()], ...currentQuotasOf(this.#quotas, name) };
     const isRemoval = request.kind === "removeManagedUser";
     const change = isRemoval ? removalOfUser(name, held) : changeOfUser(held, request.user, request.nowMs);
     this.#quotas = withQuotaRows(this.#quotas, change?.quotas ?? []);

@@ -10,7 +10,7 @@ import { isLive, isOwnerUnread, lineageOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { askToMove } from "../reassignment-requests.ts";
 import { awaitsRecord, clusterWithLimits } from "../recorded-security.ts";
-import { isNews, StatusWriter } from "../status-writer.ts";
+import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
 import { limitsOf } from "../tenant-limits.ts";
 import { timestamp } from "../timestamp.ts";
@@ -142,7 +142,7 @@ export class ReconciledTopic {
     const { cluster, status: decided } = observed;
     const { controls } = this.#ports;
     const isStarting = isTakingOver(topic, { cluster, isDecided: decided !== null, controls, writer: this.#status });
-    if (!isNews(topic, status) || isStarting) return true;
+    if (!hasStatusChanged(topic, status) || isStarting) return true;
     return (await this.#status.write(topic, status)) !== "failed";
   }
 }

@@ -1,4 +1,4 @@
-import type { ClusterNews } from "../../ports/cluster-overview.ts";
+import type { ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type KubernetesObject, type ObjectName, objectKey } from "../../ports/kubernetes.ts";
 import { type ClusterResource, clusterIn, isPaused, topicIn } from "../../specs/custom-resources.ts";
 import type { Caches } from "../caches.ts";
@@ -20,7 +20,7 @@ export interface RunningTopics {
   readonly queues: Readonly<Record<"topic" | "topic-owners", Queue>>;
   /** A Cluster came, changed or went. */
   onCluster(cluster: ObjectName): void;
-  onNews(cluster: ObjectName, news: ClusterNews): void;
+  onClusterUpdate(cluster: ObjectName, clusterUpdate: ClusterUpdate): void;
   /** A Topic came, changed or went. */
   onTopic(read: KubernetesObject): void;
   resync(cluster: ObjectName): void;
@@ -78,11 +78,12 @@ export function startTopics(
       else terms.set(objectKey(name), termsOf(cluster));
       wakeAll(name);
     },
-    onNews(cluster, news) {
-      for (const name of [...news.topics, ...news.partitionsOf]) topics.wake(names.ofName(cluster, name));
-      if (news.topics.length > 0) suspect(cluster, news.topics);
-      if (news.isEverything) wakeAll(cluster);
-      else if (news.hasBrokers) wakeWaiting(cluster);
+    onClusterUpdate(cluster, clusterUpdate) {
+      for (const name of [...clusterUpdate.topics, ...clusterUpdate.partitionsOf])
+        topics.wake(names.ofName(cluster, name));
+      if (clusterUpdate.topics.length > 0) suspect(cluster, clusterUpdate.topics);
+      if (clusterUpdate.isEverything) wakeAll(cluster);
+      else if (clusterUpdate.hasBrokers) wakeWaiting(cluster);
     },
     onTopic(read) {
       const topic = topicIn(read);

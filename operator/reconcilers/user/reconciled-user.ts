@@ -18,7 +18,7 @@ import { condition } from "../conditions.ts";
 import { holderOf, isLive, isOwnerUnread, lineageOf, ownerOf } from "../ownership.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { awaitsRecord, clusterWithLimits, isSecurityRemoved } from "../recorded-security.ts";
-import { isNews, StatusWriter } from "../status-writer.ts";
+import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
 import { hasAllowedPrefix, limitsOf } from "../tenant-limits.ts";
 import { timestamp } from "../timestamp.ts";
@@ -322,7 +322,7 @@ export class ReconciledUser {
     const { clock, controls } = this.#ports;
     const status = userStatus(observed, plan, { ...outcome, now: timestamp(clock.now()) });
     const isStarting = isTakingOver(user, { cluster, isDecided: current !== null, controls, writer: this.#status });
-    if (!isNews(user, status) || isStarting) return true;
+    if (!hasStatusChanged(user, status) || isStarting) return true;
     return (await this.#status.write(user, status)) !== "failed";
   }
 }

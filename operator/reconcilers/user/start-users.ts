@@ -1,4 +1,4 @@
-import type { ClusterNews } from "../../ports/cluster-overview.ts";
+import type { ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type KubernetesObject, type ObjectName, objectKey } from "../../ports/kubernetes.ts";
 import { userIn } from "../../specs/custom-resources.ts";
 import type { Caches } from "../caches.ts";
@@ -18,7 +18,7 @@ export interface RunningUsers {
   readonly queues: Readonly<Record<"user" | "user-owners", Queue>>;
   /** A Cluster came, changed or went. */
   onCluster(cluster: ObjectName): void;
-  onNews(cluster: ObjectName, news: ClusterNews): void;
+  onClusterUpdate(cluster: ObjectName, clusterUpdate: ClusterUpdate): void;
   /** A User came, changed or went. */
   onUser(read: KubernetesObject): void;
   /** So did the Secret of one. */
@@ -54,7 +54,7 @@ export function startUsers(
   return {
     queues: { user, "user-owners": ownerQueue },
     onCluster: wakeAll,
-    onNews(cluster, { isEverything, hasAccess, topics }) {
+    onClusterUpdate(cluster, { isEverything, hasAccess, topics }) {
       // A User of another namespace has rights to the topics that its namespace owns.
       if (isEverything || hasAccess || topics.length > 0) wakeAll(cluster);
     },

@@ -1,12 +1,12 @@
 import { type AclRow, aclKey, EVERY_HOST, impliedBy, type ResourceType } from "#contract/acls.ts";
 import { isIdAcl, patternCovers } from "#contract/default-ids.ts";
-import type { NamespaceGrant } from "../../resources/rights.ts";
-import { kafkaWord, patternOf } from "../../resources/user-acls.ts";
+import type { NamespaceGrant } from "../../resources/permissions.ts";
+import { kafkaEnumName, patternOf } from "../../resources/user-acls.ts";
 import type { ClusterResource } from "../../specs/custom-resources.ts";
 import { isAllowed } from "../cluster-reference.ts";
 import { limitsOf } from "../tenant-limits.ts";
 
-export interface AskedRights {
+export interface RequestedPermissions {
   readonly acls: readonly AclRow[];
   readonly cluster: ClusterResource;
   /** Of the User. */
@@ -17,7 +17,7 @@ export interface AskedRights {
   readonly namespacesInUse: () => readonly string[];
 }
 
-export interface GrantedRights {
+export interface GrantedPermissions {
   readonly granted: readonly AclRow[];
   readonly refused: readonly AclRow[];
   /** Deny ACLs for the names of other namespaces that lie inside a granted prefix. */
@@ -32,7 +32,7 @@ const AMBIGUOUS = /\{namespace\}[-a-z0-9*]/;
  * What a User may have of the rights that it asks for. In its Cluster's own namespace that is everything. A User of
  * another namespace may have topics of its own, and what `spec.allowedNamespaces.access` of the Cluster names.
  */
-export function grantedRights(asked: AskedRights): GrantedRights {
+export function grantedPermissions(asked: RequestedPermissions): GrantedPermissions {
   const { acls, cluster, namespace, isOwnTopic } = asked;
   if (namespace === cluster.metadata.namespace) return { granted: acls, refused: [], excluded: [] };
   const grants = grantsOf(cluster, namespace);
@@ -81,7 +81,7 @@ const expand = (name: string, namespace: string) => patternOf(name.replaceAll(PL
 type Resources = Pick<AclRow, "resourceType" | "resourceName" | "patternType">;
 
 /** What the placeholder grants to the allowed namespaces whose names start with this namespace's name. */
-function namesOfLongerNamespaces({ cluster, namespace, namespacesInUse }: AskedRights): Resources[] {
+function namesOfLongerNamespaces({ cluster, namespace, namespacesInUse }: RequestedPermissions): Resources[] {
   const templatesOf = (one: string) =>
     grantsOf(cluster, one).flatMap((grant) =>
       (["TOPIC", "GROUP", "TRANSACTIONAL_ID"] as const).flatMap((resourceType) =>
@@ -110,5 +110,5 @@ function namesOf({ topics = [], groups = [], transactionalIds = [] }: NamespaceG
 function isOperationIn({ allow }: NamespaceGrant, { operation }: AclRow): boolean {
   if (allow === undefined || allow.includes("All")) return true;
   const enough: readonly string[] = impliedBy[operation] ?? [operation];
-  return allow.some((one) => enough.includes(kafkaWord(one)));
+  return allow.some((one) => enough.includes(kafkaEnumName(one)));
 }

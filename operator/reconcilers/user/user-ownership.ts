@@ -1,4 +1,4 @@
-import type { HeldUser } from "#contract/managed-user.ts";
+import type { CurrentUser } from "#contract/managed-user.ts";
 import { hasRestoredPassword, principalOf, type UserRow } from "#contract/users.ts";
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import type { ClusterResource, UserResource } from "../../specs/custom-resources.ts";
@@ -15,7 +15,7 @@ interface Claim {
   /** The user's name in Kafka. */
   readonly name: string;
   readonly cluster: ClusterResource;
-  readonly current: HeldUser;
+  readonly current: CurrentUser;
   readonly lineage: string;
 }
 
@@ -77,7 +77,7 @@ export function saltUidOf(user: UserResource, row: UserRow | undefined, lineage:
 
 /** Whether the user was restored without the Secret that had its password, so that the operator generates another. */
 export function isSecretLost(
-  observed: Pick<Claim, "user" | "lineage"> & { current: HeldUser | null; secret: KubernetesObject | null },
+  observed: Pick<Claim, "user" | "lineage"> & { current: CurrentUser | null; secret: KubernetesObject | null },
 ): boolean {
   const { user, current, lineage, secret } = observed;
   if (user.spec.passwordSecretRef !== undefined) return false;

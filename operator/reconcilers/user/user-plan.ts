@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { AclRow } from "#contract/acls.ts";
-import type { HeldUser, ManagedUser } from "#contract/managed-user.ts";
+import type { CurrentUser, ManagedUser } from "#contract/managed-user.ts";
 import { ADMIN_USER, principalOf, SYSTEM_PREFIX } from "#contract/users.ts";
 import { hasCertificate, hasPassword, hasSecret, quotasIn, usernameOf } from "../../resources/user.ts";
 import { aclsOf, aclsWithDefaults } from "../../resources/user-acls.ts";
@@ -11,7 +11,7 @@ import { clusterNameOf, type ReferenceBlocker, referenceBlocker } from "../clust
 import { conditionOf } from "../conditions.ts";
 import { holderOf } from "../ownership.ts";
 import { limitsOf } from "../tenant-limits.ts";
-import { grantedRights } from "./user-grants.ts";
+import { grantedPermissions } from "./user-grants.ts";
 import { ownershipBlocker } from "./user-ownership.ts";
 
 export interface UserObserved {
@@ -20,7 +20,7 @@ export interface UserObserved {
   readonly conflicts: readonly UserResource[];
   readonly cluster: ClusterResource | null;
   /** Null while the cluster's controller is not active. */
-  readonly current: HeldUser | null;
+  readonly current: CurrentUser | null;
   /** The result of `lineageOf`; meaningless while `current` is null. */
   readonly lineage: string;
   readonly isOwnTopic: (name: string) => boolean;
@@ -135,7 +135,7 @@ export function planUser(observed: UserObserved): UserPlan {
   }
   const { namespace = "" } = user.metadata;
   const { isOwnTopic, namespacesInUse } = observed;
-  const { granted, refused, excluded } = grantedRights({ acls, cluster, namespace, isOwnTopic, namespacesInUse });
+  const { granted, refused, excluded } = grantedPermissions({ acls, cluster, namespace, isOwnTopic, namespacesInUse });
   // Users of other namespaces get no default transactional ids: the Cluster must grant them.
   const all = namespace === cluster.metadata.namespace ? aclsWithDefaults(user, name) : [...granted, ...excluded];
   return { blocker: hasSecret(user.spec) ? listenerBlocker(observed, cluster) : null, acls: all, refused, excluded };
@@ -149,7 +149,7 @@ export function keptAcls({ user, cluster, current, isOwnTopic, namespacesInUse }
     (acl) => acl.principal === principal && acl.isManaged === true && acl.origin !== "exclusion",
   );
   const { namespace = "" } = user.metadata;
-  const { granted, excluded } = grantedRights({ acls, cluster, namespace, isOwnTopic, namespacesInUse });
+  const { granted, excluded } = grantedPermissions({ acls, cluster, namespace, isOwnTopic, namespacesInUse });
   return [...granted, ...excluded];
 }
 

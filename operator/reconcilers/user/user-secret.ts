@@ -1,9 +1,15 @@
 import type { KubernetesObject } from "../../ports/kubernetes.ts";
 import { hasCertificate, hasPassword, secretNameOf } from "../../resources/user.ts";
-import { authoritiesInSecret } from "../../specs/certificates.ts";
+import { casInSecret } from "../../specs/certificates.ts";
 import type { UserResource } from "../../specs/custom-resources.ts";
 import { namesOf } from "../../specs/naming.ts";
-import { isRenewalAsked, isRestoredSecret, textIn, userSecretOf, userSecretPatch } from "../../specs/user-secret.ts";
+import {
+  isRenewalRequested,
+  isRestoredSecret,
+  textIn,
+  userSecretOf,
+  userSecretPatch,
+} from "../../specs/user-secret.ts";
 import type { Caches } from "../caches.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { type ConditionState, condition } from "../conditions.ts";
@@ -55,7 +61,7 @@ export class UserSecret {
     const seen = this.#caches.get("Secret", name);
     // What was watched may be old: where a new password or key would follow, the API server itself is asked.
     const needed = hasPassword(user.spec) ? "password" : hasCertificate(user.spec) ? "tls.key" : "type";
-    const isSure = seen !== null && textIn(seen, needed) !== null && !isRenewalAsked(seen, user);
+    const isSure = seen !== null && textIn(seen, needed) !== null && !isRenewalRequested(seen, user);
     const read = isSure ? success(seen) : await this.#read(name);
     if (read.kind === "error" || read.value === null) return read;
     const owner = read.value.metadata.ownerReferences?.find(({ kind }) => kind === "User");
@@ -79,7 +85,7 @@ export class UserSecret {
   /** The password that the user is to have: the one it has, one of another Secret, or a new one. */
   async passwordFor(user: UserResource, secret: KubernetesObject | null): Promise<Result<string>> {
     if (user.spec.passwordSecretRef !== undefined) return this.#referredPassword(user, user.spec.passwordSecretRef);
-    const current = secret === null || isRenewalAsked(secret, user) ? null : textIn(secret, "password");
+    const current = secret === null || isRenewalRequested(secret, user) ? null : textIn(secret, "password");
     if (current !== null) {
       this.#unwritten = null;
       return success(current);
@@ -115,7 +121,7 @@ export class UserSecret {
   certificateFor(user: UserResource, secret: KubernetesObject | null): { chain: string; key: string } | null {
     const cluster = clusterNameOf(user);
     const named = { namespace: cluster.namespace, name: namesOf(cluster.name).clientAuthority };
-    const authorities = authoritiesInSecret(this.#caches.get("Secret", named));
+    const authorities = casInSecret(this.#caches.get("Secret", named));
     if (authorities === null) return null;
     const [chain, key] = ["tls.crt", "tls.key"].map((file) => textIn(secret, file));
     const current = typeof chain === "string" && typeof key === "string" ? { chain, key, authorities: "" } : null;

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "@jest/globals";
 import { decodeRoot } from "../../../operator/adapters/kubernetes/shard-codec.ts";
-import { brokerLost, topicMade } from "../../../operator/adapters/kubernetes/testing/commits.ts";
+import { brokerLost, topicCreated } from "../../../operator/adapters/kubernetes/testing/commits.ts";
 import { FakeApi } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { Writer } from "../../../operator/adapters/kubernetes/testing/store-writer.ts";
 import { orderedState, type StoredShards } from "./shards.ts";
@@ -23,7 +23,7 @@ test.each([
   expect(orderedState(writer.state)).toMatchObject({ ...stored.state });
   expect([format(), writer.state.brokers.size, writer.state.topics.size]).toEqual([fixture.format, 2, fixture.topics]);
   expect(await writer.takeOver()).toBe("committed");
-  await writer.commit(topicMade(2000, 300));
+  await writer.commit(topicCreated(2000, 300));
   await writer.commit(brokerLost(writer.state));
   expect([format(), orderedState((await load()).state)]).toEqual([6, orderedState(writer.state)]);
   await writer.store.handOn();

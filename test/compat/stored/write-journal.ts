@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { SHARD_LIMITS } from "../../../operator/adapters/kubernetes/shard-limits.ts";
-import { brokerLost, topicGone, topicMade } from "../../../operator/adapters/kubernetes/testing/commits.ts";
+import { brokerLost, topicDeleted, topicCreated } from "../../../operator/adapters/kubernetes/testing/commits.ts";
 import { FakeApi } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { tookOver } from "../../../operator/adapters/kubernetes/testing/store-writer.ts";
 import { orderedState, type StoredShards } from "./shards.ts";
@@ -20,9 +20,9 @@ const writer = await tookOver(api, "with-journal", {
   labels: { "tidemark.dev/cluster": "log" },
   limits,
 });
-await writer.commit([...topicMade(1001, 20), ...topicMade(1002, 2)]);
+await writer.commit([...topicCreated(1001, 20), ...topicCreated(1002, 2)]);
 await writer.commit(brokerLost(writer.state).slice(-20));
-await writer.commit([topicGone(1002), ...topicMade(1003, 20)]);
+await writer.commit([topicDeleted(1002), ...topicCreated(1003, 20)]);
 await writer.commit([{ kind: "nextProducerId", value: 5000 }]);
 const kept: StoredShards = { shards: [...api.objects.values()], state: orderedState(writer.state) };
 writeFileSync(at("journal.json"), `${JSON.stringify(kept)}\n`);

@@ -3,10 +3,10 @@ import { describeClientQuotas } from "../../../broker/wire/apis/48-describe-clie
 import type { RawClient } from "./raw-client.ts";
 
 type Named = readonly (readonly [type: string, name: string | null])[];
-type Wish = readonly [entity: Named, ...ops: (readonly [key: string, value: number | null])[]];
+type Alteration = readonly [entity: Named, ...ops: (readonly [key: string, value: number | null])[]];
 
 const altered =
-  (wishes: readonly Wish[], validateOnly = false) =>
+  (wishes: readonly Alteration[], validateOnly = false) =>
   (client: RawClient): Promise<unknown> => {
     const entries = wishes.map(([entity, ...ops]) => ({
       entity: entity.map(([entityType, entityName]) => ({ entityType, entityName })),
@@ -42,11 +42,11 @@ export const quotasFirst: Questions = {
 export const quotaQuestions: Questions = {
   "quotas validated": altered([[user, ["consumer_byte_rate", 5]]], true),
   "wrong values of quotas": altered(
-    [0, -1, 1.5, 1e300].map((value): Wish => [[["user", `v${value}`]], ["producer_byte_rate", value]]),
+    [0, -1, 1.5, 1e300].map((value): Alteration => [[["user", `v${value}`]], ["producer_byte_rate", value]]),
     true,
   ),
   "wrong shares of quotas": altered(
-    [0, -1].map((value): Wish => [[["user", `v${value}`]], ["request_percentage", value]]),
+    [0, -1].map((value): Alteration => [[["user", `v${value}`]], ["request_percentage", value]]),
     true,
   ),
   "wrong keys of quotas": altered(

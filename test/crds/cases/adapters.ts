@@ -17,7 +17,7 @@ import {
   takeoverOf,
   commitOf,
   comparable,
-  topicMade,
+  topicCreated,
 } from "../../../operator/adapters/kubernetes/testing/commits.ts";
 import { until } from "../../e2e/kubernetes/cluster/shell.ts";
 import type { ApiServer } from "../api-server.ts";
@@ -77,7 +77,7 @@ class Writer {
   }
 }
 
-const manyTopics = () => Array.from({ length: 100 }, (_, number) => topicMade(number + 1, 100)).flat();
+const manyTopics = () => Array.from({ length: 100 }, (_, number) => topicCreated(number + 1, 100)).flat();
 
 /** Something that is there: what belongs to nobody is collected at once. */
 async function someOwner(server: ApiServer): Promise<object> {
@@ -190,7 +190,7 @@ export const adapters: readonly Behaviour[] = [
       withClient(server, async (client) => {
         const first = await Writer.load(client, "taken-over", "w1");
         await first.takeOver();
-        await first.commit(topicMade(1, 3));
+        await first.commit(topicCreated(1, 3));
         const second = await Writer.load(client, "taken-over", "w2");
         await second.takeOver();
         const outcome = await first.store.commit(commitOf(first.state, "w1", brokerLost(first.state)));

@@ -2,7 +2,7 @@ import { connect, type Socket } from "node:net";
 import { Kafka, logLevel, type Producer } from "kafkajs";
 import { until } from "./cluster/shell.ts";
 import { PLACE_HEADER } from "../../../examples/demo/lanes.ts";
-import type { SocketWish } from "../../../examples/demo/wire-tap.ts";
+import type { SocketRequest } from "../../../examples/demo/wire-tap.ts";
 
 const RETRY = { initialRetryTime: 20, maxRetryTime: 250, factor: 0.2, multiplier: 1.5, retries: 2000 };
 /** Between two records of one partition: gaps are known to about this, and two cores are left with work to spare. */
@@ -27,7 +27,7 @@ export interface LoadFigures {
  * A machine that is lost answers nothing at all. kafkajs would keep the connection, and ask it again and again who the
  * leaders are now; other clients close it, and so do these.
  */
-function socketThatGivesUp({ host, port, onConnect }: SocketWish): Socket {
+function socketThatGivesUp({ host, port, onConnect }: SocketRequest): Socket {
   const socket = connect({ host, port, noDelay: true }, onConnect);
   const write = socket.write.bind(socket) as (...args: unknown[]) => boolean;
   let silence: NodeJS.Timeout | undefined;

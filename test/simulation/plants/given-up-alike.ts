@@ -1,5 +1,5 @@
-import type { givenUpNote as original } from "../../../operator/adapters/kubernetes/shard-fencing.ts";
+import type { abandonedNote as original } from "../../../operator/adapters/kubernetes/shard-fencing.ts";
 
 export * from "../../../operator/adapters/kubernetes/shard-fencing.ts";
 
-export const givenUpNote: typeof original = () => "given up";
+export const abandonedNote: typeof original = () => "given up";

@@ -1,7 +1,7 @@
 import { brokerId, partitionEpoch } from "#base/ids.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
 import type { State } from "../../../controller/machine/state.ts";
-import { brokerLost, topicGone, topicMade } from "../../../operator/adapters/kubernetes/testing/commits.ts";
+import { brokerLost, topicDeleted, topicCreated } from "../../../operator/adapters/kubernetes/testing/commits.ts";
 import type { SeededRandom } from "../world/random.ts";
 
 const TOPICS_MAX = 5;
@@ -10,12 +10,12 @@ const TOPICS_MAX = 5;
 export function anyChanges(random: SeededRandom, state: State, { hasUsers }: { hasUsers: boolean }): Change[] {
   const topics = [...state.topics.values()];
   if (topics.length === 0 || (topics.length < TOPICS_MAX && random.chance(0.2))) {
-    return topicMade(random.bits(), random.between(1, 8));
+    return topicCreated(random.bits(), random.between(1, 8));
   }
   const topic = random.pick(topics);
   const name = random.pick(["alice", "bob", "\u6f22"]);
   const kinds: (() => Change[])[] = [
-    () => [topicGone(Number.parseInt(topic.topicId, 16))],
+    () => [topicDeleted(Number.parseInt(topic.topicId, 16))],
     () => [...state.deletions.values()].map((row) => ({ kind: "deletion", row: { ...row, waitingFor: [] } })),
     () => brokerLost(state),
     () => [{ kind: "nextProducerId", value: state.nextProducerId + random.between(1, 1000) }],

@@ -1,6 +1,6 @@
 import { sleep } from "#base/clock.ts";
 import type { TopicId } from "#base/ids.ts";
-import { giveBackBlock } from "#base/memory-pool.ts";
+import { releaseBlock } from "#base/memory-pool.ts";
 import type { BrokerContext } from "../../../context/context.ts";
 import { joined } from "../../../wire/frame.ts";
 import { isMalformed } from "../../../wire/malformed.ts";
@@ -99,7 +99,7 @@ export class PartitionFeed {
       if (!isMalformed(error)) throw error;
       return { kind: "unreadable", why: `cannot decompress or parse a batch: ${(error as Error).message}` };
     } finally {
-      for (const chunk of chunks) giveBackBlock(chunk);
+      for (const chunk of chunks) releaseBlock(chunk);
     }
   }
 

@@ -23,7 +23,7 @@ export const versionAt = (epoch: number, sequence: number): MetadataVersion => (
 export const topicIdOf = (number: number) => topicId(number.toString(16).padStart(32, "0"));
 
 /** Rows first, then the topic: as the machine does. */
-export function topicMade(number: number, partitions: number): Change[] {
+export function topicCreated(number: number, partitions: number): Change[] {
   const id = topicIdOf(number);
   const rows = Array.from({ length: partitions }, (_, partition): Change => {
     return { kind: "partition", row: rowWith({ topicId: id, partition: partitionIndex(partition) }) };
@@ -32,7 +32,7 @@ export function topicMade(number: number, partitions: number): Change[] {
   return [...rows, { kind: "topic", row }];
 }
 
-export const topicGone = (number: number): Change => ({
+export const topicDeleted = (number: number): Change => ({
   kind: "topicDeleted",
   row: { topicId: topicIdOf(number), name: `topic-${number}`, waitingFor: [brokerId(1)] },
 });

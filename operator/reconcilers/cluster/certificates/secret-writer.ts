@@ -1,5 +1,5 @@
 import { type KubernetesObject, type ObjectName, objectNameOf } from "../../../ports/kubernetes.ts";
-import { authoritiesInSecret, authoritySecretOf } from "../../../specs/certificates.ts";
+import { casInSecret, caSecretOf } from "../../../specs/certificates.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { CLUSTER_LABEL } from "../../../specs/naming.ts";
 import type { Caches } from "../../caches.ts";
@@ -28,12 +28,12 @@ export class SecretWriter {
   ): Promise<string | null> {
     const { namespace } = objectNameOf(cluster);
     const secret = this.#caches.get("Secret", { namespace, name: secretName });
-    const held = authoritiesInSecret(secret);
+    const held = casInSecret(secret);
     const about = { name: subject, nowMs: this.#ports.clock.now() };
     const authorities = this.#ports.issuer.renewAuthorities(held, about);
     if (authorities === held) return held;
-    const written = await this.write(authoritySecretOf(cluster, secretName, authorities), secret);
-    return this.isOurs(cluster, written) ? authoritiesInSecret(written) : null;
+    const written = await this.write(caSecretOf(cluster, secretName, authorities), secret);
+    return this.isOurs(cluster, written) ? casInSecret(written) : null;
   }
 
   /**

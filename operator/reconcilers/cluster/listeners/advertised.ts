@@ -76,7 +76,10 @@ export function advertisedOf(
 }
 
 /** Brokers that registered under another address than their Services have by now. */
-export function astrayBrokers({ byListener }: Advertised, brokers: ClusterOverview["brokers"]): readonly number[] {
+export function brokersWithStaleAddress(
+  { byListener }: Advertised,
+  brokers: ClusterOverview["brokers"],
+): readonly number[] {
   const isAstray = ({ id, endpoints }: ClusterOverview["brokers"][number]): boolean =>
     [...byListener].some(([name, addresses]) => {
       const address = addresses.find(({ broker }) => broker === id);

@@ -69,5 +69,5 @@ export interface ClusterObserved {
 }
 
 /** The controller's word, while it may be relied upon. */
-export const decidingStatus = ({ status }: ClusterObserved): ClusterOverview | null =>
+export const activeControllerStatus = ({ status }: ClusterObserved): ClusterOverview | null =>
   status?.condition === "active" ? status : null;

@@ -155,7 +155,7 @@ export const cannotStart = ({ isRunning, waitsFor }: BrokerPod): boolean =>
  * How long each trouble is waited for: Kubernetes tries again for ever, and a registry, a node or a volume may be away
  * for a moment. Those at once are mistakes of the template; an autoscaler needs minutes to bring a node.
  */
-const PATIENCE_MS: ReadonlyMap<string, number> = new Map([
+const GRACE_PERIODS_MS: ReadonlyMap<string, number> = new Map([
   ["InvalidImageName", 0],
   ["ErrImageNeverPull", 0],
   ["CreateContainerConfigError", 0],
@@ -168,8 +168,8 @@ const PATIENCE_MS: ReadonlyMap<string, number> = new Map([
 const CRASHES_MAX = 3;
 
 /** Nothing will come of it until somebody changes something. */
-export function isHopeless(pod: BrokerPod, nowMs: number): boolean {
+export function isPermanentlyStuck(pod: BrokerPod, nowMs: number): boolean {
   if (pod.isReady || pod.isRunning || pod.waitsFor === null) return false;
   if (pod.waitsFor === "CrashLoopBackOff") return pod.restarts >= CRASHES_MAX;
-  return nowMs - pod.waitsSinceMs >= (PATIENCE_MS.get(pod.waitsFor) ?? Number.POSITIVE_INFINITY);
+  return nowMs - pod.waitsSinceMs >= (GRACE_PERIODS_MS.get(pod.waitsFor) ?? Number.POSITIVE_INFINITY);
 }

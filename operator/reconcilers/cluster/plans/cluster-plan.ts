@@ -4,7 +4,7 @@ import { endpointsOf } from "../../../specs/listener-endpoints.ts";
 import { isEphemeral, storageSizeOf } from "../../../specs/stateful-set.ts";
 import { conditionOf } from "../../conditions.ts";
 import { type Action, apply, ask, RESIZE_KEY } from "../actions/actions.ts";
-import { type Advertised, advertisedOf, astrayBrokers } from "../listeners/advertised.ts";
+import { type Advertised, advertisedOf, brokersWithStaleAddress } from "../listeners/advertised.ts";
 import { type BudgetPlan, planBudget } from "./budget-plan.ts";
 import {
   configActions,
@@ -19,10 +19,10 @@ import {
 } from "../actions/cluster-actions.ts";
 import { type AcceptedConfig, acceptConfig, planDynamicConfig } from "../cluster-config.ts";
 import { certificateActions } from "../actions/certificate-actions.ts";
-import { type ClusterObserved, decidingStatus } from "../observation/cluster-observed.ts";
+import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import { appliedImage } from "./default-image.ts";
 import { heldActions } from "./hold-plan.ts";
-import { claimsBeforehand, lastingActions } from "./lasting-objects.ts";
+import { missingClaimActions, retentionActions } from "./retained-objects.ts";
 import { brokersWithNewAddresses } from "../listeners/new-addresses.ts";
 import { outsideServicesOf } from "../listeners/outside-services.ts";
 import { planRacks, type RackPlan } from "./rack-plan.ts";
@@ -81,7 +81,7 @@ export interface ClusterFacts {
 
 export function planCluster(observed: ClusterObserved): ClusterPlan {
   const { cluster, statefulSet } = observed;
-  const status = decidingStatus(observed);
+  const status = activeControllerStatus(observed);
   const scale = scaleOf(observed);
   const brokers = Math.max(cluster.spec.replicas, replicasOf(statefulSet) ?? 0, scale.replicas);
   const { wanted, served, advertised, isCertified, startable } = effectiveListeners(observed, brokers);
@@ -133,10 +133,10 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     apply(configMap),
     ...certificateActions(observed),
     ...unwantedObjectActions(observed, { served, outside }),
-    ...claimsBeforehand(observed, context.replicas),
+    ...missingClaimActions(observed, context.replicas),
     ...(isFrozen ? [] : [apply(desired)]),
     ...podLabelActions(observed),
-    ...lastingActions(observed),
+    ...retentionActions(observed),
     ...storageActions(observed, storage),
     ...configActions(dynamic.changes),
     ...placementActions(facts),
@@ -189,7 +189,7 @@ function budgetOf(observed: ClusterObserved, { roll, newAddresses }: ClusterFact
   // A roll that is on hold deletes no pod, and must not block drains meanwhile.
   const isRestarting =
     observed.hold.conditionState === null && roll.kind === "replace" && roll.pods.some(({ isReady }) => isReady);
-  const status = decidingStatus(observed);
+  const status = activeControllerStatus(observed);
   return planBudget({ present, brokers, pods, status, sharing, isRestarting, newAddresses, nowMs });
 }
 
@@ -212,14 +212,14 @@ function scaleOf(observed: ClusterObserved): ScalePlan {
     brokersPerNode: cluster.spec.brokersPerNode ?? 1,
     present: replicasOf(statefulSet),
     pods: new Set(pods.map(({ broker }) => broker)),
-    status: decidingStatus(observed),
+    status: activeControllerStatus(observed),
     wasLevelling: progressReasonOf(cluster) === "ScalingUp",
     levellingLeft: memory.levellingLeft,
   });
 }
 
 function rollOf(observed: ClusterObserved, advertised: Advertised): RollPlan {
-  const status = decidingStatus(observed);
+  const status = activeControllerStatus(observed);
   const { statefulSet, pods } = observed;
   if (statefulSet === null) return { kind: "upToDate" };
   const sessions = (status?.brokers ?? []).filter(
@@ -235,7 +235,7 @@ function rollOf(observed: ClusterObserved, advertised: Advertised): RollPlan {
     alive: new Set(sessions.map(({ id }) => id as number)),
     leads: new Map((status?.brokers ?? []).map(({ id, leads }) => [id as number, leads])),
     hasPreviousTemplate: canRevertRoll(observed),
-    astray: new Set(astrayBrokers(advertised, sessions).filter((broker) => ready.has(broker))),
+    astray: new Set(brokersWithStaleAddress(advertised, sessions).filter((broker) => ready.has(broker))),
     newAddresses: brokersWithNewAddresses(observed),
     restartsNodes: observed.cluster.spec.brokersPerNode !== undefined,
     wasRolling: ROLLING.has(progressReasonOf(observed.cluster) ?? ""),
@@ -258,5 +258,11 @@ function storageOf(observed: ClusterObserved, roll: RollPlan, hasFailedRoll: boo
 
 function replaceOf(observed: ClusterObserved): ReplacePlan {
   const { cluster, claims, pods, statefulSet } = observed;
-  return planReplace({ cluster, claims, pods, status: decidingStatus(observed), noted: replacedOf(statefulSet) });
+  return planReplace({
+    cluster,
+    claims,
+    pods,
+    status: activeControllerStatus(observed),
+    noted: replacedOf(statefulSet),
+  });
 }

@@ -2,7 +2,7 @@ import type { AdminRequest, BrokerRack } from "#contract/control.ts";
 import type { BrokerSpread } from "../../../ports/cluster-overview.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { conditionOf, type ConditionState, condition } from "../../conditions.ts";
-import { type ClusterObserved, decidingStatus } from "../observation/cluster-observed.ts";
+import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import type { Racks } from "../observation/node-racks.ts";
 
 export interface RackPlan {
@@ -23,7 +23,7 @@ export function planRacks(observed: ClusterObserved): RackPlan {
   const { cluster, racks, pods } = observed;
   const key = cluster.spec.rack?.topologyKey;
   const nodes = new Map(pods.filter(({ node }) => node !== "").map(({ broker, node }) => [broker, node]));
-  const brokers = decidingStatus(observed)?.brokers ?? [];
+  const brokers = activeControllerStatus(observed)?.brokers ?? [];
   const changes = brokers.flatMap((known): BrokerRack[] => {
     // While a broker has no pod, or its node cannot be read, what the controller knows stays.
     const node = cluster.spec.brokersPerNode === undefined ? undefined : (nodes.get(known.id) ?? known.node);

@@ -5,7 +5,7 @@ import {
   listNames,
   type Tally,
 } from "../../../ports/cluster-overview.ts";
-import { type BrokerPod, isHopeless } from "../observation/pods.ts";
+import { type BrokerPod, isPermanentlyStuck } from "../observation/pods.ts";
 
 export interface RollInput {
   /** Pods that exist, in any order. */
@@ -68,7 +68,7 @@ export function planRoll(input: RollInput): RollPlan {
     return wait("Rolling", "The StatefulSet controller has not observed the new pod template yet.");
   const old = input.pods.filter((pod) => pod.revision !== updateRevision);
   const renewed = input.pods.filter((pod) => pod.revision === updateRevision);
-  const broken = renewed.find((pod) => isHopeless(pod, input.nowMs));
+  const broken = renewed.find((pod) => isPermanentlyStuck(pod, input.nowMs));
   const isProven = renewed.some((pod) => pod.isReady);
   if (broken !== undefined && !isProven && old.length > 0 && input.hasPreviousTemplate) {
     return { kind: "putBack", message: says(broken) };
@@ -212,7 +212,7 @@ function together(first: BrokerPod, mates: readonly BrokerPod[], status: Cluster
 }
 
 function waitsForBroker(pod: BrokerPod, status: ClusterOverview, nowMs: number): RollPlan {
-  if (isHopeless(pod, nowMs)) return wait("WaitingForBroker", says(pod));
+  if (isPermanentlyStuck(pod, nowMs)) return wait("WaitingForBroker", says(pod));
   // Every pod waits for its container, and many briefly for a node.
   if (pod.waitsFor !== null && !pod.isRunning) return wait("WaitingForBroker", says(pod, "is waiting to start"));
   const behind = tallyOf(status, pod, "behind");

@@ -17,7 +17,7 @@ import type { Status } from "../../status-writer.ts";
 import { isStuck, summaryOf } from "../../summary.ts";
 import { CONFIG_KEY, RESIZE_KEY } from "../actions/actions.ts";
 import { bootstrapOf } from "../listeners/advertised.ts";
-import { type ClusterObserved, decidingStatus } from "../observation/cluster-observed.ts";
+import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import type { ClusterFacts } from "../plans/cluster-plan.ts";
 import { nextStepsFor } from "./lost-broker.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
@@ -165,7 +165,7 @@ function degradedOf(observed: ClusterObserved, facts: ClusterFacts, health: Heal
 }
 
 function lackOf(observed: ClusterObserved, { replace, storage }: ClusterFacts, health: Health): ConditionState {
-  const status = decidingStatus(observed);
+  const status = activeControllerStatus(observed);
   if (status === null) return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
   const silent = status.brokers.filter(({ isFenced }) => isFenced);
   // A broker that is shutting down is expected back. The message is about the first one that is not.
@@ -286,7 +286,7 @@ function progressingOf(observed: ClusterObserved, facts: ClusterFacts, health: H
 }
 
 function replicatedOf(observed: ClusterObserved, { notWhole, count }: Health): ConditionState {
-  if (decidingStatus(observed) === null) {
+  if (activeControllerStatus(observed) === null) {
     return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
   }
   if (notWhole.count > 0) return condition("False", "UnderReplicated", `Not in sync: ${listNames(notWhole)}.`);
@@ -294,7 +294,7 @@ function replicatedOf(observed: ClusterObserved, { notWhole, count }: Health): C
 }
 
 function replicasIntactOf(observed: ClusterObserved, health: Health): ConditionState {
-  if (decidingStatus(observed) === null)
+  if (activeControllerStatus(observed) === null)
     return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
   const { namespace = "", name } = observed.cluster.metadata;
   return intactOf(health, { cluster: { namespace, name }, prefix: "" });
@@ -312,7 +312,8 @@ function configOf(observed: ClusterObserved, facts: ClusterFacts): ConditionStat
   if (refusal !== undefined) return condition("False", "ConfigRefused", `${refusal}. Correct spec.config.`);
   if (facts.rollFailure !== null)
     return condition("False", "RollFailed", "The last change is not applied; see Progressing.");
-  if (decidingStatus(observed) === null) return condition("Unknown", "NotDeciding", "The controller is not active.");
+  if (activeControllerStatus(observed) === null)
+    return condition("Unknown", "NotDeciding", "The controller is not active.");
   if (facts.configChanges > 0)
     return condition("False", "Applying", "The configuration is being applied to running brokers.");
   if (facts.roll.kind !== "upToDate" || facts.hasOldTemplate)
@@ -324,7 +325,7 @@ export function clusterConditionStates(
   observed: ClusterObserved,
   facts: ClusterFacts,
 ): ConditionStates<ClusterConditionType> {
-  const health = healthOf(decidingStatus(observed));
+  const health = healthOf(activeControllerStatus(observed));
   const paused = isPaused(observed.cluster)
     ? condition(
         "True",
@@ -374,7 +375,7 @@ function openOf(states: Readonly<Record<string, ConditionState>>): (ConditionSta
 
 export function clusterStatus(observed: ClusterObserved, facts: ClusterFacts, now: string): Status {
   const { cluster, pods } = observed;
-  const status = decidingStatus(observed);
+  const status = activeControllerStatus(observed);
   const health = healthOf(status);
   const { generation = 0 } = cluster.metadata;
   const selector = Object.entries(selectorOf(cluster.metadata.name)).map(([key, value]) => `${key}=${value}`);

@@ -14,7 +14,7 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n
  * The Cluster with its own authorities where its listeners name none.
  * @param authorities  as PEM. Brokers are not told the private keys.
  */
-export function withClientAuthority(cluster: ClusterResource, authorities: string): ClusterResource {
+export function withClientCa(cluster: ClusterResource, authorities: string): ClusterResource {
   const trusted = (authorities.match(CERTIFICATE) ?? []).join("");
   const listeners = (cluster.spec.listeners ?? []).map((listener): Listeners[number] => {
     const { authentication = {} } = listener;

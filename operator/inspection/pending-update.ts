@@ -1,10 +1,10 @@
 import type { TopicId } from "#base/ids.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { ControllerView } from "../../controller/view.ts";
-import type { ClusterNews } from "../ports/cluster-overview.ts";
+import type { ClusterUpdate } from "../ports/cluster-overview.ts";
 
 /** Collects what several commits have changed, so that reconcilers process only the affected resources. */
-export class GatheredNews {
+export class PendingUpdate {
   #isEverything = false;
   #hasBrokers = false;
   #hasAccess = false;
@@ -21,7 +21,7 @@ export class GatheredNews {
     for (const { topicId } of rows.partitions) this.#partitionsOf.add(topicId);
   }
 
-  toNews(view: ControllerView): ClusterNews {
+  toUpdate(view: ControllerView): ClusterUpdate {
     return {
       isEverything: this.#isEverything,
       topics: [...this.#topics],

@@ -7,7 +7,7 @@ const text = Buffer.alloc(64);
 let descriptor: number | null | undefined;
 
 /** Milliseconds in which this thread was ready to run while others had the processors; 0 where that is not known. */
-export function processorWaitMs(): number {
+export function cpuWaitMs(): number {
   if (descriptor === null) return 0;
   try {
     descriptor ??= openSync(STATISTICS, "r");

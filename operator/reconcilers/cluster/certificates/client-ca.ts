@@ -1,6 +1,6 @@
 import { objectNameOf } from "../../../ports/kubernetes.ts";
-import { authoritiesInSecret } from "../../../specs/certificates.ts";
-import { signsClients, withClientAuthority } from "../../../specs/client-authority.ts";
+import { casInSecret } from "../../../specs/certificates.ts";
+import { signsClients, withClientCa } from "../../../specs/client-ca.ts";
 import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
 import { namesOf } from "../../../specs/naming.ts";
 import type { Caches } from "../../caches.ts";
@@ -8,7 +8,7 @@ import type { ReconcilerPorts } from "../../ports.ts";
 import type { SecretWriter } from "./secret-writer.ts";
 
 /** The authority that signs certificates of a Cluster's clients, where the Cluster names none. */
-export class ClientAuthority {
+export class ClientCa {
   readonly #ports: ReconcilerPorts;
   readonly #caches: Caches;
   readonly #writer: SecretWriter;
@@ -26,9 +26,9 @@ export class ClientAuthority {
     const secretName = namesOf(name).clientAuthority;
     const isReadOnly = isPaused(cluster) || this.#caches.unsyncedIn(namespace).includes("Secret");
     const authorities = isReadOnly
-      ? authoritiesInSecret(this.#caches.get("Secret", { namespace, name: secretName }))
+      ? casInSecret(this.#caches.get("Secret", { namespace, name: secretName }))
       : await this.#writer.authorities(cluster, { secretName, subject: `Tidemark ${namespace}/${name} clients` });
-    if (authorities !== null) return withClientAuthority(cluster, authorities);
+    if (authorities !== null) return withClientCa(cluster, authorities);
     this.#ports.logger.warn("the Cluster has no client CA", { cluster: name, namespace, secretName });
     return null;
   }

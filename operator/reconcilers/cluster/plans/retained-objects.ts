@@ -2,14 +2,14 @@ import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { CLUSTER_ID_ANNOTATION, INSTANCE_LABEL, ownerOf, STORAGE_CLASS_ANNOTATION } from "../../../specs/naming.ts";
 import { claimFor, isDeletedWithCluster, isEphemeral } from "../../../specs/stateful-set.ts";
 import type { Action, ObjectIdentity } from "../actions/actions.ts";
-import { type ClusterObserved, decidingStatus } from "../observation/cluster-observed.ts";
+import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import { claimTemplateOf } from "./stateful-set-plan.ts";
 import { hasInstanceLabel, ownerUidOf } from "./storage-plan.ts";
 
 /** Claims and token: what may outlive its Cluster, and what others must not take for theirs meanwhile. */
 
 /** Claims that brokers have yet to get. */
-export function claimsBeforehand({ cluster, claims }: ClusterObserved, replicas: number): Action[] {
+export function missingClaimActions({ cluster, claims }: ClusterObserved, replicas: number): Action[] {
   if (isEphemeral(cluster)) return [];
   const present = new Set(claims.map(({ name }) => name));
   return Array.from({ length: replicas }, (_, broker) => claimFor(cluster, broker))
@@ -38,7 +38,7 @@ const secretOf = (secret: KubernetesObject): Lasting => ({
  * which Argo CD would prune it: a StatefulSet gives it to claims that it makes, earlier operators gave it to tokens.
  * Claims are told whose data they hold.
  */
-export function lastingActions(observed: ClusterObserved): Action[] {
+export function retentionActions(observed: ClusterObserved): Action[] {
   const { cluster, claims, lastingSecrets } = observed;
   const wanted = isDeletedWithCluster(cluster) ? (cluster.metadata.uid ?? null) : null;
   const ownerReferences = wanted === null ? null : [ownerOf(cluster)];
@@ -49,7 +49,7 @@ export function lastingActions(observed: ClusterObserved): Action[] {
   const volumes = claims.map((claim) => ({ kind: "PersistentVolumeClaim" as const, ...claim }));
   const all: readonly Lasting[] = [...volumes, ...lastingSecrets.map(secretOf)];
   const template = claimTemplateOf(observed.statefulSet);
-  const clusterId = decidingStatus(observed)?.clusterId ?? "";
+  const clusterId = activeControllerStatus(observed)?.clusterId ?? "";
   const unnamed = clusterId === "" ? [] : volumes.filter((claim) => claim.clusterId === null);
   return [
     ...all
