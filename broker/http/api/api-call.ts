@@ -1,11 +1,11 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Meter } from "../../quotas/meter.ts";
 import { ERROR_TYPE } from "./media-types.ts";
-import type { Refusal } from "./api-error.ts";
+import type { ApiError } from "./api-error.ts";
 import type { Caller } from "./callers.ts";
 
 /** What a page answers. Null: it has written the answer itself. */
-export type Reply = { readonly status: number; readonly json: string } | Refusal | null;
+export type Reply = { readonly status: number; readonly json: string } | ApiError | null;
 
 export const ok = (body: unknown): Reply => ({ status: 200, json: JSON.stringify(body) });
 
@@ -22,7 +22,7 @@ export interface ApiCall {
 }
 
 /** Answers with a refusal. Node reads what is left of the request's body and throws it away. */
-export function sendApiError(response: ServerResponse, refusal: Refusal): void {
+export function sendApiError(response: ServerResponse, refusal: ApiError): void {
   const text = JSON.stringify(refusal.body);
   response.writeHead(refusal.status, {
     ...refusal.headers,

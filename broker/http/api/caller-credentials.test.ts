@@ -13,7 +13,7 @@ import { httpCertificateRules } from "../../security/http-logins.ts";
 import type { IssuerRules } from "../../security/oauth/token-issuer.ts";
 import { TokenMaker } from "../../security/testing/token-maker.ts";
 import { TestBroker } from "../../testing/test-broker.ts";
-import { isRefusal } from "./api-error.ts";
+import { isApiError } from "./api-error.ts";
 import { CallerAuthenticator } from "./callers.ts";
 
 const [server, partners, staff] = [authorityOf("server"), authorityOf("partners"), authorityOf("staff")];
@@ -64,7 +64,7 @@ async function seenAs(
     { host: "127.0.0.1", port: 0 },
     (request, response) => {
       void callers.callerOf(request).then((caller) => {
-        if (isRefusal(caller)) response.writeHead(caller.status, caller.headers).end();
+        if (isApiError(caller)) response.writeHead(caller.status, caller.headers).end();
         else response.writeHead(200, { user: caller.user }).end();
       });
     },

@@ -15,7 +15,7 @@ import {
   type Unavailable,
   WRONG_PASSWORD,
 } from "../../security/login.ts";
-import { Refusal, serviceUnavailable } from "./api-error.ts";
+import { ApiError, serviceUnavailable } from "./api-error.ts";
 
 /** Name of this API in the log of authorization denials. */
 const API = "HTTP";
@@ -61,7 +61,7 @@ export class CallerAuthenticator {
     this.#audit = audit;
   }
 
-  async callerOf({ headers, socket }: IncomingMessage): Promise<Caller | Refusal> {
+  async callerOf({ headers, socket }: IncomingMessage): Promise<Caller | ApiError> {
     const { authentication, access, mustLogIn, certificateOf } = this.#rules;
     const host = plainAddress(socket.remoteAddress ?? "");
     if (access?.isReady === false) return USERS_NOT_LOADED;
@@ -153,19 +153,19 @@ const BASIC_SCHEME = {
 const BEARER_SCHEME = { challenge: 'Bearer realm="Tidemark"', what: "a bearer token" };
 
 /** Offers only the schemes that these listeners accept. */
-function unauthenticated(listeners: readonly ListenerLogins[]): Refusal {
+function unauthenticated(listeners: readonly ListenerLogins[]): ApiError {
   const unauthorized = { status: 401, errorCode: 40101 };
   const schemes = [
     ...(passwordMechanismsOf(listeners).length > 0 ? [BASIC_SCHEME] : []),
     ...(listeners.some(({ issuers }) => issuers.length > 0) ? [BEARER_SCHEME] : []),
   ];
   if (schemes.length === 0) {
-    return new Refusal(
+    return new ApiError(
       unauthorized,
       "authentication required: present a client certificate over HTTPS, as on a Kafka listener",
     );
   }
-  return new Refusal(unauthorized, `authenticate with ${schemes.map(({ what }) => what).join(", or ")}`, {
+  return new ApiError(unauthorized, `authenticate with ${schemes.map(({ what }) => what).join(", or ")}`, {
     "www-authenticate": schemes.map(({ challenge }) => challenge).join(", "),
   });
 }

@@ -16,7 +16,7 @@ import { HttpMemory, OVER_BUDGET } from "./http-memory.ts";
 import { Producer } from "./produce/producer.ts";
 import { namesProblem } from "./query.ts";
 import { Readers } from "./read/readers.ts";
-import { isRefusal, methodNotAllowed, noSuchRoute, overQuota, Refusal, serviceUnavailable } from "./api-error.ts";
+import { isApiError, methodNotAllowed, noSuchRoute, overQuota, ApiError, serviceUnavailable } from "./api-error.ts";
 import { type Matched, match, type Route } from "./routes.ts";
 import { UNPRIVILEGED_CALLER, type CallerRules, CallerAuthenticator } from "./callers.ts";
 
@@ -95,15 +95,15 @@ export class HttpApi {
     { matched, search }: { matched: Matched | null; search: string },
   ): Promise<void> {
     const found = this.#routeOf(request, matched);
-    if (isRefusal(found)) return sendApiError(response, found);
+    if (isApiError(found)) return sendApiError(response, found);
     const { route, params } = found;
     const type = route.isStream === true ? "" : answerType(request.headers.accept);
-    if (isRefusal(type)) return sendApiError(response, type);
+    if (isApiError(type)) return sendApiError(response, type);
     const query = new URLSearchParams(search);
     const problem = route.isStream === true ? null : namesProblem(query, []);
     if (problem !== null) return sendApiError(response, problem);
     const caller = route.isForAll === true ? UNPRIVILEGED_CALLER : await this.#callers.callerOf(request);
-    if (isRefusal(caller)) return this.#rejectCaller(request, response, caller);
+    if (isApiError(caller)) return this.#rejectCaller(request, response, caller);
     const meter = new Meter(this.#parts.broker.quotas, { user: caller.user, clientId: "" });
     const waitMs = route.isForAll === true ? 0 : meter.tellWait("request_percentage");
     if (waitMs > 0) return sendApiError(response, overQuota(waitMs));
@@ -118,7 +118,7 @@ export class HttpApi {
     // Without an `await`, a response is counted before the next pipelined request is admitted.
     const reply = running !== null && "then" in running ? await running : running;
     if (reply === null || response.destroyed) return;
-    if (isRefusal(reply)) return sendApiError(response, reply);
+    if (isApiError(reply)) return sendApiError(response, reply);
     const sizeBytes = Buffer.byteLength(reply.json);
     if (sizeBytes > COUNTED_RESPONSE_BYTES) this.#countUntilSent(call, sizeBytes);
     response.writeHead(reply.status, { "content-type": type, "content-length": sizeBytes });
@@ -132,7 +132,11 @@ export class HttpApi {
     response.once("close", () => holding.release());
   }
 
-  async #rejectCaller({ headers, socket }: IncomingMessage, response: ServerResponse, refusal: Refusal): Promise<void> {
+  async #rejectCaller(
+    { headers, socket }: IncomingMessage,
+    response: ServerResponse,
+    refusal: ApiError,
+  ): Promise<void> {
     // Browsers first ask without a password.
     if (refusal.status === 401 && headers.authorization !== undefined) {
       this.#logger.warn("HTTP API authentication failed", { remote: socket.remoteAddress });
@@ -144,11 +148,11 @@ export class HttpApi {
   #routeOf(
     request: IncomingMessage,
     matched: Matched | null,
-  ): { readonly route: Route; readonly params: ApiCall["params"] } | Refusal {
+  ): { readonly route: Route; readonly params: ApiCall["params"] } | ApiError {
     if (this.#isStopped || !this.#parts.isServing())
       return serviceUnavailable("this broker is not serving requests; try another broker");
     const forbidden = whyForbidden(request);
-    if (forbidden !== null) return new Refusal({ status: 403 }, forbidden);
+    if (forbidden !== null) return new ApiError({ status: 403 }, forbidden);
     if (matched === null) return noSuchRoute();
     const route = matched.routes.find(({ method }) => method === request.method);
     if (route === undefined) return methodNotAllowed(matched.routes.map(({ method }) => method));
@@ -160,7 +164,7 @@ export class HttpApi {
     const fields = { method: request.method, path: request.url, error: String(error), stack };
     this.#logger.error("HTTP request failed with an internal error (a bug in the broker)", fields);
     if (response.headersSent) response.destroy();
-    else sendApiError(response, new Refusal({ status: 500 }, "Internal Server Error"));
+    else sendApiError(response, new ApiError({ status: 500 }, "Internal Server Error"));
     this.#parts.onBug(error);
   }
 }

@@ -1,4 +1,4 @@
-import { notAcceptable, type Refusal, unsupportedMediaType } from "./api-error.ts";
+import { notAcceptable, type ApiError, unsupportedMediaType } from "./api-error.ts";
 
 /** How keys and values stand in JSON: as JSON, in base64, or as text. */
 export type Format = "json" | "binary" | "text";
@@ -26,7 +26,7 @@ export interface BodyHeaders {
 }
 
 /** The format of keys and values in a produce request's body. */
-export function formatOf(headers: BodyHeaders): Format | Refusal {
+export function formatOf(headers: BodyHeaders): Format | ApiError {
   const type = plainType(headers);
   if (typeof type !== "string") return type;
   const format = formatsByType.get(type);
@@ -40,14 +40,14 @@ export function formatOf(headers: BodyHeaders): Format | Refusal {
 const SERVED = "application/vnd.kafka.json.v2+json, .binary.v2+json or .text.v2+json";
 
 /** Null when the body is newline-delimited JSON. */
-export function ndjsonProblem(headers: BodyHeaders): Refusal | null {
+export function ndjsonProblem(headers: BodyHeaders): ApiError | null {
   const type = plainType(headers);
   if (typeof type !== "string") return type;
   return NDJSON_TYPES.has(type) ? null : unsupportedMediaType("use application/x-ndjson");
 }
 
 /** The type without its parameters, in lower case. Refuses charsets and encodings that cannot be read. */
-function plainType({ contentType = "", contentEncoding = "identity" }: BodyHeaders): string | Refusal {
+function plainType({ contentType = "", contentEncoding = "identity" }: BodyHeaders): string | ApiError {
   if (contentEncoding.toLowerCase() !== "identity") {
     return unsupportedMediaType(`content-encoding ${contentEncoding} is not supported; send the body uncompressed`);
   }
@@ -62,7 +62,7 @@ function plainType({ contentType = "", contentEncoding = "identity" }: BodyHeade
 }
 
 /** The first of the `served` types that a request's Accept header allows. */
-export function acceptedOf(accept: string | undefined, served: readonly string[]): string | Refusal {
+export function acceptedOf(accept: string | undefined, served: readonly string[]): string | ApiError {
   if (accept === undefined || accept.trim() === "") return served[0]!;
   const ranges = accept
     .split(",")
@@ -81,7 +81,7 @@ function takes(range: string, type: string): boolean {
 }
 
 /** The type of an answer that is no stream. */
-export const answerType = (accept: string | undefined): string | Refusal => acceptedOf(accept, ANSWER_TYPES);
+export const answerType = (accept: string | undefined): string | ApiError => acceptedOf(accept, ANSWER_TYPES);
 /** The type of errors, whatever the client accepts. */
 export const ERROR_TYPE = V2;
 export const NDJSON_TYPE = "application/x-ndjson";

@@ -5,7 +5,7 @@ import { resourceTypes } from "../../wire/resource-types.ts";
 import { type ApiCall, ok, type Reply } from "./api-call.ts";
 import type { ApiContext } from "./api-context.ts";
 import { offsetsAt } from "./offsets-at.ts";
-import { isRefusal, type Refusal } from "./api-error.ts";
+import { isApiError, type ApiError } from "./api-error.ts";
 import { listedTopics, partitionNamed, topicNamed } from "./topics.ts";
 
 export const listTopics = ({ broker }: ApiContext, { caller }: ApiCall): Reply => ok(listedTopics(broker, caller));
@@ -20,7 +20,7 @@ export const listBrokers = ({ broker }: ApiContext): Reply =>
 
 export async function showTopic({ broker, peers }: ApiContext, call: ApiCall): Promise<Reply> {
   const topic = topicNamed(broker, call);
-  if (isRefusal(topic)) return topic;
+  if (isApiError(topic)) return topic;
   // Before the first `await`, so that its time counts for the time slice.
   const partitions = broker.image.partitions(topic.topicId).map(partitionOf);
   const asked = await peers.ask(broker.brokerId, {
@@ -47,30 +47,30 @@ const partitionOf = ({ partition, leader, replicas, isr }: PartitionRow): object
 
 export function listPartitions({ broker }: ApiContext, call: ApiCall): Reply {
   const topic = topicNamed(broker, call);
-  return isRefusal(topic) ? topic : ok(broker.image.partitions(topic.topicId).map(partitionOf));
+  return isApiError(topic) ? topic : ok(broker.image.partitions(topic.topicId).map(partitionOf));
 }
 
 export function showPartition({ broker }: ApiContext, call: ApiCall): Reply {
   const place = placeOf({ broker }, call);
-  return isRefusal(place) ? place : ok(partitionOf(broker.image.partitions(place.topic.topicId)[place.partition]!));
+  return isApiError(place) ? place : ok(partitionOf(broker.image.partitions(place.topic.topicId)[place.partition]!));
 }
 
 export async function showOffsets(api: ApiContext, call: ApiCall): Promise<Reply> {
   const place = placeOf(api, call);
-  if (isRefusal(place)) return place;
+  if (isApiError(place)) return place;
   const at = { topic: place.topic, partitions: [place.partition] };
   const begin = await offsetsAt(api, { ...at, timestamp: EARLIEST });
-  if (isRefusal(begin)) return begin;
+  if (isApiError(begin)) return begin;
   const end = await offsetsAt(api, { ...at, timestamp: LATEST });
-  return isRefusal(end) ? end : ok({ beginning_offset: begin[0], end_offset: end[0] });
+  return isApiError(end) ? end : ok({ beginning_offset: begin[0], end_offset: end[0] });
 }
 
 function placeOf(
   { broker }: Pick<ApiContext, "broker">,
   call: ApiCall,
-): { readonly topic: TopicRow; readonly partition: number } | Refusal {
+): { readonly topic: TopicRow; readonly partition: number } | ApiError {
   const topic = topicNamed(broker, call);
-  if (isRefusal(topic)) return topic;
+  if (isApiError(topic)) return topic;
   const partition = partitionNamed(broker, topic, call.params["partition"]!);
-  return isRefusal(partition) ? partition : { topic, partition };
+  return isApiError(partition) ? partition : { topic, partition };
 }

@@ -6,7 +6,7 @@ import type { BrokerContext } from "../../context/context.ts";
 import { offsetRequest } from "../../peers/offset-request.ts";
 import { leaderOf, unlessMoved } from "../../peers/partition-leader.ts";
 import type { Peers } from "../../peers/peers.ts";
-import { partitionNotFound, type Refusal, serviceUnavailable } from "./api-error.ts";
+import { partitionNotFound, type ApiError, serviceUnavailable } from "./api-error.ts";
 
 const PAUSE_MS = 50;
 /** How long offsets are asked for while leaders change or do not answer. */
@@ -19,7 +19,7 @@ const RETRY_MS_MAX = 10_000;
 export async function offsetsAt(
   { broker, peers }: { broker: BrokerContext; peers: Peers },
   { topic, partitions, timestamp }: { topic: TopicRow; partitions: readonly number[]; timestamp: number },
-): Promise<readonly number[] | Refusal> {
+): Promise<readonly number[] | ApiError> {
   const found = new Map<number, number>();
   const endMs = broker.clock.monotonic() + RETRY_MS_MAX;
   for (;;) {

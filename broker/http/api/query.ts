@@ -1,10 +1,10 @@
 import type { Format } from "./media-types.ts";
-import { badRequest, type Refusal } from "./api-error.ts";
+import { badRequest, type ApiError } from "./api-error.ts";
 
 const FORMATS: readonly string[] = ["json", "text", "binary"] satisfies Format[];
 
 /** The format that a query asks for. Refuses queries with other parameters than `names`. */
-export function formatIn(query: URLSearchParams, names: readonly string[]): Format | Refusal {
+export function formatIn(query: URLSearchParams, names: readonly string[]): Format | ApiError {
   const problem = namesProblem(query, names);
   if (problem !== null) return problem;
   const format = query.get("format") ?? "json";
@@ -12,7 +12,7 @@ export function formatIn(query: URLSearchParams, names: readonly string[]): Form
 }
 
 /** Null when a query has no other parameters than `names`, and each at most once. */
-export function namesProblem(query: URLSearchParams, names: readonly string[]): Refusal | null {
+export function namesProblem(query: URLSearchParams, names: readonly string[]): ApiError | null {
   for (const name of new Set(query.keys())) {
     if (!names.includes(name)) {
       const known = names.length === 0 ? "this endpoint has no parameters" : `valid parameters: ${names.join(", ")}`;

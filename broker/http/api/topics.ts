@@ -6,9 +6,9 @@ import type { BrokerContext } from "../../context/context.ts";
 import type { ApiCall } from "./api-call.ts";
 import {
   forbidden,
-  isRefusal,
+  isApiError,
   partitionNotFound,
-  type Refusal,
+  type ApiError,
   topicNotFound,
   serviceUnavailable,
 } from "./api-error.ts";
@@ -27,7 +27,7 @@ export function topicNamed(
   broker: BrokerContext,
   { params, caller }: Pick<ApiCall, "params" | "caller">,
   operation: Operation = "DESCRIBE",
-): TopicRow | Refusal {
+): TopicRow | ApiError {
   const name = params["topic"]!;
   if (!caller.may(operation, "TOPIC", name)) return forbidden(operation, `topic ${name}`);
   return broker.image.topicByName(name) ?? topicNotFound();
@@ -37,10 +37,10 @@ export function topicNamed(
 export async function topicToWrite(
   broker: BrokerContext,
   { params, caller }: Pick<ApiCall, "params" | "caller">,
-): Promise<TopicRow | Refusal> {
+): Promise<TopicRow | ApiError> {
   const name = params["topic"]!;
   const known = topicNamed(broker, { params, caller }, "WRITE");
-  if (!isRefusal(known) || known.status === 403) return known;
+  if (!isApiError(known) || known.status === 403) return known;
   if (topicNameProblem(name) !== null || !broker.config().autoCreateTopicsEnable) return known;
   const mayCreate = caller.sees("CREATE", "CLUSTER", CLUSTER_NAME) || caller.may("CREATE", "TOPIC", name);
   if (!mayCreate) return forbidden("CREATE", `topic ${name}`);
@@ -49,7 +49,7 @@ export async function topicToWrite(
 }
 
 /** The partition whose number stands in a path. */
-export function partitionNamed(broker: BrokerContext, topic: TopicRow, text: string): number | Refusal {
+export function partitionNamed(broker: BrokerContext, topic: TopicRow, text: string): number | ApiError {
   const partition = /^\d{1,10}$/.test(text) ? Number(text) : -1;
   return broker.image.partitions(topic.topicId)[partition] === undefined ? partitionNotFound() : partition;
 }

@@ -1,6 +1,6 @@
 import { isObject } from "#base/shape.ts";
 import type { Format } from "../media-types.ts";
-import { badRequest, Refusal, unprocessable } from "../api-error.ts";
+import { badRequest, ApiError, unprocessable } from "../api-error.ts";
 import { isSyntaxError, LargeJson } from "../large-json.ts";
 import { bytesIn, type IncomingRecord, isFault, partitionIn } from "./incoming-record.ts";
 
@@ -19,19 +19,19 @@ const NO_HEADERS: IncomingRecord["headers"] = [];
 export function* readJsonRecords(
   text: string,
   { format, mayNamePartition }: { format: Format; mayNamePartition: boolean },
-  take: (record: IncomingRecord) => Refusal | null,
-): Generator<void, Refusal | null> {
+  take: (record: IncomingRecord) => ApiError | null,
+): Generator<void, ApiError | null> {
   const fields = mayNamePartition ? ["key", "value", "partition"] : ["key", "value"];
   let count = 0;
   try {
     const body = LargeJson.parse(text);
     const records = recordsIn(body instanceof LargeJson ? yield* body.fields("records") : body);
-    if (records instanceof Refusal) return records;
+    if (records instanceof ApiError) return records;
     for (const some of records) {
       for (const given of some) {
         if (count === RECORDS_MAX) return unprocessable(`records must have at most ${RECORDS_MAX} entries`);
         const record = recordOf(given, { format, fields, path: `records[${count++}]` });
-        const refused = record instanceof Refusal ? record : take(record);
+        const refused = record instanceof ApiError ? record : take(record);
         if (refused !== null) return refused;
       }
       yield;
@@ -44,7 +44,7 @@ export function* readJsonRecords(
 }
 
 /** The records of a body, some at a time. */
-function recordsIn(body: unknown): Iterable<readonly unknown[]> | Refusal {
+function recordsIn(body: unknown): Iterable<readonly unknown[]> | ApiError {
   if (!isObject(body)) return unprocessable("the body must be an object with records");
   for (const [name, value] of Object.entries(body)) {
     if (name === "records") continue;
@@ -59,7 +59,7 @@ function recordsIn(body: unknown): Iterable<readonly unknown[]> | Refusal {
 function recordOf(
   given: unknown,
   { format, fields, path }: { format: Format; fields: readonly string[]; path: string },
-): IncomingRecord | Refusal {
+): IncomingRecord | ApiError {
   if (!isObject(given)) return unprocessable(`${path} must be an object`);
   for (const name in given) {
     if (!fields.includes(name)) return unprocessable(`${path}: Unrecognized field: ${name}`);

@@ -9,10 +9,10 @@ import { type Format, NDJSON_TYPE, ndjsonProblem } from "../media-types.ts";
 import { formatIn } from "../query.ts";
 import {
   forbidden,
-  isRefusal,
+  isApiError,
   KAFKA_ERROR,
   KAFKA_RETRIABLE_ERROR,
-  Refusal,
+  ApiError,
   serviceUnavailable,
   unprocessable,
 } from "../api-error.ts";
@@ -43,9 +43,9 @@ export async function produceLines(api: ApiContext, call: ApiCall): Promise<Repl
   const problem = ndjsonProblem(types);
   if (problem !== null) return problem;
   const format = formatIn(call.query, ["format"]);
-  if (isRefusal(format)) return format;
+  if (isApiError(format)) return format;
   const topic = await topicToWrite(api.broker, call);
-  if (isRefusal(topic)) return topic;
+  if (isApiError(topic)) return topic;
   const intake = new LineIntake(api, call, { topic, format });
   const refused = await intake.run(call.request);
   return refused === null ? null : intake.refuse(refused);
@@ -79,7 +79,7 @@ class LineIntake {
   }
 
   /** Null when everything was appended and answered, or when the client has gone. */
-  async run(request: ApiCall["request"]): Promise<Refusal | null> {
+  async run(request: ApiCall["request"]): Promise<ApiError | null> {
     try {
       for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
         if (!this.#holding.take(chunk.length)) return serviceUnavailable(OVER_BUDGET);
@@ -102,7 +102,7 @@ class LineIntake {
   }
 
   /** Says why no more lines are taken: in the whole answer, or in its last line when the answer has begun. */
-  refuse(refusal: Refusal): Reply {
+  refuse(refusal: ApiError): Reply {
     if (!this.#response.headersSent) return refusal;
     this.#response.end(`${JSON.stringify(refusal.body)}\n`);
     return null;
@@ -118,7 +118,7 @@ class LineIntake {
     }
   }
 
-  async #take(lines: Iterator<Buffer>): Promise<Refusal | null> {
+  async #take(lines: Iterator<Buffer>): Promise<ApiError | null> {
     const { slices } = this.#api.broker;
     for (;;) {
       if (slices.isUsedUp) await slices.wait();
@@ -126,7 +126,7 @@ class LineIntake {
       if (outcome === "end") break;
       // The lines before one at fault are good: they are appended and answered first.
       const stopped = await this.#flush();
-      if (stopped !== null || outcome !== "full") return stopped ?? (outcome as Refusal);
+      if (stopped !== null || outcome !== "full") return stopped ?? (outcome as ApiError);
     }
     const { restBytes } = this.#cutter;
     if (restBytes > LINE_BYTES_MAX) return this.#tooLong();
@@ -138,7 +138,7 @@ class LineIntake {
   }
 
   /** Reads lines until they end, a line is at fault, or the gathered records are to be sent. */
-  *#gather(lines: Iterator<Buffer>): Generator<void, Refusal | "full" | "end"> {
+  *#gather(lines: Iterator<Buffer>): Generator<void, ApiError | "full" | "end"> {
     for (let line = lines.next(); line.done !== true; line = lines.next()) {
       if (++this.#lineNumber % STEP_LINES === 0) yield;
       if (isBlank(line.value)) continue;
@@ -150,20 +150,20 @@ class LineIntake {
     return "end";
   }
 
-  #put(record: IncomingRecord | RecordFault): Refusal | null {
+  #put(record: IncomingRecord | RecordFault): ApiError | null {
     if (isFault(record)) return unprocessable(`line ${this.#lineNumber}: ${record.says}`);
     this.#router ??= new RecordRouter(this.#api, this.#topic);
     const refused = this.#router.put(record);
     if (refused === null) return null;
-    return new Refusal(refused, `line ${this.#lineNumber}: ${refused.message}`);
+    return new ApiError(refused, `line ${this.#lineNumber}: ${refused.message}`);
   }
 
-  #tooLong(): Refusal {
-    return new Refusal({ status: 413 }, `line ${this.#lineNumber + 1}: is longer than ${LINE_BYTES_MAX} bytes`);
+  #tooLong(): ApiError {
+    return new ApiError({ status: 413 }, `line ${this.#lineNumber + 1}: is longer than ${LINE_BYTES_MAX} bytes`);
   }
 
   /** Sends the gathered records and answers them. A refusal when any of them failed: no line after them is taken. */
-  async #flush(): Promise<Refusal | null> {
+  async #flush(): Promise<ApiError | null> {
     if (this.#router === null) return null;
     this.#holding.endTransfer();
     const { name } = this.#topic;
@@ -173,7 +173,7 @@ class LineIntake {
     this.#router = null;
     const outcomes = await this.#api.producer.send(this.#topic, records);
     let text = "";
-    let failure: Refusal | null = null;
+    let failure: ApiError | null = null;
     for (const [partition, batches] of records.batches) {
       for (const batch of batches) {
         const outcome = outcomes.get(batch)!;
@@ -186,7 +186,7 @@ class LineIntake {
         const errorCode = outcome.isRetriable ? KAFKA_RETRIABLE_ERROR : KAFKA_ERROR;
         text += `${JSON.stringify({ ...at, error_code: errorCode, error: outcome.message })}\n`;
         const stopped = `stopped at line ${this.#lineNumber}: records failed, see above`;
-        failure = new Refusal({ status: 500, errorCode }, stopped);
+        failure = new ApiError({ status: 500, errorCode }, stopped);
       }
     }
     await this.#answer(text);

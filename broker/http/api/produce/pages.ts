@@ -4,7 +4,7 @@ import type { Meter } from "../../../quotas/meter.ts";
 import type { ApiCall, Reply } from "../api-call.ts";
 import type { ApiContext } from "../api-context.ts";
 import { type Format, formatOf } from "../media-types.ts";
-import { isRefusal, KAFKA_ERROR, KAFKA_RETRIABLE_ERROR, overQuota } from "../api-error.ts";
+import { isApiError, KAFKA_ERROR, KAFKA_RETRIABLE_ERROR, overQuota } from "../api-error.ts";
 import { partitionNamed, topicToWrite } from "../topics.ts";
 import { readJsonRecords } from "./json-records.ts";
 import type { BatchOutcome } from "./producer.ts";
@@ -23,18 +23,18 @@ async function produceTo(api: ApiContext, call: ApiCall, named?: string): Promis
     contentType: request.headers["content-type"],
     contentEncoding: request.headers["content-encoding"],
   });
-  if (isRefusal(format)) return format;
+  if (isApiError(format)) return format;
   const waitMs = meter.tellWait("producer_byte_rate");
   if (waitMs > 0) return overQuota(waitMs);
   const body = await readBody(request, { memory, broker });
-  if (body === null || isRefusal(body)) return body;
+  if (body === null || isApiError(body)) return body;
   api.metrics.bytesIn.add(body.sizeBytes);
   meter.add("producer_byte_rate", body.sizeBytes);
   try {
     const topic = await topicToWrite(broker, call);
-    if (isRefusal(topic)) return topic;
+    if (isApiError(topic)) return topic;
     const partition = named === undefined ? null : partitionNamed(broker, topic, named);
-    if (isRefusal(partition)) return partition;
+    if (isApiError(partition)) return partition;
     return await produceBody(api, body.text, { topic, partition, format, meter });
   } finally {
     body.release();

@@ -1,6 +1,6 @@
 import type { TopicRow } from "#contract/rows.ts";
 import type { ApiContext } from "../api-context.ts";
-import { partitionNotFound, type Refusal } from "../api-error.ts";
+import { partitionNotFound, type ApiError } from "../api-error.ts";
 import { partitionsWithLeader } from "../topics.ts";
 import type { IncomingRecord } from "./incoming-record.ts";
 import { type Partitioner, partitionerOf } from "./partitioner.ts";
@@ -34,7 +34,7 @@ export class RecordRouter {
   }
 
   /** Null when the record was taken. */
-  put(record: IncomingRecord): Refusal | null {
+  put(record: IncomingRecord): ApiError | null {
     const partition = this.#partition ?? record.partition ?? this.#partitioner.partitionOf(record.key);
     if (partition >= this.#partitionCount) return partitionNotFound();
     this.records.add(partition, { ...record, timestamp: record.timestamp ?? this.#nowMs });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "@jest/globals";
 import { Compile } from "typebox/compile";
 import { acceptedOf, answerType, type Format, formatOf, ndjsonProblem } from "../media-types.ts";
 import { openApi } from "../openapi.ts";
-import { isRefusal } from "../api-error.ts";
+import { isApiError } from "../api-error.ts";
 import { runAtOnce } from "#base/time-slices.ts";
 import { parseExact } from "./exact-json.ts";
 import { type IncomingRecord, isFault } from "./incoming-record.ts";
@@ -10,7 +10,7 @@ import { readJsonRecords } from "./json-records.ts";
 import { recordOfLine } from "./record-line.ts";
 
 const typed = (contentType: string | undefined, contentEncoding?: string) => ({ contentType, contentEncoding });
-const told = (value: unknown): unknown => (isRefusal(value) ? [value.status, value.message] : value);
+const told = (value: unknown): unknown => (isApiError(value) ? [value.status, value.message] : value);
 
 describe("the type of a body", () => {
   test.each([

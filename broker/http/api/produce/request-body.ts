@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { GatheredBytes } from "#base/gathered-bytes.ts";
 import type { BrokerContext } from "../../../context/context.ts";
-import { badRequest, bodyTooLarge, type Refusal, serviceUnavailable } from "../api-error.ts";
+import { badRequest, bodyTooLarge, type ApiError, serviceUnavailable } from "../api-error.ts";
 import { type HttpMemory, OVER_BUDGET } from "../http-memory.ts";
 
 /** Clients with more records send them as newline-delimited JSON (lines.ts), which is read piece by piece. */
@@ -20,14 +20,14 @@ export interface Body {
 export async function readBody(
   request: IncomingMessage,
   { memory, broker }: { memory: HttpMemory; broker: BrokerContext },
-): Promise<Body | Refusal | null> {
+): Promise<Body | ApiError | null> {
   if (Number(request.headers["content-length"] ?? 0) > BODY_BYTES_MAX) return bodyTooLarge(BODY_BYTES_MAX);
   const deadline = broker.deadlines.after(BODY_MS_MAX, () => request.destroy());
   const gathered = new GatheredBytes();
   const holding = memory.hold(() => request.socket.destroy());
   holding.beginTransfer();
   let sizeBytes = 0;
-  const refuse = (refusal: Refusal | null): Refusal | null => {
+  const refuse = (refusal: ApiError | null): ApiError | null => {
     holding.release();
     return refusal;
   };

@@ -5,7 +5,7 @@ import { MemoryDisk } from "../../../storage/testing/memory-disk.ts";
 import { Alone } from "../../../testing/alone.ts";
 import { idOf } from "../../../testing/test-broker.ts";
 import { buildBatch } from "../../../wire/records/record-batch-builder.ts";
-import { PartitionFeed, type Told } from "./feed.ts";
+import { PartitionFeed, type FeedEvent } from "./feed.ts";
 import { Fetches } from "./fetches.ts";
 
 const NOW = { acks: 1, nowMs: 1 } as const;
@@ -34,10 +34,10 @@ test("readers get records of transactions once these are committed, and none of 
   const fetches = new Fetches({ broker, peers });
   const feed = new PartitionFeed({ broker, fetches }, { topic: idOf(1), partition: 0, format: "text" });
   const read = async (offset: number): Promise<[string[], number]> => {
-    const told = await new Promise<Told>((resolve) => feed.listen(offset, resolve));
-    if (told.kind !== "records") throw new Error(`the feed tells: ${told.kind}`);
-    const lines = told.records.lines.toString().trim().split("\n");
-    return [lines.flatMap((line) => (line === "" ? [] : [JSON.parse(line).value])), told.records.next];
+    const event = await new Promise<FeedEvent>((resolve) => feed.listen(offset, resolve));
+    if (event.kind !== "records") throw new Error(`the feed tells: ${event.kind}`);
+    const lines = event.records.lines.toString().trim().split("\n");
+    return [lines.flatMap((line) => (line === "" ? [] : [JSON.parse(line).value])), event.records.next];
   };
 
   begin("dropped", 1);

@@ -9,13 +9,13 @@ import { type EncodedRecords, encodeRecords } from "./encoded-records.ts";
 import type { Fetched, Fetches } from "./fetches.ts";
 
 /** What a feed delivers to a reader for the offset at which the reader waits. */
-export type Told =
+export type FeedEvent =
   | { readonly kind: "records"; readonly records: EncodedRecords }
   | { readonly kind: "outOfRange" }
   | { readonly kind: "gone" }
   | { readonly kind: "unreadable"; readonly why: string };
 
-export type Tell = (told: Told) => void;
+export type FeedListener = (event: FeedEvent) => void;
 
 const PAUSE_MS = 50;
 /** The most recently encoded records are cached for readers that lag slightly. */
@@ -31,7 +31,7 @@ export class PartitionFeed {
   readonly #fetches: Fetches;
   readonly #of: { readonly topic: TopicId; readonly partition: number; readonly format: Format };
   /** The readers that wait at each offset. */
-  readonly #waits = new Map<number, Set<Tell>>();
+  readonly #waits = new Map<number, Set<FeedListener>>();
   #kept: EncodedRecords[] = [];
   /** Open readers of this feed, whether they wait here now or not. */
   readerCount = 0;
@@ -45,21 +45,21 @@ export class PartitionFeed {
     this.#of = of;
   }
 
-  /** Calls `tell` once, in a later turn, with the records from `offset` on, unless `cancel` is called before. */
-  listen(offset: number, tell: Tell): void {
+  /** Calls `notify` once, in a later turn, with the records from `offset` on, unless `cancel` is called before. */
+  listen(offset: number, notify: FeedListener): void {
     const listeners = this.#waits.get(offset);
     if (listeners !== undefined) {
-      listeners.add(tell);
+      listeners.add(notify);
       return;
     }
-    this.#waits.set(offset, new Set([tell]));
+    this.#waits.set(offset, new Set([notify]));
     const kept = this.#kept.find(({ from }) => from === offset);
-    if (kept !== undefined) queueMicrotask(() => this.#tell(offset, { kind: "records", records: kept }));
+    if (kept !== undefined) queueMicrotask(() => this.#notify(offset, { kind: "records", records: kept }));
     else void this.#run(offset);
   }
 
-  cancel(offset: number, tell: Tell): void {
-    this.#waits.get(offset)?.delete(tell);
+  cancel(offset: number, notify: FeedListener): void {
+    this.#waits.get(offset)?.delete(notify);
   }
 
   /** Fetches until there is a result to deliver, or no reader waits at `offset`. */
@@ -68,14 +68,14 @@ export class PartitionFeed {
     for (;;) {
       const fetched = await this.#fetches.fetch(topic, partition, offset);
       if (this.#waits.get(offset)?.size === 0) return void this.#waits.delete(offset);
-      const told = await this.#eventOf(fetched, offset);
-      if (told !== null) return this.#tell(offset, told);
+      const event = await this.#eventOf(fetched, offset);
+      if (event !== null) return this.#notify(offset, event);
       if (fetched.kind === "again") await sleep(this.#broker.clock, PAUSE_MS);
     }
   }
 
   /** Null when there is nothing to deliver yet. */
-  #eventOf(fetched: Fetched, offset: number): Told | null | Promise<Told | null> {
+  #eventOf(fetched: Fetched, offset: number): FeedEvent | null | Promise<FeedEvent | null> {
     switch (fetched.kind) {
       case "again":
         return null;
@@ -88,7 +88,7 @@ export class PartitionFeed {
     }
   }
 
-  async #encode({ chunks, aborted }: Extract<Fetched, { kind: "records" }>, from: number): Promise<Told | null> {
+  async #encode({ chunks, aborted }: Extract<Fetched, { kind: "records" }>, from: number): Promise<FeedEvent | null> {
     const { partition, format } = this.#of;
     try {
       const records = await encodeRecords(joined(chunks), { partition, from, format, aborted }, this.#broker.slices);
@@ -112,9 +112,9 @@ export class PartitionFeed {
     }
   }
 
-  #tell(offset: number, told: Told): void {
+  #notify(offset: number, event: FeedEvent): void {
     const listeners = this.#waits.get(offset) ?? [];
     this.#waits.delete(offset);
-    for (const tell of listeners) tell(told);
+    for (const notify of listeners) notify(event);
   }
 }

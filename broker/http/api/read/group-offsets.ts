@@ -12,7 +12,7 @@ import type { Asked } from "../../../wire/question.ts";
 import type { Peers } from "../../../peers/peers.ts";
 import { offsetCommit } from "../../../wire/apis/08-offset-commit.ts";
 import { offsetFetch } from "../../../wire/apis/09-offset-fetch.ts";
-import { badRequest, conflict, KAFKA_ERROR, Refusal, serviceUnavailable } from "../api-error.ts";
+import { badRequest, conflict, KAFKA_ERROR, ApiError, serviceUnavailable } from "../api-error.ts";
 
 const RETRY_MS_MAX = 10_000;
 const PAUSE_MS = 100;
@@ -48,7 +48,7 @@ export class GroupOffsets {
   }
 
   /** The committed offset of each partition; null where there is none. */
-  async read(): Promise<readonly (number | null)[] | Refusal> {
+  async read(): Promise<readonly (number | null)[] | ApiError> {
     const offsets = new Map<number, number>();
     const refused = await this.#untilDone(async (coordinator) => {
       const asked = await this.#askToFetch(coordinator);
@@ -68,7 +68,7 @@ export class GroupOffsets {
   }
 
   /** Null when every in-sync replica has the offsets. */
-  async commit(positions: readonly number[]): Promise<Refusal | null> {
+  async commit(positions: readonly number[]): Promise<ApiError | null> {
     const offsets = [...positions];
     const refused = await this.#untilDone(async (coordinator) => {
       const asked = await this.#askToCommit(coordinator, offsets);
@@ -93,13 +93,13 @@ export class GroupOffsets {
   }
 
   /** Commits when the reader ends, after the commit that is under way. */
-  async commitLast(positions: readonly number[]): Promise<Refusal | null> {
+  async commitLast(positions: readonly number[]): Promise<ApiError | null> {
     await this.#running;
     return this.commit(positions);
   }
 
   /** Asks the group's coordinator again and again, until its answer is a success or an error that will not pass. */
-  async #untilDone(ask: (coordinator: BrokerId) => Promise<number>): Promise<Refusal | null> {
+  async #untilDone(ask: (coordinator: BrokerId) => Promise<number>): Promise<ApiError | null> {
     const endMs = this.#broker.clock.monotonic() + RETRY_MS_MAX;
     for (;;) {
       const coordinator = await this.#coordinator();
@@ -164,7 +164,7 @@ export class GroupOffsets {
   }
 }
 
-function refusalOf(errorCode: number, group: string): Refusal {
+function refusalOf(errorCode: number, group: string): ApiError {
   const name = kafkaErrorName(errorCode);
   switch (errorCode) {
     case kafkaErrors.INVALID_GROUP_ID:
@@ -174,7 +174,7 @@ function refusalOf(errorCode: number, group: string): Refusal {
     case kafkaErrors.REBALANCE_IN_PROGRESS:
       return conflict("the group has active members, which commit its offsets; use another group");
     default:
-      return new Refusal(
+      return new ApiError(
         { status: 500, errorCode: KAFKA_ERROR },
         `the request for the group's offsets failed: ${name}`,
       );

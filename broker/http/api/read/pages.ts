@@ -3,7 +3,7 @@ import { EARLIEST, LATEST } from "../../../peers/offset-request.ts";
 import type { ApiCall, Reply } from "../api-call.ts";
 import type { ApiContext } from "../api-context.ts";
 import { offsetsAt } from "../offsets-at.ts";
-import { badRequest, forbidden, isRefusal, type Refusal, serviceUnavailable } from "../api-error.ts";
+import { badRequest, forbidden, isApiError, type ApiError, serviceUnavailable } from "../api-error.ts";
 import { partitionNamed, topicNamed } from "../topics.ts";
 import type { Caller } from "../callers.ts";
 import { GroupOffsets } from "./group-offsets.ts";
@@ -25,13 +25,13 @@ interface Asked {
 export async function streamEvents(api: ApiContext, call: ApiCall): Promise<Reply> {
   const { query, request } = call;
   const asked = askedFor(api, call, eventQuery(query));
-  if (isRefusal(asked)) return asked;
+  if (isApiError(asked)) return asked;
   const header = request.headers["last-event-id"];
   const lastId = (Array.isArray(header) ? header[0] : header) ?? asked.query.lastEventId ?? "";
   const resumed = lastId === "" ? null : positionsIn(lastId, asked);
   if (resumed === null && lastId !== "") return badRequest("Last-Event-ID is not an event id of this stream");
   const begun = await begin(api, asked, { resumed, byDefault: { kind: "end" } });
-  if (isRefusal(begun)) return begun;
+  if (isApiError(begun)) return begun;
   const plan = { ...begun, style: eventStyle, limit: asked.query.limit, ends: null };
   return open(api, call, { asked, plan });
 }
@@ -39,11 +39,11 @@ export async function streamEvents(api: ApiContext, call: ApiCall): Promise<Repl
 /** Lines of JSON: the records that the topic has, and with `follow` also those that come. */
 export async function streamRecords(api: ApiContext, call: ApiCall): Promise<Reply> {
   const asked = askedFor(api, call, recordQuery(call.query));
-  if (isRefusal(asked)) return asked;
+  if (isApiError(asked)) return asked;
   const begun = await begin(api, asked, { resumed: null, byDefault: { kind: "beginning" } });
-  if (isRefusal(begun)) return begun;
+  if (isApiError(begun)) return begun;
   const ends = asked.query.follows ? null : await offsetsAt(api, { ...asked, timestamp: LATEST });
-  if (isRefusal(ends)) return ends;
+  if (isApiError(ends)) return ends;
   const plan = { ...begun, style: lineStyle, limit: asked.query.limit, ends };
   return open(api, call, { asked, plan });
 }
@@ -64,9 +64,9 @@ function open(
 const mayRead = ({ sees }: Caller, topic: string, { group }: ReadQuery): boolean =>
   sees("READ", "TOPIC", topic) && (group === null || sees("READ", "GROUP", group));
 
-function askedFor({ broker }: ApiContext, call: ApiCall, query: ReadQuery | Refusal): Asked | Refusal {
+function askedFor({ broker }: ApiContext, call: ApiCall, query: ReadQuery | ApiError): Asked | ApiError {
   const topic = topicNamed(broker, call, "READ");
-  if (isRefusal(topic) || isRefusal(query)) return isRefusal(topic) ? topic : (query as Refusal);
+  if (isApiError(topic) || isApiError(query)) return isApiError(topic) ? topic : (query as ApiError);
   const { group } = query;
   if (group !== null && !call.caller.may("READ", "GROUP", group)) return forbidden("READ", `group ${group}`);
   const all = broker.image.partitions(topic.topicId).map(({ partition }) => partition);
@@ -77,7 +77,7 @@ function askedFor({ broker }: ApiContext, call: ApiCall, query: ReadQuery | Refu
     return { topic, query, isWhole: true, partitions: all };
   }
   const partition = partitionNamed(broker, topic, query.partition);
-  return isRefusal(partition) ? partition : { topic, query, isWhole: false, partitions: [partition] };
+  return isApiError(partition) ? partition : { topic, query, isWhole: false, partitions: [partition] };
 }
 
 /**
@@ -88,13 +88,13 @@ async function begin(
   api: ApiContext,
   asked: Asked,
   { resumed, byDefault }: { resumed: readonly number[] | null; byDefault: ReadStart },
-): Promise<Pick<ReaderPlan, "place" | "group"> | Refusal> {
+): Promise<Pick<ReaderPlan, "place" | "group"> | ApiError> {
   const { topic, query, isWhole, partitions } = asked;
   const group = query.group === null ? null : new GroupOffsets(api, { group: query.group, topic, partitions });
   const committed = group === null ? null : await group.read();
-  if (isRefusal(committed)) return committed;
+  if (isApiError(committed)) return committed;
   const from = resumed ?? (await offsetsFrom(api, asked, query.start ?? byDefault));
-  if (isRefusal(from)) return from;
+  if (isApiError(from)) return from;
   const isAsked = resumed !== null || query.start !== null;
   const positions = from.map((offset, index) => (isAsked ? offset : (committed?.[index] ?? offset)));
   const place: ReaderPlace = { isWhole, partitions, positions };
@@ -108,7 +108,7 @@ async function offsetsFrom(
   api: ApiContext,
   { topic, partitions }: Asked,
   start: ReadStart,
-): Promise<readonly number[] | Refusal> {
+): Promise<readonly number[] | ApiError> {
   switch (start.kind) {
     case "offset":
       return inBounds(api, { topic, partitions }, start.offset);
@@ -118,10 +118,10 @@ async function offsetsFrom(
       return offsetsAt(api, { topic, partitions, timestamp: LATEST });
     case "time": {
       const found = await offsetsAt(api, { topic, partitions, timestamp: start.timestampMs });
-      if (isRefusal(found)) return found;
+      if (isApiError(found)) return found;
       const ends = await offsetsAt(api, { topic, partitions, timestamp: LATEST });
       // A partition without so new a record is read from its end.
-      return isRefusal(ends) ? ends : found.map((offset, index) => (offset < 0 ? ends[index]! : offset));
+      return isApiError(ends) ? ends : found.map((offset, index) => (offset < 0 ? ends[index]! : offset));
     }
   }
 }
@@ -131,13 +131,13 @@ async function inBounds(
   api: ApiContext,
   at: { topic: TopicRow; partitions: readonly number[] },
   offset: number,
-): Promise<readonly number[] | Refusal> {
+): Promise<readonly number[] | ApiError> {
   const [begins, ends] = await Promise.all([
     offsetsAt(api, { ...at, timestamp: EARLIEST }),
     offsetsAt(api, { ...at, timestamp: LATEST }),
   ]);
-  if (isRefusal(begins)) return begins;
-  if (isRefusal(ends)) return ends;
+  if (isApiError(begins)) return begins;
+  if (isApiError(ends)) return ends;
   const [begin, end] = [begins[0]!, ends[0]!];
   if (offset >= begin && offset <= end) return [offset];
   return badRequest(`from must be an offset in the partition's range, ${begin} to ${end}`);

@@ -1,7 +1,7 @@
 import { instantMs } from "#base/instant.ts";
 import type { Format } from "../media-types.ts";
 import { formatIn } from "../query.ts";
-import { badRequest, isRefusal, type Refusal } from "../api-error.ts";
+import { badRequest, isApiError, type ApiError } from "../api-error.ts";
 
 /** Where reading begins. */
 export type ReadStart =
@@ -27,10 +27,10 @@ export interface ReadQuery {
 
 const COMMON = ["from", "partition", "limit", "format", "group"];
 
-export const eventQuery = (query: URLSearchParams): ReadQuery | Refusal =>
+export const eventQuery = (query: URLSearchParams): ReadQuery | ApiError =>
   read(query, [...COMMON, "last_event_id"], { follows: true });
 
-export function recordQuery(query: URLSearchParams): ReadQuery | Refusal {
+export function recordQuery(query: URLSearchParams): ReadQuery | ApiError {
   const follow = query.get("follow") ?? "false";
   if (follow !== "true" && follow !== "false") return badRequest("follow must be true or false");
   return read(query, [...COMMON, "follow"], { follows: follow === "true" });
@@ -40,14 +40,14 @@ function read(
   query: URLSearchParams,
   names: readonly string[],
   { follows }: { follows: boolean },
-): ReadQuery | Refusal {
+): ReadQuery | ApiError {
   const format = formatIn(query, names);
-  if (isRefusal(format)) return format;
+  if (isApiError(format)) return format;
   const partition = query.get("partition");
   const limit = limitIn(query.get("limit"));
-  if (isRefusal(limit)) return limit;
+  if (isApiError(limit)) return limit;
   const start = startIn(query.get("from"));
-  if (isRefusal(start)) return start;
+  if (isApiError(start)) return start;
   if (start?.kind === "offset" && partition === null) return badRequest("partition is required when from is an offset");
   const group = query.get("group");
   if (group === "") return badRequest("group must be a valid group id");
@@ -55,12 +55,12 @@ function read(
   return { start, partition, limit, format, group, follows, lastEventId };
 }
 
-function limitIn(text: string | null): number | Refusal {
+function limitIn(text: string | null): number | ApiError {
   if (text === null) return Number.POSITIVE_INFINITY;
   return /^[1-9]\d{0,14}$/.test(text) ? Number(text) : badRequest("limit must be a positive integer");
 }
 
-function startIn(text: string | null): ReadStart | null | Refusal {
+function startIn(text: string | null): ReadStart | null | ApiError {
   if (text === null) return null;
   if (text === "beginning" || text === "end") return { kind: text };
   if (/^\d{1,15}$/.test(text)) return { kind: "offset", offset: Number(text) };

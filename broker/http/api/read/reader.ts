@@ -2,9 +2,9 @@ import type { ServerResponse } from "node:http";
 import type { Clock } from "#base/clock.ts";
 import type { Meter } from "../../../quotas/meter.ts";
 import type { ApiMetrics } from "../api-metrics.ts";
-import { isRefusal, KAFKA_ERROR, Refusal, topicNotFound, withdrawn } from "../api-error.ts";
+import { isApiError, KAFKA_ERROR, ApiError, topicNotFound, permissionRevoked } from "../api-error.ts";
 import type { EncodedRecords } from "./encoded-records.ts";
-import type { PartitionFeed, Tell, Told } from "./feed.ts";
+import type { PartitionFeed, FeedListener, FeedEvent } from "./feed.ts";
 import type { ReaderPlace, ReaderStyle } from "./reader-style.ts";
 
 /** The parameters of a read request. */
@@ -26,7 +26,7 @@ export interface ReaderPlan {
 /** Commits offsets of a reader's group. */
 export interface ReaderGroup {
   commitLater(positions: readonly number[]): void;
-  commitLast(positions: readonly number[]): Promise<Refusal | null>;
+  commitLast(positions: readonly number[]): Promise<ApiError | null>;
 }
 
 export interface ReaderParts {
@@ -35,7 +35,7 @@ export interface ReaderParts {
   /** One feed for each partition that the reader reads. */
   readonly feeds: readonly PartitionFeed[];
   /** The start and end offsets of a partition. */
-  boundsOf(partition: number): Promise<{ readonly begin: number; readonly end: number } | Refusal>;
+  boundsOf(partition: number): Promise<{ readonly begin: number; readonly end: number } | ApiError>;
   /** The bytes buffered for a slow client have changed by `bytes`, which may be negative. */
   onHeld(bytes: number): void;
   /** Schedules the reader's `flush` for when the event loop has handled all ready events. */
@@ -60,7 +60,7 @@ export class Reader {
   readonly #plan: ReaderPlan;
   readonly #parts: ReaderParts;
   /** What each partition's feed calls; null while the reader does not listen to it. */
-  readonly #listening: (Tell | null)[];
+  readonly #listening: (FeedListener | null)[];
   /** Records left until the limit. */
   #left: number;
   /** Offsets up to which all records were written to the socket. Null without a group. */
@@ -107,7 +107,7 @@ export class Reader {
   /** Called every few seconds: keeps an idle connection open, closes a stalled one, and commits. */
   sweep(nowMs: number): void {
     if (this.#isOver) return;
-    if (!this.#plan.mayGoOn()) return this.end(withdrawn());
+    if (!this.#plan.mayGoOn()) return this.end(permissionRevoked());
     const silentMs = nowMs - this.#movedMs;
     if (this.#isBlocked) {
       if (silentMs < STALL_MS_MAX) return this.#commit();
@@ -120,7 +120,7 @@ export class Reader {
   }
 
   /** Ends the stream with an error, so that the client knows that records are missing. */
-  end(refusal: Refusal): void {
+  end(refusal: ApiError): void {
     if (this.#isOver) return;
     this.#write(this.#plan.style.note("error", refusal.body));
     this.#close();
@@ -133,26 +133,26 @@ export class Reader {
 
   #listen(index: number): void {
     if (this.#isOver || this.#isStill || this.#listening[index] !== null || this.#isRead(index)) return;
-    const tell: Tell = (told) => {
+    const notify: FeedListener = (event) => {
       this.#listening[index] = null;
-      this.#take(index, told);
+      this.#take(index, event);
     };
-    this.#listening[index] = tell;
-    this.#parts.feeds[index]!.listen(this.#plan.place.positions[index]!, tell);
+    this.#listening[index] = notify;
+    this.#parts.feeds[index]!.listen(this.#plan.place.positions[index]!, notify);
   }
 
-  #take(index: number, told: Told): void {
+  #take(index: number, event: FeedEvent): void {
     // The reader fetches these records again when the client can receive them.
     if (this.#isOver || this.#isStill || this.#isFinishing) return;
-    switch (told.kind) {
+    switch (event.kind) {
       case "records":
-        return this.#writeRecords(index, told.records);
+        return this.#writeRecords(index, event.records);
       case "outOfRange":
         return void this.#leap(index);
       case "gone":
         return this.end(topicNotFound());
       case "unreadable":
-        return this.end(new Refusal({ status: 500, errorCode: KAFKA_ERROR }, told.why));
+        return this.end(new ApiError({ status: 500, errorCode: KAFKA_ERROR }, event.why));
     }
   }
 
@@ -192,7 +192,7 @@ export class Reader {
     const partition = place.partitions[index]!;
     const bounds = await this.#parts.boundsOf(partition);
     if (this.#isOver) return;
-    if (isRefusal(bounds)) return this.end(bounds);
+    if (isApiError(bounds)) return this.end(bounds);
     const from = place.positions[index]!;
     const to = from < bounds.begin ? bounds.begin : Math.min(from, bounds.end);
     if (to !== from) {
@@ -283,8 +283,8 @@ export class Reader {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#holdBytes(0);
-    this.#listening.forEach((tell, index) => {
-      if (tell !== null) this.#parts.feeds[index]!.cancel(this.#plan.place.positions[index]!, tell);
+    this.#listening.forEach((notify, index) => {
+      if (notify !== null) this.#parts.feeds[index]!.cancel(this.#plan.place.positions[index]!, notify);
     });
     this.#parts.onGone(this);
   }

@@ -7,7 +7,7 @@ import type { Peers } from "../../../peers/peers.ts";
 import type { ApiMetrics } from "../api-metrics.ts";
 import type { Format } from "../media-types.ts";
 import { offsetsAt } from "../offsets-at.ts";
-import { isRefusal, type Refusal, serviceUnavailable } from "../api-error.ts";
+import { isApiError, type ApiError, serviceUnavailable } from "../api-error.ts";
 import { PartitionFeed } from "./feed.ts";
 import { Fetches } from "./fetches.ts";
 import { Reader, type ReaderPlan } from "./reader.ts";
@@ -115,12 +115,12 @@ export class Readers {
     if (feed.readerCount === 0) this.#feeds.delete(key);
   }
 
-  async #boundsOf(topic: TopicRow, partition: number): Promise<{ begin: number; end: number } | Refusal> {
+  async #boundsOf(topic: TopicRow, partition: number): Promise<{ begin: number; end: number } | ApiError> {
     const api = { broker: this.#broker, peers: this.#peers };
     const at = { topic, partitions: [partition] };
     const begin = await offsetsAt(api, { ...at, timestamp: EARLIEST });
-    if (isRefusal(begin)) return begin;
+    if (isApiError(begin)) return begin;
     const end = await offsetsAt(api, { ...at, timestamp: LATEST });
-    return isRefusal(end) ? end : { begin: begin[0]!, end: end[0]! };
+    return isApiError(end) ? end : { begin: begin[0]!, end: end[0]! };
   }
 }
