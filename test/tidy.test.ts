@@ -28,11 +28,11 @@ describe("the repository", () => {
     expect(sources.length).toBeGreaterThan(15);
     expect(documents.length).toBeGreaterThan(2);
     expect(sources.flatMap(importsOf).length).toBeGreaterThan(30);
-    expect(sources.every((source) => checks.roomOf(source.path) !== undefined)).toBe(true);
+    expect(sources.every((source) => checks.layerOf(source.path) !== undefined)).toBe(true);
   });
 
-  test("imports as the table of rooms allows", () => expect(checks.importBreaks(sources)).toEqual([]));
-  test("keeps its pure rooms pure", () => expect(checks.purityBreaks(sources)).toEqual([]));
+  test("imports only what the table of layers allows", () => expect(checks.importBreaks(sources)).toEqual([]));
+  test("keeps its pure files pure", () => expect(checks.purityBreaks(sources)).toEqual([]));
   test("compares no secret byte by byte", () => expect(checks.secretBreaks(sources)).toEqual([]));
   test("has nothing unfinished in it", () => expect(checks.unfinishedBreaks(files)).toEqual([]));
   test("has files of one idea and lines that fit", () => expect(checks.sizeBreaks(sources)).toEqual([]));
@@ -43,7 +43,7 @@ describe("the repository", () => {
   test("has no dead links in its documents", () => expect(references.linkBreaks(documents, exists)).toEqual([]));
 
   test("has every file, heading and decision that its documents and comments name", () => {
-    // This file plants what is not there. Logs of changes and decisions may name what was there once.
+    // This file contains invalid paths on purpose. The changelog and ADRs may name files that no longer exist.
     const texts = [...sources, ...documents].filter(({ path: name }) => name !== "test/tidy.test.ts");
     const todays = texts.filter(({ path: name }) => name !== "CHANGELOG.md" && !name.startsWith("docs/adr/"));
     const paths = files.map(({ path: name }) => name);
@@ -54,7 +54,7 @@ describe("the repository", () => {
   });
 });
 
-describe("the checks find what is planted", () => {
+describe("the checks find injected violations", () => {
   test("a paraphrase in a page or a message, but not in a name or a comment", () => {
     expect(wordingBreaks(file("docs/x.md", "`folder`\nThe [data](a.md#folder) folder."))).toEqual([
       'docs/x.md:2 says "folder": write directory',
@@ -76,7 +76,7 @@ describe("the checks find what is planted", () => {
   const importBreaks = (name: string, specifier: string) =>
     checks.importBreaks(file(name, `import { x } from "${specifier}";\n`));
 
-  test("an upward import, with the door that is right", () => {
+  test("an upward import, with the hint of its layer", () => {
     const [found, ...others] = importBreaks("broker/storage/log.ts", "../handlers/table.ts");
     expect(others).toEqual([]);
     expect(found).toContain("broker/storage/log.ts:1 imports broker/handlers/table.ts");
@@ -94,7 +94,7 @@ describe("the checks find what is planted", () => {
   });
 
   test("the broker importing the controller, and a relative way into common/", () => {
-    expect(importBreaks("broker/broker.ts", "../controller/machine/events.ts")[0]).toContain("stands on common/ alone");
+    expect(importBreaks("broker/broker.ts", "../controller/machine/events.ts")[0]).toContain("depends only on common/");
     expect(importBreaks("controller/machine/events.ts", "../../common/base/ids.ts")[0]).toContain("#base/*");
     expect(importBreaks("controller/machine/events.ts", "#base/ids.ts")).toEqual([]);
     expect(importBreaks("controller/controller.ts", "../operator/ports/cluster-control.ts")).toHaveLength(1);
@@ -127,7 +127,7 @@ describe("the checks find what is planted", () => {
     );
   });
 
-  test("waiting, time, randomness and logging in pure rooms", () => {
+  test("waiting, time, randomness and logging in pure files", () => {
     const text = "export async function f() {\n  await g(Date.now(), Math.random());\n  console.log(1);\n}\n";
     expect(checks.purityBreaks(file("controller/machine/decide/x.ts", text))).toHaveLength(5);
     expect(checks.purityBreaks(file("broker/groups/classic/group-state.ts", text))).toHaveLength(5);
@@ -189,7 +189,7 @@ describe("the checks find what is planted", () => {
       "common/base/x.ts:2 names docs/gone.md, which is not there",
       "common/base/x.ts:3 names broker/log/, which is not there",
     ]);
-    expect(pathBreaks("docs/x.md", "`broker/wire/apis/NN-name.ts` `broker/*/frame.ts` `broker/<room>/`")).toEqual([]);
+    expect(pathBreaks("docs/x.md", "`broker/wire/apis/NN-name.ts` `broker/*/frame.ts` `broker/<layer>/`")).toEqual([]);
   });
 
   test("citations of decisions and headings that are not there", () => {

@@ -1,8 +1,8 @@
 import path from "node:path";
-import { isPure, type Room, rooms } from "./layers.ts";
+import { isPure, type Layer, layers } from "./layers.ts";
 import { importsOf, lineAt, type SourceFile, stripped } from "./source.ts";
 
-/** Every checker answers the breaks it found, one line each: where, what, and what to do instead. */
+/** Every check returns the violations that it found, one line each: where, what, and what to do instead. */
 export type Breaks = string[];
 
 const linesMax = 600;
@@ -11,38 +11,38 @@ const columnsMax = 120;
 const isWithin = (file: string, folder: string): boolean =>
   file === folder || file.startsWith(`${folder}/`) || file === `${folder}.ts`;
 
-export const roomOf = (file: string): Room | undefined =>
-  rooms
-    .filter((room) => isWithin(file, room.path))
+export const layerOf = (file: string): Layer | undefined =>
+  layers
+    .filter((layer) => isWithin(file, layer.path))
     .sort((a, b) => b.path.length - a.path.length)
     .at(0);
 
 /** Where a specifier of ours leads, relative to the root; undefined for packages and node's own modules. */
 export function targetOf(file: string, specifier: string): string | undefined {
-  const door = /^#(adapters|base|contract|ports)\//.exec(specifier);
-  if (door !== null) return `common/${specifier.slice(1)}`;
+  const alias = /^#(adapters|base|contract|ports)\//.exec(specifier);
+  if (alias !== null) return `common/${specifier.slice(1)}`;
   if (specifier.startsWith(".")) return path.posix.join(path.posix.dirname(file), specifier);
   return undefined;
 }
 
 function importBreak(file: SourceFile, specifier: string): string | undefined {
   const target = targetOf(file.path, specifier);
-  const from = roomOf(file.path);
+  const from = layerOf(file.path);
   if (target === undefined || from === undefined) return undefined;
   if (!/\.(c?ts|cjs|json)$/.test(target)) return `imports "${specifier}": write the path with its .ts`;
   const isTest = file.path.endsWith(".test.ts") || file.path.includes("/testing/");
   if (target.startsWith("test/") && !file.path.startsWith("test/") && !isTest) {
-    return `imports ${target}: nothing imports test/; what both need belongs to a room`;
+    return `imports ${target}: nothing imports test/; move shared code into a layer`;
   }
   const isCommon = target.startsWith("common/");
   if (isCommon && file.path.startsWith("common/") !== specifier.startsWith(".")) {
     return `imports "${specifier}": common/ is relative inside itself, and #base/*, #ports/*, … everywhere else`;
   }
-  // A test may set up its room with fakes and rooms below or above it: the table binds what ships.
+  // A test may use fakes and any other layer: the table applies only to production code.
   if (isTest || isWithin(target, from.path)) return undefined;
   if (from.may.some((allowed) => isWithin(target, allowed))) return undefined;
   const may = from.may.length === 0 ? "nothing of ours" : from.may.join(", ");
-  return `imports ${target}: ${from.path} may import ${may}; ${from.door}`;
+  return `imports ${target}: ${from.path} may import ${may}; ${from.hint}`;
 }
 
 export const importBreaks = (files: readonly SourceFile[]): Breaks =>
@@ -54,7 +54,7 @@ export const importBreaks = (files: readonly SourceFile[]): Breaks =>
   );
 
 const impurities: readonly { pattern: RegExp; instead: string }[] = [
-  { pattern: /\b(?:async|await|Promise)\b/g, instead: "a pure room never waits: return what to do, a shell does it" },
+  { pattern: /\b(?:async|await|Promise)\b/g, instead: "a pure file never waits: return what to do, a shell does it" },
   { pattern: /\b(?:Date|performance)\s*[.(]/g, instead: "time is an argument" },
   { pattern: /\bMath\s*\.\s*random\b/g, instead: "randomness is an argument" },
   {
@@ -80,7 +80,7 @@ function purityBreaksOf(file: SourceFile): Breaks {
   return [...words, ...modules];
 }
 
-/** Pure rooms hold no async, clock, randomness, logging or metrics. */
+/** Pure files contain no async, clock, randomness, logging or metrics. */
 export const purityBreaks = (files: readonly SourceFile[]): Breaks =>
   files.filter((file) => isPure(file.path)).flatMap(purityBreaksOf);
 
@@ -93,7 +93,7 @@ const [before, behind] = [
 ];
 const comparison = new RegExp(String.raw`(?<![\w.#])(?:${before}|${behind})`, "g");
 
-/** Where others send secrets, nobody may learn from the time of an answer how much of one was right. */
+/** Where clients send secrets, the response time must not reveal how much of a secret was correct. */
 export const secretBreaks = (files: readonly SourceFile[]): Breaks =>
   files
     .filter(({ path: name }) => /^(broker|common\/adapters)\/(?!.*(\.test\.ts$|\/testing\/))/.test(name))

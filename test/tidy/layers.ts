@@ -1,13 +1,13 @@
 /**
- * Who may import whom. A room is a folder (the longest prefix wins); `may` names folders, or single files without their
- * suffix. Every room may import itself. To change what a room may import, change its row here in the same commit, and
- * say why.
+ * The allowed imports. A layer is a directory (the longest prefix wins); `may` lists directories, or single files
+ * without their suffix. Every layer may import itself. To change what a layer may import, change its entry in the same
+ * commit, and explain why.
  */
-export interface Room {
+export interface Layer {
   readonly path: string;
   readonly may: readonly string[];
-  /** What to do instead, said to whoever breaks the row. */
-  readonly door: string;
+  /** What to do instead; part of the message for a forbidden import. */
+  readonly hint: string;
 }
 
 const [base, ports, contract, adapters] = [
@@ -17,17 +17,17 @@ const [base, ports, contract, adapters] = [
   "common/adapters",
 ] as const;
 
-const common: readonly Room[] = [
-  { path: base, may: [], door: "base imports nothing of ours: what knows Kafka or disks belongs to a room above" },
-  { path: ports, may: [base], door: "a port speaks in terms of common/base only" },
-  { path: contract, may: [base], door: "what two parts say to each other stands in common/contract itself" },
-  { path: adapters, may: [base, ports, contract], door: "an adapter implements a port of common/ports" },
+const common: readonly Layer[] = [
+  { path: base, may: [], hint: "code that depends on Kafka or disks belongs in a higher layer" },
+  { path: ports, may: [base], hint: "a port uses only types of common/base" },
+  { path: contract, may: [base], hint: "define messages between components in common/contract itself" },
+  { path: adapters, may: [base, ports, contract], hint: "an adapter implements a port of common/ports" },
 ];
 
-/** What a room of the broker may know of handlers when it calls them all alike. */
+/** The modules that a broker layer needs to call any handler generically. */
 const anyHandler = ["broker/handlers/table", "broker/handlers/handler", "broker/context/context"];
 
-/** Every room that holds state of clients counts its memory there. */
+/** Every layer that holds client state accounts for its memory there. */
 const clientState = "broker/client-state";
 
 /** The components that handlers call. */
@@ -48,17 +48,21 @@ const belowHandlers = [
   "broker/audit",
 ];
 
-const broker: readonly Room[] = [
-  { path: "broker/wire", may: [base], door: "wire turns bytes into values and back: sockets are in broker/server" },
-  { path: clientState, may: [base], door: "client state is counted in bytes: the rooms that hold it know what it is" },
+const broker: readonly Layer[] = [
+  { path: "broker/wire", may: [base], hint: "wire only encodes and decodes: sockets are in broker/server" },
+  {
+    path: clientState,
+    may: [base],
+    hint: "count only bytes here: the state's types belong to the layers that hold it",
+  },
   {
     path: "broker/control",
     may: [base, ports, contract],
-    door: "the session with the controller speaks common/contract; what follows from a row is decided above",
+    hint: "the controller session uses common/contract; higher layers act on the rows",
   },
   {
     path: "broker/storage",
-    // Compaction takes records out of batches; what a marker says is part of a partition's state.
+    // Compaction removes records from batches; transaction markers are part of a partition's state.
     may: [
       base,
       ports,
@@ -68,7 +72,7 @@ const broker: readonly Room[] = [
       "broker/wire/records/record-filter",
       "broker/wire/records/end-marker",
     ],
-    door: "take plain values as arguments; of wire only its record batches; the disk is common/ports/disk.ts",
+    hint: "take plain values as arguments; use only wire's record batches; the disk is common/ports/disk.ts",
   },
   {
     path: "broker/replication",
@@ -82,68 +86,68 @@ const broker: readonly Room[] = [
       "broker/wire/records/record-batch",
       "broker/wire/records/end-marker",
     ],
-    door: "replication answers values; broker/handlers turns them into Kafka's responses; of wire only record batches",
+    hint: "replication returns values, from which broker/handlers builds responses; use only wire's record batches",
   },
   {
     path: "broker/repair",
     may: [base, ports, contract, "broker/storage", "broker/replication", "broker/wire/records/record-batch"],
-    door: "repair moves batches between replicas; broker/storage/repair decides what is written",
+    hint: "repair moves batches between replicas; broker/storage/repair decides what is written",
   },
   {
     path: "broker/coordination",
     may: [base, ports, clientState, "broker/wire", "broker/replication"],
-    door: "what coordinators share knows neither groups nor transactions",
+    hint: "code that coordinators share depends on neither groups nor transactions",
   },
   {
     path: "broker/transactions",
     may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
-    door: "a coordinator appends and reads through broker/replication, never through broker/storage",
+    hint: "a coordinator appends and reads through broker/replication, never through broker/storage",
   },
   {
     path: "broker/groups",
     may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
-    door: "a coordinator appends and reads through broker/replication, never through broker/storage",
+    hint: "a coordinator appends and reads through broker/replication, never through broker/storage",
   },
   {
     path: "broker/groups/share/membership",
     may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination", "broker/groups"],
-    door: "members are managed by the group coordinator, which appends and reads through broker/replication",
+    hint: "members are managed by the group coordinator, which appends and reads through broker/replication",
   },
   {
     path: "broker/groups/share",
-    // Aborted records are told apart by the headers of their batches.
+    // Aborted records are recognized by the headers of their batches.
     may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
-    door: "share partitions read through broker/replication, and keep their state through share-state-store.ts",
+    hint: "share partitions read through broker/replication, and keep their state through share-state-store.ts",
   },
   {
     path: "broker/security",
     may: [base, contract],
-    door: "security judges what it is given: rows, messages of a login, names; who asks is another room's matter",
+    hint: "security evaluates its arguments (rows, SASL messages, names) and does not depend on its callers",
   },
   {
     path: "broker/quotas",
     may: [base, contract, clientState],
-    door: "quotas count what they are told was used: who measures it is another room's matter",
+    hint: "quotas count the usage that is reported to them: another layer measures it",
   },
   {
     path: "broker/fetch-sessions",
     may: [base, contract, clientState, "broker/wire", "broker/replication", "broker/context/replicas"],
-    door: "a fetch session tracks partitions; the Fetch handler reads them",
+    hint: "a fetch session tracks partitions; the Fetch handler reads them",
   },
   {
     path: "broker/audit",
     may: [base, contract, "broker/wire", "broker/security"],
-    door: "the audit log records requests and their responses, and changes nothing",
+    hint: "the audit log records requests and their responses, and changes nothing",
   },
   {
     path: "broker/context",
     may: belowHandlers,
-    door: "the context holds what handlers use, and imports no handler",
+    hint: "the context holds what handlers use, and imports no handler",
   },
   {
     path: "broker/handlers",
     may: [...belowHandlers, "broker/context"],
-    door: "a handler validates, calls one room below it and fills the response: storage is reached through replication",
+    hint: "a handler validates, calls one lower layer and fills the response: storage is reached through replication",
   },
   {
     path: "broker/server",
@@ -157,17 +161,17 @@ const broker: readonly Room[] = [
       "broker/replication/deadlines",
       ...anyHandler,
     ],
-    door: "the server knows the handlers through broker/handlers/table.ts (handler.ts and context.ts are its terms)",
+    hint: "the server reaches handlers through broker/handlers/table.ts (with the types of handler.ts and context.ts)",
   },
   {
     path: "broker/peers",
-    // A request to this very broker takes the handler that a connection would; frames are cut as the server cuts them.
+    // A request to the local broker calls the same handler as a connection; frames are split as in the server.
     may: [base, ports, contract, "broker/wire", "broker/server/frames", ...anyHandler],
-    door: "peers ask brokers by Kafka's protocol and know nothing of what is asked",
+    hint: "peers send Kafka requests to brokers and do not depend on their content",
   },
   {
     path: "broker/http/api",
-    // It is a Kafka client like any other. Which partition has a group is what coordinators say.
+    // It is a Kafka client like any other. The group coordinator maps groups to partitions.
     may: [
       base,
       contract,
@@ -178,86 +182,86 @@ const broker: readonly Room[] = [
       "broker/security",
       "broker/quotas",
     ],
-    door: "the HTTP API asks brokers through broker/peers; what the metadata says is in the context",
+    hint: "the HTTP API sends requests through broker/peers, and reads metadata from the context",
   },
   {
     path: "broker/http",
     may: [base, ports, contract, "broker/storage", "broker/replication", "broker/groups", "broker/transactions"],
-    door: "HTTP shows the rooms; Kafka's protocol is in broker/wire and broker/server",
+    hint: "HTTP exposes the state of other layers; Kafka's protocol is in broker/wire and broker/server",
   },
-  { path: "broker", may: ["common"], door: "the broker stands on common/ alone: what it hears is in common/contract" },
+  { path: "broker", may: ["common"], hint: "the broker depends only on common/: see common/contract for messages" },
 ];
 
-const controller: readonly Room[] = [
+const controller: readonly Layer[] = [
   {
     path: "controller/machine",
     may: [base, contract],
-    door: "the machine is pure: take the value as an event's field",
+    hint: "the machine is pure: take the value as an event's field",
   },
   {
     path: "controller/store",
     may: [base, ports, contract, "controller/machine"],
-    door: "a store keeps what the machine says, and decides nothing",
+    hint: "a store persists the machine's changes, and decides nothing",
   },
   {
     path: "controller",
     may: ["common"],
-    door: "the controller stands on common/ alone: what brokers say is in common/contract",
+    hint: "the controller depends only on common/: the brokers' messages are in common/contract",
   },
 ];
 
-const operator: readonly Room[] = [
-  // The definitions give each known configuration key its type.
+const operator: readonly Layer[] = [
+  // The CRDs give each known configuration key its type.
   {
     path: "operator/resources",
     may: [base, contract],
-    door: "resources hold schemas only: act on them in a reconciler",
+    hint: "resources hold schemas only: act on them in a reconciler",
   },
   {
     path: "operator/ports",
     may: [base, contract, "controller/machine", "controller/status", "operator/resources"],
-    door: "a port is an interface: the shell that uses it stands in another room",
+    hint: "a port is an interface: the code that uses it belongs in another layer",
   },
   {
     path: "operator/specs",
     may: [base, contract, "operator/ports", "operator/resources"],
-    door: "a spec builder is pure: what it needs is an argument",
+    hint: "a spec builder is pure: what it needs is an argument",
   },
   {
     path: "operator/reconcilers",
-    // Rows and requests are what a cluster's controller shows and takes.
+    // A cluster's controller exposes rows and accepts requests.
     may: [base, contract, "controller/status", "operator/ports", "operator/resources", "operator/specs"],
-    door: "declare a port in operator/ports; its adapters are handed in by the entry",
+    hint: "declare a port in operator/ports; the entry point injects its adapters",
   },
   {
     path: "operator/inspection",
     may: [base, contract, "controller/view", "controller/status", "operator/ports"],
-    door: "what a controller has committed is read through controller/view.ts",
+    hint: "what a controller has committed is read through controller/view.ts",
   },
   {
     path: "operator/adapters",
     may: ["common", "controller/machine", "controller/store", "operator/ports", "operator/resources"],
-    door: "an adapter implements a port of operator/ports or controller/store: declare the port there",
+    hint: "an adapter implements a port of operator/ports or controller/store: declare the port there",
   },
-  { path: "operator/cli", may: ["cli/main"], door: "this folder only passes on to cli/" },
-  { path: "operator", may: ["common", "controller"], door: "the operator never imports brokers or the command line" },
+  { path: "operator/cli", may: ["cli/main"], hint: "this directory only forwards to cli/" },
+  { path: "operator", may: ["common", "controller"], hint: "the operator never imports brokers or the command line" },
 ];
 
-/** What every command needs: words for people, and brokers to talk to. */
+/** What every command needs: terminal output, and connections to brokers. */
 const commands = [base, contract, "cli/terminal", "cli/client", "cli/local/files"];
-const commandDoor = "a command asks brokers through cli/client";
+const commandHint = "a command sends requests to brokers through cli/client";
 
-const cli: readonly Room[] = [
-  { path: "cli/terminal", may: [base], door: "words and tables for people know no cluster" },
+const cli: readonly Layer[] = [
+  { path: "cli/terminal", may: [base], hint: "terminal output does not depend on a cluster" },
   {
     path: "cli/local",
     may: ["common", "cli/terminal"],
-    door: "this folder reads what a data folder says of its processes: it starts none",
+    hint: "this layer reads a data directory's record of its processes, and starts none",
   },
   {
     path: "cli/up",
     may: ["common", "cli/terminal", "cli/local", "operator/resources"],
-    door: "the supervisor starts processes and asks them over HTTP: it imports none of their code",
+    hint: "the supervisor starts processes and queries them over HTTP: it imports none of their code",
   },
   {
     path: "cli/client",
@@ -270,13 +274,13 @@ const cli: readonly Room[] = [
       "operator/resources/security",
       "operator/specs",
     ],
-    door: "finding and dialling a cluster knows no command",
+    hint: "finding and connecting to a cluster depends on no command",
   },
   // It decompresses one batch at a time and within a limit, which the client library does not.
-  { path: "cli/consume", may: [...commands, "broker/wire"], door: commandDoor },
+  { path: "cli/consume", may: [...commands, "broker/wire"], hint: commandHint },
   // It reads the JSON that `consume` prints, and writes batches faster than the client library does.
-  { path: "cli/produce", may: [...commands, "cli/consume/record-format", "broker/wire"], door: commandDoor },
-  { path: "cli/damage", may: commands, door: commandDoor },
+  { path: "cli/produce", may: [...commands, "cli/consume/record-format", "broker/wire"], hint: commandHint },
+  { path: "cli/damage", may: commands, hint: commandHint },
   {
     path: "cli/verify",
     may: [
@@ -286,36 +290,36 @@ const cli: readonly Room[] = [
       "broker/scrub/offline-verification",
       "controller/store/store-files",
     ],
-    door: "a stopped directory is read by the code that reads it when its process runs",
+    hint: "a stopped directory is read by the code that reads it when its process runs",
   },
-  { path: "cli/groups", may: commands, door: commandDoor },
-  { path: "cli/transactions", may: commands, door: commandDoor },
-  { path: "cli/access", may: commands, door: commandDoor },
-  { path: "cli/reassign", may: commands, door: commandDoor },
-  { path: "cli", may: ["common"], door: "the command line starts the other parts' programs, and imports none of them" },
+  { path: "cli/groups", may: commands, hint: commandHint },
+  { path: "cli/transactions", may: commands, hint: commandHint },
+  { path: "cli/access", may: commands, hint: commandHint },
+  { path: "cli/reassign", may: commands, hint: commandHint },
+  { path: "cli", may: ["common"], hint: "the command line starts the other parts' programs, and imports none of them" },
 ];
 
-const around: readonly Room[] = [
+const around: readonly Layer[] = [
   {
     path: "package",
     // The launcher for an unsupported Node has to exit with npm, as the command does.
     may: ["cli/local/launch-context"],
-    door: "the build finds what it packs by its imports, and has none of it itself",
+    hint: "the build finds the files to pack by following imports, and imports none of them",
   },
   {
     path: "charts",
-    // What the chart says of metrics and resources is written from where they are declared.
+    // The chart's descriptions of metrics and resources are generated from their declarations.
     may: ["common", "broker", "controller", "operator", "package/files", "package/components"],
-    door: "packaging is made from what it packs, and knows nothing of tests",
+    hint: "packaging is generated from the code that it packs, and does not depend on tests",
   },
   {
     path: "test",
     may: ["common", "broker", "controller", "operator", "cli", "examples", "bench", "charts", "package"],
-    door: "tests may import everything",
+    hint: "tests may import everything",
   },
   {
     path: "test/conformance",
-    // It starts what users start and looks at the controller and at bytes on disk, with eyes that no client lends it.
+    // It starts what users start, and inspects the controller and the bytes on disk, which no client can do.
     may: [
       adapters,
       "broker/wire/records/record-batch",
@@ -323,7 +327,7 @@ const around: readonly Room[] = [
       "cli/local/controller-client",
       "cli/up/testing/site",
     ],
-    door: "drivers know their client only; what holds of brokers is asked through test/conformance/cluster.ts",
+    hint: "drivers use only their client; query broker state through test/conformance/cluster.ts",
   },
   {
     path: "test/conformance/security",
@@ -336,23 +340,23 @@ const around: readonly Room[] = [
       "cli/up/testing",
       "test/conformance",
     ],
-    door: "Kafka and Tidemark are asked alike: by frames of the protocol",
+    hint: "Kafka and Tidemark get the same protocol frames",
   },
   {
     path: "test/conformance/client-config",
     // It gives the same files to Kafka's classes and to the command's reader.
     may: ["common", "bench/jars", "cli/client/client-security", "cli/up/testing"],
-    door: "Java and the command read the same files: nothing else is compared here",
+    hint: "Java and the command read the same files: nothing else is compared here",
   },
   {
     path: "bench",
     may: ["common", "broker", "cli/local"],
-    door: "a bench measures one room, or what users have: the command, a client, free ports",
+    hint: "a benchmark measures one layer, or what users have: the command, a client, free ports",
   },
-  { path: "examples", may: [base], door: "an example uses the system as its users do" },
+  { path: "examples", may: [base], hint: "an example uses the system as its users do" },
 ];
 
-export const rooms: readonly Room[] = [...common, ...broker, ...controller, ...operator, ...cli, ...around];
+export const layers: readonly Layer[] = [...common, ...broker, ...controller, ...operator, ...cli, ...around];
 
 /** Files of state and arithmetic: no await, clock, randomness, logging or metrics. */
 export const isPure = (path: string): boolean =>
