@@ -15,7 +15,7 @@ test("a broker loads jose only for OAuth", async () => {
   const { outputs } = (await bundle(root, ["broker/process/serve.ts"])).inputs;
   const hasJose = (file: string): boolean =>
     Object.keys(outputs[file]?.inputs ?? {}).some((input) => input.includes("node_modules/jose/"));
-  const loadedAtStart = new Set(["dist/broker-serve.js"]);
+  const loadedAtStart = new Set(["dist/broker-process-serve.js"]);
   for (const file of loadedAtStart) {
     for (const { path: next, kind } of outputs[file]?.imports ?? [])
       if (kind !== "dynamic-import") loadedAtStart.add(next);

@@ -85,7 +85,7 @@ describe("the checks find injected violations", () => {
 
   test("all of wire in storage, but not its record batch", () => {
     expect(importBreaks("broker/storage/log.ts", "../wire/frame.ts")).toHaveLength(1);
-    expect(importBreaks("broker/storage/log.ts", "../wire/record-batch.ts")).toEqual([]);
+    expect(importBreaks("broker/storage/log.ts", "../wire/records/record-batch.ts")).toEqual([]);
   });
 
   test("handlers other than the table in the server", () => {
