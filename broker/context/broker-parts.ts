@@ -10,7 +10,7 @@ import type { ControllerCalls } from "./controller-calls.ts";
 import type { EffectiveConfig } from "./effective-config.ts";
 import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
 import type { AskBroker } from "../wire/question.ts";
-import type { Replicas } from "./replicas.ts";
+import type { Replicas } from "../replication/hosted-replica.ts";
 
 /** What a broker's context is made of: the broker hands it in when it starts. */
 export interface BrokerParts {

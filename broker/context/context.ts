@@ -29,7 +29,7 @@ import type { EffectiveConfig } from "./effective-config.ts";
 import { FetchSessions } from "../fetch-sessions/fetch-sessions.ts";
 import { MetadataLimit } from "./metadata-limit.ts";
 import { ProducerIds } from "./producer-ids.ts";
-import type { Replicas } from "./replicas.ts";
+import type { Replicas } from "../replication/hosted-replica.ts";
 
 /** Everything that a handler may use besides the request. */
 export class BrokerContext {

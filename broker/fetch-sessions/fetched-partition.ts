@@ -2,7 +2,7 @@ import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#ba
 import type { ReplicaListener } from "../replication/replica.ts";
 import type { AbortedTransaction } from "../replication/replica-answers.ts";
 import type { FetchRequest } from "../wire/apis/01-fetch.ts";
-import type { HostedReplica } from "../context/replicas.ts";
+import type { HostedReplica } from "../replication/hosted-replica.ts";
 
 type Topic = FetchRequest["topics"][number];
 type RequestedPartition = Topic["partitions"][number];

@@ -20,7 +20,7 @@ import { MetadataImage } from "../control/metadata-image.ts";
 import { BrokerContext } from "../context/context.ts";
 import { EffectiveConfig } from "../context/effective-config.ts";
 import type { Handler } from "../handlers/handler.ts";
-import type { Replicas } from "../context/replicas.ts";
+import type { Replicas } from "../replication/hosted-replica.ts";
 import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { Deadlines } from "../replication/deadlines.ts";

@@ -131,7 +131,7 @@ const broker: readonly Layer[] = [
   },
   {
     path: "broker/fetch-sessions",
-    may: [base, contract, clientState, "broker/wire", "broker/replication", "broker/context/replicas"],
+    may: [base, contract, clientState, "broker/wire", "broker/replication"],
     hint: "a fetch session tracks partitions; the Fetch handler reads them",
   },
   {

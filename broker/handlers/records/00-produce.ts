@@ -39,7 +39,7 @@ import {
   topicByNameFor,
 } from "../shared/leaders.ts";
 import { ProduceTransaction, writerOf } from "./produce-transaction.ts";
-import type { HostedReplica } from "../../context/replicas.ts";
+import type { HostedReplica } from "../../replication/hosted-replica.ts";
 import { storedCompression } from "./stored-compression.ts";
 
 /*

@@ -24,7 +24,7 @@ import {
   topicByNameFor,
 } from "../shared/leaders.ts";
 import { preferredReplica, type ReadRole, readRoleFor } from "./read-replica.ts";
-import type { HostedReplica } from "../../context/replicas.ts";
+import type { HostedReplica } from "../../replication/hosted-replica.ts";
 
 /*
  * Fetch: 4–18.

@@ -13,7 +13,7 @@ import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { findLeader, type Purpose, topicByNameFor } from "../shared/leaders.ts";
 import { repeated } from "../shared/repeated.ts";
-import type { FoundOffset, HostedReplica } from "../../context/replicas.ts";
+import type { FoundOffset, HostedReplica } from "../../replication/hosted-replica.ts";
 
 /*
  * ListOffsets: 1–11.

@@ -2,7 +2,7 @@ import type { BrokerId, Offset, PartitionIndex } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { endpointOf } from "../shared/leaders.ts";
-import type { HostedReplica } from "../../context/replicas.ts";
+import type { HostedReplica } from "../../replication/hosted-replica.ts";
 
 /** A consumer's rack ("" when it sends none) and listener. */
 export interface ConsumerPlace {

@@ -4,7 +4,7 @@ import type { Operation } from "#contract/acls.ts";
 import type { BrokerRow, Endpoint, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import type { Call } from "../handler.ts";
-import type { HostedReplica } from "../../context/replicas.ts";
+import type { HostedReplica } from "../../replication/hosted-replica.ts";
 
 /** The address of a broker on a listener; undefined when it has no such listener. */
 export const endpointOf = (row: BrokerRow, listener: string): Endpoint | undefined =>

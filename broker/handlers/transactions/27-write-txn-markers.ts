@@ -13,7 +13,7 @@ import { clusterDenial, isAllowedOnCluster } from "../shared/cluster-authorizati
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { findLeader, topicByName } from "../shared/leaders.ts";
-import type { HostedReplica } from "../../context/replicas.ts";
+import type { HostedReplica } from "../../replication/hosted-replica.ts";
 
 /*
  * WriteTxnMarkers: 1–2, at each partition's leader.

@@ -1,5 +1,5 @@
 import type { TopicId } from "#base/ids.ts";
-import type { Replica } from "../replication/replica.ts";
+import type { Replica } from "./replica.ts";
 
 /** The part of a partition's log that handlers use. */
 export type ReplicaLog = Pick<
