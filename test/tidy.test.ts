@@ -88,6 +88,11 @@ describe("the checks find injected violations", () => {
     expect(importBreaks("broker/storage/log.ts", "../wire/records/record-batch.ts")).toEqual([]);
   });
 
+  test("record delivery of share groups in the group coordinator, but not their membership", () => {
+    expect(importBreaks("broker/groups/coordinator.ts", "./share/delivery/share-partition.ts")).toHaveLength(1);
+    expect(importBreaks("broker/groups/coordinator.ts", "./share/membership/share-groups.ts")).toEqual([]);
+  });
+
   test("handlers other than the table in the server", () => {
     expect(importBreaks("broker/server/dispatch.ts", "../handlers/00-produce.ts")).toHaveLength(1);
     expect(importBreaks("broker/server/dispatch.ts", "../handlers/table.ts")).toEqual([]);

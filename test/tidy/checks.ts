@@ -39,7 +39,10 @@ function importBreak(file: SourceFile, specifier: string): string | undefined {
     return `imports "${specifier}": common/ is relative inside itself, and #base/*, #ports/*, … everywhere else`;
   }
   // A test may use fakes and any other layer: the table applies only to production code.
-  if (isTest || isWithin(target, from.path)) return undefined;
+  if (isTest) return undefined;
+  const excluded = from.mayNot?.find((directory) => isWithin(target, directory));
+  if (excluded !== undefined) return `imports ${target}: ${from.path} may not import ${excluded}; ${from.hint}`;
+  if (isWithin(target, from.path)) return undefined;
   if (from.may.some((allowed) => isWithin(target, allowed))) return undefined;
   const may = from.may.length === 0 ? "nothing of ours" : from.may.join(", ");
   return `imports ${target}: ${from.path} may import ${may}; ${from.hint}`;

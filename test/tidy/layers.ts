@@ -6,6 +6,8 @@
 export interface Layer {
   readonly path: string;
   readonly may: readonly string[];
+  /** Exceptions within the layer itself or within `may`. */
+  readonly mayNot?: readonly string[];
   /** What to do instead; part of the message for a forbidden import. */
   readonly hint: string;
 }
@@ -47,6 +49,9 @@ const belowHandlers = [
   "broker/fetch-sessions",
   "broker/audit",
 ];
+
+/** These run at partition leaders and share coordinators, which the group coordinator reaches only by requests. */
+const shareRecords = ["broker/groups/share/delivery", "broker/groups/share/coordinator"];
 
 const broker: readonly Layer[] = [
   { path: "broker/wire", may: [base], hint: "wire only encodes and decodes: sockets are in broker/server" },
@@ -106,17 +111,20 @@ const broker: readonly Layer[] = [
   {
     path: "broker/groups",
     may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
+    mayNot: shareRecords,
     hint: "a coordinator appends and reads through broker/replication, never through broker/storage",
   },
   {
     path: "broker/groups/share/membership",
     may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination", "broker/groups"],
+    mayNot: shareRecords,
     hint: "members are managed by the group coordinator, which appends and reads through broker/replication",
   },
   {
     path: "broker/groups/share",
     // Aborted records are recognized by the headers of their batches.
     may: [base, ports, clientState, "broker/wire", "broker/replication", "broker/coordination"],
+    mayNot: ["broker/groups/share/membership"],
     hint: "share partitions read through broker/replication, and keep their state through share-state-store.ts",
   },
   {
@@ -187,6 +195,7 @@ const broker: readonly Layer[] = [
   {
     path: "broker/http",
     may: [base, ports, contract, "broker/storage", "broker/replication", "broker/groups", "broker/transactions"],
+    mayNot: shareRecords,
     hint: "HTTP exposes the state of other layers; Kafka's protocol is in broker/wire and broker/server",
   },
   { path: "broker", may: ["common"], hint: "the broker depends only on common/: see common/contract for messages" },
