@@ -1,11 +1,11 @@
 export type ConfigType = "boolean" | "string" | "int" | "long" | "double" | "list";
 /**
- * How a broker's key may change while brokers run: `readOnly` not at all, `clusterWide` for all brokers at once,
- * `perBroker` for a single broker, too.
+ * How a broker key can be updated while brokers run: `readOnly` not at all, `clusterWide` for all brokers at once,
+ * `perBroker` also for a single broker.
  */
 export type ConfigUpdate = "readOnly" | "clusterWide" | "perBroker";
 
-/** A broker's key that gives another key its value when that is not set. The value is multiplied by `factor`. */
+/** A broker key that supplies the value of another key that is not set. The value is multiplied by `factor`. */
 export interface ConfigSynonym {
   readonly key: string;
   readonly factor: number;
@@ -14,36 +14,37 @@ export interface ConfigSynonym {
 export interface ConfigKey {
   readonly name: string;
   readonly type: ConfigType;
-  /** Null when the next synonym gives the default. A key without synonyms then has no value unless it is set. */
+  /** Null if the next synonym supplies the default. A key without synonyms then has no value unless it is set. */
   readonly defaultValue: string | null;
-  /** The least valid number. */
+  /** The minimum of a number. */
   readonly least?: number;
-  /** The greatest valid number. */
+  /** The maximum of a number. */
   readonly most?: number;
   /** The valid values of a string, or of the elements of a list. */
   readonly oneOf?: readonly string[];
   /** An invalid number between `least` and `most`. */
   readonly except?: number;
-  /** A value that is refused because it needs a feature that does not exist here. */
+  /** A value that is rejected because it needs an unsupported feature. */
   readonly refused?: { readonly value: string; readonly why: string };
-  /** The key is a list of replicas: `PARTITION:BROKER` each, or `*` alone for all. */
+  /** The value is a list of replicas, each `PARTITION:BROKER`, or `*` for all replicas. */
   readonly isOfReplicas?: true;
-  /** The key is a list of `ADDRESS:NUMBER`, with commas between them. */
+  /** The value is a comma-separated list of `ADDRESS:NUMBER`. */
   readonly isOfAddresses?: true;
-  /** The key says where a share group begins to read: see `offsetResetOf`. */
+  /** The value is the position at which a share group starts to read: see `offsetResetOf`. */
   readonly isOffsetReset?: true;
-  /** The key may be set, but has no effect. `doc` says why that does no harm. */
+  /** The key may be set, but has no effect. `doc` explains why that is harmless. */
   readonly isHint?: true;
   readonly update: ConfigUpdate;
-  /**
-   * The first one that is set counts. A topic's key names broker keys; a broker's key names itself, then coarser units.
-   */
+  /** The first synonym that is set applies. A topic key lists broker keys; a broker key itself, then coarser units. */
   readonly synonyms: readonly ConfigSynonym[];
   readonly doc: string;
 }
 
-/** A key in a table. Left out, `update` is readOnly, and there are no synonyms. */
+/** The definition of a key. By default, `update` is readOnly and there are no synonyms. */
 export type ConfigKeyDraft = Omit<ConfigKey, "name" | "update" | "synonyms"> & {
   readonly update?: ConfigUpdate;
   readonly synonyms?: readonly (string | readonly [string, number])[];
 };
+
+/** Key definitions, by key name. */
+export type ConfigKeyDrafts = Readonly<Record<string, ConfigKeyDraft>>;

@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import { saturated } from "./config-text.ts";
 import { groupConfigKeys } from "./config-keys.ts";
 import { type BrokerConfigLayers, brokerValue, type ConfigMap, NO_BROKER_CONFIG } from "./config-values.ts";
-import { limitKeyOf } from "./group-keys.ts";
+import { limitKeyOf } from "./keys/group-keys.ts";
 
 /** Keys of groups that the brokers limit, with the broker's key that speaks for groups without a value. */
 const limited = [...groupConfigKeys.values()].flatMap(({ name, synonyms: [ofBroker] }) =>

@@ -9,7 +9,7 @@ import {
   type TimestampMs,
   type TopicId,
 } from "#base/ids.ts";
-import { RECORD_BYTES_MAX } from "#contract/config-keys.ts";
+import { RECORD_BYTES_MAX } from "#contract/keys/constants.ts";
 import type { TopicConfig } from "#contract/config-values.ts";
 import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";

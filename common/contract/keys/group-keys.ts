@@ -1,25 +1,24 @@
-import type { ConfigKeyDraft } from "./config-key.ts";
+import type { ConfigKeyDraft, ConfigKeyDrafts } from "../config-key.ts";
+import { INT_MAX } from "./constants.ts";
 
 /*
- * Keys of consumer groups (KIP-848) and share groups (KIP-932). A broker's key gives a group's key its value, and two
- * more say how far a single group may go. The keys of classic groups are in config-keys.ts.
+ * Keys of consumer groups (KIP-848) and share groups (KIP-932). A broker key sets the default of a group key, and two
+ * more set its minimum and maximum. The keys of classic groups are in classic-group-keys.ts.
  */
 
-const INT_MAX = 2 ** 31 - 1;
-
-/** What a key of groups stands for, with its limits. */
+/** A numeric group setting and its limits. */
 interface Measure {
-  /** The group's key: `consumer.session.timeout.ms`. */
+  /** The group key, such as `consumer.session.timeout.ms`. */
   readonly name: string;
   readonly defaultValue: number;
   /** The default limits for a single group. */
   readonly limits: readonly [least: number, most: number];
-  /** What the key takes at all. */
+  /** The lowest valid value, whatever the limits. */
   readonly least: number;
   readonly doc: string;
-  /** The broker's key for all groups can be changed while brokers run. */
+  /** The broker key for all groups can be changed while brokers run. */
   readonly isDynamic?: true;
-  /** What the broker's own three keys take, where that is less than an int. */
+  /** The valid values of the three broker keys, if narrower than an int. */
   readonly taken?: {
     readonly value: readonly [number, number];
     readonly min: readonly [number, number];
@@ -102,10 +101,10 @@ const measures: readonly Measure[] = [
   },
 ];
 
-/** The broker's key for all groups: `group.consumer.session.timeout.ms`. */
+/** The broker key for all groups: `group.consumer.session.timeout.ms`. */
 const brokerKeyOf = (name: string): string => `group.${name}`;
 
-/** The broker's key for the least or the greatest value of a single group: `group.consumer.min.session.timeout.ms`. */
+/** The broker key for a group's minimum or maximum: `group.consumer.min.session.timeout.ms`. */
 export const limitKeyOf = (name: string, limit: "min" | "max"): string =>
   name.replace(/^(\w+)\./, `group.$1.${limit}.`);
 
@@ -135,8 +134,8 @@ function brokerKeysOf({
   ];
 }
 
-/** The brokers' keys for groups. */
-export const brokerKeysOfGroups: Readonly<Record<string, ConfigKeyDraft>> = {
+/** The broker keys for groups. */
+export const brokerKeysOfGroups: ConfigKeyDrafts = {
   ...Object.fromEntries(measures.flatMap(brokerKeysOf)),
   "group.consumer.assignors": {
     type: "list",
@@ -219,8 +218,8 @@ export const brokerKeysOfGroups: Readonly<Record<string, ConfigKeyDraft>> = {
   },
 };
 
-/** The keys of single groups. */
-export const groupKeys: Readonly<Record<string, ConfigKeyDraft>> = {
+/** The keys of individual groups. */
+export const groupKeys: ConfigKeyDrafts = {
   ...Object.fromEntries(
     measures.map(({ name, defaultValue, least, doc }): [string, ConfigKeyDraft] => [
       name,

@@ -1,9 +1,8 @@
-import type { ConfigKeyDraft } from "./config-key.ts";
+import type { ConfigKeyDrafts } from "../config-key.ts";
+import { INT_MAX } from "./constants.ts";
 
-const INT_MAX = 2 ** 31 - 1;
-
-/** The brokers' keys for transactions. */
-export const transactionKeys: Readonly<Record<string, ConfigKeyDraft>> = {
+/** The broker keys for transactions. */
+export const transactionKeys: ConfigKeyDrafts = {
   "transaction.abort.timed.out.transaction.cleanup.interval.ms": {
     type: "int",
     defaultValue: "10000",

@@ -1,7 +1,7 @@
-import type { ConfigKeyDraft } from "./config-key.ts";
+import type { ConfigKeyDrafts } from "../config-key.ts";
 
-/** The brokers' keys for the background verification of replicas. Kafka has no such keys. */
-export const scrubKeys: Readonly<Record<string, ConfigKeyDraft>> = {
+/** The broker keys for the background verification of replicas. Kafka has no such keys. */
+export const scrubKeys: ConfigKeyDrafts = {
   "log.scrub.interval.ms": {
     type: "long",
     defaultValue: "604800000",

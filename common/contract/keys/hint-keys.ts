@@ -1,13 +1,13 @@
-import type { ConfigKeyDraft } from "./config-key.ts";
+import type { ConfigKeyDrafts } from "../config-key.ts";
 
 /*
- * Topic keys of Kafka's features that do not exist here. Tools that copy topics also copy these keys, so they may be
- * set where that does no harm, and have no effect. A value that would switch such a feature on is refused.
+ * Topic keys of Kafka features that Tidemark lacks. Tools that copy topics also copy these keys, so they may be
+ * set where that does no harm, and have no effect. A value that would enable such a feature is rejected.
  */
 
 const NO_REMOTE_STORAGE = "Has no effect: remote (tiered) storage is not supported.";
 
-export const hintKeys: Readonly<Record<string, ConfigKeyDraft>> = {
+export const hintKeys: ConfigKeyDrafts = {
   "compression.lz4.level": {
     type: "int",
     defaultValue: "9",

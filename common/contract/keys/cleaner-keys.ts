@@ -1,7 +1,7 @@
-import type { ConfigKeyDraft } from "./config-key.ts";
+import type { ConfigKeyDrafts } from "../config-key.ts";
 
-/** The brokers' keys for the log cleaner, other than the defaults of topics. */
-export const cleanerKeys: Readonly<Record<string, ConfigKeyDraft>> = {
+/** The broker keys for the log cleaner, other than the defaults of topics. */
+export const cleanerKeys: ConfigKeyDrafts = {
   "log.cleaner.backoff.ms": {
     type: "long",
     defaultValue: "15000",

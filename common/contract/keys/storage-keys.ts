@@ -1,0 +1,35 @@
+import type { ConfigKeyDrafts } from "../config-key.ts";
+import { LONG_MAX } from "./constants.ts";
+
+/** The broker keys for disk space, retention checks and producer state. */
+export const storageKeys: ConfigKeyDrafts = {
+  "log.min.free.bytes": {
+    type: "long",
+    defaultValue: "-1",
+    least: -1,
+    update: "perBroker",
+    doc:
+      "Free disk space below which a broker throttles producers; below a quarter of it, writes are rejected. " +
+      "-1: 64 MiB, at most 5 % of the disk. 0: disabled.",
+  },
+  "log.retention.check.interval.ms": {
+    type: "long",
+    defaultValue: "300000",
+    least: 1,
+    doc: "How often segments are checked against their retention.",
+  },
+  "producer.id.expiration.ms": {
+    type: "int",
+    defaultValue: "86400000",
+    least: 1,
+    doc: "How long a partition retains the state of an idempotent producer that has stopped writing to it.",
+  },
+  "replica.alter.log.dirs.io.max.bytes.per.second": {
+    type: "long",
+    defaultValue: LONG_MAX,
+    least: 0,
+    update: "perBroker",
+    isHint: true,
+    doc: "Has no effect: a broker has one log directory, so replicas never move between directories.",
+  },
+};
