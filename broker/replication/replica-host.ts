@@ -1,5 +1,5 @@
 import type { Following } from "./follower/following.ts";
-import type { LeaderPorts } from "./leader/leadership.ts";
+import type { LeaderPorts } from "./leader/leader-ports.ts";
 import type { CheckpointSource } from "./log-store.ts";
 import type { ProducerGate } from "./producers/producer-limit.ts";
 

@@ -1,27 +1,17 @@
-import type { Clock } from "#base/clock.ts";
 import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
-import type { Logger } from "#base/logging.ts";
 import { NO_ITEMS } from "#base/empty.ts";
-import type { IsrProposal, IsrRefused } from "#contract/control.ts";
-import { NO_BROKERS } from "#contract/packed-partitions.ts";
+import type { IsrRefused } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import { type Alignment, alignmentOf } from "./alignment.ts";
-import { type BrokersView, brokerEpochOf, type ControllerLink } from "../cluster-view.ts";
+import { brokerEpochOf } from "../cluster-view.ts";
 import { isCompleteIn } from "../completeness.ts";
-import type { Deadlines } from "../deadlines.ts";
 import { highWatermarkMembers, nextHighWatermark } from "./high-watermark.ts";
-import {
-  afterRefusal,
-  afterTimeout,
-  committedIsr,
-  type IsrState,
-  maximalIsr,
-  mayJoinIsr,
-  resent,
-} from "./isr-state.ts";
+import { IsrProposals } from "./isr-proposals.ts";
+import { type IsrState, maximalIsr } from "./isr-state.ts";
 import { LeaderCheck } from "./leader-check.ts";
 import { epochBefore } from "../leader-epochs.ts";
+import type { FollowerEnd, LeaderPorts, LedPartition, PushTarget } from "./leader-ports.ts";
 import {
   afterClose,
   afterLogEnd,
@@ -29,81 +19,25 @@ import {
   afterQuiet,
   countsLogEnd,
   type FollowerProgress,
-  hasAll,
   type FollowerAck,
-  isAwaited,
   lagMs,
   newProgress,
 } from "./progress.ts";
 import { type DeletionDone, RecordDeletion } from "./record-deletion.ts";
 import { Verification } from "../producers/verification-state.ts";
 
-/** One follower's channel, as the leader pushes to it. */
-export interface PushTarget {
-  /** There is more to push. */
-  wake(): void;
-  /** Only the high watermark moved. */
-  wakeMark(): void;
-  /** Records were deleted: the follower is to hide them, too, and to say so. */
-  wakeStart(): void;
-  /** The follower is to say whether it still follows in this leader epoch. */
-  ask(question: number): void;
-  /** This leader epoch is over, or the follower opened a newer channel. */
-  end(): void;
-}
-
-/** A follower and its log end, as it counts. */
-export interface FollowerEnd {
-  readonly broker: BrokerId;
-  readonly logEnd: Offset;
-}
-
-/** What a leadership stands on; shared by all partitions of a broker. */
-export interface LeaderPorts {
-  readonly me: BrokerId;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly cluster: BrokersView;
-  readonly controller: ControllerLink;
-  readonly deadlines: Deadlines;
-  /** `replica.lag.time.max.ms`, as in force now. */
-  lagTimeMsMax(): number;
-  /** +1 at every call: names one sending of a proposal. */
-  nextAttempt(): number;
-}
-
-/** The partition that is led, as its leadership sees and moves it. */
-export interface LedPartition {
-  readonly row: PartitionRow;
-  readonly log: PartitionLog;
-  readonly start: { readonly confirmed: Offset };
-  readonly highWatermark: Offset;
-  readonly completeFromEpoch: LeaderEpoch;
-  readonly hasLedUnconfirmed: boolean;
-  raiseHighWatermark(to: Offset): void;
-  /** A follower's counted log end moved. */
-  onProgress(): void;
-  /** Something has changed that may need `tick`. */
-  scheduleTick(): void;
-}
-
 /** Another replica of the partition. */
 interface Follower {
   progress: FollowerProgress;
-  /** Its newest channel; null while it has none. */
+  /** The follower's newest channel; null while it has none. */
   target: PushTarget | null;
   /** An ack from a process that is not in the metadata yet. It applies once the process is. */
-  early: FollowerAck | null;
+  earlyAck: FollowerAck | null;
 }
 
-/** A proposal that was not answered by then is sent again. */
-const RESEND_MS = 3000;
-/** After a refusal, how long before the same ISR may be proposed again. */
-const REFUSED_PAUSE_MS = 250;
-
 /**
- * One broker's leading of one partition in one leader epoch: how far each follower is, what is committed, and whom to
- * propose for the ISR. It ends with the epoch; nothing it counted is carried over.
+ * A broker's leadership of one partition in one leader epoch. It tracks the followers' channels and acks, and advances
+ * the high watermark; `IsrProposals` changes the ISR. No progress carries over to the next epoch.
  */
 export class Leadership {
   readonly epoch: LeaderEpoch;
@@ -115,10 +49,9 @@ export class Leadership {
   #check: LeaderCheck | null = null;
   #verification: Verification | null = null;
   #followers: readonly Follower[] = NO_ITEMS;
-  #isr: IsrState;
-  #pausedUntilMs = 0;
+  readonly #proposals: IsrProposals;
   /** This process has held the log since the epoch of its last record, so no record can have gone unnoticed. */
-  readonly #isEndKnown: boolean;
+  readonly isEndKnown: boolean;
   #isEndConfirmed: boolean;
 
   constructor(ports: LeaderPorts, partition: LedPartition) {
@@ -129,8 +62,8 @@ export class Leadership {
     const wasInSync = isCompleteIn((this.epoch - 1) as LeaderEpoch, partition);
     this.#isEndConfirmed = this.epoch === 0 || (wasInSync && !partition.hasLedUnconfirmed);
     const lastEpoch = Math.max(0, epochBefore(partition.log, this.epochStart)) as LeaderEpoch;
-    this.#isEndKnown = this.epoch === 0 || isCompleteIn(lastEpoch, partition);
-    this.#isr = committedIsr(partition.row.isr);
+    this.isEndKnown = this.epoch === 0 || isCompleteIn(lastEpoch, partition);
+    this.#proposals = new IsrProposals(ports, partition, this);
     this.deletion = new RecordDeletion(ports, this, partition.start.confirmed);
     this.#addFollowers();
   }
@@ -139,7 +72,7 @@ export class Leadership {
     return this.#partition.log;
   }
 
-  /** Made at first use: only coordinators ask whether they still lead. */
+  /** Created on first use: only coordinators check whether they still lead. */
   get check(): LeaderCheck {
     this.#check ??= new LeaderCheck(this.#ports, this);
     return this.#check;
@@ -150,7 +83,7 @@ export class Leadership {
     return this.#check?.openQuestion ?? null;
   }
 
-  /** Made for the first transaction. */
+  /** Created for the first transaction. */
   get verification(): Verification {
     this.#verification ??= new Verification();
     return this.#verification;
@@ -161,16 +94,20 @@ export class Leadership {
     this.#verification?.expire(options);
   }
 
-  get isr(): IsrState {
-    return this.#isr;
+  get followers(): readonly { readonly progress: FollowerProgress }[] {
+    return this.#followers;
   }
 
-  /** There are more records for the followers. */
+  get isr(): IsrState {
+    return this.#proposals.state;
+  }
+
+  /** Wakes the followers' channels for new records. */
   pushRecords(): void {
     for (const { target } of this.#followers) target?.wake();
   }
 
-  /** There is a new high watermark for them. */
+  /** Wakes the followers' channels for a new high watermark. */
   pushMark(): void {
     for (const { target } of this.#followers) target?.wakeMark();
   }
@@ -179,7 +116,7 @@ export class Leadership {
     for (const { target } of this.#followers) target?.ask(question);
   }
 
-  /** The lowest log end that a follower gave in this epoch; null while one gave none. */
+  /** The lowest log end offset that a follower acked in this epoch; null until every follower has acked. */
   get slowestEnd(): Offset | null {
     let slowest: Offset | null = this.#partition.log.logEnd;
     for (const { progress } of this.#followers) {
@@ -200,8 +137,8 @@ export class Leadership {
   }
 
   /**
-   * Members of the committed ISR that follow now and hold what stands at `from`, or would be given it next. Followers
-   * confirm their log start only where it differs from this one, so none is named for what is deleted here.
+   * The connected members of the committed ISR that have the record at `from`, or receive it next. Followers confirm
+   * their log start only if it differs from the leader's, so none is returned for an offset that the leader deleted.
    */
   followersAt(from: Offset): FollowerEnd[] {
     if (from < this.#partition.log.logStart) return [];
@@ -214,14 +151,14 @@ export class Leadership {
     });
   }
 
-  /** Neither in sync nor about to be: it was never, or not lately, at the end of the log. */
+  /** The follower is outside the maximal ISR, and has not recently been at the end of the log. */
   isCatchingUp(broker: BrokerId): boolean {
-    if (maximalIsr(this.#isr).includes(broker)) return false;
+    if (maximalIsr(this.#proposals.state).includes(broker)) return false;
     const progress = this.progressOf(broker);
     return progress !== undefined && lagMs(progress, this.#view()) > this.#ports.lagTimeMsMax();
   }
 
-  /** Bytes that each replica which is being added still lacks, by the share of offsets. */
+  /** The bytes that each replica being added still lacks, estimated from its share of the offsets. */
   missingBytes(): { broker: BrokerId; bytes: number }[] {
     const { row, log } = this.#partition;
     const offsets = Math.max(1, log.logEnd - log.copyStart);
@@ -231,7 +168,7 @@ export class Leadership {
     });
   }
 
-  /** Everything that was in the log when this epoch began is committed. Before that the latest offset is not known. */
+  /** Every record from before this epoch is committed. Until then, the latest offset is unknown. */
   get isReady(): boolean {
     return this.#partition.highWatermark >= this.epochStart && this.isEndConfirmed;
   }
@@ -250,7 +187,7 @@ export class Leadership {
   /** An in-sync follower, or an absent replica that was in sync last, may have committed records beyond the end. */
   get mayBeShort(): boolean {
     const { elr, lost } = this.#partition.row;
-    return !this.isEndConfirmed || (!this.#isEndKnown && elr.length + lost.length > 0);
+    return !this.isEndConfirmed || (!this.isEndKnown && elr.length + lost.length > 0);
   }
 
   /** An in-sync follower may still report a longer log. False below minIsr, where no request could commit. */
@@ -258,7 +195,7 @@ export class Leadership {
     return !this.isEndConfirmed && this.#partition.row.isr.length >= this.#partition.row.minIsr;
   }
 
-  /** A follower opens the partition in this epoch; when aligned, `target` is pushed to from its log end on. */
+  /** A follower opens a channel in this epoch. If it is aligned, the leader pushes to `target` from its log end. */
   opened(
     broker: BrokerId,
     open: { brokerEpoch: BrokerEpoch; lastEpoch: LeaderEpoch; logEnd: Offset },
@@ -273,7 +210,7 @@ export class Leadership {
     const lacksCommitted = logEnd < this.#partition.highWatermark && this.#partition.row.isr.includes(broker);
     const after = afterOpen(follower.progress, { brokerEpoch, logEnd, isAligned, lacksCommitted });
     follower.progress = after.progress;
-    follower.early = null;
+    follower.earlyAck = null;
     follower.target?.end();
     follower.target = target;
     if (after.hasLostWrites) this.#reportLostWrites(broker, logEnd);
@@ -287,7 +224,7 @@ export class Leadership {
     if (follower === undefined) return;
     // An older stream of the same epoch may still deliver acks: only those of the newest channel apply.
     if (ack.leaderEpoch === this.epoch && follower.target !== target) return;
-    this.#count(follower, ack);
+    this.#applyAck(follower, ack);
   }
 
   /** The follower's stream broke or it closed the partition. */
@@ -307,23 +244,23 @@ export class Leadership {
     return this.deletion.isWaiting || !this.#partition.row.isr.includes(broker);
   }
 
-  /** The follower's log begins there, after a crash, too. */
+  /** The follower confirms a log start offset that survives a crash. */
   started(broker: BrokerId, logStart: Offset): void {
     this.deletion.started(broker, logStart);
-    this.#propose();
+    this.#proposals.propose();
   }
 
-  /** Hides records from readers, and has the followers do so; `done` once all that live have, or with an error. */
+  /** Tells the followers to hide deleted records. Calls `done` once all electable replicas have, or with an error. */
   deleteBefore(offset: Offset, options: { timeoutMs: number }, done: DeletionDone): void {
     this.deletion.wait(offset, options, done);
     for (const { target } of this.#followers) target?.wakeStart();
   }
 
-  /** More of the leader's own log counts. */
+  /** Raises the high watermark as far as the leader's log and the followers' acks allow. */
   advance(): void {
     const { row, log, highWatermark } = this.#partition;
-    const joining = this.#joining();
-    const members = highWatermarkMembers(this.#isr, joining);
+    const joining = this.#proposals.joining();
+    const members = highWatermarkMembers(this.#proposals.state, joining);
     const followerEnds: (Offset | null)[] = [];
     for (const broker of members) {
       if (broker !== this.#ports.me) followerEnds.push(this.progressOf(broker)?.logEnd ?? null);
@@ -338,37 +275,33 @@ export class Leadership {
     if (next > highWatermark) this.#partition.raiseHighWatermark(next);
   }
 
-  /** A newer row of the same epoch decides every proposal. */
+  /** Applies a newer row of the same leader epoch. */
   onRow(row: PartitionRow): void {
-    const left = this.#isr.isr.filter((broker) => !row.isr.includes(broker));
-    this.#isr = committedIsr(row.isr);
-    this.#pausedUntilMs = 0;
+    const left = this.#proposals.state.isr.filter((broker) => !row.isr.includes(broker));
+    this.#proposals.onRow(row);
     this.#addFollowers();
     this.#forgetRemoved();
     for (const broker of left) if (this.mustAskStart(broker)) this.#follower(broker)?.target?.wakeStart();
     this.advance();
     this.deletion.check();
     this.#check?.review();
-    this.#propose();
+    this.#proposals.propose();
   }
 
   /** The rows of brokers changed: an ack that was ignored may now apply, and a follower may be free to join. */
   onBrokers(): void {
     for (const follower of this.#followers) {
-      const { early } = follower;
-      follower.early = null;
-      if (early !== null) this.#count(follower, early);
+      const { earlyAck } = follower;
+      follower.earlyAck = null;
+      if (earlyAck !== null) this.#applyAck(follower, earlyAck);
     }
     this.advance();
-    this.#propose();
+    this.#proposals.propose();
   }
 
   onRefused(refused: IsrRefused): void {
-    const before = this.#isr;
-    this.#isr = afterRefusal(before, refused);
-    if (this.#isr === before) return;
+    if (!this.#proposals.onRefused(refused)) return;
     this.#ports.logger.info("ISR change rejected by the controller", { ...this.#name(), reason: refused.reason });
-    this.#pausedUntilMs = this.#ports.clock.monotonic() + REFUSED_PAUSE_MS;
     this.advance();
     this.deletion.check();
     this.#check?.review();
@@ -376,20 +309,16 @@ export class Leadership {
 
   /** A new session with a controller: messages of the earlier one may be lost. */
   onSession(): void {
-    this.#resend();
-    this.#propose();
+    this.#proposals.resend();
+    this.#proposals.propose();
   }
 
-  /** Time alone changes nothing: no proposal is open, the ISR has everything, and no other replica follows. */
+  /** True if the ISR cannot change through the passing of time alone. */
   get isSettled(): boolean {
-    const { row, log } = this.#partition;
-    if (this.#isr.kind !== "committed" || row.adding.length > 0) return false;
-    return this.#followers.every(({ progress }) =>
-      row.isr.includes(progress.broker) ? hasAll(progress, log) : !progress.isAligned,
-    );
+    return this.#proposals.isSettled;
   }
 
-  /** Followers that have everything are caught up at this moment. */
+  /** Records that the followers which have every record are caught up at this moment. */
   noteCaughtUp(): void {
     for (const follower of this.#followers) follower.progress = afterQuiet(follower.progress, this.#view());
   }
@@ -397,16 +326,12 @@ export class Leadership {
   /** Called a few times a second unless `isSettled`, because followers fall behind as time passes. */
   tick(): void {
     this.noteCaughtUp();
-    const state = this.#isr;
-    if (state.kind !== "committed" && this.#ports.clock.monotonic() - state.sentAtMs >= RESEND_MS) {
-      this.#isr = afterTimeout(state);
-      this.#resend();
-    }
-    this.#propose();
+    this.#proposals.resendIfOverdue();
+    this.#proposals.propose();
     this.advance();
   }
 
-  /** The epoch is over for this broker: ends every channel and every wait. */
+  /** The epoch has ended for this broker: closes every channel and fails every waiting request. */
   end(): void {
     for (const follower of this.#followers) {
       follower.target?.end();
@@ -416,7 +341,7 @@ export class Leadership {
     this.#check?.end();
   }
 
-  /** Every ISR member has synced all that its counted log end covers, with `flush.messages=1` in force there. */
+  /** Every in-sync follower applies `flush.messages=1`, and has synced every record that it acked. */
   isEveryFollowerSynced(): boolean {
     return this.#partition.row.isr.every(
       (broker) => broker === this.#ports.me || this.progressOf(broker)?.isSynced === true,
@@ -429,7 +354,7 @@ export class Leadership {
       if (broker === this.#ports.me || this.#follower(broker) !== undefined) continue;
       const isInIsr = row.isr.includes(broker);
       const progress = newProgress(broker, { ...this.#view(), isInIsr });
-      this.#followers = this.#followers.concat([{ progress, target: null, early: null }]);
+      this.#followers = this.#followers.concat([{ progress, target: null, earlyAck: null }]);
     }
   }
 
@@ -442,14 +367,14 @@ export class Leadership {
     }
   }
 
-  #count(follower: Follower, ack: FollowerAck): void {
+  #applyAck(follower: Follower, ack: FollowerAck): void {
     this.#partition.scheduleTick();
     const { progress } = follower;
     const { broker } = progress;
     const { log } = this.#partition;
     const brokerEpoch = brokerEpochOf(this.#ports.cluster, broker);
     const { logEnd } = ack;
-    const counts = countsLogEnd(ack, {
+    const isValid = countsLogEnd(ack, {
       leaderEpoch: this.epoch,
       brokerEpoch,
       isAligned: progress.isAligned,
@@ -458,15 +383,15 @@ export class Leadership {
       logEnd: log.logEnd,
       epochBefore: epochBefore(log, logEnd),
     });
-    if (!counts) {
-      if (ack.leaderEpoch === this.epoch && ack.brokerEpoch > brokerEpoch) follower.early = ack;
+    if (!isValid) {
+      if (ack.leaderEpoch === this.epoch && ack.brokerEpoch > brokerEpoch) follower.earlyAck = ack;
       return;
     }
     const after = afterLogEnd(progress, ack, this.#view());
     follower.progress = after.progress;
     if (after.hasLostWrites) this.#reportLostWrites(broker, logEnd);
     this.advance();
-    if (progress.logEnd === null || !this.#isr.isr.includes(broker)) this.#propose();
+    if (progress.logEnd === null || !this.#proposals.state.isr.includes(broker)) this.#proposals.propose();
     this.#partition.onProgress();
   }
 
@@ -476,7 +401,7 @@ export class Leadership {
       broker,
       logEnd,
     });
-    this.#propose();
+    this.#proposals.propose();
   }
 
   #view(): { nowMs: number; logEnd: Offset } {
@@ -499,102 +424,9 @@ export class Leadership {
     return { topicId, partition, leaderEpoch: this.epoch };
   }
 
-  #mayJoin(progress: FollowerProgress, highWatermark: Offset, epochStart: Offset): boolean {
-    const row = this.#ports.cluster.broker(progress.broker);
-    // A row that promises synced members admits no other.
-    if (row === undefined || (this.#partition.row.synced && !progress.isSynced)) return false;
-    if (!this.#partition.row.elr.includes(progress.broker) && this.#awaitsLongerLog()) return false;
-    const { logEnd, isAligned, brokerEpoch } = progress;
-    const { isFenced, isShuttingDown, epoch: brokerEpochInMetadata } = row;
-    const isLagging = lagMs(progress, this.#view()) > this.#ports.lagTimeMsMax();
-    const hidesDeleted = this.deletion.isHiddenBy(progress.broker);
-    return mayJoinIsr(
-      { logEnd, isAligned, isLagging, brokerEpoch, brokerEpochInMetadata, isFenced, isShuttingDown, hidesDeleted },
-      { highWatermark, epochStart },
-    );
-  }
-
-  /** A live replica that is or last was in sync has not compared its log, which may have more committed records. */
-  #awaitsLongerLog(): boolean {
-    const others = this.#isEndKnown ? NO_BROKERS : this.electableReplicas().filter((id) => id !== this.#ports.me);
-    const live = others.filter((id) => this.#ports.cluster.broker(id)?.isFenced === false);
-    return live.some((broker) => isAwaited(this.progressOf(broker)!, this.#view(), this.#ports.lagTimeMsMax()));
-  }
-
   /** Replicas that may lead next. */
   electableReplicas(): readonly BrokerId[] {
     const { elr, lost } = this.#partition.row;
-    return [...maximalIsr(this.#isr), ...elr, ...lost];
-  }
-
-  /** Followers outside the ISR that have caught up and may join: the high watermark waits for them. */
-  #joining(): readonly BrokerId[] {
-    if (this.#followers.length + 1 === maximalIsr(this.#isr).length) return NO_BROKERS;
-    const members = maximalIsr(this.#isr);
-    if (this.#ports.clock.monotonic() < this.#pausedUntilMs) return NO_BROKERS;
-    return this.#followers
-      .map(({ progress }) => progress)
-      .filter((progress) => !members.includes(progress.broker) && this.#mayJoin(progress, ANY, ANY))
-      .map((progress) => progress.broker);
-  }
-
-  /** Proposes to remove followers that lag, or to add followers that have caught up; one proposal at a time. */
-  #propose(): void {
-    if (this.#isr.kind !== "committed" || this.isSettled) return;
-    const view = this.#view();
-    if (view.nowMs < this.#pausedUntilMs) return;
-    const { isr } = this.#isr;
-    const { highWatermark } = this.#partition;
-    const lagTimeMsMax = this.#ports.lagTimeMsMax();
-    const followers = this.#followers.map(({ progress }) => progress);
-    const removed = followers
-      .filter((progress) => isr.includes(progress.broker) && lagMs(progress, view) > lagTimeMsMax)
-      .map((progress) => progress.broker);
-    const base = { isr, sentAtMs: view.nowMs };
-    if (removed.length > 0) {
-      const proposal = this.#proposal(isr.filter((broker) => !removed.includes(broker)));
-      this.#isr = { kind: "pendingShrink", ...base, removed, proposal };
-      this.#send(proposal);
-      return;
-    }
-    const added = followers
-      .filter((progress) => !isr.includes(progress.broker))
-      .filter((progress) => this.#mayJoin(progress, highWatermark, this.epochStart))
-      .map((progress) => progress.broker);
-    if (added.length === 0) return;
-    const proposal = this.#proposal([...isr, ...added]);
-    this.#isr = { kind: "pendingExpand", ...base, added, proposal };
-    this.#send(proposal);
-  }
-
-  #proposal(isr: readonly BrokerId[]): IsrProposal {
-    const { topicId, partition, partitionEpoch } = this.#partition.row;
-    return {
-      type: "isrProposal",
-      topicId,
-      partition,
-      leaderEpoch: this.epoch,
-      partitionEpoch,
-      isr: isr.map((broker) => ({ broker, brokerEpoch: this.#shownEpoch(broker) })),
-      attempt: this.#ports.nextAttempt(),
-    };
-  }
-
-  /** The broker epoch that a member showed here; of one that has not opened yet, what the metadata says. */
-  #shownEpoch(broker: BrokerId): BrokerEpoch {
-    const shown = this.progressOf(broker)?.brokerEpoch ?? -1;
-    return shown >= 0 ? (shown as BrokerEpoch) : brokerEpochOf(this.#ports.cluster, broker);
-  }
-
-  #resend(): void {
-    if (this.#isr.kind === "committed") return;
-    this.#isr = resent(this.#isr, { attempt: this.#ports.nextAttempt(), nowMs: this.#ports.clock.monotonic() });
-    this.#send(this.#isr.proposal);
-  }
-
-  #send(proposal: IsrProposal): void {
-    this.#ports.controller.send(proposal);
+    return [...maximalIsr(this.#proposals.state), ...elr, ...lost];
   }
 }
-
-const ANY = 0 as Offset;

@@ -29,7 +29,8 @@ import {
   type AckFrame,
 } from "./frames.ts";
 import { leaderEpochStanding } from "../leader-epochs.ts";
-import type { Leadership, PushTarget } from "../leader/leadership.ts";
+import type { PushTarget } from "../leader/leader-ports.ts";
+import type { Leadership } from "../leader/leadership.ts";
 import type { Replica } from "../replica.ts";
 
 /** Limits of the bytes pushed and not yet acked by the follower: for one channel, and for all channels of a stream. */
