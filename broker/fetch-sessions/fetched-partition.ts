@@ -1,5 +1,5 @@
 import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
-import type { ReplicaListener } from "../replication/replica.ts";
+import type { ReplicaListener } from "../replication/replica-data-path.ts";
 import type { AbortedTransaction } from "../replication/replica-answers.ts";
 import type { FetchRequest } from "../wire/apis/01-fetch.ts";
 import type { HostedReplica } from "../replication/hosted-replica.ts";

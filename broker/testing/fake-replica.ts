@@ -2,7 +2,8 @@ import type { BrokerId, LeaderEpoch, Offset, TimestampMs } from "#base/ids.ts";
 import type { FoundOffset, HostedReplica } from "../replication/hosted-replica.ts";
 import { CommitWaiters } from "../replication/leader/commit-waiters.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
-import type { ReplicaListener, ReplicaRole } from "../replication/replica.ts";
+import type { ReplicaRole } from "../replication/replica.ts";
+import type { ReplicaListener } from "../replication/replica-data-path.ts";
 import type {
   AppendOptions,
   AppendResult,
