@@ -4,25 +4,22 @@ import { GroupCoordinator } from "../groups/coordinator.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
 import type { RemoteStateStore } from "../groups/share/coordinator/remote-state-store.ts";
 import type { BrokerParts } from "./broker-parts.ts";
+import { composeCoordinatorTopic } from "./compose-coordinator-topic.ts";
 import type { EffectiveConfig } from "./effective-config.ts";
 
 /** The coordinator of this broker's groups, over the partitions of `__consumer_offsets` that the metadata shows. */
 export function composeCoordinator(
-  { clock, logger, random, image, replicas, brokerId, stateMemory }: BrokerParts,
+  parts: BrokerParts,
   { deadlines, config, shareStore }: { deadlines: Deadlines; config: EffectiveConfig; shareStore: RemoteStateStore },
 ): GroupCoordinator {
+  const { clock, logger, random, image, stateMemory } = parts;
   return new GroupCoordinator({
     clock,
     logger,
     random,
     deadlines,
     memory: stateMemory.pools.groups,
-    rows: () => {
-      const topic = image.topicByName(OFFSETS_TOPIC);
-      const rows = topic === undefined ? [] : image.partitions(topic.topicId);
-      return rows.map(({ leader, leaderEpoch }) => ({ isLedHere: leader === brokerId, leaderEpoch }));
-    },
-    replica: (partition) => replicas.getByName(OFFSETS_TOPIC, partition),
+    topic: composeCoordinatorTopic(parts, OFFSETS_TOPIC),
     rewriteBytesMin: () => config.ofBroker().offsetsTopicSegmentBytes,
     clusterOf: (id) => ({
       topic: (name) => image.topicByName(name),

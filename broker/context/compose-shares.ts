@@ -1,31 +1,24 @@
-import { NO_TOPIC_ID } from "#base/ids.ts";
 import { SHARES_TOPIC } from "#contract/internal-topics.ts";
 import { partitionOfKey } from "../coordination/key-hash.ts";
 import type { Deadlines } from "../replication/deadlines.ts";
-import { coordinatorKeyOf, ShareCoordinator, type ShareStateRow } from "../groups/share/coordinator/coordinator.ts";
+import { coordinatorKeyOf, ShareCoordinator } from "../groups/share/coordinator/coordinator.ts";
 import { RemoteStateStore } from "../groups/share/coordinator/remote-state-store.ts";
 import { SharePartitions } from "../groups/share/delivery/share-partitions.ts";
 import { ShareSessions } from "../groups/share/delivery/share-sessions.ts";
 import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
 import type { AutoCreator } from "./auto-create.ts";
 import type { BrokerParts } from "./broker-parts.ts";
+import { composeCoordinatorTopic } from "./compose-coordinator-topic.ts";
 
-/** The partitions of `__share_group_state` in the metadata. */
-function shareStateRows({ image, brokerId }: Pick<BrokerParts, "image" | "brokerId">): readonly ShareStateRow[] {
-  const rows = image.partitions(image.topicByName(SHARES_TOPIC)?.topicId ?? NO_TOPIC_ID);
-  return rows.map(({ leader, leaderEpoch }) => ({ leader, isLedHere: leader === brokerId, leaderEpoch }));
-}
-
-/** What share groups have done, in the partitions of `__share_group_state` that this broker leads. */
+/** The share coordinator, for the partitions of `__share_group_state` that this broker leads. */
 export function composeShareStates(parts: BrokerParts, { deadlines }: { deadlines: Deadlines }): ShareCoordinator {
-  const { clock, logger, image, replicas, config } = parts;
+  const { clock, logger, image, config } = parts;
   return new ShareCoordinator({
     clock,
     logger,
     deadlines,
     memory: parts.stateMemory.pools.share_state,
-    rows: () => shareStateRows(parts),
-    replica: (partition) => replicas.getByName(SHARES_TOPIC, partition),
+    topic: composeCoordinatorTopic(parts, SHARES_TOPIC),
     hasPartition: (topicId, partition) => image.partitions(topicId)[partition] !== undefined,
     isDeleted: (topicId) => image.isDeleted(topicId),
     rewriteBytesMin: () => config.ofBroker().sharesTopicSegmentBytes,
@@ -33,19 +26,20 @@ export function composeShareStates(parts: BrokerParts, { deadlines }: { deadline
   });
 }
 
-/** The way to what share groups have done, wherever it is kept. */
+/** The client through which this broker reaches the share coordinators. */
 export function composeShareStore(
   parts: BrokerParts,
   { deadlines, autoCreator }: { deadlines: Deadlines; autoCreator: AutoCreator },
 ): RemoteStateStore {
   const { clock, ask, image } = parts;
+  const topic = composeCoordinatorTopic(parts, SHARES_TOPIC);
   return new RemoteStateStore({
     clock,
     deadlines,
     ask,
     coordinatorOf: (key) => {
-      const rows = shareStateRows(parts);
-      // Several askers have it created once.
+      const rows = topic.rows();
+      // Concurrent callers share one request to create the topic.
       if (rows.length === 0) void autoCreator.create([SHARES_TOPIC]);
       const leader = rows[partitionOfKey(coordinatorKeyOf(key), Math.max(rows.length, 1))]?.leader;
       return leader === undefined || image.broker(leader) === undefined ? null : leader;

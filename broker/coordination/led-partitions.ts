@@ -1,32 +1,50 @@
-import type { LeaderEpoch } from "#base/ids.ts";
+import type { BrokerId, LeaderEpoch } from "#base/ids.ts";
+import type { CoordinatorPartition, CoordinatorTerm } from "./coordinator-partition.ts";
+import type { CoordinatorReplica } from "./coordinator-replica.ts";
+import { partitionOfKey } from "./key-hash.ts";
 
-/** One partition of a coordinator's topic in the metadata. */
+/** The metadata of one partition of a coordinator's topic. */
 export interface CoordinatedRow {
+  readonly leader: BrokerId;
   readonly isLedHere: boolean;
   readonly leaderEpoch: LeaderEpoch;
 }
 
-/** What a coordinator keeps in one partition, in one leader epoch. */
-interface LedPartition {
-  readonly epoch: LeaderEpoch;
-  load(): void;
-  end(): void;
+/** The internal topic in which a coordinator stores its state. */
+export interface CoordinatorTopic {
+  /** The topic's partitions, in order. Empty while the topic does not exist. */
+  rows(): readonly CoordinatedRow[];
+  replica(partition: number): CoordinatorReplica | undefined;
 }
 
-/** The partitions of a coordinator's topic that this broker leads, also those that are still being read. */
-export class LedPartitions<P extends LedPartition> {
-  readonly #led = new Map<number, P>();
+/** The partitions of a coordinator's topic that this broker leads, including those that are still loading. */
+export class LedPartitions<Partition extends CoordinatorPartition> {
+  readonly #topic: CoordinatorTopic;
+  readonly #create: (term: CoordinatorTerm) => Partition;
+  readonly #led = new Map<number, Partition>();
 
-  get(index: number): P | undefined {
+  constructor(topic: CoordinatorTopic, create: (term: CoordinatorTerm) => Partition) {
+    this.#topic = topic;
+    this.#create = create;
+  }
+
+  get(index: number): Partition | undefined {
     return this.#led.get(index);
   }
 
-  get all(): readonly P[] {
+  /** The partition that stores `key`. Undefined if another broker leads it, or the topic does not exist. */
+  ofKey(key: string, partitioner = partitionOfKey): Partition | undefined {
+    const { length } = this.#topic.rows();
+    return length === 0 ? undefined : this.#led.get(partitioner(key, length));
+  }
+
+  get all(): readonly Partition[] {
     return [...this.#led.values()];
   }
 
-  /** Begins with partitions that this broker leads, and ends the others. */
-  refresh(rows: readonly CoordinatedRow[], begin: (index: number, epoch: LeaderEpoch) => P): void {
+  /** Unloads the partitions whose leader epoch has ended, then loads those that this broker has started to lead. */
+  refresh(): void {
+    const rows = this.#topic.rows();
     for (const [index, partition] of this.#led) {
       const row = rows[index];
       if (row?.isLedHere === true && row.leaderEpoch === partition.epoch) continue;
@@ -35,7 +53,7 @@ export class LedPartitions<P extends LedPartition> {
     }
     rows.forEach((row, index) => {
       if (!row.isLedHere || this.#led.has(index)) return;
-      const partition = begin(index, row.leaderEpoch);
+      const partition = this.#create({ index, epoch: row.leaderEpoch, replica: () => this.#topic.replica(index) });
       this.#led.set(index, partition);
       partition.load();
     });

@@ -1,10 +1,13 @@
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { LeaderEpoch, TopicId } from "#base/ids.ts";
-import type { Logger } from "#base/logging.ts";
-import type { StatePool } from "../client-state/state-pool.ts";
-import { type CoordinatorReplica, whenNotReplaced } from "../coordination/coordinator-replica.ts";
-import { type LoadMeter, loadWhenReady } from "../coordination/loading.ts";
-import type { Deadline, Deadlines } from "../replication/deadlines.ts";
+import type { TopicId } from "#base/ids.ts";
+import {
+  CoordinatorPartition,
+  type CoordinatorPorts,
+  type CoordinatorTerm,
+} from "../coordination/coordinator-partition.ts";
+import type { CoordinatorReplica } from "../coordination/coordinator-replica.ts";
+import type { LoadMeter } from "../coordination/loading.ts";
+import type { Deadline } from "../replication/deadlines.ts";
 import type { VerificationGuard } from "../replication/replica-answers.ts";
 import type { TransactionEnd } from "../wire/records/end-marker.ts";
 import type { GroupMetadata } from "./classic/group-metadata.ts";
@@ -25,14 +28,9 @@ import { HostedShareGroup } from "./share/membership/hosted-share-group.ts";
 import { ShareGroups } from "./share/membership/share-groups.ts";
 import { readStoredGroups, type StoredGroups } from "./stored-groups.ts";
 
-export interface GroupPartitionPorts extends GroupHostPorts {
+export interface GroupPartitionPorts extends GroupHostPorts, CoordinatorPorts {
   /** Called when the groups are loaded. */
   onLoaded(): void;
-  readonly logger: Logger;
-  readonly deadlines: Deadlines;
-  readonly memory: StatePool;
-  /** A partition smaller than this is never rewritten. */
-  rewriteBytesMin(): number;
 }
 
 /** Offsets that a producer commits in its open transaction. */
@@ -58,14 +56,10 @@ interface Entry {
  * The groups of one partition of `__consumer_offsets`, while this broker leads it in one leader epoch. It responds to
  * no request until it has loaded all its groups (`isLoaded`).
  */
-export class GroupPartition {
-  /** The partition number. */
-  readonly index: number;
-  readonly epoch: LeaderEpoch;
+export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
   /** The operations specific to share groups. */
   readonly shares: ShareGroups;
-  readonly #ports: GroupPartitionPorts;
-  readonly #replica: () => CoordinatorReplica | undefined;
+  protected override readonly stateName = "groups";
   readonly #entries = new Map<string, Entry>();
   readonly #hosts: GroupHosts;
   /** The memory of all groups, excluding their offsets. */
@@ -73,16 +67,9 @@ export class GroupPartition {
   #store: GroupStore | null = null;
   /** No other broker was the coordinator before this moment, in monotonic milliseconds. */
   #newestAtMs = Number.NEGATIVE_INFINITY;
-  #hasEnded = false;
 
-  constructor(
-    ports: GroupPartitionPorts,
-    of: { index: number; epoch: LeaderEpoch; replica: () => CoordinatorReplica | undefined },
-  ) {
-    this.#ports = ports;
-    this.index = of.index;
-    this.epoch = of.epoch;
-    this.#replica = of.replica;
+  constructor(ports: GroupPartitionPorts, term: CoordinatorTerm) {
+    super(ports, term);
     this.#hosts = new GroupHosts(ports, {
       store: () => this.#store!,
       write: (id, record, done) => this.#write(id, { records: [record] }, done),
@@ -100,11 +87,11 @@ export class GroupPartition {
     });
   }
 
-  get isLoaded(): boolean {
-    return this.#store !== null && !this.#hasEnded;
+  override get isLoaded(): boolean {
+    return this.#store !== null && !this.hasEnded;
   }
 
-  get memoryBytes(): number {
+  override get memoryBytes(): number {
     return this.#entryBytes + (this.#store?.offsetBytes ?? 0);
   }
 
@@ -134,11 +121,6 @@ export class GroupPartition {
     return this.#entries.has(id) ? this.#store!.offsets.of(id) : undefined;
   }
 
-  /** Calls `done` with 0 if this coordinator's state was current at the time of the call, else NOT_COORDINATOR. */
-  whenNewest(done: (errorCode: number) => void): void {
-    whenNotReplaced(this.#replica(), this.epoch, done);
-  }
-
   /**
    * Like `whenNewest`, but the state need only have been current `ageMs` ago. The next coordinator waits for a session
    * timeout before it reassigns the partitions of silent members, so a member may continue for part of that time.
@@ -157,14 +139,7 @@ export class GroupPartition {
     return this.#store !== null && this.#store.offsets.staged.at(id, at).length > 0;
   }
 
-  /** Another broker leads the partition, or this one stops. Waiting members get NOT_COORDINATOR. */
-  end(): void {
-    this.#hasEnded = true;
-    this.#ports.memory.remove(this);
-    this.#unload();
-  }
-
-  #unload(): void {
+  protected override unload(): void {
     this.#store?.end();
     for (const { host, deadline } of this.#entries.values()) {
       deadline?.cancel();
@@ -172,18 +147,6 @@ export class GroupPartition {
     }
     this.#entries.clear();
     this.#entryBytes = 0;
-  }
-
-  /** Loads the groups as soon as the replica is ready. */
-  load(): void {
-    loadWhenReady(this.#ports, {
-      what: "groups",
-      index: this.index,
-      epoch: this.epoch,
-      isWanted: () => !this.#hasEnded,
-      replica: this.#replica,
-      read: (replica, meter) => this.#read(replica, meter),
-    });
   }
 
   join(id: string, request: JoinRequest, reply: (answer: JoinAnswer) => void): void {
@@ -210,7 +173,7 @@ export class GroupPartition {
           }
           this.join(id, request, reply);
         });
-      } else host.join(request, memberIdFor(request, this.#ports.newId()), reply);
+      } else host.join(request, memberIdFor(request, this.ports.newId()), reply);
     });
   }
 
@@ -269,7 +232,7 @@ export class GroupPartition {
       return reply(refusal(kafkaErrors.GROUP_ID_NOT_FOUND, why));
     }
     const host = this.#hosts.consumer(id);
-    const topicOf = this.#ports.clusterOf(id).topic;
+    const topicOf = this.ports.clusterOf(id).topic;
     const problem = takeOver(host.group, { id, former, topicOf, nowMs: this.#nowMs() });
     const answer = problem ?? host.group.heartbeat(request, this.#nowMs());
     if (answer.errorCode !== 0) return reply(answer);
@@ -322,7 +285,7 @@ export class GroupPartition {
   /** The first offsets in a transaction need a guard, which requires verification by its coordinator. */
   #stage(id: string, commit: TransactionalCommit, guard: VerificationGuard | null): void {
     const { who, commits, producer, takePart } = commit;
-    if (this.#store === null || this.#hasEnded) return commit.done(kafkaErrors.NOT_COORDINATOR);
+    if (this.#store === null || this.hasEnded) return commit.done(kafkaErrors.NOT_COORDINATOR);
     const done = (errorCode: number): void => {
       commit.done(errorCode);
       this.#settle(id);
@@ -349,7 +312,7 @@ export class GroupPartition {
    * transaction's offsets are applied or discarded; otherwise with an error code for the transaction coordinator.
    */
   endTransaction(end: TransactionEnd, transactionVersion: number, done: (errorCode: number) => void): void {
-    if (this.#store === null || this.#hasEnded) return done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+    if (this.#store === null || this.hasEnded) return done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
     const onEnded = (groups: ReadonlySet<string>): void => groups.forEach((id) => this.#settle(id));
     this.#store.endTransaction(end, transactionVersion, { done, onEnded });
   }
@@ -411,7 +374,7 @@ export class GroupPartition {
   expire(retentionMs: number): void {
     this.#inTurn((errorCode) => {
       if (errorCode !== 0) return;
-      const before = this.#ports.clock.now() - retentionMs;
+      const before = this.ports.clock.now() - retentionMs;
       for (const [id, entry] of this.#entries) {
         // An open transaction with an offset for the partition preserves the committed offset, because it may abort.
         const offsets = this.#expired(id, entry.host, before).filter(
@@ -436,7 +399,7 @@ export class GroupPartition {
 
   /** Calls `act` with 0 when all earlier writes are in the log, so that the writes of `act` come next. */
   #inTurn(act: (errorCode: number) => void): void {
-    if (this.#store === null || this.#hasEnded) return act(kafkaErrors.NOT_COORDINATOR);
+    if (this.#store === null || this.hasEnded) return act(kafkaErrors.NOT_COORDINATOR);
     this.#store.inTurn(act);
   }
 
@@ -459,7 +422,7 @@ export class GroupPartition {
 
   /** Writes records of a group. They change its state when they are committed; then `done` gets 0. */
   #write(id: string, change: Change, done: (errorCode: number) => void): void {
-    if (this.#store === null || this.#hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
+    if (this.#store === null || this.hasEnded) return done(kafkaErrors.NOT_COORDINATOR);
     this.#store.write(id, change, {
       done: (errorCode) => {
         done(errorCode);
@@ -469,7 +432,7 @@ export class GroupPartition {
   }
 
   #nowMs(): number {
-    return this.#ports.clock.monotonic();
+    return this.ports.clock.monotonic();
   }
 
   #add(id: string): Entry {
@@ -504,7 +467,7 @@ export class GroupPartition {
   #admits(id: string, bytes: number, lifetime: "stored" | "temporary"): boolean {
     if (bytes <= 0) return true;
     const isNew = this.#store!.isUnknown(id) && this.#entries.get(id)?.host.isEmpty !== false;
-    const { memory } = this.#ports;
+    const { memory } = this.ports;
     if (isNew) return memory.admitsNew(bytes);
     return lifetime === "stored" ? memory.admitsGrowth(bytes) : memory.admitsToLimit(bytes);
   }
@@ -526,14 +489,14 @@ export class GroupPartition {
   /** Sets the group's next deadline. Removes a group that has no state left. */
   #settle(id: string): void {
     const entry = this.#entries.get(id);
-    if (entry === undefined || this.#hasEnded) return;
+    if (entry === undefined || this.hasEnded) return;
     if (entry.host.isUnused && this.#store!.isUnknown(id)) return this.#remove(id, entry);
     this.#measure(id, entry);
     const dueMs = entry.host.nextDeadlineMs;
     if (dueMs >= entry.dueMs) return;
     entry.deadline?.cancel();
     entry.dueMs = dueMs;
-    entry.deadline = this.#ports.deadlines.after(Math.max(0, dueMs - this.#nowMs()), () => {
+    entry.deadline = this.ports.deadlines.after(Math.max(0, dueMs - this.#nowMs()), () => {
       entry.deadline = null;
       if (entry.host.kind === "classic") return this.#advance(id, entry);
       // Such a group changes only through its log. While the log accepts no records, no other deadline is set.
@@ -544,28 +507,27 @@ export class GroupPartition {
 
   #advance(id: string, entry: Entry): void {
     entry.dueMs = Number.POSITIVE_INFINITY;
-    if (this.#hasEnded || this.#entries.get(id) !== entry) return;
+    if (this.hasEnded || this.#entries.get(id) !== entry) return;
     entry.host.advance(this.#nowMs());
     this.#settle(id);
   }
 
-  async #read(replica: CoordinatorReplica, meter: LoadMeter): Promise<void> {
-    const { clock, logger, rewriteBytesMin: bytesMin } = this.#ports;
-    const stored = await readStoredGroups(replica, { clock, logger, meter, isWanted: () => !this.#hasEnded });
+  protected override async read(replica: CoordinatorReplica, meter: LoadMeter): Promise<void> {
+    const { clock, logger, rewriteBytesMin: bytesMin } = this.ports;
+    const stored = await readStoredGroups(replica, { clock, logger, meter, isWanted: () => !this.hasEnded });
     if (stored === null) return;
     this.#store = new GroupStore({ clock, logger, bytesMin }, { replica, epoch: this.epoch, stored });
     try {
       this.#restore(stored, meter);
     } catch (error) {
-      this.#unload();
+      this.unload();
       this.#store = null;
       throw error;
     }
     // The store has the groups now. References here would outlive deleted groups.
     stored.groups.clear();
-    meter.hold(0, 0);
-    this.#ports.memory.add(this);
-    this.#ports.onLoaded();
+    this.takeOverMemory(meter);
+    this.ports.onLoaded();
   }
 
   /** Restores the state that an earlier coordinator wrote. */

@@ -1,12 +1,8 @@
-import { type Clock, every, type Timer } from "#base/clock.ts";
+import { every, type Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
-import type { BrokerId } from "#base/ids.ts";
-import type { Logger } from "#base/logging.ts";
-import type { StatePool } from "../client-state/state-pool.ts";
-import type { CoordinatorReplica } from "../coordination/coordinator-replica.ts";
 import { partitionOfKey } from "../coordination/key-hash.ts";
-import { type CoordinatedRow, LedPartitions } from "../coordination/led-partitions.ts";
-import type { Deadlines } from "../replication/deadlines.ts";
+import type { CoordinatorPorts } from "../coordination/coordinator-partition.ts";
+import { type CoordinatorTopic, LedPartitions } from "../coordination/led-partitions.ts";
 import { type AddPartitionsToTxnResponse, addPartitionsToTxn } from "../wire/apis/24-add-partitions-to-txn.ts";
 import type { AskBroker } from "../wire/question.ts";
 import { byTopic } from "./by-topic.ts";
@@ -15,39 +11,27 @@ import { MarkerSender } from "./marker-sender.ts";
 import type { Leader } from "./marker-state.ts";
 import type { TakePart } from "./participation.ts";
 import type { TopicPartition } from "./partition-set.ts";
-import { TransactionPartition } from "./transaction-partition.ts";
-
-/** One partition of `__transaction_state` in the metadata. */
-export interface TransactionsRow extends CoordinatedRow {
-  readonly leader: BrokerId;
-}
+import { TransactionPartition, type TransactionPartitionPorts } from "./transaction-partition.ts";
 
 export interface TransactionLimits {
-  /** How often open transactions are compared with their time-outs. */
+  /** How often open transactions are checked against their timeouts. */
   readonly abortIntervalMs: number;
-  /** How often unused ids are looked for. */
+  /** How often the coordinator checks for expired ids. */
   readonly expiryIntervalMs: number;
   readonly idExpirationMs: number;
-  /** The most ids of this broker. The partitions that it leads get equal parts. */
+  /** The maximum number of ids on this broker. The partitions that it leads get equal shares. */
   readonly idsMax: number;
-  /** An id is kept at least so long after its last change, however many there are. */
+  /** An id is retained for at least this time after its last change, however many ids there are. */
   readonly idRestMs: number;
 }
 
-export interface TransactionParts {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly deadlines: Deadlines;
+export interface TransactionParts extends CoordinatorPorts {
+  /** `__transaction_state`. */
+  readonly topic: CoordinatorTopic;
   readonly ask: AskBroker;
-  readonly memory: StatePool;
-  /** The partitions of `__transaction_state` in order. Empty while the topic does not exist. */
-  rows(): readonly TransactionsRow[];
-  replica(partition: number): CoordinatorReplica | undefined;
   leaderOf(at: TopicPartition): Leader;
-  /** A producer id that was never used; null when there is none at the moment. Never rejects. */
+  /** An unused producer id, or null if none is available at the moment. Never rejects. */
   takeProducerId(): Promise<number | null>;
-  /** A partition smaller than this is never rewritten. */
-  rewriteBytesMin(): number;
   limits(): TransactionLimits;
 }
 
@@ -55,29 +39,30 @@ export type FoundTransactions =
   | { readonly kind: "found"; readonly partition: TransactionPartition }
   | { readonly kind: "refused"; readonly errorCode: number };
 
-/** A coordinator that says nothing for so long counts as lost. */
-const ANSWER_MS_MAX = 10_000;
+/** A coordinator that does not respond within this time is treated as unavailable. */
+const RESPONSE_MS_MAX = 10_000;
 
 /**
- * The transactional ids that this broker coordinates, those of the partitions of `__transaction_state` that it leads;
- * and the way to the coordinators of all others.
+ * Coordinates the transactional ids in the partitions of `__transaction_state` that this broker leads, and sends this
+ * broker's verification requests to the coordinators of all ids.
  */
 export class TransactionCoordinator {
-  /** Transactions that were aborted here because they took too long. */
+  /** The number of transactions that this coordinator aborted because they timed out. */
   timedOutCount = 0;
   readonly #parts: TransactionParts;
   readonly #markers: MarkerSender;
   readonly #exchange: IdExchange;
-  readonly #led = new LedPartitions<TransactionPartition>();
+  readonly #led: LedPartitions<TransactionPartition>;
   #timers: readonly Timer[] = [];
 
   constructor(parts: TransactionParts) {
     this.#parts = parts;
     this.#markers = new MarkerSender(parts);
     this.#exchange = new IdExchange(parts.memory);
+    this.#led = new LedPartitions(parts.topic, (term) => new TransactionPartition(this.#ports(), term));
   }
 
-  /** Starts what runs by timers. */
+  /** Starts the periodic checks for timed-out transactions and expired ids. */
   start(): void {
     const { clock, limits } = this.#parts;
     const { abortIntervalMs, expiryIntervalMs } = limits();
@@ -100,43 +85,40 @@ export class TransactionCoordinator {
     this.#markers.stop();
   }
 
-  /** The partition that has a transactional id, though it may still be read, or the error code for its client. */
+  /** The partition of a transactional id, which may still be loading, or the error code for its client. */
   find(transactionalId: string): FoundTransactions {
-    const { length } = this.#parts.rows();
-    const partition = length === 0 ? undefined : this.#led.get(partitionOfKey(transactionalId, length));
+    const partition = this.#led.ofKey(transactionalId);
     if (partition === undefined) return { kind: "refused", errorCode: kafkaErrors.NOT_COORDINATOR };
     return { kind: "found", partition };
   }
 
-  /** Every partition that this broker leads, also those that are still being read. */
+  /** Every partition that this broker leads, including those that are still loading. */
   get partitions(): readonly TransactionPartition[] {
     return this.#led.all;
   }
 
-  /** The clock by which transactions are as old as they are. */
+  /** The time against which the age of a transaction is measured. */
   nowMs(): number {
     return this.#parts.clock.now();
   }
 
-  /** To be called when the metadata changes: begins with partitions that this broker leads, and ends the others. */
+  /** Call it when the metadata changes: loads and unloads partitions as their leadership requires. */
   refresh(): void {
-    this.#led.refresh(this.#parts.rows(), (index, epoch) => {
-      const ports = { ...this.#ports(), markers: this.#markers };
-      return new TransactionPartition(ports, { index, epoch, replica: () => this.#parts.replica(index) });
-    });
+    this.#led.refresh();
     this.#markers.refresh();
   }
 
-  #ports() {
-    const { clock, logger, deadlines, memory } = this.#parts;
+  #ports(): TransactionPartitionPorts {
+    const { clock, logger, deadlines, memory, rewriteBytesMin } = this.#parts;
     return {
       clock,
       logger,
       deadlines,
       memory,
+      rewriteBytesMin,
       exchange: this.#exchange,
+      markers: this.#markers,
       takeProducerId: () => this.#parts.takeProducerId(),
-      rewriteBytesMin: () => this.#parts.rewriteBytesMin(),
       idsMax: () => this.#parts.limits().idsMax / this.partitions.length,
       onTimedOut: () => {
         this.timedOutCount += 1;
@@ -147,7 +129,7 @@ export class TransactionCoordinator {
   /** Asks the coordinator of a transaction, which may be this broker. Never rejects. */
   readonly takePart: TakePart = async (participation) => {
     const { transactionalId, producerId, producerEpoch, partitions, mayAdd } = participation;
-    const rows = this.#parts.rows();
+    const rows = this.#parts.topic.rows();
     const row = rows[partitionOfKey(transactionalId, rows.length)];
     const unknown = partitions.map(() => kafkaErrors.COORDINATOR_NOT_AVAILABLE);
     if (row === undefined) return unknown;
@@ -157,14 +139,14 @@ export class TransactionCoordinator {
       api: addPartitionsToTxn,
       version: 5,
       body: { transactions: [transaction], ...WITHOUT_V3 },
-      timeoutMs: ANSWER_MS_MAX,
+      timeoutMs: RESPONSE_MS_MAX,
       lane: "transactions",
     });
     return asked.kind === "answered" ? codesFor(partitions, asked.body) : unknown;
   };
 }
 
-/** The fields of versions before 4, which later ones do without. */
+/** The fields that only versions before 4 have. */
 const WITHOUT_V3 = {
   v3AndBelowTransactionalId: "",
   v3AndBelowProducerId: 0,
