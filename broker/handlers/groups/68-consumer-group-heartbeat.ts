@@ -1,77 +1,49 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TopicId } from "#base/ids.ts";
-import type { ConsumerHeartbeat, HeartbeatAnswer } from "../../groups/consumer/heartbeat.ts";
-import type { HeldPartitions } from "../../groups/consumer/reconciliation-state.ts";
+import type { ConsumerHeartbeat } from "../../groups/consumer/heartbeat.ts";
 import {
   type ConsumerGroupHeartbeatRequest,
   type ConsumerGroupHeartbeatResponse,
   consumerGroupHeartbeat,
 } from "../../wire/apis/68-consumer-group-heartbeat.ts";
 import type { BrokerContext } from "../../context/context.ts";
-import { findGroup, onceRead } from "./group-calls.ts";
+import { onceRead } from "./group-calls.ts";
+import { HEARTBEAT_ERRORS, handleHeartbeat } from "./group-heartbeat.ts";
 import { type Call, handler } from "../handler.ts";
 
 /*
  * ConsumerGroupHeartbeat: 0–1, at the group's coordinator.
  *
- * Behaviour: answered once everything that the heartbeat has changed is committed to `__consumer_offsets`. UNSUPPORTED_
- * VERSION while a broker of the cluster does not know such groups. Members have to be allowed to see every topic that
- * they name; a regular expression leaves out the others. In v0 a new member gets its id from the broker.
+ * Behaviour: responds once the heartbeat's changes are committed to `__consumer_offsets`. UNSUPPORTED_VERSION while a
+ * broker of the cluster does not support the `consumer` protocol. A member must be authorized to describe every topic
+ * that it names; a regular expression matches only such topics. In v0 the broker assigns the id of a new member.
  */
 
-const OWN_ID_SINCE = 1;
-const JOINS = 0;
+const CLIENT_MEMBER_ID_SINCE = 1;
+const JOIN_EPOCH = 0;
 
-/**
- * What members understand. Most clients end on any other code, also on one that would pass: then the coordinator is not
- * available.
- */
-const UNDERSTOOD: ReadonlySet<number> = new Set([
-  0,
-  kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS,
-  kafkaErrors.COORDINATOR_NOT_AVAILABLE,
-  kafkaErrors.NOT_COORDINATOR,
-  kafkaErrors.UNKNOWN_MEMBER_ID,
-  kafkaErrors.TOPIC_AUTHORIZATION_FAILED,
-  kafkaErrors.GROUP_AUTHORIZATION_FAILED,
-  kafkaErrors.UNSUPPORTED_VERSION,
-  kafkaErrors.INVALID_REQUEST,
-  kafkaErrors.GROUP_ID_NOT_FOUND,
-  kafkaErrors.GROUP_MAX_SIZE_REACHED,
+const CONSUMER_ERRORS: ReadonlySet<number> = new Set([
+  ...HEARTBEAT_ERRORS,
   kafkaErrors.FENCED_INSTANCE_ID,
-  kafkaErrors.FENCED_MEMBER_EPOCH,
   kafkaErrors.UNRELEASED_INSTANCE_ID,
   kafkaErrors.UNSUPPORTED_ASSIGNOR,
   kafkaErrors.INVALID_REGULAR_EXPRESSION,
 ]);
 
-function beat(
+function heartbeat(
   request: ConsumerGroupHeartbeatRequest,
   call: Call<ConsumerGroupHeartbeatResponse>,
   broker: BrokerContext,
 ): void {
-  const { groupId, memberEpoch, subscribedTopicNames } = request;
-  const hasOwnId = call.header.apiVersion >= OWN_ID_SINCE || request.memberId !== "" || memberEpoch !== JOINS;
-  const memberId = hasOwnId ? request.memberId : broker.newMemberId();
-  const answer = ({ errorCode = 0, errorMessage = null, assignment = null, ...rest }: Partial<HeartbeatAnswer>): void =>
-    call.answer({
-      throttleTimeMs: 0,
-      errorCode: UNDERSTOOD.has(errorCode) ? errorCode : kafkaErrors.COORDINATOR_NOT_AVAILABLE,
-      errorMessage,
-      memberId: errorCode === 0 ? memberId : null,
-      memberEpoch: rest.memberEpoch ?? 0,
-      heartbeatIntervalMs: rest.heartbeatIntervalMs ?? 0,
-      assignment: assignment === null ? null : { topicPartitions: listed(assignment) },
-    });
-  if (!broker.servesConsumerGroups) return answer({ errorCode: kafkaErrors.UNSUPPORTED_VERSION });
-  const found = findGroup({ broker, call, operation: "READ" }, groupId, { mayBeUnnamed: true });
-  if (found.kind === "refused") return answer({ errorCode: found.errorCode });
-  if (!(subscribedTopicNames ?? []).every((name) => call.may("DESCRIBE", "TOPIC", name))) {
-    return answer({ errorCode: kafkaErrors.TOPIC_AUTHORIZATION_FAILED });
-  }
-  if (groupId === "")
-    return answer({ errorCode: kafkaErrors.INVALID_REQUEST, errorMessage: "GroupId can't be empty." });
-  found.partition.consumerHeartbeat(groupId, heartbeatOf({ ...request, memberId }, call), answer);
+  const hasOwnId =
+    call.header.apiVersion >= CLIENT_MEMBER_ID_SINCE || request.memberId !== "" || request.memberEpoch !== JOIN_EPOCH;
+  const identified = { ...request, memberId: hasOwnId ? request.memberId : broker.newMemberId() };
+  handleHeartbeat({ broker, call }, identified, {
+    isSupported: broker.servesConsumerGroups,
+    errorCodes: CONSUMER_ERRORS,
+    deliver: (partition, respond) =>
+      partition.consumerHeartbeat(request.groupId, heartbeatOf(identified, call), respond),
+  });
 }
 
 const heartbeatOf = (request: ConsumerGroupHeartbeatRequest, call: Call<unknown>): ConsumerHeartbeat => ({
@@ -97,11 +69,8 @@ function ownedOf(topics: NonNullable<ConsumerGroupHeartbeatRequest["topicPartiti
   return owned;
 }
 
-const listed = (held: HeldPartitions) =>
-  [...held].map(([topicId, partitions]) => ({ topicId, partitions: [...partitions.keys()] as never[] }));
-
 export const consumerGroupHeartbeatHandler = handler(
   consumerGroupHeartbeat,
   { served: { min: 0, max: 1 } },
-  onceRead(({ groupId }) => [groupId], beat),
+  onceRead(({ groupId }) => [groupId], heartbeat),
 );
