@@ -123,8 +123,12 @@ protocol: setup ## Compare our protocol schemas with Kafka's, field by field (ne
 	@$(NODE) test/protocol/compare-with-kafka.ts
 
 .PHONY: bench
-bench: setup ## Benchmark Tidemark against Apache Kafka and write docs/benchmarks.md (ARGS=--quick for a short run)
+bench: setup ## Measure all details of docs/benchmarks.md, which takes many hours (ARGS=--quick for a short run)
 	@$(NODE) bench/main.ts $(ARGS)
+
+.PHONY: bench-headlines
+bench-headlines: setup ## Measure the headline figures against Apache Kafka in 42 minutes (ARGS=--smoke tests the run)
+	@$(NODE) bench/headlines/main.ts $(ARGS)
 
 .PHONY: bench-limits
 bench-limits: setup ## Measure memory and other clients' delay under the largest request of every API and route

@@ -78,18 +78,37 @@ function performanceArguments(jars: string, running: Running, load: Load): strin
   return [...javaArguments(jars, "768m"), javaSource("ParallelProducers"), `${load.producers}`, ...args];
 }
 
-/**
- * Runs Kafka's ProducerPerformance at full speed, leaves out its first `warmUpMs`, and counts records acknowledged
- * and processor time used over the `windowMs` that follow. The client is killed then.
- */
+/** A window ends early when its client has produced this much, which takes 36 GB of disk with three replicas. */
+const PRODUCED_BYTES_MAX = 12e9;
+
+/** A program that produces at full speed, and prints "N records sent, " every second. */
+interface Producer {
+  readonly name: string;
+  readonly program: string;
+  readonly args: readonly string[];
+  readonly recordBytes: number;
+}
+
+/** Runs Kafka's ProducerPerformance; see {@link measureProducer}. */
 export function measureLoad(jars: string, running: Running, load: Load, times: WindowTimes): Promise<Window> {
+  const args = performanceArguments(jars, running, load);
+  const producer = { name: "ProducerPerformance", program: "java", args, recordBytes: load.recordBytes };
+  return measureProducer(producer, running, times);
+}
+
+/**
+ * Runs a producer, skips its first `warmUpMs`, and counts the acknowledged records and the brokers' CPU time during the
+ * `windowMs` that follow. Then it kills the producer.
+ */
+export function measureProducer(producer: Producer, running: Running, times: WindowTimes): Promise<Window> {
   return new Promise((resolve, reject) => {
-    const child = spawn("java", performanceArguments(jars, running, load), { stdio: ["ignore", "pipe", "pipe"] });
+    const child = spawn(producer.program, producer.args, { stdio: ["ignore", "pipe", "pipe"] });
     endsWithBench(child);
     const startMs = nowMs();
     const begin = () => ({ atMs: nowMs(), cpu: times.countsStart === true ? 0 : cpuSeconds(running.pids) });
     let began = times.warmUpMs === 0 ? begin() : undefined;
     let records = 0;
+    let producedBytes = 0;
     let resident = 0;
     let errors = "";
     let isDone = false;
@@ -99,23 +118,33 @@ export function measureLoad(jars: string, running: Running, load: Load, times: W
       const seconds = (nowMs() - at.atMs) / 1000;
       resolve({ records, seconds, brokerCpuSeconds: cpuSeconds(running.pids) - at.cpu, residentBytes: resident });
     };
-    createInterface({ input: child.stdout }).on("line", (line) => {
-      const match = /^(\d+) records sent, .* max latency/.exec(line);
+    const onLine = (line: string): void => {
+      const match = /^(\d+) records sent, /.exec(line);
       if (match === null || isDone) return;
+      producedBytes += Number(match[1]) * producer.recordBytes;
       if (began === undefined) {
         if (nowMs() - startMs >= times.warmUpMs) began = begin();
         return;
       }
       records += Number(match[1]);
       resident = Math.max(resident, meanResident(running));
-      if (nowMs() - began.atMs >= times.windowMs) finish(began);
+      if (nowMs() - began.atMs >= times.windowMs || producedBytes >= PRODUCED_BYTES_MAX) finish(began);
+    };
+    createInterface({ input: child.stdout }).on("line", (line) => {
+      try {
+        onLine(line);
+      } catch (error) {
+        // A broker has exited, so /proc no longer has its figures.
+        child.kill("SIGKILL");
+        reject(new Error("a broker exited under load", { cause: error }));
+      }
     });
     child.stderr.on("data", (chunk: Buffer) => {
       errors = (errors + chunk.toString()).slice(-2000);
     });
     child.on("error", reject);
     child.on("close", () => {
-      if (!isDone) reject(new Error(`ProducerPerformance exited early: ${errors}`));
+      if (!isDone) reject(new Error(`${producer.name} exited early: ${errors}`));
     });
   });
 }

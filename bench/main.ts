@@ -2,58 +2,53 @@ import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { javaClient, nodeClient } from "./client.ts";
-import { documentOf, originOf } from "./document.ts";
+import { BENCHMARKS_PAGE, detailsOf, regionOf, withRegion } from "./document.ts";
 import { allFigures, figureNames, type Measured } from "./figures/all.ts";
 import { type Context, type Extent, say } from "./figures/context.ts";
-import { HEADLINE_CHART, headlineChartOf } from "./headlines.ts";
 import { kafkaJars, root } from "./jars.ts";
 import { kafkaSystem } from "./kafka-system.ts";
 import { describeMachine, nowMs } from "./machine.ts";
 import { holdMemory } from "./memory.ts";
 import { plotsOf } from "./plots.ts";
-import { renewedPage } from "./renewal.ts";
+import { renewedDetails } from "./renewal.ts";
 import { tableOf } from "./report.ts";
 import { killStartedAtExit } from "./system.ts";
 import { tidemarkSystem } from "./tidemark-system.ts";
+import { FULL_WARM_UP, type WarmUp } from "./warm-up.ts";
 
 const help = `Usage: node bench/main.ts [--quick] [--figures LIST] [--system NAME] [--out FILE] [--renew]
   --quick          do two short runs, which test the benchmark but give no reliable figures
   --runs N         measure each figure N times (default: 5)
   --seconds N      run each load or latency measurement for N seconds (default: 60)
-  --warm-ups N     warm up at most N times, until two consecutive runs differ by less than 10 % (default: 6)
-  --warm-up-seconds N   run each warm-up for N seconds (default: 60)
   --figures LIST   measure only these figures (default: all):
                    ${figureNames.join(",")}
   --system NAME    measure only tidemark or only kafka
-  --out FILE       write the page to FILE, and its charts to the same directory
-                   (default: docs/benchmarks.md, but only for a full benchmark without --quick)
-  --renew          replace the rows of --figures in docs/benchmarks.md; keep its other rows and scaling charts
+  --out FILE       write the figures to FILE, and their charts to the same directory
+                   (default: the details in docs/benchmarks.md, but only for a full benchmark without --quick)
+  --renew          replace the rows of --figures in docs/benchmarks.md; keep its other rows
 An interrupted run leaves its results in .cache/bench/benchmarks.md.`;
 
 const cache = path.join(root, ".cache", "bench");
 const draft = path.join(cache, "benchmarks.md");
-const published = path.join(root, "docs", "benchmarks.md");
 
 const full: Extent = {
   runs: 5,
   windowMs: 60_000,
   coldWindowMs: 60_000,
-  warmUpWindowMs: 60_000,
+  warmUp: FULL_WARM_UP,
   clientWarmUpMs: 10_000,
-  warmUpRunsMax: 6,
   backlogRecords: 3_000_000,
 };
 const quick: Extent = {
   runs: 2,
   windowMs: 10_000,
   coldWindowMs: 20_000,
-  warmUpWindowMs: 20_000,
+  warmUp: { roundMs: 3000, kafkaMinimumMs: 0 },
   clientWarmUpMs: 5000,
-  warmUpRunsMax: 1,
   backlogRecords: 300_000,
 };
 
-type Asked = { quick: boolean } & Partial<Record<"runs" | "seconds" | "warm-ups" | "warm-up-seconds", string>>;
+type Asked = { quick: boolean } & Partial<Record<"runs" | "seconds", string>>;
 
 /** What is asked for on the command line, over what is usual; undefined when a number is none. */
 function extentOf(asked: Asked): Extent | undefined {
@@ -64,10 +59,8 @@ function extentOf(asked: Asked): Extent | undefined {
     runs: Number(asked.runs ?? usual.runs),
     windowMs,
     clientWarmUpMs: Math.min(usual.clientWarmUpMs, windowMs),
-    warmUpWindowMs: Number(asked["warm-up-seconds"] ?? usual.warmUpWindowMs / 1000) * 1000,
-    warmUpRunsMax: Number(asked["warm-ups"] ?? usual.warmUpRunsMax),
   };
-  return Object.values(extent).every((n) => Number.isInteger(n) && n >= 1) ? extent : undefined;
+  return [extent.runs, windowMs].every((n) => Number.isInteger(n) && n >= 1) ? extent : undefined;
 }
 
 /** This run as `make` takes it. */
@@ -76,15 +69,16 @@ function typed(): string {
   return args.length === 0 ? "make bench" : `make bench ARGS="${args.join(" ")}"`;
 }
 
-function writePage(file: string, page: string): void {
-  writeFileSync(file, page);
-  writeFileSync(path.join(path.dirname(file), HEADLINE_CHART), headlineChartOf(page));
+function writePlots(directory: string, { rows }: Measured): void {
+  for (const { file, svg } of plotsOf(rows)) writeFileSync(path.join(directory, file), svg);
 }
 
-function renew(figures: readonly string[], origin: string): void {
-  const page = readFileSync(draft, "utf8");
-  writePage(published, renewedPage(readFileSync(published, "utf8"), { page, figures, origin }));
-  say(`renewed: ${published}`);
+/** Replaces the details of docs/benchmarks.md: all of them, or only the rows that `details` has too. */
+function publish(details: string, how: "all" | "renew"): void {
+  const page = readFileSync(BENCHMARKS_PAGE, "utf8");
+  const text = how === "all" ? details : renewedDetails(regionOf(page, "details"), details);
+  writeFileSync(BENCHMARKS_PAGE, withRegion(page, { name: "details", text }));
+  say(`written: ${BENCHMARKS_PAGE}`);
 }
 
 async function main(): Promise<number> {
@@ -93,8 +87,6 @@ async function main(): Promise<number> {
       quick: { type: "boolean", default: false },
       runs: { type: "string" },
       seconds: { type: "string" },
-      "warm-ups": { type: "string" },
-      "warm-up-seconds": { type: "string" },
       figures: { type: "string", default: figureNames.join(",") },
       system: { type: "string" },
       out: { type: "string" },
@@ -109,6 +101,8 @@ async function main(): Promise<number> {
     console.log(help);
     return values.help ? 0 : 1;
   }
+  if (values.quick && values.renew) throw new Error("--renew cannot publish the figures of --quick");
+  const warmUps: WarmUp[] = [];
   const jars = await kafkaJars();
   if (!jars.ok) say(`measuring Tidemark only, because Apache Kafka is unavailable: ${jars.reason}`);
   const systems = jars.ok ? [tidemarkSystem, kafkaSystem(jars.folder)] : [tidemarkSystem];
@@ -116,26 +110,29 @@ async function main(): Promise<number> {
     systems: systems.filter(({ name }) => values.system === undefined || name.toLowerCase().endsWith(values.system)),
     client: jars.ok ? javaClient(jars.folder) : nodeClient,
     extent,
+    onWarmUp: (warmUp) => void warmUps.push(warmUp),
   };
   say(`${describeMachine()}; client: ${context.client.name}`);
   const startMs = nowMs();
   const held = await holdMemory(cache);
   say(held.says);
-  const origin = () => ({ command: typed(), minutes: Math.round((nowMs() - startMs) / 60_000) });
-  const write = (page: string, { rows, failed, left }: Measured): void => {
-    writePage(page, documentOf(context, { ...origin(), rows, missing: [...failed, ...left], held }));
-    for (const { file, svg } of plotsOf(rows)) writeFileSync(path.join(path.dirname(page), file), svg);
+  const detailsFor = ({ rows, failed, left }: Measured): string => {
+    const minutes = Math.round((nowMs() - startMs) / 60_000);
+    return detailsOf(context, { command: typed(), minutes, rows, warmUps, missing: [...failed, ...left], held });
+  };
+  const write = (file: string, soFar: Measured): void => {
+    writeFileSync(file, `${detailsFor(soFar)}\n`);
+    writePlots(path.dirname(file), soFar);
   };
   const measured = await allFigures(context, wanted, (soFar) => write(draft, soFar)).finally(held.release);
   const { rows, failed } = measured;
   console.log(`\n${tableOf(rows)}\n`);
   const isWhole = !values.quick && wanted.size === figureNames.length && context.systems.length === 2;
-  const out = values.out ?? (isWhole ? published : undefined);
-  if (out !== undefined) {
-    write(out, measured);
-    say(`written: ${out}`);
+  if (values.out !== undefined) write(values.out, measured);
+  if (values.renew ? failed.length === 0 : isWhole && values.out === undefined) {
+    publish(detailsFor(measured), values.renew ? "renew" : "all");
+    writePlots(path.dirname(BENCHMARKS_PAGE), measured);
   }
-  if (values.renew && failed.length === 0) renew([...wanted], originOf(origin()));
   if (failed.length > 0) console.error(`bench: failed to measure ${failed.join(", ")}`);
   return failed.length === 0 ? 0 : 1;
 }

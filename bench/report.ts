@@ -1,4 +1,5 @@
 import type { Summary } from "./statistics.ts";
+import type { WarmUp } from "./warm-up.ts";
 
 /** What the rows of the table are about, in its order. */
 export const groups = [
@@ -42,7 +43,7 @@ export interface Point {
 export const digits = (value: number): string =>
   value >= 100 ? Math.round(value).toLocaleString("en-US") : value.toPrecision(value < 1 ? 2 : 3);
 
-function cell(summary: Summary | undefined, unit: string): string {
+export function cell(summary: Summary | undefined, unit: string): string {
   if (summary === undefined) return "–";
   const spread = summary.runs > 1 ? ` (${digits(summary.least)} … ${digits(summary.greatest)})` : "";
   return `${digits(summary.median)} ${unit}${spread}`;
@@ -66,14 +67,10 @@ function lineOf(row: Row): string {
 }
 
 /** The line of the table that names a group. */
-export const headOf = (group: Row["group"]): string => `| **${group}** | | | |`;
+const headOf = (group: Row["group"]): string => `| **${group}** | | | |`;
 
-/** The name of the row in a line of the table, without the warm-up time, which may differ between runs. */
-export const figureOf = (line: string): string =>
-  line
-    .split(" | ")[0]!
-    .slice(2)
-    .replace(/ \(warm-up: .*\)$/, "");
+/** The name of the row in a line of a table. */
+export const figureOf = (line: string): string => line.split(" | ")[0]!.slice(2);
 
 /** The rows as a Markdown table, each group under its name. */
 export function tableOf(rows: readonly Row[]): string {
@@ -83,4 +80,18 @@ export function tableOf(rows: readonly Row[]): string {
     return members.length === 0 ? [] : [headOf(group), ...members.map(lineOf)];
   });
   return [head, ...lines].join("\n");
+}
+
+/** How long each system was warmed up on each workload, as a Markdown table. */
+export function warmUpTableOf(warmUps: readonly WarmUp[]): string {
+  const described = ({ seconds, rounds, isSettled }: WarmUp): string =>
+    `${seconds} s, ${rounds.length} rounds${isSettled ? "" : ", **not settled**"}`;
+  const lines = Array.from(
+    Map.groupBy(warmUps, ({ workload }) => workload),
+    ([workload, ofWorkload]) => {
+      const of = (name: string) => ofWorkload.flatMap((one) => (one.system === name ? [described(one)] : []));
+      return `| ${workload} | ${of("Tidemark").join("; ") || "–"} | ${of("Apache Kafka").join("; ") || "–"} |`;
+    },
+  );
+  return ["| warm-up | Tidemark | Apache Kafka |", "|---|---|---|", ...lines].join("\n");
 }

@@ -16,14 +16,21 @@ interface Hosted {
   readonly partitions: number;
 }
 
-/** Microseconds of the broker's processor time for a request that is made again and again, after a warm-up. */
-async function costOf({ pid }: RunningBroker, request: () => Promise<unknown>): Promise<number> {
+/** Warms up the broker on the request called `name`. `repeat` sends it for a while, and resolves to the count. */
+export type WarmUpOn = (name: string, repeat: () => Promise<number>) => Promise<void>;
+
+/** Microseconds of the broker's CPU time for a request that is sent again and again, after a warm-up. */
+async function costOf(
+  { pid }: RunningBroker,
+  { name, warmUpOn }: { name: string; warmUpOn: WarmUpOn },
+  request: () => Promise<unknown>,
+): Promise<number> {
   const repeat = async (): Promise<number> => {
     let count = 0;
     for (const endMs = nowMs() + WINDOW_MS; nowMs() < endMs; count++) await request();
     return count;
   };
-  await repeat();
+  await warmUpOn(name, repeat);
   const before = cpuSeconds([pid]);
   const count = await repeat();
   return ((cpuSeconds([pid]) - before) / count) * 1e6;
@@ -54,16 +61,18 @@ async function fetchSession(connection: Connection, hosted: Hosted): Promise<() 
 }
 
 /** What three requests cost a broker whose answers are the same however much it hosts. Microseconds. */
-export async function requestCosts(broker: RunningBroker, hosted: Hosted) {
+export async function requestCosts(broker: RunningBroker, hosted: Hosted, warmUpOn: WarmUpOn) {
   const name = hosted.topics[0]!;
   const member = new Member(await coordinatorOf([broker], "costs"), "costs", { name, partitions: hosted.partitions });
   try {
     await member.introduce();
     await member.rejoin();
+    // Heartbeats go first, because the member's session would expire during the other warm-ups.
+    const heartbeat = await costOf(broker, { name: "heartbeats", warmUpOn }, () => member.isCurrent());
     return await withConnection(broker, async (connection) => ({
-      fetch: await costOf(broker, await fetchSession(connection, hosted)),
-      metadata: await costOf(broker, () => metadata(connection, name)),
-      heartbeat: await costOf(broker, () => member.isCurrent()),
+      heartbeat,
+      fetch: await costOf(broker, { name: "fetches", warmUpOn }, await fetchSession(connection, hosted)),
+      metadata: await costOf(broker, { name: "Metadata requests", warmUpOn }, () => metadata(connection, name)),
     }));
   } finally {
     member.close();

@@ -63,6 +63,7 @@ export interface System {
 const START_MS_MAX = 300_000;
 
 const started = new Set<number>();
+const clients = new Set<ChildProcess>();
 
 /** Starts a program of its own group; what it prints goes to `logFile`. */
 export function start(
@@ -134,7 +135,16 @@ export function endsWithBench(child: ChildProcess): void {
   const { pid } = child;
   if (pid === undefined) return;
   started.add(pid);
-  child.once("exit", () => started.delete(pid));
+  clients.add(child);
+  child.once("exit", () => {
+    started.delete(pid);
+    clients.delete(child);
+  });
+}
+
+/** Kills the client programs that this process has started, and leaves the brokers running. */
+export function killClients(): void {
+  for (const child of clients) child.kill("SIGKILL");
 }
 
 /**

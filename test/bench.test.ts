@@ -6,11 +6,11 @@ import { heartbeat } from "../broker/wire/apis/12-heartbeat.ts";
 import { decodeRequest, encodeResponse, SIZE_BYTES } from "../broker/wire/frame.ts";
 import { ask } from "../bench/ask.ts";
 import { Connection } from "../bench/connection.ts";
+import { regionOf } from "../bench/document.ts";
 import { figureNames } from "../bench/figures/all.ts";
 import { ranges } from "../bench/group-member.ts";
-import { HEADLINE_CHART, HEADLINES, headlineChartOf, withHeadlines } from "../bench/headlines.ts";
 import { type Row, ratioOf, tableOf } from "../bench/report.ts";
-import { isClose, summarise } from "../bench/statistics.ts";
+import { summarise } from "../bench/statistics.ts";
 import { p99Of } from "../bench/steady-batches.ts";
 
 const one = (value: number) => summarise([value]);
@@ -28,11 +28,6 @@ describe("figures of several runs", () => {
     expect(summarise([5, 1, 3])).toEqual({ median: 3, least: 1, greatest: 5, runs: 3 });
     expect(summarise([4, 1]).median).toBe(2.5);
     expect(() => summarise([])).toThrow("at least one run");
-  });
-
-  test("are close when they differ by less than the part of the larger", () => {
-    expect(isClose({ first: 91, second: 100, part: 0.1 })).toBe(true);
-    expect(isClose({ first: 90, second: 100, part: 0.1 })).toBe(false);
   });
 });
 
@@ -52,14 +47,8 @@ describe("docs/benchmarks.md", () => {
   const read = (name: string): string => readFileSync(new URL(`../docs/${name}`, import.meta.url), "utf8");
   const page = read("benchmarks.md");
 
-  test("has every headline, with the figures of its full table", () => {
-    expect(page.match(/ \| (?:Tidemark|Kafka), [\d.]+ × \|$/gm)).toHaveLength(Object.keys(HEADLINES).length);
-    expect(withHeadlines(page)).toBe(page);
-    expect(headlineChartOf(page)).toBe(read(HEADLINE_CHART));
-  });
-
-  test("has no two rows of the same name", () => {
-    const names = page.slice(page.indexOf("## All figures")).match(/^\| [^|]+/gm) ?? [];
+  test("has no two details of the same name", () => {
+    const names = regionOf(page, "details").match(/^\| (?!\*\*|figure |warm-up )[^|]+/gm) ?? [];
     expect(names.length).toBeGreaterThan(100);
     expect(new Set(names).size).toBe(names.length);
   });

@@ -24,6 +24,7 @@ import { shareFigures } from "./share.ts";
 import { startFigures } from "./start.ts";
 import { tailFigures } from "./tail.ts";
 import { tlsFigures } from "./tls.ts";
+import { promptDeletion } from "./topics.ts";
 import { coldRow, coldThroughput, throughputFigures } from "./throughput.ts";
 import { transactionLatencyFigures } from "./transaction-latency.ts";
 import { transactionFigures } from "./transactions.ts";
@@ -115,7 +116,7 @@ async function warmFigures(context: Context, wanted: Wanted): Promise<Row[]> {
   const cold: Figures = {};
   try {
     for (const system of context.systems) {
-      const pair = { system, running: await system.start(folderOf(system)) };
+      const pair = { system, running: await system.start(folderOf(system), { config: promptDeletion }) };
       pairs.push(pair);
       if (wanted.has("load")) note(cold, system.name, await coldThroughput(context, pair));
     }
@@ -166,7 +167,7 @@ export async function allFigures(
     { names: ["logins"], measure: async () => (hasTidemark ? [...(await loginRows(context)), await aclRow()] : []) },
     {
       names: Object.keys(ofCompaction),
-      measure: () => withPairs(context, { config: compactionConfig }, compaction),
+      measure: () => withPairs(context, { config: { ...compactionConfig, ...promptDeletion } }, compaction),
     },
     { names: ["idle"], measure: () => idleFigures(context) },
     { names: ["hosting"], measure: () => hostingFigures(context) },

@@ -1,10 +1,13 @@
+import { run } from "../jars.ts";
 import { leadersOf } from "../log-ends.ts";
 import { cpuSeconds, nowMs, residentBytes, sleep } from "../machine.ts";
 import type { Row } from "../report.ts";
 import { makeTopic, produceSurely, type RunningBroker, withConnection } from "../system.ts";
 import { Connection } from "../connection.ts";
-import { deleteTopic, fetchRecords, nextOffset, recordBatch } from "../requests.ts";
+import { fetchRecords, nextOffset, recordBatch } from "../requests.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+import { deletingAfter } from "./topics.ts";
+import { alternate, repeating, warmTurns, warmUp } from "./turns.ts";
 
 const topic = "backlog";
 const recordsPerBatch = 900;
@@ -37,41 +40,74 @@ async function readAll(leader: RunningBroker): Promise<{ bytes: number; resident
   return { bytes, residentMax };
 }
 
-const CONSUMER_RUNS_MAX = 3;
+export const BACKLOG_WORKLOAD = "read a backlog";
 
-/** The same records, read by a consumer group; the first time is left out, since it warms up. */
-async function consumeAll({ client, extent }: Context, pair: Pair, consumed: Figures): Promise<void> {
-  const { system, running } = pair;
-  const { consume } = client;
-  if (consume === null) return;
-  for (let run = 0; run <= Math.min(extent.runs, CONSUMER_RUNS_MAX); run++) {
-    const { megabytes, brokerCpuSeconds } = await consume(running, { topic, records: extent.backlogRecords });
-    const efficiency = megabytes / brokerCpuSeconds;
-    say(`${system.name}: a group read ${Math.round(megabytes)} MB, ${Math.round(efficiency)} MB per broker CPU-second`);
-    if (run > 0) note(consumed, system.name, efficiency);
+/** Runs `use` while each system has a partition of `backlogRecords` records. */
+export async function withBacklogs(context: Context, pairs: readonly Pair[], use: () => Promise<void>): Promise<void> {
+  const [pair, ...others] = pairs;
+  if (pair === undefined) {
+    // The kernel would otherwise write the backlogs to disk during the first rounds.
+    await run("sync", []);
+    return await use();
   }
+  await deletingAfter(pair, [topic], async () => {
+    await makeTopic(pair.running.brokers[0] as RunningBroker, { name: topic, partitions: 1 });
+    await fill(await leaderOf(pair), context.extent.backlogRecords);
+    await withBacklogs(context, others, use);
+  });
 }
 
-/** What reading a long backlog costs the leader: processor time, and memory that it did not hold before. */
+const leaderOf = async ({ running }: Pair): Promise<RunningBroker> => (await leadersOf(running, topic))[0]!;
+
+/** Within {@link withBacklogs}: warms up, then calls `seen` with each round's megabytes per leader CPU-second. */
+export const backlogRuns = (
+  context: Context,
+  pairs: readonly Pair[],
+  seen: (pair: Pair, megabytes: number) => void,
+): Promise<void> =>
+  warmTurns<number>(context, pairs, {
+    workload: BACKLOG_WORKLOAD,
+    async measure(pair, { windowMs }) {
+      const leader = await leaderOf(pair);
+      const [cpu, endMs] = [cpuSeconds([leader.pid]), nowMs() + windowMs];
+      let bytes = 0;
+      while (nowMs() < endMs) bytes += (await readAll(leader)).bytes;
+      return bytes / 1e6 / (cpuSeconds([leader.pid]) - cpu);
+    },
+    figureOf: (megabytes) => megabytes,
+    describe: ({ system }, megabytes) => `${system.name}: read ${Math.round(megabytes)} MB per leader CPU-second`,
+    seen,
+  });
+
+/** The same records, read by a consumer group. */
+async function consumeAll(context: Context, pairs: readonly Pair[], consumed: Figures): Promise<void> {
+  const { consume } = context.client;
+  if (consume === null) return;
+  const read = ({ running }: Pair) => consume(running, { topic, records: context.extent.backlogRecords });
+  const round = repeating(async (pair) => (await read(pair)).megabytes);
+  await warmUp(context, pairs, "read a backlog with a consumer group", round);
+  await alternate(context, pairs, async (pair) => {
+    const { megabytes, brokerCpuSeconds } = await read(pair);
+    const efficiency = megabytes / brokerCpuSeconds;
+    say(`${pair.system.name}: a group read ${Math.round(efficiency)} MB per broker CPU-second`);
+    note(consumed, pair.system.name, efficiency);
+  });
+}
+
+/** What reading a long backlog costs the leader: CPU time, and memory that it did not hold before. */
 export async function backlogFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const [growth, perCpu, consumed]: [Figures, Figures, Figures] = [{}, {}, {}];
-  for (const { system, running } of pairs) {
-    const first = running.brokers[0] as RunningBroker;
-    await makeTopic(first, { name: topic, partitions: 1 });
-    const [leader] = (await leadersOf(running, topic)) as [RunningBroker];
-    await fill(leader, context.extent.backlogRecords);
-    await sleep(3000);
-    const [before, cpu, startMs] = [residentBytes(leader.pid), cpuSeconds([leader.pid]), nowMs()];
-    const { bytes, residentMax } = await readAll(leader);
-    const used = cpuSeconds([leader.pid]) - cpu;
-    const grown = Math.max(0, (residentMax - before) / 1e6);
-    const seconds = ((nowMs() - startMs) / 1000).toFixed(1);
-    say(`${system.name}: read ${Math.round(bytes / 1e6)} MB in ${seconds} s, memory grew by ${Math.round(grown)} MB`);
-    note(growth, system.name, grown);
-    note(perCpu, system.name, bytes / 1e6 / Math.max(used, 0.01));
-    await consumeAll(context, { system, running }, consumed);
-    await withConnection(first, (connection) => deleteTopic(connection, topic));
-  }
+  await withBacklogs(context, pairs, async () => {
+    // Memory grows during the first read, so it is measured before the warm-up.
+    for (const pair of pairs) {
+      const leader = await leaderOf(pair);
+      await sleep(3000);
+      const before = residentBytes(leader.pid);
+      note(growth, pair.system.name, Math.max(0, ((await readAll(leader)).residentMax - before) / 1e6));
+    }
+    await backlogRuns(context, pairs, ({ system }, megabytes) => note(perCpu, system.name, megabytes));
+    await consumeAll(context, pairs, consumed);
+  });
   return [
     row(growth, {
       group: "Consume",

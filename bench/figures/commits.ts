@@ -6,7 +6,7 @@ import { coordinatorOf, Member } from "../group-member.ts";
 import { cpuSeconds, nowMs, sleep } from "../machine.ts";
 import type { Row } from "../report.ts";
 import { makeTopic, type RunningBroker } from "../system.ts";
-import { afterWarmUp, type Context, type Figures, note, type Pair, row } from "./context.ts";
+import { type Context, type Figures, note, type Pair, row } from "./context.ts";
 import { warmTurns } from "./turns.ts";
 
 const GROUPS = 20;
@@ -114,7 +114,8 @@ export async function commitFigures(context: Context, pairs: readonly Pair[]): P
     committers.set(pair, await Promise.all(joins));
   }
   await warmTurns<Commits>(context, pairs, {
-    measure: (pair, windowMs) => measure(pair, committers.get(pair) ?? [], windowMs),
+    workload: "offset commits",
+    measure: (pair, { windowMs }) => measure(pair, committers.get(pair) ?? [], windowMs),
     figureOf: perCpuSecond,
     describe: ({ system }, window) =>
       `${system.name}: ${Math.round(window.commits / window.seconds)} commits/s, ` +
@@ -129,13 +130,13 @@ export async function commitFigures(context: Context, pairs: readonly Pair[]): P
   return [
     row(efficiency, {
       group: "Consumer groups",
-      figure: `${figure}, per broker CPU-second ${afterWarmUp(context)}`,
+      figure: `${figure}, per broker CPU-second`,
       unit: "commits",
       better: "more",
     }),
     row(rate, {
       group: "Consumer groups",
-      figure: `${figure}, maximum throughput ${afterWarmUp(context)}`,
+      figure: `${figure}, maximum throughput`,
       unit: "commits/s",
       better: "more",
     }),

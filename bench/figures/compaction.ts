@@ -4,12 +4,14 @@ import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-a
 import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
 import { ask } from "../ask.ts";
 import { run } from "../jars.ts";
-import { nowMs, sleep } from "../machine.ts";
+import type { WindowTimes } from "../load.ts";
+import { cpuSeconds, nowMs, sleep } from "../machine.ts";
 import type { Row } from "../report.ts";
 import { p99Of, SteadyProducer } from "../steady-batches.ts";
 import { makeTopic, produceSurely, type Running, type RunningBroker, until, withConnection } from "../system.ts";
-import { deleteTopic } from "../requests.ts";
-import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+import { type Context, type Figures, note, type Pair, row } from "./context.ts";
+import { deletingAfter } from "./topics.ts";
+import { warmTurns } from "./turns.ts";
 
 const RECORDS = 1_000_000;
 const KEYS = 50_000;
@@ -20,8 +22,8 @@ const SEGMENT_BYTES = 67_108_864;
 const LEFT_BYTES_MIN = KEYS * VALUE_BYTES;
 const LEFT_BYTES_MAX = 1.1 * KEYS * (VALUE_BYTES + 40) + SEGMENT_BYTES;
 
-const RUNS_MAX = 3;
 const BEFORE_MS_MAX = 20_000;
+const WARM_UP_BEFORE_MS = 200;
 const steady = { periodMs: 5, records: 10, recordBytes: 1024 };
 
 /** The cleaner looks soon after it is told, so that what is measured is cleaning. */
@@ -79,14 +81,18 @@ async function compact(broker: RunningBroker, topic: string): Promise<void> {
 
 interface Compaction {
   readonly seconds: number;
+  readonly brokerCpuSeconds: number;
   readonly p99BeforeMs: number;
   readonly p99DuringMs: number;
 }
 
 /** Compacts a new topic of one replica, beside a produce to another topic that the same broker leads. */
-async function measure({ brokers }: Running, beforeMs: number): Promise<Compaction> {
+async function measure(
+  { brokers, pids }: Running,
+  { topic, beside }: { topic: string; beside: string },
+  times: WindowTimes,
+): Promise<Compaction> {
   const [broker, ...others] = brokers as [RunningBroker, ...RunningBroker[]];
-  const [topic, beside] = [`compacted-${++topics}`, `beside-${topics}`];
   const config = {
     "min.insync.replicas": "1",
     "segment.bytes": `${SEGMENT_BYTES}`,
@@ -101,43 +107,64 @@ async function measure({ brokers }: Running, beforeMs: number): Promise<Compacti
   const filled = await bytesOf(broker, topic);
   if (filled < RECORDS * VALUE_BYTES) throw new Error(`${topic} has ${filled} bytes, too few to compact`);
   const producer = new SteadyProducer({ ...steady, topic: beside, leader: broker });
-  await sleep(5000);
-  const fromMs = nowMs();
-  await sleep(beforeMs);
-  const startMs = nowMs();
-  await compact(broker, topic);
-  const left = await until(`${topic} compacted`, { limitMs: 240_000 }, async () => {
-    await sleep(100);
-    const bytes = await bytesOf(broker, topic);
-    return bytes <= LEFT_BYTES_MAX ? bytes : undefined;
-  });
-  const endMs = nowMs();
-  const sent = await producer.stop();
-  if (left < LEFT_BYTES_MIN) throw new Error(`${topic} has ${left} bytes left: fewer than its keys need`);
-  for (const name of [topic, beside]) await withConnection(broker, (connection) => deleteTopic(connection, name));
-  return {
-    seconds: (endMs - startMs) / 1000,
-    p99BeforeMs: p99Of(sent, { fromMs, untilMs: startMs }),
-    p99DuringMs: p99Of(sent, { fromMs: startMs, untilMs: endMs }),
-  };
+  try {
+    await sleep(times.warmUpMs);
+    const fromMs = nowMs();
+    await sleep(times.windowMs);
+    const [startMs, cpu] = [nowMs(), cpuSeconds(pids)];
+    await compact(broker, topic);
+    const left = await until(`${topic} compacted`, { limitMs: 240_000 }, async () => {
+      await sleep(100);
+      const bytes = await bytesOf(broker, topic);
+      return bytes <= LEFT_BYTES_MAX ? bytes : undefined;
+    });
+    const [endMs, brokerCpuSeconds] = [nowMs(), cpuSeconds(pids) - cpu];
+    const sent = await producer.stop();
+    if (left < LEFT_BYTES_MIN) throw new Error(`${topic} has ${left} bytes left: fewer than its keys need`);
+    return {
+      seconds: (endMs - startMs) / 1000,
+      brokerCpuSeconds,
+      p99BeforeMs: p99Of(sent, { fromMs, untilMs: startMs }),
+      p99DuringMs: p99Of(sent, { fromMs: startMs, untilMs: endMs }),
+    };
+  } finally {
+    await producer.stop();
+  }
 }
 
+export const COMPACTION_WORKLOAD = "compaction";
+
+/**
+ * Warms up, then calls `seen` with each measured compaction. A round is one compaction, whatever its length. The times
+ * of the context are those of the steady produce before a measured compaction.
+ */
+export const compactionRuns = (
+  context: Context,
+  pairs: readonly Pair[],
+  seen: (pair: Pair, compaction: Compaction) => void,
+): Promise<void> =>
+  warmTurns<Compaction>(context, pairs, {
+    workload: COMPACTION_WORKLOAD,
+    measure(pair, { warmUpMs }) {
+      const names = { topic: `compacted-${++topics}`, beside: `beside-${topics}` };
+      const windowMs = warmUpMs === 0 ? WARM_UP_BEFORE_MS : Math.min(context.extent.windowMs, BEFORE_MS_MAX);
+      return deletingAfter(pair, Object.values(names), () => measure(pair.running, names, { warmUpMs, windowMs }));
+    },
+    figureOf: ({ brokerCpuSeconds }) => RECORDS / brokerCpuSeconds,
+    describe: ({ system }, { seconds, p99BeforeMs, p99DuringMs }) =>
+      `${system.name}: 1 GB compacted in ${seconds.toFixed(1)} s; ` +
+      `produce p99 ${p99BeforeMs.toFixed(1)} ms before, ${p99DuringMs.toFixed(1)} ms meanwhile`,
+    seen,
+  });
+
 /** What compacting a gigabyte does to a produce at the same broker. */
-export async function compactionFigures({ extent }: Context, pairs: readonly Pair[]): Promise<Row[]> {
+export async function compactionFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const [growth, during, time]: [Figures, Figures, Figures] = [{}, {}, {}];
-  const beforeMs = Math.min(extent.windowMs, BEFORE_MS_MAX);
-  for (let round = 0; round <= Math.min(extent.runs, RUNS_MAX); round++) {
-    for (const { system, running } of pairs) {
-      const { seconds, p99BeforeMs, p99DuringMs } = await measure(running, beforeMs);
-      const latencies = `p99 of a produce ${p99BeforeMs.toFixed(1)} ms before, ${p99DuringMs.toFixed(1)} meanwhile`;
-      say(`${system.name}: 1 GB compacted in ${seconds.toFixed(1)} s; ${latencies}`);
-      // The first time warms up.
-      if (round === 0) continue;
-      note(growth, system.name, p99DuringMs / p99BeforeMs);
-      note(during, system.name, p99DuringMs);
-      note(time, system.name, seconds);
-    }
-  }
+  await compactionRuns(context, pairs, ({ system }, { seconds, p99BeforeMs, p99DuringMs }) => {
+    note(growth, system.name, p99DuringMs / p99BeforeMs);
+    note(during, system.name, p99DuringMs);
+    note(time, system.name, seconds);
+  });
   const figure = "produce p99 latency at 2,000 records/s while the leader compacts 1 GB";
   return [
     row(growth, { group: "Compaction", figure: `${figure}, relative to no compaction`, unit: "×", better: "less" }),

@@ -11,6 +11,7 @@ import { produceSurely, type RunningBroker, type System } from "../system.ts";
 import { type Context, withSystem } from "./context.ts";
 import { type About, Series } from "./series.ts";
 import { memoryOfIdleClients } from "./tls.ts";
+import { repeating, warmUp } from "./turns.ts";
 
 const [FEW, MANY, MOST] = [10, 10_000, 50_000];
 const COUNTS = [FEW, 100, 1000, MANY];
@@ -52,13 +53,17 @@ class ConnectionCosts {
   readonly #busyCost = series("CPU time per request, 10 % of connections busy");
   readonly #busyLatency = series("Produce p99 latency, 10 % of connections busy");
 
-  async measure(system: System, warmUpMs: number): Promise<void> {
+  async measure(context: Context, system: System): Promise<void> {
     if (this.#most < MANY) throw new Error("the open file limit is too low: raise `ulimit -Hn` to 65536");
-    await withSystem(system, { isAlone: true }, async ({ brokers }) => {
-      const broker = brokers[0] as RunningBroker;
+    await withSystem(system, { isAlone: true }, async (running) => {
+      const broker = running.brokers[0] as RunningBroker;
       const crowd = new Crowd(broker);
       await this.#idle(system, broker, crowd);
-      await probe(crowd, warmUpMs);
+      const round = repeating(async () => (await keepBusy(crowd)).length);
+      // Brokers close connections that are idle for ten minutes, and a warm-up can take longer.
+      await crowd.resize(0);
+      await crowd.resize(FEW + 1);
+      await warmUp(context, [{ system, running }], "single-record requests to one broker", round);
       await this.#busy(system, broker, crowd);
     });
     await withSystem(system, { isAlone: true, hasTls: true }, async ({ brokers }) => {
@@ -80,6 +85,7 @@ class ConnectionCosts {
   }
 
   async #busy(system: System, { pid }: RunningBroker, crowd: Crowd): Promise<void> {
+    await crowd.resize(MANY);
     await keepBusy(crowd);
     for (const count of COUNTS.toReversed()) {
       await crowd.resize(count);
@@ -96,10 +102,10 @@ class ConnectionCosts {
   rows(): Row[] {
     const scaled = this.#most === MOST ? "" : `, extrapolated from ${this.#most.toLocaleString("en-US")}`;
     return [
-      ...this.#memory.plotted(MANY, about("memory of a broker with 10,000 idle connections", "MB")),
-      this.#added.at(MANY, about("memory added by 10,000 idle connections", "MB")),
-      this.#added.at(MOST, about(`memory added by 50,000 idle connections${scaled}`, "MB")),
-      this.#overTls.at(MANY, about("memory of a broker with 10,000 idle TLS connections", "MB")),
+      ...this.#memory.plotted(MANY, about("memory of a broker with 10,000 idle connections, cold", "MB")),
+      this.#added.at(MANY, about("memory added by 10,000 idle connections, cold", "MB")),
+      this.#added.at(MOST, about(`memory added by 50,000 idle connections${scaled}, cold`, "MB")),
+      this.#overTls.at(MANY, about("memory of a broker with 10,000 idle TLS connections, cold", "MB")),
       ...this.#latency.plotted(MANY, about("produce p50 latency with 10,000 idle connections", "ms")),
       this.#latency.share(
         { count: MANY, base: FEW },
@@ -112,8 +118,8 @@ class ConnectionCosts {
 }
 
 /** What connections cost one broker, idle and busy. */
-export async function connectionFigures({ systems, extent }: Context): Promise<Row[]> {
+export async function connectionFigures(context: Context): Promise<Row[]> {
   const costs = new ConnectionCosts();
-  for (const system of systems) await costs.measure(system, extent.clientWarmUpMs);
+  for (const system of context.systems) await costs.measure(context, system);
   return costs.rows();
 }

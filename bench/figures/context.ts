@@ -4,6 +4,7 @@ import { root } from "../jars.ts";
 import type { Row } from "../report.ts";
 import { summarise } from "../statistics.ts";
 import type { Running, StartOptions, System } from "../system.ts";
+import type { WarmUp, WarmUpRule } from "../warm-up.ts";
 
 /** How long and how often; a quick bench shows that everything works, not what is true. */
 export interface Extent {
@@ -11,11 +12,8 @@ export interface Extent {
   readonly windowMs: number;
   /** Length of the run that begins with the first process. */
   readonly coldWindowMs: number;
-  /** Length of a run that warms up. */
-  readonly warmUpWindowMs: number;
+  readonly warmUp: WarmUpRule;
   readonly clientWarmUpMs: number;
-  /** Most runs before the measured ones while the system still changes by 10 % from run to run. */
-  readonly warmUpRunsMax: number;
   readonly backlogRecords: number;
 }
 
@@ -23,6 +21,11 @@ export interface Context {
   readonly systems: readonly System[];
   readonly client: Client;
   readonly extent: Extent;
+  readonly onWarmUp: (warmUp: WarmUp) => void;
+  /** Warm-ups end by this value of `nowMs()`, unless they have not had their minimum. */
+  readonly warmUpUntilMs?: number;
+  /** Stops a workload before its next round. */
+  readonly signal?: AbortSignal;
 }
 
 /** A system that runs. */
@@ -47,11 +50,6 @@ export function row(figures: Figures, about: Omit<Row, "tidemark" | "kafka">): R
     return values === undefined || values.length === 0 ? undefined : summarise(values);
   };
   return { ...about, tidemark: of("Tidemark"), kafka: of("Apache Kafka") };
-}
-
-/** The end of a row's name: how long the workload ran before it was measured. */
-export function afterWarmUp({ extent: { warmUpWindowMs, warmUpRunsMax } }: Context): string {
-  return `(warm-up: ${warmUpRunsMax === 1 ? "" : "up to "}${(warmUpRunsMax * warmUpWindowMs) / 1000} s)`;
 }
 
 export function say(text: string): void {

@@ -1,4 +1,5 @@
 import type { Latencies } from "../load.ts";
+import { cpuSeconds } from "../machine.ts";
 import type { Row } from "../report.ts";
 import { makeTopic, type RunningBroker } from "../system.ts";
 import { type Context, type Figures, note, type Pair, row } from "./context.ts";
@@ -7,25 +8,41 @@ import { warmTurns } from "./turns.ts";
 const load = { topic: "steady-end-to-end", recordBytes: 1024, rate: 2000 };
 const PARTITIONS = 6;
 
-/** How long a record of a steady produce takes to its consumer. */
-export async function endToEndFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
+export const END_TO_END_WORKLOAD = "end to end at 2,000 records/s";
+
+/** Warms up on a steady produce with one consumer, then calls `seen` with the latencies of each measured round. */
+export async function endToEndRuns(
+  context: Context,
+  pairs: readonly Pair[],
+  seen: (pair: Pair, latencies: Latencies) => void,
+): Promise<void> {
   const { steadyEndToEnd } = context.client;
-  if (steadyEndToEnd === null) return [];
-  const [median, tail]: [Figures, Figures] = [{}, {}];
+  if (steadyEndToEnd === null) return;
   for (const { running } of pairs) {
     await makeTopic(running.brokers[0] as RunningBroker, { name: load.topic, partitions: PARTITIONS });
   }
-  const warmUpSeconds = Math.round(context.extent.clientWarmUpMs / 1000);
-  await warmTurns<Latencies>(context, pairs, {
-    measure: ({ running }, windowMs) =>
-      steadyEndToEnd(running, { ...load, warmUpSeconds, seconds: Math.round(windowMs / 1000) }),
-    figureOf: ({ p50 }) => p50,
+  await warmTurns<Latencies & { perCpuSecond: number }>(context, pairs, {
+    workload: END_TO_END_WORKLOAD,
+    async measure({ running }, { warmUpMs, windowMs }) {
+      const [warmUpSeconds, seconds] = [Math.round(warmUpMs / 1000), Math.round(windowMs / 1000)];
+      const cpu = cpuSeconds(running.pids);
+      const latencies = await steadyEndToEnd(running, { ...load, warmUpSeconds, seconds });
+      return { ...latencies, perCpuSecond: (load.rate * (warmUpSeconds + seconds)) / (cpuSeconds(running.pids) - cpu) };
+    },
+    figureOf: ({ perCpuSecond }) => perCpuSecond,
     describe: ({ system }, { p50, p99, p999 }) =>
       `${system.name}: ${load.rate}/s end to end p50 ${p50} ms, p99 ${p99} ms, p99.9 ${p999} ms`,
-    seen({ system }, { p50, p99 }) {
-      note(median, system.name, p50);
-      note(tail, system.name, p99);
-    },
+    seen,
+  });
+}
+
+/** How long a record of a steady produce takes to its consumer. */
+export async function endToEndFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
+  if (context.client.steadyEndToEnd === null) return [];
+  const [median, tail]: [Figures, Figures] = [{}, {}];
+  await endToEndRuns(context, pairs, ({ system }, { p50, p99 }) => {
+    note(median, system.name, p50);
+    note(tail, system.name, p99);
   });
   const figure = `end to end at a steady ${load.rate.toLocaleString("en-US")} records/s`;
   return [

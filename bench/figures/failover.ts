@@ -21,11 +21,13 @@ function leaderOtherThan(running: Running, probe: Probe, controllerPid: number):
 
 type Strike<R extends Running> = (running: R, probe: Probe, controllerPid: number) => void;
 
-/** Does something bad to a cluster under load; answers the longest pause of the worst partition, milliseconds. */
-async function gapAfter<R extends Running>(running: R, strike: Strike<R>): Promise<number> {
-  await makeTopic(running.brokers[0] as RunningBroker, { name: "failover", partitions });
+let topics = 0;
+
+/** Causes a fault in a cluster under load. Resolves to the longest pause of the worst partition, in milliseconds. */
+async function gapAfter<R extends Running>(running: R, strike: Strike<R>, name = `failover-${++topics}`) {
+  await makeTopic(running.brokers[0] as RunningBroker, { name, partitions });
   const controllerPid = await running.controllerPid();
-  const probe = new Probe(running, "failover", partitions);
+  const probe = new Probe(running, name, partitions);
   probe.start();
   try {
     if (!(await probe.untilServing(3000, 60_000))) throw new Error("the probe is not served");
@@ -39,6 +41,24 @@ async function gapAfter<R extends Running>(running: R, strike: Strike<R>): Promi
   }
 }
 
+const signalLeader =
+  (name: NodeJS.Signals): Strike<Running> =>
+  (running, probe, controllerPid) =>
+    signal(leaderOtherThan(running, probe, controllerPid).pid, name);
+
+/** The failover time after kill -9 of a leader, in milliseconds. The cluster has one broker less afterwards. */
+export const gapAfterKill = (running: Running): Promise<number> => gapAfter(running, signalLeader("SIGKILL"));
+
+/** The failover time after SIGSTOP of a leader, in milliseconds. Resolves once that broker is in sync again. */
+export async function gapAfterPause(running: Running): Promise<number> {
+  const gapMs = await gapAfter(running, signalLeader("SIGSTOP"), "paused").finally(() => {
+    for (const { pid } of running.brokers) signal(pid, "SIGCONT");
+  });
+  // The resumed broker still has the old ISRs in its metadata, so every broker is asked.
+  for (const broker of running.brokers) await makeTopic(broker, { name: "paused", partitions });
+  return gapMs;
+}
+
 interface Fault {
   readonly figure: string;
   readonly strike: Strike<Running>;
@@ -47,11 +67,11 @@ interface Fault {
 const faults: readonly Fault[] = [
   {
     figure: "failover time after kill -9 of a leader",
-    strike: (running, probe, controllerPid) => signal(leaderOtherThan(running, probe, controllerPid).pid, "SIGKILL"),
+    strike: signalLeader("SIGKILL"),
   },
   {
     figure: "failover time after SIGSTOP of a leader (session timeout: Tidemark 4 s, Kafka 9 s)",
-    strike: (running, probe, controllerPid) => signal(leaderOtherThan(running, probe, controllerPid).pid, "SIGSTOP"),
+    strike: signalLeader("SIGSTOP"),
   },
   {
     figure: "failover time after kill -9 of the controller and a leader together",
@@ -77,7 +97,7 @@ export async function failoverFigures(context: Context): Promise<Row[]> {
         note(figures, system.name, gapMs);
       }
     }
-    rows.push(row(figures, { group: "Failover", figure: fault.figure, unit: "ms", better: "less" }));
+    rows.push(row(figures, { group: "Failover", figure: `${fault.figure}, cold`, unit: "ms", better: "less" }));
   }
   if (context.systems.some(({ name }) => name === "Tidemark")) rows.push(await cutOffFigure(context));
   return rows;

@@ -6,6 +6,7 @@ import { requestCosts } from "../request-costs.ts";
 import { isAlive, makeTopic, type RunningBroker, signal, until } from "../system.ts";
 import { type Context, folderOf, type Pair } from "./context.ts";
 import { type About, Series } from "./series.ts";
+import { repeating, warmUp } from "./turns.ts";
 
 const [FEW, MANY] = [100, 10_000];
 const COUNTS = [FEW, 1000, MANY];
@@ -48,17 +49,19 @@ async function restRows(hosts: readonly Host[]): Promise<Row[]> {
     files.note(host, openFilesOf(pid));
   }
   return [
-    ...memory.plotted(MANY, about("memory, idle", "MB")),
-    ...idle.plotted(MANY, about("CPU usage, idle", "% of a core")),
+    ...memory.plotted(MANY, about("memory, idle, cold", "MB")),
+    ...idle.plotted(MANY, about("CPU usage, idle, cold", "% of a core")),
     files.at(MANY, about("open files and sockets, idle", "files")),
   ];
 }
 
-async function requestRows(hosts: readonly Host[]): Promise<Row[]> {
+async function requestRows(context: Context, hosts: readonly Host[]): Promise<Row[]> {
   const fetches = series("CPU time of a one-record fetch");
   const [answers, heartbeats, scrapes] = [series("Metadata"), series("Heartbeat"), series("Scrape")];
   for (const host of hosts) {
-    const costs = await requestCosts(host.broker, { topics: host.topics, partitions: PARTITIONS });
+    const costs = await requestCosts(host.broker, { topics: host.topics, partitions: PARTITIONS }, (name, repeat) =>
+      warmUp(context, [host], `${name} with ${host.count.toLocaleString("en-US")} partitions`, repeating(repeat)),
+    );
     fetches.note(host, costs.fetch);
     answers.note(host, costs.metadata);
     heartbeats.note(host, costs.heartbeat);
@@ -129,7 +132,7 @@ export async function hostingFigures(context: Context): Promise<Row[]> {
       }
     }
     const largest = hosts.filter(({ count }) => count === MANY);
-    return [...(await restRows(hosts)), ...(await requestRows(hosts)), ...(await restartRows(largest))];
+    return [...(await restRows(hosts)), ...(await requestRows(context, hosts)), ...(await restartRows(largest))];
   } finally {
     await Promise.all(hosts.map(({ running }) => running.stop()));
   }

@@ -21,7 +21,7 @@ export async function idleFigures(context: Context): Promise<Row[]> {
   return [
     row(figures, {
       group: "Memory and startup",
-      figure: "CPU usage of an idle broker with 1,000 partitions",
+      figure: "CPU usage of an idle broker with 1,000 partitions, cold",
       unit: "% of a core",
       better: "less",
     }),

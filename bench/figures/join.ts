@@ -1,19 +1,39 @@
 import type { Row } from "../report.ts";
 import { makeTopic, type RunningBroker } from "../system.ts";
 import { type Context, type Figures, note, row, say, withSystem } from "./context.ts";
+import { deletingAfter, promptDeletion } from "./topics.ts";
+import { repeating, warmUp } from "./turns.ts";
 
-const load = { topic: "join", partitions: 1000, members: 100, rate: 1000 };
+const load = { partitions: 1000, members: 100, rate: 1000 };
+
+let topics = 0;
 
 /** How long records wait while a member joins a large group of KIP-848. */
-export async function joinFigures({ client: { joins }, systems, extent }: Context): Promise<Row[]> {
+export async function joinFigures(context: Context): Promise<Row[]> {
+  const { systems, extent } = context;
+  const { joins } = context.client;
   if (joins === null) return [];
   const [all, untouched]: [Figures, Figures] = [{}, {}];
   for (const system of systems) {
-    const measured = await withSystem(system, {}, async (running) => {
-      await makeTopic(running.brokers[0] as RunningBroker, { name: load.topic, partitions: load.partitions });
-      return joins(running, { ...load, joins: extent.runs + 1 });
+    const measured = await withSystem(system, { config: promptDeletion }, async (running) => {
+      const pair = { system, running };
+      // The client names its group after the topic, and leaves its members behind, so each client gets a new topic.
+      const join = (count: number) => {
+        const topic = `join-${++topics}`;
+        return deletingAfter(pair, [topic], async () => {
+          await makeTopic(running.brokers[0] as RunningBroker, { name: topic, partitions: load.partitions });
+          return await joins(running, { ...load, topic, joins: count });
+        });
+      };
+      await warmUp(
+        context,
+        [pair],
+        "a member joins a consumer group",
+        repeating(async () => (await join(2)).length),
+      );
+      return await join(extent.runs + 1);
     });
-    // The first join warms up.
+    // The first join warms up the client.
     for (const { allMs, untouchedMs } of measured.slice(1)) {
       say(`${system.name}: during a join a record waited ${allMs} ms, ${untouchedMs} ms at members that lost nothing`);
       note(all, system.name, allMs);

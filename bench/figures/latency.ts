@@ -1,9 +1,11 @@
+import type { Client } from "../client.ts";
 import type { Row } from "../report.ts";
 import { cpuSeconds, nowMs } from "../machine.ts";
 import { metadata, produce, recordBatch } from "../requests.ts";
 import { percentile } from "../statistics.ts";
 import { makeTopic, type RunningBroker, withConnection } from "../system.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+import { repeating, warmUp } from "./turns.ts";
 
 const SINGLE_RECORDS = 9000;
 
@@ -27,6 +29,27 @@ async function singleRecords({ running }: Pair): Promise<number[]> {
   });
 }
 
+interface Loads {
+  readonly steady: Parameters<Client["latency"]>[1];
+  readonly oneByOne: Parameters<Client["endToEnd"]>[1];
+}
+
+async function warmUpLatencies(context: Context, pairs: readonly Pair[], { steady, oneByOne }: Loads): Promise<void> {
+  const { client } = context;
+  const seconds = Math.round(context.extent.warmUp.roundMs / 1000);
+  const steadyRound = repeating(async ({ running }) => {
+    await client.latency(running, { ...steady, warmUpSeconds: 1, seconds });
+    return steady.rate * (1 + seconds);
+  });
+  await warmUp(context, pairs, "produce at 4,000 records/s", steadyRound);
+  const singleRound = repeating(async (pair) => {
+    await client.endToEnd(pair.running, oneByOne);
+    await singleRecords(pair);
+    return oneByOne.records + SINGLE_RECORDS;
+  });
+  await warmUp(context, pairs, "one record at a time", singleRound);
+}
+
 /** How long a produce takes at a steady rate that neither system finds hard, and one record from end to end. */
 export async function latencyFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const [median, tail, endMedian, endTail]: [Figures, Figures, Figures, Figures] = [{}, {}, {}, {}];
@@ -38,12 +61,14 @@ export async function latencyFigures(context: Context, pairs: readonly Pair[]): 
     await makeTopic(running.brokers[0] as RunningBroker, { name: "end-to-end", partitions: 1 });
     await makeTopic(running.brokers[0] as RunningBroker, { name: "single", partitions: 1 });
   }
+  const steady = { topic: "steady", recordBytes: 1024, rate: 4000, warmUpSeconds, seconds };
+  const oneByOne = { topic: "end-to-end", recordBytes: 1024, records: 2000 };
+  await warmUpLatencies(context, pairs, { steady, oneByOne });
   for (let run = 0; run < context.extent.runs; run++) {
     for (const pair of pairs) {
       const { system, running } = pair;
-      const steady = { topic: "steady", recordBytes: 1024, rate: 4000, warmUpSeconds, seconds };
       const produce = await context.client.latency(running, steady);
-      const end = await context.client.endToEnd(running, { topic: "end-to-end", recordBytes: 1024, records: 2000 });
+      const end = await context.client.endToEnd(running, oneByOne);
       const steadily = `4,000/s p50 ${produce.p50} ms, p99 ${produce.p99} ms`;
       say(`${system.name}: ${steadily}; end to end p50 ${end.p50} ms, p99 ${end.p99} ms`);
       note(median, system.name, produce.p50);
@@ -58,38 +83,15 @@ export async function latencyFigures(context: Context, pairs: readonly Pair[]): 
     }
   }
   const single = "produce one record at a time";
+  const latency = (figures: Figures, figure: string): Row =>
+    row(figures, { group: "Latency", figure, unit: "ms", better: "less" });
   return [
-    row(singleCost, {
-      group: "Produce",
-      figure: `${single}, per broker CPU-second`,
-      unit: "records",
-      better: "more",
-    }),
-    row(singleMedian, { group: "Latency", figure: `${single}, p50 latency`, unit: "ms", better: "less" }),
-    row(singleTail, { group: "Latency", figure: `${single}, p99 latency`, unit: "ms", better: "less" }),
-    row(median, {
-      group: "Latency",
-      figure: "produce at a steady 4,000 records/s, p50 latency",
-      unit: "ms",
-      better: "less",
-    }),
-    row(tail, {
-      group: "Latency",
-      figure: "produce at a steady 4,000 records/s, p99 latency",
-      unit: "ms",
-      better: "less",
-    }),
-    row(endMedian, {
-      group: "Latency",
-      figure: "end to end, one record at a time, p50 latency",
-      unit: "ms",
-      better: "less",
-    }),
-    row(endTail, {
-      group: "Latency",
-      figure: "end to end, one record at a time, p99 latency",
-      unit: "ms",
-      better: "less",
-    }),
+    row(singleCost, { group: "Produce", figure: `${single}, per broker CPU-second`, unit: "records", better: "more" }),
+    latency(singleMedian, `${single}, p50 latency`),
+    latency(singleTail, `${single}, p99 latency`),
+    latency(median, "produce at a steady 4,000 records/s, p50 latency"),
+    latency(tail, "produce at a steady 4,000 records/s, p99 latency"),
+    latency(endMedian, "end to end, one record at a time, p50 latency"),
+    latency(endTail, "end to end, one record at a time, p99 latency"),
   ];
 }

@@ -2,6 +2,7 @@ import type { Row } from "../report.ts";
 import type { Context, Pair } from "./context.ts";
 import { Series } from "./series.ts";
 import { measureLoadOf } from "./throughput.ts";
+import { warmUp } from "./turns.ts";
 
 /** Of one topic; each has three replicas. */
 const COUNTS = [6, 60, 600, 3000];
@@ -13,6 +14,9 @@ export async function partitionFigures(context: Context, pairs: readonly Pair[])
   const carried = new Series("partitions", "Produce, per broker CPU-second");
   const { windowMs, clientWarmUpMs: warmUpMs } = context.extent;
   for (const count of COUNTS) {
+    await warmUp(context, pairs, `produce to ${count.toLocaleString("en-US")} partitions`, (pair, roundMs) =>
+      measureLoadOf(context, pair, { partitions: count, warmUpMs: 0, windowMs: roundMs }),
+    );
     for (const pair of pairs) {
       carried.note({ ...pair, count }, await measureLoadOf(context, pair, { partitions: count, warmUpMs, windowMs }));
     }

@@ -5,12 +5,12 @@ import { summarise } from "../statistics.ts";
 import { makeTopic, type RunningBroker } from "../system.ts";
 import type { Broker } from "../requests.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+import { repeating, warmUp } from "./turns.ts";
 
 const topic = { name: "rebalance", partitions: 500 };
 const MEMBERS = 50;
-/** So often one member leaves and another comes, in a run and before the first. */
+/** So often one member leaves and another comes, in a run. */
 const CHANGES = 50;
-const WARM_UP_CHANGES = 300;
 
 /** A group of {@link MEMBERS} whose members come and go, everybody else staying awake. */
 class Group {
@@ -110,10 +110,15 @@ export async function rebalanceFigures(context: Context, pairs: readonly Pair[])
   const groups: Group[] = [];
   for (const pair of pairs) {
     await makeTopic(pair.running.brokers[0] as RunningBroker, topic);
-    const group = await Group.form(pair, topic.name);
-    groups.push(group);
-    await change(group, WARM_UP_CHANGES);
+    groups.push(await Group.form(pair, topic.name));
   }
+  // The members send no heartbeats between changes, so every group must change while another one warms up.
+  const keepAlive = (pair: Pair) => Promise.all(groups.filter((_, at) => pairs[at] !== pair).map((g) => change(g, 1)));
+  const round = repeating(async (pair) => {
+    await keepAlive(pair);
+    return (await change(groups[pairs.indexOf(pair)] as Group, CHANGES)).joins.length;
+  });
+  await warmUp(context, pairs, "rebalances", round);
   for (let run = 0; run < context.extent.runs; run++) {
     for (const [index, { system }] of pairs.entries()) {
       const { leaves, joins } = await change(groups[index] as Group, CHANGES);

@@ -1,7 +1,7 @@
 import type { Row } from "../report.ts";
 import type { ShareWindow } from "../share-load.ts";
 import { makeTopic, type RunningBroker } from "../system.ts";
-import { afterWarmUp, type Context, type Figures, note, type Pair, row } from "./context.ts";
+import { type Context, type Figures, note, type Pair, row } from "./context.ts";
 import { warmTurns } from "./turns.ts";
 
 const load = { topic: "share", recordBytes: 1024, rate: 1000, consumers: 10 };
@@ -18,14 +18,15 @@ export async function shareFigures(context: Context, pairs: readonly Pair[]): Pr
     await makeTopic(running.brokers[0] as RunningBroker, { name: load.topic, partitions: PARTITIONS });
   }
   await warmTurns<ShareWindow>(context, pairs, {
-    measure: ({ running }, windowMs) => share(running, { ...load, warmUpMs: context.extent.clientWarmUpMs, windowMs }),
+    workload: "share group",
+    measure: ({ running }, times) => share(running, { ...load, ...times }),
     figureOf: perCpuSecond,
     describe: ({ system }, window) =>
       `${system.name}: a share group read ${Math.round(window.records / window.seconds)} records/s, ` +
       `${Math.round(perCpuSecond(window))} per broker CPU-second`,
     seen: ({ system }, window) => note(efficiency, system.name, perCpuSecond(window)),
   });
-  const cpu = `per broker CPU-second ${afterWarmUp(context)}`;
+  const cpu = "per broker CPU-second";
   const rate = `${load.rate.toLocaleString("en-US")} records/s`;
   return [
     row(efficiency, {

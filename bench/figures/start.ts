@@ -1,6 +1,13 @@
 import { residentBytes, sleep } from "../machine.ts";
 import type { Row } from "../report.ts";
+import type { Running } from "../system.ts";
 import { type Context, type Figures, note, row, say, withSystem } from "./context.ts";
+
+/** The mean resident memory of the brokers after five idle seconds, in megabytes. */
+export async function idleMegabytes({ brokers }: Running): Promise<number> {
+  await sleep(5000);
+  return brokers.reduce((sum, { pid }) => sum + residentBytes(pid), 0) / brokers.length / 1e6;
+}
 
 /** How long three brokers take from nothing to the first acknowledged record, and what they hold when idle. */
 export async function startFigures(context: Context): Promise<Row[]> {
@@ -9,9 +16,7 @@ export async function startFigures(context: Context): Promise<Row[]> {
   for (let run = 0; run < context.extent.runs; run++) {
     for (const system of context.systems) {
       await withSystem(system, { restartsBrokers: true }, async (running) => {
-        await sleep(5000);
-        const megabytes = running.brokers.map((broker) => residentBytes(broker.pid) / 1e6);
-        const mean = megabytes.reduce((sum, value) => sum + value, 0) / megabytes.length;
+        const mean = await idleMegabytes(running);
         say(`${system.name}: usable in ${Math.round(running.startMs)} ms, idle ${Math.round(mean)} MB a broker`);
         note(starts, system.name, running.startMs);
         note(memory, system.name, mean);
@@ -27,7 +32,7 @@ export async function startFigures(context: Context): Promise<Row[]> {
     }),
     row(memory, {
       group: "Memory and startup",
-      figure: "resident memory per broker, idle",
+      figure: "resident memory per broker, idle, cold",
       unit: "MB",
       better: "less",
     }),

@@ -44,9 +44,9 @@ async function atRate(
   on: { tail: MeasureTail; rate: number; seen(pair: Pair, window: TailWindow): void },
 ): Promise<void> {
   const { tail, rate, seen } = on;
-  const warmUpMs = context.extent.clientWarmUpMs;
   await warmTurns<TailWindow>(context, pairs, {
-    measure: ({ running }, windowMs) => tail(running, { ...load, rate, warmUpMs, windowMs }),
+    workload: `consumers at the tail of ${rate.toLocaleString("en-US")} records/s`,
+    measure: ({ running }, times) => tail(running, { ...load, rate, ...times }),
     figureOf: efficiencyOf,
     describe,
     seen,

@@ -1,9 +1,9 @@
 import { writeToEach } from "../every-partition.ts";
 import type { Load, Window, WindowTimes } from "../load.ts";
 import type { Row } from "../report.ts";
-import { makeTopic, type RunningBroker, withConnection } from "../system.ts";
-import { deleteTopic } from "../requests.ts";
-import { afterWarmUp, type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+import { makeTopic, type RunningBroker } from "../system.ts";
+import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+import { deletingAfter } from "./topics.ts";
 import { warmTurns } from "./turns.ts";
 
 type Shape = Omit<Load, "topic">;
@@ -24,12 +24,11 @@ async function measure(
 ): Promise<Window> {
   const topic = `load-${++topics}`;
   const broker = pair.running.brokers[0] as RunningBroker;
-  await makeTopic(broker, { name: topic, partitions });
-  await writeToEach(pair.running, topic);
-  const window = await context.client.load(pair.running, { ...shape, topic }, times);
-  const code = await withConnection(broker, (connection) => deleteTopic(connection, topic));
-  if (code !== 0) throw new Error(`${pair.system.name} did not delete topic ${topic}: code ${code}`);
-  return window;
+  return await deletingAfter(pair, [topic], async () => {
+    await makeTopic(broker, { name: topic, partitions });
+    await writeToEach(pair.running, topic);
+    return await context.client.load(pair.running, { ...shape, topic }, times);
+  });
 }
 
 const perCpuSecond = (window: Window): number => window.records / window.brokerCpuSeconds;
@@ -47,11 +46,12 @@ function describe(pair: Pair, shape: Shape, window: Window): string {
 const warmRuns = (
   context: Context,
   pairs: readonly Pair[],
-  shape: Shape,
+  { workload, shape }: { workload: string; shape: Shape },
   seen: (pair: Pair, window: Window) => void,
 ): Promise<void> =>
   warmTurns(context, pairs, {
-    measure: (pair, windowMs) => measure(context, pair, shape, { warmUpMs: context.extent.clientWarmUpMs, windowMs }),
+    workload,
+    measure: (pair, times) => measure(context, pair, shape, times),
     figureOf: perCpuSecond,
     describe: (pair, window) => describe(pair, shape, window),
     seen,
@@ -84,34 +84,51 @@ export function coldRow(figures: Figures): Row {
   return row(figures, { group: "Produce", figure, unit: "MB", better: "more" });
 }
 
-/** Warm runs, the systems by turns; calls `seen` with the megabytes of 1 KB records for each broker CPU-second. */
+/** The megabytes that a number of the 1 KB records hold. */
+export const megabytesOf = (records: number): number => (records * kilobytes.recordBytes) / 1e6;
+
+export interface LargeBatchRound {
+  readonly megabytesPerCpuSecond: number;
+  readonly megabytesPerSecond: number;
+  readonly residentMegabytes: number;
+}
+
+/** Warms up on 1 KB records in 128 KiB batches, then calls `seen` with each measured round. */
 export const largeBatchRuns = (
   context: Context,
   pairs: readonly Pair[],
-  seen: (pair: Pair, megabytes: number) => void,
-): Promise<void> => warmRuns(context, pairs, kilobytes, (pair, window) => seen(pair, megabytesPer(window, kilobytes)));
+  workload: string,
+  seen: (pair: Pair, round: LargeBatchRound) => void,
+): Promise<void> =>
+  warmRuns(context, pairs, { workload, shape: kilobytes }, (pair, window) =>
+    seen(pair, {
+      megabytesPerCpuSecond: megabytesPer(window, kilobytes),
+      megabytesPerSecond: megabytesOf(window.records) / window.seconds,
+      residentMegabytes: window.residentBytes / 1e6,
+    }),
+  );
 
 /** Records and megabytes that one second of the brokers' processor time carries, warm. */
 export async function throughputFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const [large, tiny, single, memory, rate]: [Figures, Figures, Figures, Figures, Figures] = [{}, {}, {}, {}, {}];
-  await warmRuns(context, pairs, kilobytes, ({ system }, window) => {
-    note(large, system.name, megabytesPer(window, kilobytes));
-    note(memory, system.name, window.residentBytes / 1e6);
-    note(rate, system.name, (window.records * kilobytes.recordBytes) / window.seconds / 1e6);
+  await largeBatchRuns(context, pairs, "produce 1 KB records", ({ system }, round) => {
+    note(large, system.name, round.megabytesPerCpuSecond);
+    note(memory, system.name, round.residentMegabytes);
+    note(rate, system.name, round.megabytesPerSecond);
   });
-  await warmRuns(context, pairs, small, ({ system }, window) => {
+  await warmRuns(context, pairs, { workload: "produce 100 B records", shape: small }, ({ system }, window) => {
     note(tiny, system.name, perCpuSecond(window) / 1000);
   });
-  await warmRuns(context, pairs, unbatched, ({ system }, window) => {
+  await warmRuns(context, pairs, { workload: "produce unbatched records", shape: unbatched }, ({ system }, window) => {
     note(single, system.name, perCpuSecond(window));
   });
   const lz4: Figures = {};
   if (context.client.compresses) {
-    await warmRuns(context, pairs, compressed, ({ system }, window) => {
+    await warmRuns(context, pairs, { workload: "produce with lz4", shape: compressed }, ({ system }, window) => {
       note(lz4, system.name, megabytesPer(window, compressed));
     });
   }
-  const cpu = `per broker CPU-second ${afterWarmUp(context)}`;
+  const cpu = "per broker CPU-second";
   return [
     row(large, {
       group: "Produce",
@@ -139,7 +156,7 @@ export async function throughputFigures(context: Context, pairs: readonly Pair[]
     }),
     row(rate, {
       group: "Produce",
-      figure: `produce 1 KB records in 128 KiB batches, maximum throughput ${afterWarmUp(context)}`,
+      figure: "produce 1 KB records in 128 KiB batches, maximum throughput",
       unit: "MB/s",
       better: "more",
     }),

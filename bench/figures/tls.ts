@@ -3,8 +3,9 @@ import { Crowd } from "../crowd.ts";
 import { residentBytes, sleep } from "../machine.ts";
 import type { Row } from "../report.ts";
 import type { RunningBroker, System } from "../system.ts";
-import { afterWarmUp, type Context, type Figures, note, row, say, withPairs } from "./context.ts";
+import { type Context, type Figures, note, row, say, withPairs } from "./context.ts";
 import { largeBatchRuns } from "./throughput.ts";
+import { promptDeletion } from "./topics.ts";
 
 const CLIENTS = 2000;
 const RELAY_WINDOW_MS_MAX = 2000;
@@ -37,15 +38,16 @@ export async function tlsFigures(context: Context): Promise<Row[]> {
   const [carried, shares, added, memory]: [Figures, Figures, Figures, Figures] = [{}, {}, {}, {}];
   const isOurs = ({ name }: System): boolean => name === "Tidemark";
   const alone = { ...context, systems: context.systems.filter(isOurs) };
-  await withPairs(alone, {}, (plain) =>
-    withPairs(context, { hasTls: true }, async (secure) => {
+  await withPairs(alone, { config: promptDeletion }, (plain) =>
+    withPairs(context, { hasTls: true, config: promptDeletion }, async (secure) => {
       for (const { system, running } of secure.filter((pair) => isOurs(pair.system))) {
         const megabytes = await memoryOfIdleClients(running.brokers[0] as RunningBroker);
         say(`${system.name}: ${Math.round(megabytes)} MB with ${CLIENTS} idle connections over TLS`);
         note(memory, system.name, megabytes);
       }
+      const workload = "produce over TLS (Tidemark: first in plaintext)";
       let inPlaintext = 0;
-      await largeBatchRuns(context, [...plain, ...secure], (pair, megabytes) => {
+      await largeBatchRuns(context, [...plain, ...secure], workload, (pair, { megabytesPerCpuSecond: megabytes }) => {
         const { name } = pair.system;
         if (plain.includes(pair)) {
           inPlaintext = megabytes;
@@ -63,7 +65,7 @@ export async function tlsFigures(context: Context): Promise<Row[]> {
   const cost = { group: "Produce", unit: "ms", better: "less" } as const;
   const ofNode = { Tidemark: await addedByNode(context) };
   return [
-    row(carried, { group: "Produce", figure: `${figure} ${afterWarmUp(context)}`, unit: "MB", better: "more" }),
+    row(carried, { group: "Produce", figure, unit: "MB", better: "more" }),
     row(shares, { group: "Produce", figure: `${figure}, relative to plaintext`, unit: "%", better: "more" }),
     row(added, { ...cost, figure: "CPU time that TLS adds per MB produced" }),
     row(ofNode, { ...cost, figure: "CPU time that TLS adds per MB in three Node processes that only relay bytes" }),

@@ -8,10 +8,10 @@ import { percentile } from "../statistics.ts";
 import { makeTopic, type RunningBroker } from "../system.ts";
 import { TransactionalProducer } from "../transactional-producer.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+import { repeating, warmUp } from "./turns.ts";
 
 const topic = "transaction-latency";
 const TRANSACTIONS = 200;
-const WARM_UP_TRANSACTIONS = 300;
 const FETCH_BYTES_MAX = 1_048_576;
 
 /** Milliseconds from the request that commits. */
@@ -86,11 +86,9 @@ const median = (values: readonly number[]): number =>
 export async function transactionLatencyFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const [answered, read]: [Figures, Figures] = [{}, {}];
   const commits = new Map<Pair, Commits>();
-  for (const pair of pairs) {
-    const begun = await Commits.begin(pair);
-    commits.set(pair, begun);
-    await several(begun, WARM_UP_TRANSACTIONS);
-  }
+  for (const pair of pairs) commits.set(pair, await Commits.begin(pair));
+  const round = repeating(async (pair) => (await several(commits.get(pair)!, TRANSACTIONS)).length);
+  await warmUp(context, pairs, "transactions of one record", round);
   for (let run = 0; run < context.extent.runs; run++) {
     for (const [{ system }, begun] of commits) {
       const seen = await several(begun, TRANSACTIONS);

@@ -2,7 +2,7 @@ import { recordsIn } from "../log-ends.ts";
 import type { Row } from "../report.ts";
 import { makeTopic, type RunningBroker } from "../system.ts";
 import type { TransactionalWindow } from "../transactional-load.ts";
-import { afterWarmUp, type Context, type Figures, note, type Pair, row } from "./context.ts";
+import { type Context, type Figures, note, type Pair, row } from "./context.ts";
 import { warmTurns } from "./turns.ts";
 
 const load = { topic: "transactions", producers: 10, records: 100, recordBytes: 1024 };
@@ -20,9 +20,10 @@ export async function transactionFigures(context: Context, pairs: readonly Pair[
     await makeTopic(running.brokers[0] as RunningBroker, { name: load.topic, partitions: PARTITIONS });
   }
   await warmTurns<TransactionalWindow>(context, pairs, {
-    async measure({ system, running }, windowMs) {
+    workload: "transactions",
+    async measure({ system, running }, times) {
       const before = await recordsIn(running, load.topic);
-      const window = await transactions(running, { ...load, warmUpMs: context.extent.clientWarmUpMs, windowMs });
+      const window = await transactions(running, { ...load, ...times });
       const written = (await recordsIn(running, load.topic)) - before;
       if (written < window.transactions * load.records) throw new Error(`${system.name} has ${written} records`);
       return window;
@@ -40,13 +41,13 @@ export async function transactionFigures(context: Context, pairs: readonly Pair[
   return [
     row(efficiency, {
       group: "Transactions",
-      figure: `${figure}, per broker CPU-second ${afterWarmUp(context)}`,
+      figure: `${figure}, per broker CPU-second`,
       unit: "transactions",
       better: "more",
     }),
     row(rate, {
       group: "Transactions",
-      figure: `${figure}, maximum throughput ${afterWarmUp(context)}`,
+      figure: `${figure}, maximum throughput`,
       unit: "transactions/s",
       better: "more",
     }),

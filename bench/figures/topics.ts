@@ -1,0 +1,40 @@
+import { readdirSync, statSync } from "node:fs";
+import path from "node:path";
+import { sleep } from "../machine.ts";
+import { deleteTopic } from "../requests.ts";
+import { type RunningBroker, until, withConnection } from "../system.ts";
+import { folderOf, type Pair } from "./context.ts";
+
+/** By default, Kafka keeps the files of a deleted topic for a minute, and several rounds would fill the disk. */
+export const promptDeletion = { "log.segment.delete.delay.ms": "1000" };
+
+/** Allows for logs and metadata that grow meanwhile. */
+const GROWTH_BYTES_MAX = 200e6;
+const BLOCK_BYTES = 512;
+
+/** @throws Error if a directory disappears during the scan */
+function diskBytesOf({ system, running }: Pair): number {
+  const directory = folderOf(system, { hasTls: running.brokers[0]?.access !== undefined });
+  const blocks = readdirSync(directory, { recursive: true, encoding: "utf8" }).map(
+    (name) => statSync(path.join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0,
+  );
+  return blocks.reduce((sum, count) => sum + count, 0) * BLOCK_BYTES;
+}
+
+/**
+ * Runs `use`, which creates `topics`. Even if `use` fails, deletes the topics and waits until their files are gone, so
+ * that the disk does not fill and the deletion does not run during the other system's round.
+ */
+export async function deletingAfter<T>(pair: Pair, topics: readonly string[], use: () => Promise<T>): Promise<T> {
+  const before = await until("the size of the data", { limitMs: 10_000 }, async () => diskBytesOf(pair));
+  try {
+    return await use();
+  } finally {
+    const broker = pair.running.brokers[0] as RunningBroker;
+    for (const topic of topics) await withConnection(broker, (connection) => deleteTopic(connection, topic));
+    await until(`${pair.system.name} to delete ${topics.join(", ")}`, { limitMs: 120_000 }, async () => {
+      await sleep(200);
+      return diskBytesOf(pair) <= before + GROWTH_BYTES_MAX || undefined;
+    });
+  }
+}

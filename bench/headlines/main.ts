@@ -1,0 +1,139 @@
+import { mkdirSync, readFileSync, renameSync, statfsSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { parseArgs } from "node:util";
+import { javaClient } from "../client.ts";
+import { BENCHMARKS_PAGE, describeSetup, today } from "../document.ts";
+import { say } from "../figures/context.ts";
+import { kafkaJars, root, run } from "../jars.ts";
+import { kafkaSystem } from "../kafka-system.ts";
+import { librdkafkaBinding } from "../librdkafka-load.ts";
+import { nowMs } from "../machine.ts";
+import { holdMemory } from "../memory.ts";
+import { warmUpTableOf } from "../report.ts";
+import { killStartedAtExit } from "../system.ts";
+import { tidemarkSystem } from "../tidemark-system.ts";
+import { HEADLINE_CHART, HEADLINE_RESULT, headlineChartOf, headlinesOf, withHeadlines } from "./render.ts";
+import type { Result } from "./result.ts";
+import { HeadlineRun } from "./run.ts";
+import { RUN_SECONDS_MAX, STAGES } from "./stages.ts";
+
+const NAMES = STAGES.map(({ name }) => name);
+const HELP = `Usage: node bench/headlines/main.ts [--smoke] [--stages LIST] | --publish FILE
+Measure the headline figures of Tidemark and Apache Kafka, in at most 42 minutes.
+  --smoke          test the benchmark with very short rounds; its figures are not results
+  --stages LIST    run only these stages (default: ${NAMES.join()})
+  --publish FILE   measure nothing; write the table and chart of a run's JSON file to docs/
+Every value is saved at once to .cache/bench/headlines-*.json. A complete run without failures is published.`;
+
+const cache = path.join(root, ".cache", "bench");
+/** One produce round takes at most 36 GB, and brokers throttle producers when the disk is nearly full. */
+const FREE_BYTES_MIN = 45e9;
+
+const jsonOf = (result: Result): string => `${JSON.stringify(result, null, 2)}\n`;
+const reportOf = (result: Result, chart: string): string =>
+  `${headlinesOf(result, chart)}\n\n${warmUpTableOf(result.warmUps)}\n`;
+
+function publish(result: Result): void {
+  const docs = path.dirname(BENCHMARKS_PAGE);
+  writeFileSync(BENCHMARKS_PAGE, withHeadlines(readFileSync(BENCHMARKS_PAGE, "utf8"), result));
+  writeFileSync(path.join(docs, HEADLINE_CHART), headlineChartOf(result));
+  writeFileSync(path.join(docs, HEADLINE_RESULT), jsonOf(result));
+  say(`written: ${BENCHMARKS_PAGE}, ${HEADLINE_CHART} and ${HEADLINE_RESULT}`);
+}
+
+/** Writes `base`.json atomically, and the table and chart beside it. */
+function save(result: Result, base: string): void {
+  result.seconds = Math.round(nowMs() / 1000);
+  writeFileSync(`${base}.part`, jsonOf(result));
+  renameSync(`${base}.part`, `${base}.json`);
+  writeFileSync(`${base}.md`, reportOf(result, `${path.basename(base)}.svg`));
+  writeFileSync(`${base}.svg`, headlineChartOf(result));
+}
+
+async function newResult(isSmokeTest: boolean, memory: string): Promise<Result> {
+  const args = process.argv.slice(2).join(" ");
+  const git = await run("git", ["describe", "--always", "--dirty", "--exclude=*"]);
+  const java = /version "([^"]+)"/.exec((await run("java", ["-version"])).output)?.[1];
+  return {
+    isSmokeTest,
+    isFinished: false,
+    command: `make bench-headlines${args === "" ? "" : ` ARGS="${args}"`}`,
+    date: today(),
+    commit: git.status === 0 ? git.output.trim() : "unknown",
+    setup: `${describeSetup()} on Java ${java}, librdkafka of ${librdkafkaBinding()}`,
+    memory,
+    seconds: 0,
+    figures: {},
+    workloads: {},
+    warmUps: [],
+    failures: [],
+  };
+}
+
+async function measure(isSmokeTest: boolean, names: readonly string[]): Promise<number> {
+  mkdirSync(cache, { recursive: true });
+  const { bavail, bsize } = statfsSync(cache);
+  if (!isSmokeTest && bavail * bsize < FREE_BYTES_MIN) throw new Error(`${cache} needs 45 GB of free disk space`);
+  const jars = await kafkaJars();
+  if (!jars.ok) throw new Error(`Apache Kafka is unavailable: ${jars.reason}`);
+  // Pinning touches nearly all free memory, which a smoke test should leave to other programs.
+  const held = isSmokeTest ? undefined : await holdMemory(cache);
+  const result = await newResult(isSmokeTest, held?.says ?? "not pinned");
+  const stamp = new Date().toISOString().slice(0, 19).replaceAll(":", "");
+  const base = path.join(cache, `headlines-${isSmokeTest ? "SMOKE-TEST-" : ""}${stamp}`);
+  say(`${result.setup}; ${result.memory}; saving to ${base}.json`);
+  const stop = (): void => {
+    save(result, base);
+    console.error(`bench: stopped after ${RUN_SECONDS_MAX} s; ${base}.json has the figures so far`);
+    process.exit(1);
+  };
+  setTimeout(stop, RUN_SECONDS_MAX * 1000 - nowMs()).unref();
+  // A callback of a failed stage must not end the run. The failure is noted, so the run is not published.
+  process.on("uncaughtException", (error) => {
+    console.error(error);
+    result.failures.push({ stage: "background", error: error.message });
+  });
+  const systems = [tidemarkSystem, kafkaSystem(jars.folder)];
+  const headlineRun = new HeadlineRun({ systems, client: javaClient(jars.folder) }, result, () => save(result, base));
+  await headlineRun.measure(STAGES.filter(({ name }) => names.includes(name))).finally(() => held?.release());
+  result.isFinished = true;
+  save(result, base);
+  console.log(`\n${reportOf(result, `${base}.svg`)}`);
+  if (result.failures.length > 0) {
+    console.error(`bench: failed: ${result.failures.map(({ stage }) => stage).join(", ")}; see ${base}.json`);
+    return 1;
+  }
+  if (!isSmokeTest && NAMES.every((name) => names.includes(name))) publish(result);
+  return 0;
+}
+
+async function main(): Promise<number> {
+  const { values } = parseArgs({
+    options: {
+      smoke: { type: "boolean", default: false },
+      stages: { type: "string", default: NAMES.join() },
+      publish: { type: "string" },
+      help: { type: "boolean", default: false },
+    },
+  });
+  const names = values.stages.split(",");
+  if (values.help || !names.every((name) => NAMES.includes(name))) {
+    console.log(HELP);
+    return values.help ? 0 : 1;
+  }
+  if (values.publish === undefined) return await measure(values.smoke, names);
+  const result = JSON.parse(readFileSync(values.publish, "utf8")) as Result;
+  if (typeof result.isSmokeTest !== "boolean") throw new Error(`${values.publish} is not the result of a run`);
+  publish(result);
+  return 0;
+}
+
+killStartedAtExit();
+try {
+  process.exitCode = await main();
+} catch (error) {
+  for (let cause: unknown = error; Error.isError(cause); cause = cause.cause) console.error(`bench: ${cause.message}`);
+  process.exitCode = 1;
+}
+// A failed stage may have left timers and sockets behind.
+process.exit();

@@ -1,0 +1,56 @@
+import { expect, test } from "@jest/globals";
+import { headlineChartOf, headlinesOf, withHeadlines } from "./render.ts";
+import type { Result } from "./result.ts";
+
+const result: Result = {
+  isSmokeTest: false,
+  isFinished: true,
+  command: "make bench-headlines",
+  date: "2026-01-01",
+  commit: "0000000",
+  setup: "a machine",
+  memory: "pinned",
+  seconds: 600,
+  figures: {
+    produceJava: { Tidemark: [190, 200, 210], "Apache Kafka": [100] },
+    compaction: { Tidemark: [8], "Apache Kafka": [2] },
+    latency: { Tidemark: [9, 10, 13], "Apache Kafka": [12] },
+    backlog: { Tidemark: [1000] },
+  },
+  workloads: { latency: "latency" },
+  warmUps: [{ workload: "latency", system: "Apache Kafka", rounds: [1, 2, 3], seconds: 95, isSettled: false }],
+  failures: [{ stage: "backlog", error: "a fetch failed" }],
+};
+const page = ["headlines", "warm-ups"].map((name) => `text\n<!-- ${name} -->\nold\n\n<!-- /${name} -->\n`).join("");
+
+test("the table names the better system, for losses too", () => {
+  expect(headlinesOf(result)).toContain("Java client | 200 MB (190 … 210) | 100 MB | Tidemark, 2.0 × |");
+  expect(headlinesOf(result)).toContain("| 8.00 s | 2.00 s | Kafka, 4.0 × |");
+});
+
+test("table and chart disclose an unsettled warm-up and overlapping ranges", () => {
+  for (const text of [headlinesOf(result), headlineChartOf(result)]) {
+    expect(text).toContain("2,000 records/s (Apache Kafka not settled)");
+    expect(text).toContain("1.2 × (ranges overlap)");
+  }
+});
+
+test("a failed stage leaves its row in the table, without a ratio", () => {
+  expect(headlinesOf(result)).toContain("| backlog read per leader CPU-second | 1,000 MB | – | – |");
+  expect(headlinesOf(result)).toContain("The stage `backlog` failed");
+});
+
+test("publishing replaces only the generated regions, and can be repeated", () => {
+  const published = withHeadlines(page, result);
+  expect(published).not.toMatch(/^old$/m);
+  expect(published.match(/^text$/gm)).toHaveLength(2);
+  expect(published).toContain("| latency | – | 95 s, 3 rounds, **not settled** |");
+  expect(withHeadlines(published, result)).toBe(published);
+});
+
+test("a smoke test is labelled in table and chart, and cannot be published", () => {
+  const smoke = { ...result, isSmokeTest: true };
+  expect(headlinesOf(smoke)).toContain("| SMOKE TEST, NOT A RESULT |");
+  expect(headlineChartOf(smoke)).toContain("SMOKE TEST, NOT A RESULT");
+  expect(() => withHeadlines(page, smoke)).toThrow("cannot be published");
+});

@@ -1,0 +1,104 @@
+import { withRegion } from "../document.ts";
+import { row } from "../figures/context.ts";
+import { tag } from "../plots.ts";
+import { cell, warmUpTableOf } from "../report.ts";
+import { HEADLINES, type HeadlineId, type Result } from "./result.ts";
+
+export const HEADLINE_CHART = "benchmarks-headlines.svg";
+export const HEADLINE_RESULT = "benchmarks-headlines.json";
+const SMOKE_WARNING = "SMOKE TEST, NOT A RESULT: the rounds were too short, and nothing was warmed up.";
+
+interface Line {
+  readonly name: string;
+  /** The medians and ranges of Tidemark and Kafka. */
+  readonly cells: readonly string[];
+  /** Tidemark's advantage: above 1 where it is better. Undefined unless both medians are positive. */
+  readonly advantage: number | undefined;
+  /** True if the ranges of the two systems overlap. */
+  readonly overlaps: boolean;
+}
+
+function lineOf(result: Result, id: HeadlineId): Line {
+  const { name, unit, better } = HEADLINES[id];
+  const { tidemark, kafka } = row(result.figures[id] ?? {}, { group: "Produce", figure: name, unit, better });
+  const unsettled = result.warmUps.filter(({ workload, isSettled }) => workload === result.workloads[id] && !isSettled);
+  const remark = unsettled.length === 0 ? "" : ` (${unsettled.map(({ system }) => system).join(", ")} not settled)`;
+  const line = { name: name + remark, cells: [cell(tidemark, unit), cell(kafka, unit)] };
+  if (tidemark === undefined || kafka === undefined || tidemark.median <= 0 || kafka.median <= 0) {
+    return { ...line, advantage: undefined, overlaps: false };
+  }
+  const advantage = better === "more" ? tidemark.median / kafka.median : kafka.median / tidemark.median;
+  return { ...line, advantage, overlaps: tidemark.least <= kafka.greatest && kafka.least <= tidemark.greatest };
+}
+
+const linesOf = (result: Result): Line[] => (Object.keys(HEADLINES) as HeadlineId[]).map((id) => lineOf(result, id));
+const winnerOf = (advantage: number): "Tidemark" | "Kafka" => (advantage > 1 ? "Tidemark" : "Kafka");
+
+function factorOf({ advantage = 1, overlaps }: Line): string {
+  const factor = Math.max(advantage, 1 / advantage);
+  return `${factor.toFixed(factor < 10 ? 1 : 0)} ×${overlaps ? " (ranges overlap)" : ""}`;
+}
+
+/** The chart, the table and the origin of a run, in Markdown. */
+export function headlinesOf(result: Result, chartFile = HEADLINE_CHART): string {
+  const rows = linesOf(result).map((line) => {
+    const better = line.advantage === undefined ? "–" : `${winnerOf(line.advantage)}, ${factorOf(line)}`;
+    return `| ${[line.name, ...line.cells, better].join(" | ")} |`;
+  });
+  const first = result.isSmokeTest ? "SMOKE TEST, NOT A RESULT" : "figure";
+  const origin = [
+    `Medians (minimum … maximum), measured by \`${result.command}\` in ${Math.round(result.seconds / 60)} minutes on`,
+    `${result.date} at commit ${result.commit}: ${result.setup}. Memory: ${result.memory}.`,
+    ...(result.isFinished ? [] : ["**The run did not finish.**"]),
+    ...result.failures.map(({ stage }) => `**The stage \`${stage}\` failed**, so its figures lack rounds.`),
+  ];
+  return [
+    ...(result.isSmokeTest ? [`**${SMOKE_WARNING}**`] : []),
+    `![The headline figures as ratios between Tidemark and Apache Kafka](${chartFile})`,
+    [`| ${first} | Tidemark | Apache Kafka | better |`, "|---|---|---|---|", ...rows].join("\n"),
+    origin.join(" "),
+  ].join("\n\n");
+}
+
+/** docs/benchmarks.md with the figures and warm-up times of a run. @throws Error for a smoke test */
+export function withHeadlines(page: string, result: Result): string {
+  if (result.isSmokeTest) throw new Error("the result of a smoke test cannot be published");
+  const withFigures = withRegion(page, { name: "headlines", text: headlinesOf(result) });
+  return withRegion(withFigures, { name: "warm-ups", text: warmUpTableOf(result.warmUps) });
+}
+
+const CHART = { width: 960, axis: 660, reach: 170, top: 34, rowHeight: 24 } as const;
+const COLORS = { Tidemark: "#0b6fb8", Kafka: "#c2570c" } as const;
+
+/** One bar per headline on a logarithmic scale: to the right where Tidemark is better, to the left where Kafka is. */
+export function headlineChartOf(result: Result): string {
+  const { width, axis, reach, top, rowHeight } = CHART;
+  const lines = linesOf(result);
+  const lengthOf = ({ advantage = 1 }: Line): number => Math.abs(Math.log(advantage));
+  const scale = reach / Math.max(Math.log(10), ...lines.map(lengthOf));
+  const bars = lines.flatMap((line, index) => {
+    const y = top + index * rowHeight;
+    const name = tag("text", { x: 12, y: y + 15 }, line.name);
+    if (line.advantage === undefined) return [name, tag("text", { x: axis + 6, y: y + 15 }, "no ratio")];
+    const [length, fill] = [lengthOf(line) * scale, COLORS[winnerOf(line.advantage)]];
+    const left = line.advantage > 1 ? axis : axis - length;
+    return [
+      name,
+      tag("rect", { x: left, y: y + 3, width: length, height: rowHeight - 8, fill }),
+      tag("text", { x: left + length + 6, y: y + 15, fill }, factorOf(line)),
+    ];
+  });
+  const height = top + lines.length * rowHeight + 12;
+  const content = [
+    tag("rect", { width, height, fill: "#fff" }),
+    ...(result.isSmokeTest
+      ? [tag("text", { x: 12, y: 22, fill: "#c00", "font-weight": "bold" }, SMOKE_WARNING.split(":")[0])]
+      : []),
+    tag("text", { x: axis - 8, y: 22, fill: COLORS.Kafka, "text-anchor": "end" }, "Kafka is better"),
+    tag("text", { x: axis + 8, y: 22, fill: COLORS.Tidemark }, "Tidemark is better (logarithmic scale)"),
+    ...bars,
+    tag("line", { x1: axis, x2: axis, y1: 10, y2: height - 8, stroke: "#555" }),
+  ];
+  const frame = { xmlns: "http://www.w3.org/2000/svg", width, height, viewBox: `0 0 ${width} ${height}` };
+  return tag("svg", { ...frame, "font-family": "sans-serif", "font-size": 12, fill: "#222" }, content.join(""));
+}

@@ -1,0 +1,103 @@
+import { once } from "node:events";
+import { compactionConfig } from "../figures/compaction.ts";
+import { type Context, folderOf, note, type Pair, say } from "../figures/context.ts";
+import { promptDeletion } from "../figures/topics.ts";
+import { nowMs, sleep } from "../machine.ts";
+import { digits } from "../report.ts";
+import { isAlive, killClients, type Running, type System } from "../system.ts";
+import { FULL_WARM_UP } from "../warm-up.ts";
+import { HEADLINES, type Result } from "./result.ts";
+import type { Stage, StageContext } from "./stages.ts";
+
+/** A stage that is this much later than planned is considered hung, and is abandoned. */
+const OVERRUN_MS_MAX = 180_000;
+/** How long an abandoned stage may take to delete its topics. */
+const CLEAN_UP_MS_MAX = 20_000;
+
+const FULL = { runs: 3, coldWindowMs: 0, warmUp: FULL_WARM_UP, backlogRecords: 1_000_000 };
+const SMOKE = { ...FULL, runs: 1, warmUp: { roundMs: 2000, kafkaMinimumMs: 0 }, backlogRecords: 100_000 };
+
+/** Runs stages one after the other, and saves the result after every value. `nowMs()` counts from the process start. */
+export class HeadlineRun {
+  readonly #base: Pick<Context, "systems" | "client">;
+  readonly #result: Result;
+  readonly #save: () => void;
+  readonly #clusters = new Map<System, Running>();
+
+  constructor(base: Pick<Context, "systems" | "client">, result: Result, save: () => void) {
+    this.#base = base;
+    this.#result = result;
+    this.#save = save;
+  }
+
+  /** A stage that fails or hangs is noted in the result, and the next stage runs. */
+  async measure(stages: readonly Stage[]): Promise<void> {
+    try {
+      for (const stage of stages) {
+        say(`stage ${stage.name} starts at ${Math.round(nowMs() / 1000)} s`);
+        await this.#stage(stage).catch((error: unknown) => this.#fail(stage, error));
+      }
+    } finally {
+      await Promise.all(Array.from(this.#clusters.values(), (running) => running.stop()));
+    }
+  }
+
+  #fail({ name }: Stage, error: unknown): void {
+    const messages: string[] = [];
+    for (let cause = error; Error.isError(cause); cause = cause.cause) messages.push(cause.message);
+    say(`stage ${name} failed: ${messages.join(": ")}`);
+    this.#result.failures.push({ stage: name, error: messages.join(": ") });
+    this.#save();
+  }
+
+  async #stage(stage: Stage): Promise<void> {
+    const limitMs = Math.max(0, stage.endsAtSeconds * 1000 - nowMs()) + OVERRUN_MS_MAX;
+    const signal = AbortSignal.timeout(Math.round(limitMs));
+    const pairs = stage.workload === undefined ? [] : await this.#pairs();
+    const work = stage.run(this.#contextOf(stage, signal), pairs);
+    const overrun = once(signal, "abort").then(() => "overrun" as const);
+    if ((await Promise.race([work, overrun])) !== "overrun") return;
+    killClients();
+    await Promise.race([work.catch(() => undefined), sleep(CLEAN_UP_MS_MAX)]);
+    throw new Error(`it did not end within ${Math.round(limitMs / 1000)} s`);
+  }
+
+  /** The shared clusters. A cluster that has lost a process is replaced, and its warm-up starts again. */
+  async #pairs(): Promise<Pair[]> {
+    const pairs: Pair[] = [];
+    for (const system of this.#base.systems) {
+      let running = this.#clusters.get(system);
+      if (running?.pids.every(isAlive) !== true) {
+        await running?.stop();
+        running = await system.start(folderOf(system), { config: { ...compactionConfig, ...promptDeletion } });
+        this.#clusters.set(system, running);
+      }
+      pairs.push({ system, running });
+    }
+    return pairs;
+  }
+
+  #contextOf(stage: Stage, signal: AbortSignal): StageContext {
+    const result = this.#result;
+    const shortened = { clientWarmUpMs: Math.min(stage.times.clientWarmUpMs, 1000), windowMs: 2000 };
+    return {
+      ...this.#base,
+      extent: result.isSmokeTest ? { ...SMOKE, ...shortened } : { ...FULL, ...stage.times },
+      signal,
+      warmUpUntilMs: result.isSmokeTest ? 0 : (stage.endsAtSeconds - stage.measuredSeconds) * 1000,
+      onWarmUp: (warmUp) => {
+        result.warmUps.push(warmUp);
+        this.#save();
+      },
+      record: (id, { system }, value) => {
+        if (signal.aborted) return;
+        const { name, unit } = HEADLINES[id];
+        say(`${result.isSmokeTest ? "SMOKE TEST: " : ""}${system.name}: ${name}: ${digits(value)} ${unit}`);
+        result.figures[id] ??= {};
+        note(result.figures[id], system.name, value);
+        if (stage.workload !== undefined && id !== "produceCold") result.workloads[id] = stage.workload;
+        this.#save();
+      },
+    };
+  }
+}
