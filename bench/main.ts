@@ -1,20 +1,20 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { javaClient, nodeClient } from "./client.ts";
-import { BENCHMARKS_PAGE, detailsOf, regionOf, withRegion } from "./document.ts";
+import { javaClient, nodeClient } from "./workloads/client.ts";
+import { BENCHMARKS_PAGE, detailsOf, regionOf, withRegion } from "./report/document.ts";
 import { allFigures, figureNames, type Measured } from "./figures/all.ts";
 import { type Context, type Extent, say } from "./figures/context.ts";
-import { kafkaJars, root } from "./jars.ts";
-import { kafkaSystem } from "./kafka-system.ts";
-import { describeMachine, nowMs } from "./machine.ts";
-import { holdMemory } from "./memory.ts";
-import { plotsOf } from "./plots.ts";
-import { renewedDetails } from "./renewal.ts";
-import { tableOf } from "./report.ts";
-import { killStartedAtExit } from "./system.ts";
-import { tidemarkSystem } from "./tidemark-system.ts";
-import { FULL_WARM_UP, type WarmUp } from "./warm-up.ts";
+import { kafkaJars, root } from "./systems/jars.ts";
+import { kafkaSystem } from "./systems/kafka-system.ts";
+import { describeMachine, nowMs } from "./measurement/machine.ts";
+import { holdMemory } from "./measurement/memory.ts";
+import { plotsOf } from "./report/plots.ts";
+import { renewedDetails } from "./report/renewal.ts";
+import { tableOf } from "./report/report.ts";
+import { killStartedAtExit } from "./systems/system.ts";
+import { tidemarkSystem } from "./systems/tidemark-system.ts";
+import { FULL_WARM_UP, type WarmUp } from "./measurement/warm-up.ts";
 
 const help = `Usage: node bench/main.ts [--quick] [--figures LIST] [--system NAME] [--out FILE] [--renew]
   --quick          do two short runs, which test the benchmark but give no reliable figures

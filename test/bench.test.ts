@@ -4,14 +4,14 @@ import { type AddressInfo, createServer } from "node:net";
 import { describe, expect, test } from "@jest/globals";
 import { heartbeat } from "../broker/wire/apis/12-heartbeat.ts";
 import { decodeRequest, encodeResponse, SIZE_BYTES } from "../broker/wire/frame.ts";
-import { ask } from "../bench/ask.ts";
-import { Connection } from "../bench/connection.ts";
-import { regionOf } from "../bench/document.ts";
+import { ask } from "../bench/protocol/ask.ts";
+import { Connection } from "../bench/protocol/connection.ts";
+import { regionOf } from "../bench/report/document.ts";
 import { figureNames } from "../bench/figures/all.ts";
-import { ranges } from "../bench/group-member.ts";
-import { type Row, ratioOf, tableOf } from "../bench/report.ts";
-import { summarise } from "../bench/statistics.ts";
-import { p99Of } from "../bench/steady-batches.ts";
+import { ranges } from "../bench/protocol/group-member.ts";
+import { type Row, ratioOf, tableOf } from "../bench/report/report.ts";
+import { summarise } from "../bench/measurement/statistics.ts";
+import { p99Of } from "../bench/workloads/steady-batches.ts";
 
 const one = (value: number) => summarise([value]);
 const row: Row = {

@@ -7,11 +7,18 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
-import { javaArguments, kafkaJars, root, run } from "../bench/jars.ts";
-import { bootstrapOf } from "../bench/load.ts";
-import { recordsIn } from "../bench/log-ends.ts";
-import { killStartedAtExit, makeTopic, type Running, type RunningBroker, signal, until } from "../bench/system.ts";
-import { tidemarkSystem } from "../bench/tidemark-system.ts";
+import { javaArguments, kafkaJars, root, run } from "../bench/systems/jars.ts";
+import { bootstrapOf } from "../bench/workloads/load.ts";
+import { recordsIn } from "../bench/protocol/log-ends.ts";
+import {
+  killStartedAtExit,
+  makeTopic,
+  type Running,
+  type RunningBroker,
+  signal,
+  until,
+} from "../bench/systems/system.ts";
+import { tidemarkSystem } from "../bench/systems/tidemark-system.ts";
 
 const topic = "dumped";
 /** Of few keys, so that compaction leaves little of it. */

@@ -5,14 +5,14 @@
 import { rmSync } from "node:fs";
 import path from "node:path";
 import { say } from "../figures/context.ts";
-import { root } from "../jars.ts";
-import { leadersOf } from "../log-ends.ts";
-import { describeMachine, nowMs, sleep } from "../machine.ts";
-import { recordBatch } from "../requests.ts";
-import { summarise } from "../statistics.ts";
-import { p99Of, SteadyProducer } from "../steady-batches.ts";
-import { killStartedAtExit, makeTopic, produceSurely, type Running, withConnection } from "../system.ts";
-import { tidemarkSystem } from "../tidemark-system.ts";
+import { root } from "../systems/jars.ts";
+import { leadersOf } from "../protocol/log-ends.ts";
+import { describeMachine, nowMs, sleep } from "../measurement/machine.ts";
+import { recordBatch } from "../protocol/requests.ts";
+import { summarise } from "../measurement/statistics.ts";
+import { p99Of, SteadyProducer } from "../workloads/steady-batches.ts";
+import { killStartedAtExit, makeTopic, produceSurely, type Running, withConnection } from "../systems/system.ts";
+import { tidemarkSystem } from "../systems/tidemark-system.ts";
 import { damageOneBatch, fillPartition } from "./damaged-partition.ts";
 
 const FOLDER = path.join(root, ".cache", "bench", "damage");

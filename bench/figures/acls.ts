@@ -1,11 +1,11 @@
 import { createAcls } from "../../broker/wire/apis/30-create-acls.ts";
-import { ask } from "../ask.ts";
-import { type ClosedCluster, connectionWithTopic, withClosedCluster } from "../closed-cluster.ts";
-import type { Connection } from "../connection.ts";
-import { rateOf } from "../pace.ts";
-import { cpuSeconds, nowMs } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { produce, recordBatch } from "../requests.ts";
+import { ask } from "../protocol/ask.ts";
+import { type ClosedCluster, connectionWithTopic, withClosedCluster } from "../systems/closed-cluster.ts";
+import type { Connection } from "../protocol/connection.ts";
+import { rateOf } from "../workloads/pace.ts";
+import { cpuSeconds, nowMs } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { produce, recordBatch } from "../protocol/requests.ts";
 import { row, say } from "./context.ts";
 
 const ACLS = 10_000;

@@ -1,4 +1,4 @@
-import type { Row } from "../report.ts";
+import type { Row } from "../report/report.ts";
 import { aclRow } from "./acls.ts";
 import { backlogFigures } from "./backlog.ts";
 import { commandFigures } from "./command.ts";

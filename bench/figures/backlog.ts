@@ -1,10 +1,10 @@
-import { run } from "../jars.ts";
-import { leadersOf } from "../log-ends.ts";
-import { cpuSeconds, nowMs, residentBytes, sleep } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { makeTopic, produceSurely, type RunningBroker, withConnection } from "../system.ts";
-import { Connection } from "../connection.ts";
-import { fetchRecords, nextOffset, recordBatch } from "../requests.ts";
+import { run } from "../systems/jars.ts";
+import { leadersOf } from "../protocol/log-ends.ts";
+import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, produceSurely, type RunningBroker, withConnection } from "../systems/system.ts";
+import { Connection } from "../protocol/connection.ts";
+import { fetchRecords, nextOffset, recordBatch } from "../protocol/requests.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 import { deletingAfter } from "./topics.ts";
 import { alternate, repeating, warmTurns, warmUp } from "./turns.ts";

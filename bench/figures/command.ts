@@ -1,13 +1,13 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { writeToEach } from "../every-partition.ts";
-import { run } from "../jars.ts";
-import { bootstrapOf } from "../load.ts";
-import { recordsIn } from "../log-ends.ts";
-import { nowMs } from "../machine.ts";
-import { packagedCommand } from "../packaged.ts";
-import type { Row } from "../report.ts";
-import { makeTopic, type Running, type RunningBroker } from "../system.ts";
+import { writeToEach } from "../protocol/every-partition.ts";
+import { run } from "../systems/jars.ts";
+import { bootstrapOf } from "../workloads/load.ts";
+import { recordsIn } from "../protocol/log-ends.ts";
+import { nowMs } from "../measurement/machine.ts";
+import { packagedCommand } from "../systems/packaged.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, type Running, type RunningBroker } from "../systems/system.ts";
 import { type Context, folderOf, row, say, withSystem } from "./context.ts";
 
 const topic = "lines";

@@ -1,11 +1,11 @@
 import type { LeaderEpoch, Offset, PartitionIndex } from "#base/ids.ts";
 import { offsetCommit } from "../../broker/wire/apis/08-offset-commit.ts";
 import { offsetFetch } from "../../broker/wire/apis/09-offset-fetch.ts";
-import { ask } from "../ask.ts";
-import { coordinatorOf, Member } from "../group-member.ts";
-import { cpuSeconds, nowMs, sleep } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { makeTopic, type RunningBroker } from "../system.ts";
+import { ask } from "../protocol/ask.ts";
+import { coordinatorOf, Member } from "../protocol/group-member.ts";
+import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { type Context, type Figures, note, type Pair, row } from "./context.ts";
 import { warmTurns } from "./turns.ts";
 

@@ -2,13 +2,20 @@ import type { PartitionIndex } from "#base/ids.ts";
 import { describeLogDirs } from "../../broker/wire/apis/35-describe-log-dirs.ts";
 import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-alter-configs.ts";
 import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
-import { ask } from "../ask.ts";
-import { run } from "../jars.ts";
-import type { WindowTimes } from "../load.ts";
-import { cpuSeconds, nowMs, sleep } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { p99Of, SteadyProducer } from "../steady-batches.ts";
-import { makeTopic, produceSurely, type Running, type RunningBroker, until, withConnection } from "../system.ts";
+import { ask } from "../protocol/ask.ts";
+import { run } from "../systems/jars.ts";
+import type { WindowTimes } from "../workloads/load.ts";
+import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { p99Of, SteadyProducer } from "../workloads/steady-batches.ts";
+import {
+  makeTopic,
+  produceSurely,
+  type Running,
+  type RunningBroker,
+  until,
+  withConnection,
+} from "../systems/system.ts";
 import { type Context, type Figures, note, type Pair, row } from "./context.ts";
 import { deletingAfter } from "./topics.ts";
 import { warmTurns } from "./turns.ts";

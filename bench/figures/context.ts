@@ -1,10 +1,10 @@
 import path from "node:path";
-import type { Client } from "../client.ts";
-import { root } from "../jars.ts";
-import type { Row } from "../report.ts";
-import { summarise } from "../statistics.ts";
-import type { Running, StartOptions, System } from "../system.ts";
-import type { WarmUp, WarmUpRule } from "../warm-up.ts";
+import type { Client } from "../workloads/client.ts";
+import { root } from "../systems/jars.ts";
+import type { Row } from "../report/report.ts";
+import { summarise } from "../measurement/statistics.ts";
+import type { Running, StartOptions, System } from "../systems/system.ts";
+import type { WarmUp, WarmUpRule } from "../measurement/warm-up.ts";
 
 /** How long and how often; a quick bench shows that everything works, not what is true. */
 export interface Extent {

@@ -2,8 +2,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import path from "node:path";
 import { createInterface } from "node:readline";
-import { root } from "../jars.ts";
-import type { Row } from "../report.ts";
+import { root } from "../systems/jars.ts";
+import type { Row } from "../report/report.ts";
 import { type Context, row, say } from "./context.ts";
 
 /** Figures by their names on the command line, each with its runs of `make scale`. */

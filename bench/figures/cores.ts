@@ -3,11 +3,11 @@ import { connect } from "node:net";
 import { partitionIndex } from "#base/ids.ts";
 import { produce } from "../../broker/wire/apis/00-produce.ts";
 import { encodeRequest, SIZE_BYTES } from "../../broker/wire/frame.ts";
-import { recordsIn } from "../log-ends.ts";
-import { nowMs } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { recordBatch } from "../requests.ts";
-import { makeTopic, type Running, type RunningBroker } from "../system.ts";
+import { recordsIn } from "../protocol/log-ends.ts";
+import { nowMs } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { recordBatch } from "../protocol/requests.ts";
+import { makeTopic, type Running, type RunningBroker } from "../systems/system.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 
 const REQUESTS_IN_A_WRITE = 500;

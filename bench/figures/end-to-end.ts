@@ -1,7 +1,7 @@
-import type { Latencies } from "../load.ts";
-import { cpuSeconds } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { makeTopic, type RunningBroker } from "../system.ts";
+import type { Latencies } from "../workloads/load.ts";
+import { cpuSeconds } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { type Context, type Figures, note, type Pair, row } from "./context.ts";
 import { warmTurns } from "./turns.ts";
 

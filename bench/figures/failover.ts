@@ -1,11 +1,11 @@
 import path from "node:path";
-import { startOnIslands } from "../island-system.ts";
-import { Islands } from "../islands.ts";
-import { root } from "../jars.ts";
-import { nowMs, sleep } from "../machine.ts";
-import { Probe } from "../probe.ts";
-import type { Row } from "../report.ts";
-import { makeTopic, type Running, type RunningBroker, signal } from "../system.ts";
+import { startOnIslands } from "../systems/island-system.ts";
+import { Islands } from "../systems/islands.ts";
+import { root } from "../systems/jars.ts";
+import { nowMs, sleep } from "../measurement/machine.ts";
+import { Probe } from "../workloads/probe.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, type Running, type RunningBroker, signal } from "../systems/system.ts";
 import { type Context, type Figures, note, row, say, withSystem } from "./context.ts";
 
 const partitions = 6;

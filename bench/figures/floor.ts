@@ -1,15 +1,15 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import path from "node:path";
-import type { Connection } from "../connection.ts";
-import { root, run } from "../jars.ts";
-import { leadersOf } from "../log-ends.ts";
-import { cpuSeconds, nowMs } from "../machine.ts";
-import { rateOf } from "../pace.ts";
-import type { Row } from "../report.ts";
-import { deleteTopic, produce, recordBatch } from "../requests.ts";
-import { percentile } from "../statistics.ts";
-import { endsWithBench, makeTopic, produceSurely, type Running, withConnection } from "../system.ts";
+import type { Connection } from "../protocol/connection.ts";
+import { root, run } from "../systems/jars.ts";
+import { leadersOf } from "../protocol/log-ends.ts";
+import { cpuSeconds, nowMs } from "../measurement/machine.ts";
+import { rateOf } from "../workloads/pace.ts";
+import type { Row } from "../report/report.ts";
+import { deleteTopic, produce, recordBatch } from "../protocol/requests.ts";
+import { percentile } from "../measurement/statistics.ts";
+import { endsWithBench, makeTopic, produceSurely, type Running, withConnection } from "../systems/system.ts";
 import { type Context, type Pair, row, say } from "./context.ts";
 
 const FOLDER = path.join(root, ".cache", "bench");
@@ -89,8 +89,8 @@ async function ratiosOf(running: Running, runs: number, load: Load): Promise<(fi
 export async function floorFigures({ extent }: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const running = pairs.find(({ system }) => system.name === "Tidemark")?.running;
   if (running === undefined) return [];
-  const built = await run("gcc", ["-O3", "-march=native", "-o", PROGRAM, "bench/floor.c"]);
-  if (built.status !== 0) throw new Error(`bench/floor.c needs gcc: ${built.output}`);
+  const built = await run("gcc", ["-O3", "-march=native", "-o", PROGRAM, "bench/baselines/floor.c"]);
+  if (built.status !== 0) throw new Error(`bench/baselines/floor.c needs gcc: ${built.output}`);
   const windowMs = Math.min(extent.windowMs, WINDOW_MS_MAX);
   const large = await ratiosOf(running, extent.runs, { topic: "floor-large", records: 127, inFlight: 5, windowMs });
   const single = await ratiosOf(running, extent.runs, { topic: "floor-single", records: 1, inFlight: 1, windowMs });

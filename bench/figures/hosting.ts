@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
-import { untilEachEnds, writeToEach } from "../every-partition.ts";
-import { cpuSeconds, nowMs, openFilesOf, residentBytes, sleep } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { requestCosts } from "../request-costs.ts";
-import { isAlive, makeTopic, type RunningBroker, signal, until } from "../system.ts";
+import { untilEachEnds, writeToEach } from "../protocol/every-partition.ts";
+import { cpuSeconds, nowMs, openFilesOf, residentBytes, sleep } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { requestCosts } from "../workloads/request-costs.ts";
+import { isAlive, makeTopic, type RunningBroker, signal, until } from "../systems/system.ts";
 import { type Context, folderOf, type Pair } from "./context.ts";
 import { type About, Series } from "./series.ts";
 import { repeating, warmUp } from "./turns.ts";

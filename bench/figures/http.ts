@@ -1,10 +1,10 @@
 import { Agent, request } from "node:http";
-import { EventReader } from "../event-reader.ts";
-import { leadersOf, recordsIn } from "../log-ends.ts";
-import { nowMs, residentBytes, sleep } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { makeTopic, produceSurely, type Running, type RunningBroker, until } from "../system.ts";
-import { Connection } from "../connection.ts";
+import { EventReader } from "../workloads/event-reader.ts";
+import { leadersOf, recordsIn } from "../protocol/log-ends.ts";
+import { nowMs, residentBytes, sleep } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, produceSurely, type Running, type RunningBroker, until } from "../systems/system.ts";
+import { Connection } from "../protocol/connection.ts";
 import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 

@@ -1,6 +1,6 @@
-import { cpuSeconds, nowMs, sleep } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { makeTopic, type RunningBroker } from "../system.ts";
+import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { type Context, type Figures, note, row, say, withSystem } from "./context.ts";
 
 /** What a broker that holds 1,000 partitions uses while nobody asks anything of it. */

@@ -1,5 +1,5 @@
-import type { Row } from "../report.ts";
-import { makeTopic, type RunningBroker } from "../system.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { type Context, type Figures, note, row, say, withSystem } from "./context.ts";
 import { deletingAfter, promptDeletion } from "./topics.ts";
 import { repeating, warmUp } from "./turns.ts";

@@ -1,9 +1,9 @@
-import type { Client } from "../client.ts";
-import type { Row } from "../report.ts";
-import { cpuSeconds, nowMs } from "../machine.ts";
-import { metadata, produce, recordBatch } from "../requests.ts";
-import { percentile } from "../statistics.ts";
-import { makeTopic, type RunningBroker, withConnection } from "../system.ts";
+import type { Client } from "../workloads/client.ts";
+import type { Row } from "../report/report.ts";
+import { cpuSeconds, nowMs } from "../measurement/machine.ts";
+import { metadata, produce, recordBatch } from "../protocol/requests.ts";
+import { percentile } from "../measurement/statistics.ts";
+import { makeTopic, type RunningBroker, withConnection } from "../systems/system.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 import { repeating, warmUp } from "./turns.ts";
 

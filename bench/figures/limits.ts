@@ -1,9 +1,9 @@
 import path from "node:path";
-import { root } from "../jars.ts";
+import { root } from "../systems/jars.ts";
 import type { Generated } from "../limits/kafka-requests.ts";
 import { LimitedBroker, type Outcome } from "../limits/limited-broker.ts";
-import { nowMs } from "../machine.ts";
-import type { Row } from "../report.ts";
+import { nowMs } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
 import { row, say } from "./context.ts";
 
 const STALL_MS_MAX = 250;

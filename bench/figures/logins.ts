@@ -1,9 +1,9 @@
-import { type ClosedCluster, connectionWithTopic, logInOnce, withClosedCluster } from "../closed-cluster.ts";
-import { rateOf } from "../pace.ts";
-import { cpuSeconds, nowMs, sleep } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { p99Of, type Span, SteadyProducer } from "../steady-batches.ts";
-import { SteadyLogins } from "../steady-logins.ts";
+import { type ClosedCluster, connectionWithTopic, logInOnce, withClosedCluster } from "../systems/closed-cluster.ts";
+import { rateOf } from "../workloads/pace.ts";
+import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { p99Of, type Span, SteadyProducer } from "../workloads/steady-batches.ts";
+import { SteadyLogins } from "../workloads/steady-logins.ts";
 import { type Context, row, say } from "./context.ts";
 
 const LANES = 32;

@@ -1,4 +1,4 @@
-import type { Row } from "../report.ts";
+import type { Row } from "../report/report.ts";
 import type { Context, Pair } from "./context.ts";
 import { Series } from "./series.ts";
 import { measureLoadOf } from "./throughput.ts";

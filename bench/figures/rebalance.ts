@@ -1,9 +1,9 @@
-import { coordinatorOf, Member } from "../group-member.ts";
-import { nowMs, sleep } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { summarise } from "../statistics.ts";
-import { makeTopic, type RunningBroker } from "../system.ts";
-import type { Broker } from "../requests.ts";
+import { coordinatorOf, Member } from "../protocol/group-member.ts";
+import { nowMs, sleep } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { summarise } from "../measurement/statistics.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import type { Broker } from "../protocol/requests.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 import { repeating, warmUp } from "./turns.ts";
 

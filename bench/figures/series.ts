@@ -1,5 +1,5 @@
-import { digits, type Point, type Row } from "../report.ts";
-import type { System } from "../system.ts";
+import { digits, type Point, type Row } from "../report/report.ts";
+import type { System } from "../systems/system.ts";
 import { type Figures, note, row, say } from "./context.ts";
 
 export type About = Omit<Row, "tidemark" | "kafka" | "point">;

@@ -1,6 +1,6 @@
-import type { Row } from "../report.ts";
-import type { ShareWindow } from "../share-load.ts";
-import { makeTopic, type RunningBroker } from "../system.ts";
+import type { Row } from "../report/report.ts";
+import type { ShareWindow } from "../workloads/share-load.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { type Context, type Figures, note, type Pair, row } from "./context.ts";
 import { warmTurns } from "./turns.ts";
 

@@ -1,6 +1,6 @@
-import { residentBytes, sleep } from "../machine.ts";
-import type { Row } from "../report.ts";
-import type { Running } from "../system.ts";
+import { residentBytes, sleep } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import type { Running } from "../systems/system.ts";
 import { type Context, type Figures, note, row, say, withSystem } from "./context.ts";
 
 /** The mean resident memory of the brokers after five idle seconds, in megabytes. */

@@ -1,6 +1,6 @@
-import type { Row } from "../report.ts";
-import { makeTopic, type RunningBroker } from "../system.ts";
-import type { TailWindow } from "../tail.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import type { TailWindow } from "../workloads/tail.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 import { warmTurns } from "./turns.ts";
 

@@ -1,7 +1,7 @@
-import { writeToEach } from "../every-partition.ts";
-import type { Load, Window, WindowTimes } from "../load.ts";
-import type { Row } from "../report.ts";
-import { makeTopic, type RunningBroker } from "../system.ts";
+import { writeToEach } from "../protocol/every-partition.ts";
+import type { Load, Window, WindowTimes } from "../workloads/load.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 import { deletingAfter } from "./topics.ts";
 import { warmTurns } from "./turns.ts";

@@ -1,8 +1,8 @@
-import { bareRelayCost } from "../bare-relay.ts";
-import { Crowd } from "../crowd.ts";
-import { residentBytes, sleep } from "../machine.ts";
-import type { Row } from "../report.ts";
-import type { RunningBroker, System } from "../system.ts";
+import { bareRelayCost } from "../baselines/bare-relay.ts";
+import { Crowd } from "../workloads/crowd.ts";
+import { residentBytes, sleep } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import type { RunningBroker, System } from "../systems/system.ts";
 import { type Context, type Figures, note, row, say, withPairs } from "./context.ts";
 import { largeBatchRuns } from "./throughput.ts";
 import { promptDeletion } from "./topics.ts";

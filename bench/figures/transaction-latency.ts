@@ -1,12 +1,12 @@
 import { producerEpochOf } from "../../broker/wire/records/record-batch.ts";
-import { Connection } from "../connection.ts";
-import { leadersOf } from "../log-ends.ts";
-import { nowMs } from "../machine.ts";
-import type { Row } from "../report.ts";
-import { fetchRecords, nextOffset } from "../requests.ts";
-import { percentile } from "../statistics.ts";
-import { makeTopic, type RunningBroker } from "../system.ts";
-import { TransactionalProducer } from "../transactional-producer.ts";
+import { Connection } from "../protocol/connection.ts";
+import { leadersOf } from "../protocol/log-ends.ts";
+import { nowMs } from "../measurement/machine.ts";
+import type { Row } from "../report/report.ts";
+import { fetchRecords, nextOffset } from "../protocol/requests.ts";
+import { percentile } from "../measurement/statistics.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import { TransactionalProducer } from "../protocol/transactional-producer.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
 import { repeating, warmUp } from "./turns.ts";
 

@@ -1,7 +1,7 @@
-import { recordsIn } from "../log-ends.ts";
-import type { Row } from "../report.ts";
-import { makeTopic, type RunningBroker } from "../system.ts";
-import type { TransactionalWindow } from "../transactional-load.ts";
+import { recordsIn } from "../protocol/log-ends.ts";
+import type { Row } from "../report/report.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import type { TransactionalWindow } from "../workloads/transactional-load.ts";
 import { type Context, type Figures, note, type Pair, row } from "./context.ts";
 import { warmTurns } from "./turns.ts";
 

@@ -1,8 +1,8 @@
-import type { WindowTimes } from "../load.ts";
-import { cpuSeconds, nowMs } from "../machine.ts";
-import { digits } from "../report.ts";
-import type { Running } from "../system.ts";
-import { hasSettled, needsRound, ROUNDS_MIN } from "../warm-up.ts";
+import type { WindowTimes } from "../workloads/load.ts";
+import { cpuSeconds, nowMs } from "../measurement/machine.ts";
+import { digits } from "../report/report.ts";
+import type { Running } from "../systems/system.ts";
+import { hasSettled, needsRound, ROUNDS_MIN } from "../measurement/warm-up.ts";
 import { type Context, type Pair, say } from "./context.ts";
 
 /** A workload that is measured in rounds. */

@@ -1,7 +1,7 @@
-import { withRegion } from "../document.ts";
+import { withRegion } from "../report/document.ts";
 import { row } from "../figures/context.ts";
-import { tag } from "../plots.ts";
-import { cell, warmUpTableOf } from "../report.ts";
+import { tag } from "../report/plots.ts";
+import { cell, warmUpTableOf } from "../report/report.ts";
 import { HEADLINES, type HeadlineId, type Result } from "./result.ts";
 
 export const HEADLINE_CHART = "benchmarks-headlines.svg";

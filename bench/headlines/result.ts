@@ -1,5 +1,5 @@
 import type { Figures } from "../figures/context.ts";
-import type { WarmUp } from "../warm-up.ts";
+import type { WarmUp } from "../measurement/warm-up.ts";
 
 interface Headline {
   readonly name: string;

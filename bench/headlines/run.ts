@@ -2,10 +2,10 @@ import { once } from "node:events";
 import { compactionConfig } from "../figures/compaction.ts";
 import { type Context, folderOf, note, type Pair, say } from "../figures/context.ts";
 import { promptDeletion } from "../figures/topics.ts";
-import { nowMs, sleep } from "../machine.ts";
-import { digits } from "../report.ts";
-import { isAlive, killClients, type Running, type System } from "../system.ts";
-import { FULL_WARM_UP } from "../warm-up.ts";
+import { nowMs, sleep } from "../measurement/machine.ts";
+import { digits } from "../report/report.ts";
+import { isAlive, killClients, type Running, type System } from "../systems/system.ts";
+import { FULL_WARM_UP } from "../measurement/warm-up.ts";
 import { HEADLINES, type Result } from "./result.ts";
 import type { Stage, StageContext } from "./stages.ts";
 

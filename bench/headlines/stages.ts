@@ -1,5 +1,5 @@
 /* The stages of the headline run, and the time that each may take. */
-import { Crowd } from "../crowd.ts";
+import { Crowd } from "../workloads/crowd.ts";
 import { BACKLOG_WORKLOAD, backlogRuns, withBacklogs } from "../figures/backlog.ts";
 import { COMPACTION_WORKLOAD, compactionRuns } from "../figures/compaction.ts";
 import { type Context, type Extent, type Pair, withSystem } from "../figures/context.ts";
@@ -7,9 +7,9 @@ import { END_TO_END_WORKLOAD, endToEndRuns } from "../figures/end-to-end.ts";
 import { gapAfterKill, gapAfterPause } from "../figures/failover.ts";
 import { idleMegabytes } from "../figures/start.ts";
 import { largeBatchRuns, megabytesOf } from "../figures/throughput.ts";
-import { librdkafkaLoad } from "../librdkafka-load.ts";
-import { residentBytes } from "../machine.ts";
-import { end, type RunningBroker, type System } from "../system.ts";
+import { librdkafkaLoad } from "../workloads/librdkafka-load.ts";
+import { residentBytes } from "../measurement/machine.ts";
+import { end, type RunningBroker, type System } from "../systems/system.ts";
 import type { HeadlineId } from "./result.ts";
 
 export interface StageContext extends Context {

@@ -7,7 +7,7 @@ const PIECE_CHARACTERS = 64 * 1024;
 
 /**
  * Metrics in the Prometheus text format 0.0.4, in pieces. It is for those with a series for each partition or topic.
- * The registry of prom-client makes its text at once, and would block the event loop meanwhile: bench/scrape.ts
+ * The registry of prom-client makes its text at once, and would block the event loop meanwhile: bench/micro/scrape.ts
  * measures that for 10,000 partitions.
  *
  * @param text  what goes before them, in the same format

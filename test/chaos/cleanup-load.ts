@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { PartitionIndex } from "#base/ids.ts";
 import type { Address } from "#ports/network.ts";
-import { ask } from "../../bench/ask.ts";
-import { Connection } from "../../bench/connection.ts";
-import { makeTopic } from "../../bench/system.ts";
+import { ask } from "../../bench/protocol/ask.ts";
+import { Connection } from "../../bench/protocol/connection.ts";
+import { makeTopic } from "../../bench/systems/system.ts";
 import { produce } from "../../broker/wire/apis/00-produce.ts";
 import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
 import type { SeededRandom } from "../simulation/world/random.ts";

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Kafka, logLevel } from "kafkajs";
 import { freePorts } from "#adapters/free-port.ts";
 import type { Address } from "#ports/network.ts";
-import type { Islands } from "../../bench/islands.ts";
+import type { Islands } from "../../bench/systems/islands.ts";
 import { controllerStatus } from "../../cli/local/controller-client.ts";
 import { Run, type Told } from "../../cli/up/testing/site.ts";
 import { BROKERS } from "../conformance/cluster.ts";

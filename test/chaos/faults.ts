@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Islands } from "../../bench/islands.ts";
+import type { Islands } from "../../bench/systems/islands.ts";
 import { BROKERS } from "../conformance/cluster.ts";
 import { type Faults, PAUSE_MS_MAX } from "../histories/faults.ts";
 import type { SeededRandom } from "../simulation/world/random.ts";

@@ -8,7 +8,7 @@ import { randomInt } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { Islands } from "../../bench/islands.ts";
+import { Islands } from "../../bench/systems/islands.ts";
 import { franzGo } from "../conformance/installers.ts";
 import { killStarted, root } from "../conformance/program.ts";
 import { print } from "../histories/workload.ts";

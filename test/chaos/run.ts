@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { makeTopic } from "../../bench/system.ts";
+import { makeTopic } from "../../bench/systems/system.ts";
 import type { Command } from "../conformance/program.ts";
 import { clientFaults, strike } from "../histories/faults.ts";
 import type { Worker } from "../histories/worker.ts";

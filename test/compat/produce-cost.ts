@@ -5,15 +5,15 @@
  */
 import { spawnSync } from "node:child_process";
 import path from "node:path";
-import { backlogCost } from "../../bench/backlog-cost.ts";
+import { backlogCost } from "../../bench/workloads/backlog-cost.ts";
 import { say } from "../../bench/figures/context.ts";
-import { root } from "../../bench/jars.ts";
-import { holdMemory } from "../../bench/memory.ts";
-import { nodeLoad } from "../../bench/node-load.ts";
-import { deleteTopic } from "../../bench/requests.ts";
-import { percentile, summarise } from "../../bench/statistics.ts";
-import { killStartedAtExit, makeTopic, type Running, withConnection } from "../../bench/system.ts";
-import { tidemarkOf } from "../../bench/tidemark-system.ts";
+import { root } from "../../bench/systems/jars.ts";
+import { holdMemory } from "../../bench/measurement/memory.ts";
+import { nodeLoad } from "../../bench/workloads/node-load.ts";
+import { deleteTopic } from "../../bench/protocol/requests.ts";
+import { percentile, summarise } from "../../bench/measurement/statistics.ts";
+import { killStartedAtExit, makeTopic, type Running, withConnection } from "../../bench/systems/system.ts";
+import { tidemarkOf } from "../../bench/systems/tidemark-system.ts";
 import { releasedCheckout } from "./checkout.ts";
 
 /** Resolves to records per broker CPU-second. */

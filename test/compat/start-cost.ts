@@ -5,13 +5,13 @@
 import { spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import path from "node:path";
-import { untilEachEnds, writeToEach } from "../../bench/every-partition.ts";
+import { untilEachEnds, writeToEach } from "../../bench/protocol/every-partition.ts";
 import { say } from "../../bench/figures/context.ts";
-import { root } from "../../bench/jars.ts";
-import { nowMs } from "../../bench/machine.ts";
-import { summarise } from "../../bench/statistics.ts";
-import { end, killStartedAtExit, makeTopic, type Running } from "../../bench/system.ts";
-import { tidemarkOf } from "../../bench/tidemark-system.ts";
+import { root } from "../../bench/systems/jars.ts";
+import { nowMs } from "../../bench/measurement/machine.ts";
+import { summarise } from "../../bench/measurement/statistics.ts";
+import { end, killStartedAtExit, makeTopic, type Running } from "../../bench/systems/system.ts";
+import { tidemarkOf } from "../../bench/systems/tidemark-system.ts";
 import { releasedCheckout } from "./checkout.ts";
 
 const TOPICS = Array.from({ length: 10 }, (_, index) => `topic-${index}`);

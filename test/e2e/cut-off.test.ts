@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { Kafka, logLevel, type Producer } from "kafkajs";
 import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
-import { type IslandCluster, startOnIslands } from "../../bench/island-system.ts";
-import { Islands } from "../../bench/islands.ts";
-import { makeTopic } from "../../bench/system.ts";
+import { type IslandCluster, startOnIslands } from "../../bench/systems/island-system.ts";
+import { Islands } from "../../bench/systems/islands.ts";
+import { makeTopic } from "../../bench/systems/system.ts";
 import { controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
 import { Run, until } from "../../cli/up/testing/site.ts";
 

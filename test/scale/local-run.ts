@@ -8,7 +8,7 @@ import { nodeRandom } from "#adapters/node-random.ts";
 import { tokensOf } from "#adapters/token-match.ts";
 import { brokerId } from "#base/ids.ts";
 import { NODE_FLAGS } from "#contract/node-flags.ts";
-import { cpuSeconds, residentBytes } from "../../bench/machine.ts";
+import { cpuSeconds, residentBytes } from "../../bench/measurement/machine.ts";
 import { until } from "../e2e/kubernetes/cluster/shell.ts";
 import { buildOperator, HOST } from "./operator-process.ts";
 import { PlayedBroker } from "./played-broker.ts";

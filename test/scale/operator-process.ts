@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import type { Address } from "#ports/network.ts";
-import { cpuSeconds, residentBytes } from "../../bench/machine.ts";
+import { cpuSeconds, residentBytes } from "../../bench/measurement/machine.ts";
 import { application } from "../../charts/image/production-files.ts";
 import { OPERATOR_NODE_FLAGS } from "../../operator/adapters/v8-settings.ts";
 

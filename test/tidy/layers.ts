@@ -354,7 +354,7 @@ const around: readonly Layer[] = [
   {
     path: "test/conformance/client-config",
     // It gives the same files to Kafka's classes and to the command's reader.
-    may: ["common", "bench/jars", "cli/client/client-security", "cli/up/testing"],
+    may: ["common", "bench/systems/jars", "cli/client/client-security", "cli/up/testing"],
     hint: "Java and the command read the same files: nothing else is compared here",
   },
   {

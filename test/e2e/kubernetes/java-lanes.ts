@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import path from "node:path";
 import { createInterface } from "node:readline";
-import { javaArguments, kafkaJars } from "../../../bench/jars.ts";
+import { javaArguments, kafkaJars } from "../../../bench/systems/jars.ts";
 import { HarnessError } from "./cluster/shell.ts";
 import type { Lane, LoadTarget } from "./load.ts";
 

@@ -1,0 +1,143 @@
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import type { Access } from "../protocol/access.ts";
+import { root } from "./jars.ts";
+import { nowMs } from "../measurement/machine.ts";
+import { packagedCommand } from "./packaged.ts";
+import { ScramUser } from "../protocol/scram-login.ts";
+import {
+  brokerCountOf,
+  end,
+  isAlive,
+  type Running,
+  type RunningBroker,
+  remember,
+  start,
+  type StartOptions,
+  type System,
+  until,
+  untilUsable,
+} from "./system.ts";
+
+/** What `tidemark up` keeps true in cluster.json. */
+interface ClusterFile {
+  readonly controller: { readonly pid: number };
+  readonly brokers: readonly {
+    readonly id: number;
+    readonly pid: number;
+    readonly kafka: string;
+    readonly http: string;
+    readonly api?: string;
+  }[];
+}
+
+function readCluster(folder: string): ClusterFile | undefined {
+  const file = path.join(folder, "cluster.json");
+  if (!existsSync(file)) return undefined;
+  return JSON.parse(readFileSync(file, "utf8")) as ClusterFile;
+}
+
+/** What `up --secure` leaves in the data folder for clients. */
+function accessTo(data: string, { hasTls }: StartOptions): Access {
+  const read = (name: string): string => readFileSync(path.join(data, name), "utf8");
+  const password = read("admin-password").trim();
+  return {
+    propertiesFile: path.join(data, "client.properties"),
+    ca: hasTls === true ? read("tls/ca.crt") : null,
+    user: new ScramUser("admin", password),
+    authorization: `Basic ${Buffer.from(`admin:${password}`).toString("base64")}`,
+  };
+}
+
+function brokersOf(cluster: ClusterFile, access: Access | undefined): RunningBroker[] {
+  return cluster.brokers.map((broker) => {
+    const [host, port] = broker.kafka.split(":");
+    return {
+      id: broker.id,
+      pid: broker.pid,
+      host: host as string,
+      port: Number(port),
+      httpUrl: broker.api,
+      metricsUrl: `${broker.http}/metrics`,
+      access,
+    };
+  });
+}
+
+const AUTHORIZER = { listeners: [{ port: 9092, authentication: {} }], authorization: {} };
+
+/** What `up` is told: nothing but places, unless there is more to say. A Cluster's file carries the configuration. */
+function flagsFor(folder: string, options: StartOptions): string[] {
+  const { restartsBrokers, servesHttp, hasTls, config } = options;
+  const replicas = brokerCountOf(options);
+  const flags = ["up", "--data", path.join(folder, "data"), "--port", "0", "--brokers", `${replicas}`];
+  if (restartsBrokers === false) flags.push("--no-restart");
+  if (servesHttp === true) flags.push("--http-port", "0");
+  if (hasTls === true) flags.push("--secure");
+  if (config === undefined) return flags;
+  const file = path.join(folder, "cluster.yaml");
+  const spec = { replicas, config, ...(options.hasAuthorizer === true ? AUTHORIZER : {}) };
+  const cluster = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: "bench" }, spec };
+  // JSON is YAML.
+  writeFileSync(file, JSON.stringify(cluster));
+  return [...flags, "--file", file];
+}
+
+/** The Tidemark of a checkout as a user starts it: the command, with its own defaults. */
+export const tidemarkOf = (checkout: string): System => ({
+  name: "Tidemark",
+  async start(folder, startOptions = {}): Promise<Running> {
+    if (startOptions.keepsData !== true) rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder, { recursive: true });
+    const data = path.join(folder, "data");
+    const logFile = path.join(folder, "log");
+    const count = brokerCountOf(startOptions);
+    const packaged = startOptions.isAlone === true ? [await packagedCommand()] : [];
+    const command = packaged.length > 0 ? process.execPath : path.join(checkout, "cli", "tidemark");
+    const flags = [...packaged, ...flagsFor(folder, startOptions)];
+    const startAtMs = nowMs();
+    const { heapMebibytes } = startOptions;
+    const env = heapMebibytes === undefined ? {} : { NODE_OPTIONS: `--max-old-space-size=${heapMebibytes}` };
+    const supervisor = start(command, flags, { folder, logFile, env });
+    let cluster: ClusterFile;
+    let access: Access | undefined;
+    try {
+      cluster = await until("cluster.json", { limitMs: 60_000, pids: [supervisor] }, async () => {
+        const found = readCluster(data);
+        // The file of an earlier start names processes that have ended.
+        return found?.brokers.length === count && found.brokers.every(({ pid }) => isAlive(pid)) ? found : undefined;
+      });
+      if (startOptions.hasTls === true || startOptions.hasAuthorizer === true) access = accessTo(data, startOptions);
+      await untilUsable(brokersOf(cluster, access)[0] as RunningBroker, [supervisor], count);
+    } catch (error) {
+      await end([supervisor], 0);
+      throw new Error(`Tidemark did not start: ${readFileSync(logFile, "utf8")}`, { cause: error });
+    }
+    const startMs = nowMs() - startAtMs;
+    const brokers = brokersOf(readCluster(data) as ClusterFile, access);
+    const pids = [...brokers.map((broker) => broker.pid), cluster.controller.pid];
+    for (const pid of pids) remember(pid);
+    return {
+      brokers,
+      pids,
+      startMs,
+      controllerPid: async () => (readCluster(data) as ClusterFile).controller.pid,
+      // `up` starts it again by itself.
+      revive: () =>
+        until("the broker's next process", { limitMs: 300_000, pids: [supervisor] }, async () => {
+          const pid = readCluster(data)?.brokers[0]?.pid;
+          if (pid === undefined || !isAlive(pid)) return undefined;
+          remember(pid);
+          return pid;
+        }),
+      stop: async (options = {}) => {
+        const now = readCluster(data);
+        await end([supervisor], 10_000);
+        await end([...pids, ...(now === undefined ? [] : [now.controller.pid, ...now.brokers.map((b) => b.pid)])], 0);
+        if (options.keepsData !== true) rmSync(folder, { recursive: true, force: true });
+      },
+    };
+  },
+});
+
+export const tidemarkSystem = tidemarkOf(root);

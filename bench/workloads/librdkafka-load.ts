@@ -1,0 +1,32 @@
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import type { Client } from "./client.ts";
+import { root, run } from "../systems/jars.ts";
+import { bootstrapOf, measureProducer } from "./load.ts";
+
+const sources = path.join(root, "bench", "librdkafka");
+const requirements = path.join(sources, "requirements.txt");
+
+/** The pinned version of confluent-kafka, whose wheel contains librdkafka. */
+export const librdkafkaBinding = (): string => readFileSync(requirements, "utf8").trim().replace("==", " ");
+
+/** A producer that uses librdkafka. Installs it under `.cache/` once. @throws Error without Python 3 and pip */
+export async function librdkafkaLoad(): Promise<Client["load"]> {
+  const directory = path.join(root, ".cache", librdkafkaBinding().replace(" ", "-"));
+  const [python, installed] = [path.join(directory, "bin", "python"), path.join(directory, "installed")];
+  if (!existsSync(installed)) {
+    let result = await run("python3", ["-m", "venv", directory]);
+    if (result.status === 0) result = await run(python, ["-m", "pip", "install", "-q", "-r", requirements]);
+    if (result.status !== 0) throw new Error(`librdkafka needs Python 3 with venv and pip: ${result.output}`);
+    writeFileSync(installed, "");
+  }
+  return (running, load, times) => {
+    const { topic, recordBytes, batchBytes, lingerMs } = load;
+    const args = [path.join(sources, "produce.py"), bootstrapOf(running), topic, recordBytes, batchBytes, lingerMs];
+    return measureProducer(
+      { name: "librdkafka", program: python, args: args.map(String), recordBytes },
+      running,
+      times,
+    );
+  };
+}

@@ -1,0 +1,118 @@
+import { javaArguments } from "../systems/jars.ts";
+import { bootstrapOf, flagsOf, javaSource } from "./load.ts";
+import { recordsIn } from "../protocol/log-ends.ts";
+import { cpuSeconds, idleSeconds, nowMs, sleep } from "../measurement/machine.ts";
+import { type Running, until } from "../systems/system.ts";
+import { Talker } from "./talker.ts";
+
+/** A steady produce and who reads it as it comes. */
+export interface TailLoad {
+  readonly topic: string;
+  readonly partitions: number;
+  readonly recordBytes: number;
+  /** Records a second. */
+  readonly rate: number;
+  /** Each in a group of its own, reading everything. */
+  readonly consumers: number;
+  readonly warmUpMs: number;
+  readonly windowMs: number;
+}
+
+/** What the brokers used, in parts of a core, and what was read meanwhile. */
+export interface TailWindow {
+  readonly produceCores: number;
+  readonly withConsumersCores: number;
+  readonly consumedBytesPerSecond: number;
+  /** Cores that had nothing to do while the consumers read. */
+  readonly idleCores: number;
+}
+
+/** So much of what is produced has to be read meanwhile, or it was not the tail that was read. */
+const LEAST_PART = 0.9;
+
+let runs = 0;
+
+/** ProducerPerformance at a steady rate, until it is killed. */
+export function steadyProducer(
+  jars: string,
+  running: Running,
+  load: { topic: string; recordBytes: number; rate: number },
+): Talker {
+  const flags = flagsOf({
+    topic: load.topic,
+    "bootstrap-server": bootstrapOf(running),
+    "num-records": 2_000_000_000,
+    "record-size": load.recordBytes,
+    throughput: load.rate,
+    "reporting-interval": 1000,
+    "command-property": "acks=all",
+  });
+  const args = [...javaArguments(jars, "512m"), "org.apache.kafka.tools.ProducerPerformance", ...flags];
+  return new Talker("ProducerPerformance", args);
+}
+
+function consumers(jars: string, running: Running, load: TailLoad): Talker {
+  const args = [bootstrapOf(running), load.topic, `tail-${process.pid}-${++runs}`, `${load.consumers}`];
+  return new Talker("TailConsumers", [...javaArguments(jars, "768m"), javaSource("TailConsumers"), ...args]);
+}
+
+interface Read {
+  readonly partitions: number;
+  readonly records: number;
+  readonly bytes: number;
+}
+
+function readOf(line: string): Read {
+  const [partitions = -1, records = -1, bytes = -1] = (line.match(/\d+/g) ?? []).map(Number);
+  return { partitions, records, bytes };
+}
+
+/** Cores that the brokers used while `windowMs` passed. */
+async function coresDuring(running: Running, windowMs: number): Promise<number> {
+  const [cpu, startMs] = [cpuSeconds(running.pids), nowMs()];
+  await sleep(windowMs);
+  return ((cpuSeconds(running.pids) - cpu) * 1000) / (nowMs() - startMs);
+}
+
+/**
+ * The brokers' processor time under a steady produce: alone, with consumers, and alone again. The difference of the
+ * middle and the mean of the others is what consuming takes.
+ */
+export async function measureTail(jars: string, running: Running, load: TailLoad): Promise<TailWindow> {
+  const produces = steadyProducer(jars, running, load);
+  let reads: Talker | undefined;
+  try {
+    await produces.next();
+    await sleep(load.warmUpMs);
+    const before = await coresDuring(running, load.windowMs / 2);
+    reads = consumers(jars, running, load);
+    const during = await consume(reads, running, load);
+    await reads.end("asked");
+    await sleep(2000);
+    const after = await coresDuring(running, load.windowMs / 2);
+    produces.check();
+    return { produceCores: (before + after) / 2, ...during };
+  } finally {
+    await reads?.end("killed");
+    await produces.end("killed");
+  }
+}
+
+async function consume(reads: Talker, running: Running, load: TailLoad): Promise<Omit<TailWindow, "produceCores">> {
+  const wanted = load.consumers * load.partitions;
+  await until(`${wanted} partitions read`, { limitMs: 60_000 }, async () =>
+    readOf(await reads.next()).partitions === wanted ? true : undefined,
+  );
+  await sleep(load.warmUpMs);
+  const [produced, first, startMs] = [await recordsIn(running, load.topic), readOf(await reads.next()), nowMs()];
+  const idleBefore = idleSeconds();
+  const withConsumersCores = await coresDuring(running, load.windowMs);
+  const idleCores = ((idleSeconds() - idleBefore) * 1000) / load.windowMs;
+  const [last, seconds] = [readOf(await reads.next()), (nowMs() - startMs) / 1000];
+  const records = last.records - first.records;
+  const expected = ((await recordsIn(running, load.topic)) - produced) * load.consumers;
+  if (records === 0 || records < LEAST_PART * expected || last.partitions !== wanted) {
+    throw new Error(`${records} records were read at the tail, and ${expected} were to be`);
+  }
+  return { withConsumersCores, idleCores, consumedBytesPerSecond: (last.bytes - first.bytes) / seconds };
+}
