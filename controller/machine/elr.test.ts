@@ -61,6 +61,11 @@ describe("a change of minIsr", () => {
     expect(withMinIsr(row, 1)).toMatchObject({ minIsr: 1, isr: ids(1), elr: [], lost: [] });
   });
 
+  test("keeps them while the ISR is below the new minimum too", () => {
+    const row = rowWith({ isr: ids(1), elr: ids(2), lost: ids(3) });
+    expect(withMinIsr(row, 3)).toMatchObject({ minIsr: 3, elr: ids(2), lost: ids(3) });
+  });
+
   test("keeps them while nobody is in sync: nothing can be committed meanwhile", () => {
     const row = rowWith({ isr: [], elr: ids(2), lost: ids(3) });
     expect(withMinIsr(row, 1)).toMatchObject({ minIsr: 1, elr: ids(2), lost: ids(3) });

@@ -21,8 +21,7 @@ export const minIsrOf = (
 /**
  * The row under another minIsr. When minIsr falls, an ISR that was too small may suffice again: the high watermark
  * moves on, and replicas outside the ISR miss what is committed from then on. So they are no longer eligible to lead.
- * Only while the ISR is empty do `elr` and `lost` stay: nothing can be committed then, and without them no replica
- * could ever lead again.
+ * While the ISR is below the new minIsr too, nothing can be committed, so `elr` and `lost` stay.
  */
 export const withMinIsr = (row: PartitionRow, minIsr: number): PartitionRow =>
-  row.isr.length === 0 ? { ...row, minIsr } : { ...row, minIsr, elr: [], lost: [] };
+  row.isr.length < minIsr ? { ...row, minIsr } : { ...row, minIsr, elr: [], lost: [] };
