@@ -173,3 +173,18 @@ test("a log conflict goes to the leader, and a loss is recorded before the follo
   ]);
   expect(cluster.controller.status().uncleanElections).toBe(1);
 });
+
+test("a restarted member that has committed records in conflict has acknowledged no later epoch", async () => {
+  const cluster = await started();
+  const { topicId, partition, leaderEpoch } = cluster.row();
+  const epochs = { leaderEpoch, epochBefore: 0, firstEpoch: 0, lastEpoch: 0, completeFromEpoch: -1 };
+  for (const [isCommitted, completeFromEpoch] of [
+    [true, 1],
+    [false, -1],
+  ] as const) {
+    const conflict = { topicId, partition, from: 5, logStart: 0, isCommitted, ...epochs };
+    cluster.broker(3).say({ type: "logConflict", conflict });
+    await settle();
+    expect(cluster.broker(1).received.at(-1)).toMatchObject({ type: "checkConflict", conflict: { completeFromEpoch } });
+  }
+});

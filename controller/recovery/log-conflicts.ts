@@ -1,6 +1,7 @@
-import { type BrokerId, NO_EPOCH } from "#base/ids.ts";
+import { type BrokerId, type LeaderEpoch, NO_EPOCH } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { CheckConflict, ConflictChecked, LogConflict, TruncateLog } from "#contract/log-conflict.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import type { Answer } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 import { partitionOf, type State } from "../machine/state.ts";
@@ -21,11 +22,21 @@ export function onConflictReported(
 ): void {
   const row = partitionOf(links.state(), reported);
   if (row?.leaderEpoch !== reported.leaderEpoch || !row.replicas.includes(broker) || row.leader === broker) return;
-  // The follower may not know yet that records are committed without it.
-  const isEligible = row.isr.includes(broker) || row.elr.includes(broker);
-  const completeFromEpoch = isEligible ? reported.completeFromEpoch : NO_EPOCH;
+  const completeFromEpoch = completeFromEpochOf(row, broker, reported);
   const conflict = { ...reported, completeFromEpoch, follower: broker, followerEpoch: epoch };
   links.send(row.leader, { type: "checkConflict", conflict });
+}
+
+/** The leader epoch from which the follower has every committed record at the offsets in conflict; −1 if unknown. */
+function completeFromEpochOf(row: PartitionRow, follower: BrokerId, conflict: LogConflict): LeaderEpoch {
+  // The follower may not know yet that records are committed without it.
+  const isEligible = row.isr.includes(follower) || row.elr.includes(follower);
+  const reported = isEligible ? conflict.completeFromEpoch : NO_EPOCH;
+  const isDiscarded = (row.lossyEpoch ?? -1) > conflict.lastEpoch;
+  if (!(isEligible || row.lost.includes(follower)) || !conflict.isCommitted || isDiscarded) return reported;
+  // Nothing was committed without this follower, and it would have truncated its records to acknowledge later ones.
+  const next = (conflict.firstEpoch + 1) as LeaderEpoch;
+  return reported >= 0 && reported < next ? reported : next;
 }
 
 /** Commits what follows from the leader's verdict. Only then may the follower truncate. */
