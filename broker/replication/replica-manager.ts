@@ -32,7 +32,7 @@ import { Deadlines } from "./deadlines.ts";
 import type { Following } from "./follower/following.ts";
 import { LinkToLeader, type LinkToLeaderHost } from "./transport/link-to-leader.ts";
 import { LinkToFollower, type LinkToFollowerHost } from "./transport/link-to-follower.ts";
-import { epochBefore } from "./leader-epochs.ts";
+import { logTailOf } from "./log-tail.ts";
 import { isRedundant, type StoredName, type StoredPartition } from "./log-store.ts";
 import { LogConflicts } from "./damage/log-conflicts.ts";
 import { Replica } from "./replica.ts";
@@ -567,8 +567,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const ends = query.partitions.flatMap(({ topicId, partition }) => {
       const replica = this.#table.get(topicId, partition);
       if (replica !== undefined && replica.damageReport.failure === undefined) {
-        const { log } = replica;
-        return [{ topicId, partition, lastEpoch: epochBefore(log, log.writtenEnd), logEnd: log.writtenEnd }];
+        return [{ topicId, partition, ...logTailOf(replica) }];
       }
       // A directory that cannot be opened may hold committed records, if this broker was in the ISR. Without a
       // response, the controller repeats the query and elects no leader.

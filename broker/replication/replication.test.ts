@@ -490,7 +490,7 @@ describe("what a broker hosts", () => {
       type: "logEnds",
       query: 4,
       ends: [
-        { topicId, partition, lastEpoch: 1, logEnd: 1 },
+        { topicId, partition, lastEpoch: 1, logEnd: 1, highWatermark: 0, earlierEpochs: [{ epoch: -1, endOffset: 0 }] },
         { topicId, partition: 7, lastEpoch: -1, logEnd: 0 },
       ],
     });

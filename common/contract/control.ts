@@ -126,11 +126,21 @@ export interface IsrProposal extends PartitionName {
   readonly attempt: number;
 }
 
-/** The answer to `queryLogEnds`, after recovery. An empty log has `lastEpoch` −1 and `logEnd` 0. */
+/** The end of a replica's log. An empty log has `lastEpoch` −1 and `logEnd` 0. */
+export interface LogTail {
+  readonly lastEpoch: LeaderEpoch;
+  readonly logEnd: Offset;
+  /** Absent from brokers of version 0.1.0, and if the broker cannot list the leader epochs above it. */
+  readonly highWatermark?: Offset | undefined;
+  /** The leader epochs before `lastEpoch` that end at or above the high watermark, oldest first. Absent: none. */
+  readonly earlierEpochs?: readonly { readonly epoch: LeaderEpoch; readonly endOffset: Offset }[] | undefined;
+}
+
+/** The response to `queryLogEnds`, after recovery. */
 export interface LogEnds {
   readonly type: "logEnds";
   readonly query: number;
-  readonly ends: readonly (PartitionName & { readonly lastEpoch: LeaderEpoch; readonly logEnd: Offset })[];
+  readonly ends: readonly (PartitionName & LogTail)[];
 }
 
 /**

@@ -75,6 +75,7 @@ export const replicaDamage = {
 export const partitionFaults = {
   damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))),
   lossyEpoch: optional(whole(0)),
+  incomplete: optional(brokerIds),
 };
 
 const partitionFields = {

@@ -44,6 +44,11 @@ export interface PartitionRow {
    * them for their log ends.
    */
   readonly lost: readonly BrokerId[];
+  /**
+   * Replicas that may lack more than their page cache, because their disk failed or was damaged; all replicas after a
+   * recovery of the metadata. If it includes all of `lost`, log comparison waits for every replica. Absent: none.
+   */
+  readonly incomplete?: readonly BrokerId[] | undefined;
   /** `min.insync.replicas`, or the size of the target assignment when that is less. */
   readonly minIsr: number;
   /** `flush.messages=1` is in force, and every ISR member has synced its whole log. */

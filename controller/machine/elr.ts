@@ -42,3 +42,9 @@ export function settleMembership(row: PartitionRow, change: IsrChange): Membersh
   );
   return { isr, elr, lost };
 }
+
+/** `row.incomplete` with these brokers. While there is a leader, `revised` drops those that are not in `lost`. */
+export const withIncomplete = (row: PartitionRow, brokers: readonly BrokerId[]): readonly BrokerId[] =>
+  row.replicas.filter((broker) => brokers.includes(broker) || isIncomplete(row, broker));
+
+export const isIncomplete = (row: PartitionRow, broker: BrokerId): boolean => row.incomplete?.includes(broker) === true;

@@ -1,5 +1,5 @@
-import type { BrokerEpoch, BrokerId, Incarnation, LeaderEpoch, Offset, PartitionEpoch, TopicId } from "#base/ids.ts";
-import type { AdminRequest, IsrProposal, PartitionName, Registration } from "#contract/control.ts";
+import type { BrokerEpoch, BrokerId, Incarnation, LeaderEpoch, PartitionEpoch, TopicId } from "#base/ids.ts";
+import type { AdminRequest, IsrProposal, LogTail, PartitionName, Registration } from "#contract/control.ts";
 import type { DamageReport } from "#contract/damage.ts";
 import type { ConflictVerdict, ReportedConflict } from "#contract/log-conflict.ts";
 import type { DiskShortage } from "#contract/rows.ts";
@@ -8,11 +8,9 @@ import type { Move } from "./decision.ts";
 type Admin<Kind extends AdminRequest["kind"]> = Extract<AdminRequest, { kind: Kind }>;
 
 /** What a replica said of its log after recovery, bound to the process that said it. */
-export interface ReplicaEnd {
+export interface ReplicaEnd extends LogTail {
   readonly broker: BrokerId;
   readonly brokerEpoch: BrokerEpoch;
-  readonly lastEpoch: LeaderEpoch;
-  readonly logEnd: Offset;
 }
 
 export type PartitionEnds = PartitionName & { readonly ends: readonly ReplicaEnd[] };

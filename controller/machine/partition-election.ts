@@ -1,5 +1,5 @@
 import { type BrokerId, type LeaderEpoch, leaderEpoch, NO_BROKER, partitionEpoch } from "#base/ids.ts";
-import { compactRow, isSameList } from "#contract/packed-partitions.ts";
+import { compactRow, isSameList, NO_BROKERS } from "#contract/packed-partitions.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { damageOfReplicas } from "./damage.ts";
@@ -32,19 +32,23 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     isSameList(next.removed, row.removed) &&
     isSameList(next.isr, row.isr) &&
     isSameList(next.elr, row.elr) &&
-    isSameList(next.lost, row.lost);
+    isSameList(next.lost, row.lost) &&
+    isSameList(next.incomplete ?? NO_BROKERS, row.incomplete ?? NO_BROKERS);
   return isSame ? row : compactRow({ ...next, partitionEpoch: partitionEpoch(row.partitionEpoch + 1) });
 }
 
 /** Omits the empty optional fields, so that the rows of healthy partitions share one shape. */
 function tidied(row: PartitionRow): PartitionRow {
-  if (!("damaged" in row || "lossyEpoch" in row)) return row;
-  const { damaged: _, lossyEpoch, ...rest } = row;
+  if (!("damaged" in row || "lossyEpoch" in row || "incomplete" in row)) return row;
+  const { damaged: _, lossyEpoch, incomplete: listed, ...rest } = row;
   const damaged = damageOfReplicas(row);
+  // An offline row keeps every entry, so that a recovered row stays recognizable when a disk is replaced.
+  const incomplete = (row.leader === NO_BROKER ? row.replicas : row.lost).filter((broker) => listed?.includes(broker));
   return {
     ...rest,
     ...(damaged === undefined ? {} : { damaged }),
     ...(lossyEpoch === undefined ? {} : { lossyEpoch }),
+    ...(incomplete.length === 0 ? {} : { incomplete }),
   };
 }
 

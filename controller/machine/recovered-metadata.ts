@@ -79,6 +79,8 @@ const recoveredRow = (row: PartitionRow): PartitionRow => ({
   isr: NO_BROKERS,
   elr: NO_BROKERS,
   lost: row.replicas,
+  // The last ISR is unknown, so any replica may lack any record.
+  incomplete: row.replicas,
   synced: false,
   // What was removed once may have been given back since: nothing is deleted on the word of an old store.
   removed: NO_BROKERS,

@@ -23,16 +23,27 @@ export type Remainder = "whole" | "notWhole" | "gone";
 export function remainderOf(record: BrokerRecord, registration: Registration, row: PartitionRow): Remainder {
   const hasKnownStorage = record.storageId !== UNKNOWN_STORAGE;
   if (hasKnownStorage && registration.storageId !== record.storageId) return "gone";
-  const isDamaged = registration.damaged.some(
-    ({ topicId, partition }) => topicId === row.topicId && partition === row.partition,
-  );
-  if (isDamaged) return "notWhole";
+  if (reportsDamage(registration, row)) return "notWhole";
   if (registration.cleanStopOf === record.incarnation) return "whole";
   if (registration.hasIoErrorMark || isOlderCopy(record, registration)) return "notWhole";
+  return hasPageCache(record, registration) || row.synced ? "whole" : "notWhole";
+}
+
+/** Whether a restarted replica may lack records that the loss of its page cache does not explain. */
+export function hasDiskDamage(record: BrokerRecord, registration: Registration, row: PartitionRow): boolean {
+  if (isOlderCopy(record, registration)) return true;
+  const isCleanStop = registration.cleanStopOf === record.incarnation;
+  return (isCleanStop || hasPageCache(record, registration)) && reportsDamage(registration, row);
+}
+
+const reportsDamage = ({ damaged }: Registration, row: PartitionRow): boolean =>
+  damaged.some(({ topicId, partition }) => topicId === row.topicId && partition === row.partition);
+
+function hasPageCache(record: BrokerRecord, registration: Registration): boolean {
   const predecessor = registration.predecessors?.find((one) => isProcessOf(record, one));
   const isSameHost = registration.bootId === record.bootId && registration.device === record.device;
   const isSameMount = predecessor?.hasPageCache ?? registration.mountId === record.mountId;
-  return (isSameHost && isSameMount) || row.synced ? "whole" : "notWhole";
+  return isSameHost && isSameMount;
 }
 
 /** Whether the data directory of a new process does not name the registered one. */

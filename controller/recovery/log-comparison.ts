@@ -95,12 +95,12 @@ export class LogComparison {
   onLogEnds({ broker, epoch: brokerEpoch }: SessionHolder, message: LogEnds): void {
     this.#askers.get(message.query)?.(message.ends[0]?.logEnd ?? null);
     const answered: Comparison[] = [];
-    for (const { topicId, partition, lastEpoch, logEnd } of message.ends) {
+    for (const { topicId, partition, lastEpoch, logEnd, highWatermark, earlierEpochs } of message.ends) {
       const comparison = this.#open.get(partitionKey({ topicId, partition }));
       const row = partitionOf(this.#links.state(), { topicId, partition });
       if (comparison === undefined || row === null || hasFailed(row, broker)) continue;
       const others = comparison.ends.filter((end) => end.broker !== broker);
-      comparison.ends = others.concat({ broker, brokerEpoch, lastEpoch, logEnd });
+      comparison.ends = others.concat({ broker, brokerEpoch, lastEpoch, logEnd, highWatermark, earlierEpochs });
       answered.push(comparison);
     }
     this.#advance(answered);

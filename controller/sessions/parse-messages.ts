@@ -171,7 +171,15 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
   }),
   logEnds: object({
     query: whole(0),
-    ends: list(object({ ...partitionName, lastEpoch: whole(-1), logEnd: whole(0) })),
+    ends: list(
+      object({
+        ...partitionName,
+        lastEpoch: whole(-1),
+        logEnd: whole(0),
+        highWatermark: optional(whole(0)),
+        earlierEpochs: optional(list(object({ epoch: whole(-1), endOffset: whole(0) }))),
+      }),
+    ),
   }),
   handOverReady: object({
     ...partitionName,

@@ -198,6 +198,10 @@ export class MemoryLog {
     return (this.#kept.find((kept) => kept.base <= offset && offset < kept.end)?.epoch ?? -1) as LeaderEpoch;
   }
 
+  epochStart(epoch: LeaderEpoch): Offset | null {
+    return (this.#kept.find((kept) => kept.epoch === epoch)?.base ?? null) as Offset | null;
+  }
+
   readTail(from: Offset, options: { endOffset: Offset; maxBytes: number }): Uint8Array[] | null {
     if (from >= options.endOffset || from < this.copyStart) return [];
     return from < this.tailStart ? null : this.#read(from, options);

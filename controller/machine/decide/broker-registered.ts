@@ -6,10 +6,10 @@ import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership } from "../elr.ts";
+import { isIncomplete, settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { type Circumstances, elect, revised } from "../partition-election.ts";
-import { leaderEpochAfterRestart, registrationCommits, remainderOf } from "../restart.ts";
+import { hasDiskDamage, leaderEpochAfterRestart, registrationCommits, remainderOf } from "../restart.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
 import { isTooOldFor } from "../transactions.ts";
 
@@ -122,5 +122,7 @@ function rowAfterRestart(
     return revised(row, { leaderEpoch: leaderEpochAfterRestart(row) });
   }
   const out = remainder === "gone" ? { gone: [broker] } : { notWhole: [broker] };
-  return elect(row, settleMembership(row, { isr: row.isr, ...out }), circumstances);
+  const next = elect(row, settleMembership(row, { isr: row.isr, ...out }), circumstances);
+  if (!hasDiskDamage(known, registration, row) || isIncomplete(row, broker)) return next;
+  return { ...next, incomplete: withIncomplete(row, [broker]) };
 }

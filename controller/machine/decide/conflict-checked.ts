@@ -1,7 +1,7 @@
 import type { PartitionRow } from "#contract/rows.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership } from "../elr.ts";
+import { settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { canReportEnd } from "../offline-partitions.ts";
 import { elect, nextLeaderEpoch, revised } from "../partition-election.ts";
@@ -43,13 +43,15 @@ function afterResignation(state: State, row: PartitionRow, { broker, conflict, f
     ? []
     : eligible.filter((id) => id !== broker && !followers.includes(id));
   const notWhole = row.replicas.filter((id) => id !== follower && !uncompared.includes(id));
+  const lacking = isCommitted ? { incomplete: withIncomplete(row, [broker, ...followers]) } : {};
   if (isCommitted && uncompared.length > 0) {
     // The leader has lost committed records, so it is treated as if its recovery had noticed that.
     const circumstances = circumstancesOf(state, state.topics.get(row.topicId)!);
-    return elect(row, settleMembership(row, { isr: row.isr, notWhole }), circumstances);
+    return elect({ ...row, ...lacking }, settleMembership(row, { isr: row.isr, notWhole }), circumstances);
   }
   // This also happens without damage, so the partition waits for no broker that is down. The follower cannot commit
   // before the others in its ISR have compared their logs.
   const isr = [follower, ...uncompared.filter((id) => isAlive(state, id))];
-  return revised(row, { leader: follower, leaderEpoch, synced: false, ...settleMembership(row, { isr, notWhole }) });
+  const membership = settleMembership(row, { isr, notWhole });
+  return revised(row, { leader: follower, leaderEpoch, synced: false, ...membership, ...lacking });
 }

@@ -4,7 +4,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { withDamage } from "../damage.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership } from "../elr.ts";
+import { settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { minInsyncReplicasOf } from "../min-isr.ts";
 import { type Circumstances, elect, nextLeaderEpoch, revised } from "../partition-election.ts";
@@ -39,5 +39,5 @@ export function decideDamageReported(state: State, event: Extract<Event, { kind:
  */
 function afterFailure(row: PartitionRow, broker: BrokerId, circumstances: Circumstances): PartitionRow {
   const elected = elect(row, settleMembership(row, { isr: row.isr, notWhole: [broker] }), circumstances);
-  return { ...elected, leaderEpoch: nextLeaderEpoch(row) };
+  return { ...elected, leaderEpoch: nextLeaderEpoch(row), incomplete: withIncomplete(row, [broker]) };
 }

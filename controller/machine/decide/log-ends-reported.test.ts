@@ -1,5 +1,7 @@
 import { expect, test } from "@jest/globals";
 import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { ReplicaEnd } from "../events.ts";
 import { rowWith } from "../testing/rows.ts";
 import { greatestEnd } from "./log-ends-reported.ts";
 
@@ -46,4 +48,63 @@ test("a member that holds nothing leads only where nobody holds anything", () =>
   expect(elected(ids(3), end(3, -1, 0))).toBe(3);
   // Retention has removed all records: it still ends where the last one was.
   expect(elected(ids(3), end(1, 1, 300), end(3, -1, 500))).toBe(3);
+});
+
+/** A log with its high watermark, and each leader epoch from there on with its end offset. */
+function log(broker: number, highWatermark: number, ...epochs: [epoch: number, endOffset: number][]): ReplicaEnd {
+  const earlierEpochs = epochs
+    .slice(0, -1)
+    .map(([epoch, to]) => ({ epoch: epoch as LeaderEpoch, endOffset: to as Offset }));
+  return { ...end(broker, ...epochs.at(-1)!), highWatermark: highWatermark as Offset, earlierEpochs };
+}
+
+function electedIn(row: Partial<PartitionRow>, ...ends: ReplicaEnd[]): number | undefined {
+  const inOrder = (replicas: BrokerId[]) => greatestEnd(rowWith({ replicas, isr: [], elr: [], ...row }), ends)?.broker;
+  expect(inOrder(ids(3, 2, 1))).toBe(inOrder(ids(1, 2, 3)));
+  return inOrder(ids(1, 2, 3));
+}
+
+const members = { lost: ids(1, 2) };
+
+test("a member that lost its log end and then led loses to the member whose committed records it replaced", () => {
+  expect(electedIn(members, log(1, 480, [8, 486], [9, 500]), log(2, 493, [8, 493]))).toBe(2);
+  expect(electedIn(members, log(1, 0, [-1, 0], [4, 90]), log(2, 40, [3, 80]))).toBe(2);
+});
+
+test("where members diverge above both high watermarks, the earlier epoch wins", () => {
+  expect(electedIn(members, log(1, 480, [8, 486], [9, 500]), log(2, 470, [8, 493]))).toBe(2);
+  expect(electedIn(members, log(1, 10, [6, 20], [8, 50]), log(2, 10, [6, 20], [7, 30]))).toBe(2);
+});
+
+test("a member whose log is a prefix of another member's loses", () => {
+  expect(electedIn(members, log(1, 480, [8, 486], [9, 500]), log(2, 486, [8, 486]))).toBe(1);
+  expect(electedIn(members, log(1, 495, [9, 500]), log(2, 470, [8, 480]))).toBe(1);
+  expect(electedIn(members, log(1, 500, [-1, 500]), log(2, 200, [1, 300]))).toBe(1);
+});
+
+test("committed records of a later epoch are never discarded", () => {
+  expect(electedIn(members, log(1, 490, [9, 490]), log(2, 470, [8, 493]))).toBe(1);
+  expect(electedIn(members, log(1, 490, [9, 490]), log(2, 493, [8, 493]))).toBe(1);
+});
+
+test("the last epoch decides if a broker does not report its high watermark", () => {
+  expect(electedIn(members, end(1, 9, 500), log(2, 493, [8, 493]))).toBe(1);
+});
+
+test("after a recovery of the metadata an earlier epoch wins only with committed records", () => {
+  const recovered = { lost: ids(1, 2, 3), incomplete: ids(1, 2, 3) };
+  expect(electedIn(recovered, log(1, 480, [8, 486], [9, 500]), log(2, 470, [8, 493]))).toBe(1);
+  expect(electedIn(recovered, log(1, 480, [8, 486], [9, 500]), log(2, 493, [8, 493]))).toBe(2);
+});
+
+test("a replica that is out of sync leads if the member is an older copy of its log", () => {
+  expect(electedIn({ lost: ids(1) }, log(1, 10, [1, 20]), log(3, 25, [1, 30], [2, 40]))).toBe(3);
+  expect(electedIn({ lost: ids(1) }, log(1, 10, [1, 50]), log(3, 35, [2, 40]))).toBe(3);
+});
+
+test("a replica that is out of sync leads with committed records that a damaged member has replaced", () => {
+  const ends = [log(1, 0, [-1, 0], [4, 90]), log(3, 40, [3, 80])];
+  expect(electedIn({ lost: ids(1), incomplete: ids(1) }, ...ends)).toBe(3);
+  expect(electedIn({ lost: ids(1), incomplete: ids(1), lossyEpoch: 4 as LeaderEpoch }, ...ends)).toBe(1);
+  expect(electedIn({ lost: ids(1) }, ...ends)).toBe(1);
 });

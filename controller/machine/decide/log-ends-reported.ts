@@ -1,10 +1,14 @@
 import type { BrokerId } from "#base/ids.ts";
+import type { LogTail } from "#contract/control.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type Decision, decided } from "../decision.ts";
+import { isIncomplete } from "../elr.ts";
 import type { Event, ReplicaEnd } from "../events.ts";
+import { committedEpochOf, compareCommits, compareEnds, compareMembers, continues } from "../log-order.ts";
 import { canReportEnd, needsComparison, waitsFor } from "../offline-partitions.ts";
-import { ledAlone } from "../partition-election.ts";
+import { ledAlone, revised } from "../partition-election.ts";
+import { originalOf } from "../reassignment.ts";
 import { partitionOf, type State } from "../state.ts";
 
 /**
@@ -22,12 +26,15 @@ export function decideLogEndsReported(state: State, event: Extract<Event, { kind
   }
   const best = greatestEnd(row, ends);
   if (best === null) return decided([]);
-  // The new leader's disk may fail permanently. Until minIsr is reached, an equal log has every committed record.
-  const isEqual = (broker: BrokerId): boolean =>
-    ends.some((end) => end.broker === broker && end.lastEpoch === best.lastEpoch && end.logEnd === best.logEnd);
   const led = ledAlone(row, best.broker);
-  const elr = row.lost.filter((broker) => broker !== best.broker && isEqual(broker));
-  return decided([{ kind: "partition", row: row.minIsr > 1 && elr.length > 0 ? { ...led, elr } : led }]);
+  if (row.minIsr === 1) return decided([{ kind: "partition", row: led }]);
+  // The new leader's disk may fail too. Until minIsr is reached, an equal log has every committed record, and the next
+  // comparison needs the other members again.
+  const others = ends.filter(({ broker }) => broker !== best.broker);
+  const elr = row.lost.filter((id) => others.some((end) => end.broker === id && compareEnds(end, best) === 0));
+  const isKept = (id: BrokerId): boolean => !elr.includes(id) && others.some(({ broker }) => broker === id);
+  const lost = isLastIsrKnown(row) ? row.lost.filter(isKept) : [];
+  return decided([{ kind: "partition", row: revised(row, { ...led, elr, lost }) }]);
 }
 
 /** Responses of the registered processes. Those of an earlier process or of a failed replica are ignored. */
@@ -38,35 +45,45 @@ export const currentEnds = (state: State, row: PartitionRow, ends: readonly Repl
     return row.replicas.includes(broker) && record?.isFenced === false && record.epoch === brokerEpoch;
   });
 
+/** False after a recovery of the metadata, when `lost` also lists replicas that were out of sync. */
+const isLastIsrKnown = (row: PartitionRow): boolean => !originalOf(row).every((broker) => isIncomplete(row, broker));
+
 /**
- * Whose log is to lead. Of the last members the greatest: together they held all that was committed. A replica that was
- * no member any more may lead instead only where its log goes on from theirs: one that ends in a later epoch may have
- * left the others' way before. A member that never had a record, as its folder was taken away, stands for nothing.
+ * The log that leads: the best of the last members, which together had every committed record. Another replica leads
+ * only if it continues that log, or has committed records that the member has lost: its last epoch may be uncommitted.
+ * A member with an empty log may have lost its directory, so it is ignored.
  */
 export function greatestEnd(row: PartitionRow, ends: readonly ReplicaEnd[]): ReplicaEnd | null {
-  const ofMembers = greatestOf(
-    row,
-    ends.filter(({ broker, logEnd }) => row.lost.includes(broker) && logEnd > 0),
-  );
-  if (ofMembers === null) return greatestOf(row, ends);
+  // A lossy election may have discarded the records below the high watermark of a replica that is out of sync.
+  const isCurrent = (end: LogTail): boolean => committedEpochOf(end) >= (row.lossyEpoch ?? -1);
+  const compareOthers = (a: LogTail, b: LogTail): number => {
+    const order = compareCommits(a, b);
+    return order !== 0 && isCurrent(order > 0 ? a : b) ? order : compareEnds(a, b);
+  };
+  const compare = isLastIsrKnown(row) ? compareMembers : compareOthers;
+  const members = ends.filter(({ broker, logEnd }) => row.lost.includes(broker) && logEnd > 0);
+  const best = greatestOf(row, members, compare);
+  if (best === null) return greatestOf(row, ends, compareOthers);
+  // The later epoch of an undamaged member may be committed above its checkpointed high watermark.
+  const hasLostCommits = (end: LogTail): boolean =>
+    compareCommits(end, best) > 0 &&
+    isCurrent(end) &&
+    (committedEpochOf(end) > best.lastEpoch || isIncomplete(row, best.broker));
   // A member wins a tie: only members are known to have the log start of every confirmed deletion.
-  const longer = ends.filter(({ lastEpoch, logEnd }) => lastEpoch === ofMembers.lastEpoch && logEnd > ofMembers.logEnd);
-  return greatestOf(row, longer) ?? ofMembers;
+  const better = ends.filter((end) => continues(end, { prefix: best }) || hasLostCommits(end));
+  return greatestOf(row, better, compare) ?? best;
 }
 
-/** By last epoch, then log end; between equals an intact replica, then the first in assignment order. */
-function greatestOf(row: PartitionRow, ends: readonly ReplicaEnd[]): ReplicaEnd | null {
+/** Between equal logs an intact replica wins, then the first in assignment order. */
+function greatestOf(row: PartitionRow, ends: readonly ReplicaEnd[], compare: typeof compareEnds): ReplicaEnd | null {
+  const isBetter = (end: ReplicaEnd, best: ReplicaEnd): boolean => {
+    const order = compare(end, best);
+    return order === 0 ? isDamaged(row, best.broker) && !isDamaged(row, end.broker) : order > 0;
+  };
   let best: ReplicaEnd | null = null;
   for (const replica of row.replicas) {
     const end = ends.find(({ broker }) => broker === replica);
-    if (end === undefined) continue;
-    if (best === null || isBetter(row, { end, best })) best = end;
+    if (end !== undefined && (best === null || isBetter(end, best))) best = end;
   }
   return best;
-}
-
-function isBetter(row: PartitionRow, { end, best }: { end: ReplicaEnd; best: ReplicaEnd }): boolean {
-  if (end.lastEpoch !== best.lastEpoch) return end.lastEpoch > best.lastEpoch;
-  if (end.logEnd !== best.logEnd) return end.logEnd > best.logEnd;
-  return isDamaged(row, best.broker) && !isDamaged(row, end.broker);
 }

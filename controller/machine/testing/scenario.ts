@@ -137,6 +137,7 @@ export class Scenario {
     return (
       `${topic.name}-${row.partition} leader ${leader} epoch ${row.leaderEpoch}.${row.partitionEpoch} ` +
       `isr ${shown(row.isr)} elr ${shown(row.elr)} lost ${shown(row.lost)} min ${row.minIsr}` +
+      `${row.incomplete === undefined ? "" : ` incomplete ${shown(row.incomplete)}`}` +
       `${row.synced ? " synced" : ""}${waiting}${moving(row)}${faults(row)}`
     );
   }

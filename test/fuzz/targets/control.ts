@@ -94,7 +94,15 @@ const TO_CONTROLLER: Readonly<Record<ToController["type"], readonly object[]>> =
   register: [registrationOf(1, { metadataVersion: version })],
   heartbeat: [{ brokerEpoch: 1, applied: version, diskShortage: "slowed" }],
   isrProposal: [{ ...epochs, isr: [{ broker: 0, brokerEpoch: 1 }], attempt: 1 }],
-  logEnds: [{ query: 1, ends: [{ ...partition, lastEpoch: 1, logEnd: 100 }] }],
+  logEnds: [
+    { query: 1, ends: [{ ...partition, lastEpoch: 1, logEnd: 100 }] },
+    {
+      query: 2,
+      ends: [
+        { ...partition, lastEpoch: 1, logEnd: 100, highWatermark: 80, earlierEpochs: [{ epoch: 0, endOffset: 90 }] },
+      ],
+    },
+  ],
   handOverReady: [{ ...handOver, isReady: true }],
   topicRemoved: [{ topicId }],
   replicaRemoved: [{ ...partition, leaderEpoch: 2 }],
