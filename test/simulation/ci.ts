@@ -3,7 +3,7 @@ import { type Counters, counterNames, noCounts } from "./oracle/facts.ts";
 import { inParallel, runChild } from "./pool.ts";
 import { findPlant } from "./plants.ts";
 import { plants } from "./plants/plants.ts";
-import { knownFailures, seeds } from "./seeds.ts";
+import { seeds } from "./seeds.ts";
 
 /*
  * node test/simulation/ci.ts [SEEDS] [FIRST]
@@ -108,10 +108,7 @@ class Tally {
 async function main(): Promise<void> {
   const [wanted = 2000, first = 1] = process.argv.slice(2).map(Number);
   const tally = new Tally();
-  const fresh = Array.from({ length: wanted }, (_, at) => first + at).filter(
-    (seed) => !knownFailures.some((one) => one.seed === seed),
-  );
-  for (const { seed, story } of knownFailures) process.stdout.write(`seed ${seed} is a known failure: ${story}\n`);
+  const fresh = Array.from({ length: wanted }, (_, at) => first + at);
   const ordinary = [...new Set([...seeds.filter((one) => one.isDense !== true).map(({ seed }) => seed), ...fresh])];
   const childCount = Math.max(availableParallelism(), Math.round(ordinary.length / SEEDS_A_CHILD));
   const jobs = Array.from({ length: Math.min(childCount, ordinary.length) }, (_, child) => () => {

@@ -17,16 +17,13 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 141, story: "a lone leader that had lost its log end made a consumer reset its offset" },
   { seed: 263, story: "the last batch of an epoch was adopted with the next epoch after a flipped bit" },
   { seed: 854, story: "a share group member never got the assignment of a lost heartbeat response" },
+  { seed: 108, story: "log comparison elected a leader that had resigned, over the replica that had the records" },
+  { seed: 127, story: "log comparison elected a replica that had lost its directory, while the others were down" },
+  { seed: 1020, story: "a leader that had lost its log end won log comparison with uncommitted records" },
   { seed: 13, isDense: true, story: "repair could never copy a segment that had an unreadable page" },
   { seed: 27, isDense: true, story: "a leader that had lost its log end rejected a producer's next sequence" },
   { seed: 131, isDense: true, story: "batches of another partition in a misdirected page passed for intact records" },
   { seed: 133, isDense: true, story: "a first segment that was lost before the first checkpoint became the log start" },
   { seed: 134, isDense: true, story: "repaired batches whose fsync had failed stayed in the page cache only" },
   { seed: 153, isDense: true, story: "a coordinator that had lost its log end returned an old committed offset" },
-];
-
-/** Seeds that fail because of an open bug (docs/testing.md). CI skips them and says so. */
-export const knownFailures: readonly { readonly seed: number; readonly story: string }[] = [
-  { seed: 108, story: "log comparison elects a leader that had resigned, over the replica that has the records" },
-  { seed: 127, story: "with min.insync.replicas=1, a replica whose directory is lost leads and empties the ELR" },
 ];
