@@ -1,6 +1,9 @@
 import { TidemarkError } from "#base/errors.ts";
+import { describeConfigs } from "../broker/wire/apis/32-describe-configs.ts";
+import { incrementalAlterConfigs } from "../broker/wire/apis/44-incremental-alter-configs.ts";
 import { AdminClient } from "./client/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
+import type { Address } from "./client/dial.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { assignments } from "./terminal/key-values.ts";
 import { type Output, print } from "./terminal/table.ts";
@@ -47,14 +50,26 @@ function resourceOf({ topic, broker, group }: ConfigOptions): Resource {
   return { resourceType: BROKER, resourceName: broker === "all" ? "" : broker! };
 }
 
+/** Only a broker itself knows its own configuration. Undefined if any broker can handle the resource. */
+async function brokerFor(client: AdminClient, { resourceType, resourceName }: Resource): Promise<Address | undefined> {
+  if (resourceType !== BROKER || resourceName === "") return undefined;
+  const broker = (await client.cluster([])).brokers.get(Number(resourceName));
+  if (broker !== undefined) return broker;
+  throw new TidemarkError("PEER_UNREACHABLE", `broker ${resourceName} is down or does not exist`);
+}
+
 /** `tidemark configs show`: what is set, with `--all` what is in force. */
 export async function showConfigs(options: ConfigOptions & { readonly all?: boolean }): Promise<void> {
   endWithReader();
   const resource = resourceOf(options);
   await AdminClient.with(options, async (client) => {
-    const asked = { resources: [resource], includeSynonyms: false, includeDocumentation: false };
-    const [found] = await client.ask((admin) => admin.describeConfigs(asked), missing(resource.resourceName));
-    const configs = (found?.configs ?? [])
+    const request = { resources: [{ ...resource, configurationKeys: null }] };
+    const broker = await brokerFor(client, resource);
+    const { results } = await client.call(
+      (kafka) => kafka.request(describeConfigs, request, broker),
+      missing(resource.resourceName),
+    );
+    const configs = (results[0]?.configs ?? [])
       .filter(({ configSource }) => options.all === true || configSource !== DEFAULT_SOURCE)
       .map(({ name, value, configSource, readOnly }) => ({
         key: name,
@@ -82,8 +97,15 @@ async function change(
 ): Promise<void> {
   const resource = resourceOf(options);
   await AdminClient.with(options, async (client) => {
-    const resources = [{ ...resource, configs: [...configs] }];
-    await client.ask((admin) => admin.incrementalAlterConfigs({ resources }), missing(resource.resourceName));
+    const request = {
+      resources: [{ ...resource, configs: configs.map((one) => ({ value: null, ...one })) }],
+      validateOnly: false,
+    };
+    const broker = await brokerFor(client, resource);
+    await client.call(
+      (kafka) => kafka.request(incrementalAlterConfigs, request, broker),
+      missing(resource.resourceName),
+    );
   });
   const rows = configs.map((one) => [
     one.configOperation === SET ? `${one.name}=${one.value}` : `${one.name} is unset`,

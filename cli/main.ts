@@ -6,11 +6,11 @@ import { program } from "./program.ts";
 import { exitWith, FAILED, USAGE } from "./terminal/exit.ts";
 
 enableCompileCache();
-// Node's and the client libraries' own warnings are not for those who use the command.
+// Warnings of Node and of libraries are not meant for users of the command.
 process.removeAllListeners("warning");
 if (process.argv[2] !== "up") {
   endWithLauncher(process.env);
-  // The client library decodes some of what other clients wrote in its socket's callback, where nothing can catch.
+  // A bug in a callback is reported in one line too, without a stack trace.
   process.on("uncaughtException", (error) => exitWith(FAILED, error));
 }
 

@@ -1,9 +1,14 @@
 import type { TidemarkError } from "#base/errors.ts";
+import { NO_TOPIC_ID } from "#base/ids.ts";
 import { printable } from "#base/printable.ts";
-import { AdminClient, EARLIEST, LATEST, noSuchTopic } from "./client/admin-client.ts";
+import { createTopics } from "../broker/wire/apis/19-create-topics.ts";
+import { deleteTopics } from "../broker/wire/apis/20-delete-topics.ts";
+import { createPartitions } from "../broker/wire/apis/37-create-partitions.ts";
+import { ADMIN_TIMEOUT_MS, AdminClient, noSuchTopic } from "./client/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
-import { refusalIn } from "./client/client-errors.ts";
+import { kafkaErrorIn } from "./client/client-errors.ts";
 import { topicHealth } from "./client/topic-health.ts";
+import { EARLIEST, LATEST } from "./client/topic-metadata.ts";
 import { topicPartitionKey } from "./client/topic-partition.ts";
 import { damageLines } from "./damage/damage-report.ts";
 import { damagedPartitions } from "./damage/damage-requests.ts";
@@ -93,7 +98,7 @@ async function isDone(request: Promise<unknown>, accepted: string | null): Promi
     await request;
     return true;
   } catch (error) {
-    if (accepted !== null && refusalIn(error)?.error === accepted) return false;
+    if (accepted !== null && kafkaErrorIn(error)?.errorName === accepted) return false;
     throw error;
   }
 }
@@ -101,12 +106,11 @@ async function isDone(request: Promise<unknown>, accepted: string | null): Promi
 /** `tidemark topics create`. What is not said is as the brokers' defaults say. */
 export async function createTopic(topic: string, options: CreateOptions): Promise<void> {
   const configs = Object.entries(assignments(options.config)).map(([name, value]) => ({ name, value }));
-  const { partitions = -1, replicationFactor: replicas = -1 } = options;
+  const { partitions: numPartitions = -1, replicationFactor = -1 } = options;
+  const topics = [{ name: topic, numPartitions, replicationFactor, assignments: [], configs }];
   await AdminClient.with(options, async (client) => {
     const accepted = options.ifNotExists === true ? "TOPIC_ALREADY_EXISTS" : null;
-    const isNew = await client.ask((admin) =>
-      isDone(admin.createTopics({ topics: [topic], partitions, replicas, configs }), accepted),
-    );
+    const isNew = await isDone(client.request(createTopics, { topics, timeoutMs: ADMIN_TIMEOUT_MS }), accepted);
     const rows = await client.made(topic);
     const made = { topic, partitions: rows.length, replicationFactor: rows[0]?.replicas.length ?? 0 };
     const state = isNew ? "created" : "exists";
@@ -119,7 +123,12 @@ export async function createTopic(topic: string, options: CreateOptions): Promis
 export async function growTopic(topic: string, options: TopicOptions & { readonly partitions: number }): Promise<void> {
   const { partitions: count } = options;
   await AdminClient.with(options, async (client) => {
-    await client.ask((admin) => admin.createPartitions({ topics: [{ name: topic, count }] }), missing(topic));
+    const topics = [{ name: topic, count, assignments: null }];
+    await client.request(
+      createPartitions,
+      { topics, timeoutMs: ADMIN_TIMEOUT_MS, validateOnly: false },
+      missing(topic),
+    );
     print(options.output, { json: { topic, partitions: count }, rows: [[`topic ${topic}: has ${count} partitions`]] });
   });
 }
@@ -131,8 +140,13 @@ export async function deleteTopic(
 ): Promise<void> {
   await AdminClient.with(options, async (client) => {
     const accepted = options.ifExists === true ? "UNKNOWN_TOPIC_OR_PARTITION" : null;
-    const existed = await client.ask(
-      (admin) => isDone(admin.deleteTopics({ topics: [topic] }), accepted),
+    const request = (version: number) => ({
+      topics: version < 6 ? [] : [{ name: topic, topicId: NO_TOPIC_ID }],
+      topicNames: [topic],
+      timeoutMs: ADMIN_TIMEOUT_MS,
+    });
+    const existed = await client.call(
+      (kafka) => isDone(kafka.request(deleteTopics, request), accepted),
       missing(topic),
     );
     const text = `topic ${topic} ${existed ? "is deleted" : "does not exist"}`;

@@ -65,8 +65,6 @@ const settings = (root: string, programs: Set<string>) =>
     platform: "node",
     target: TARGET,
     external: ADD_ONS,
-    // The same, with its WebAssembly in it and not in a file beside it.
-    alias: { "@platformatic/wasm-utils": "@platformatic/wasm-utils/bundled" },
     chunkNames: "part-[hash]",
     legalComments: "none",
     inject: [path.join(import.meta.dirname, "older-node.ts")],
@@ -108,7 +106,6 @@ function neighbours(root: string, programs: Set<string>): Plugin {
 const indexes: readonly { readonly filter: RegExp; readonly parts: readonly string[] }[] = [
   // Classes for a thousand resources. Reading a kubeconfig needs none of them.
   { filter: /client-node[/\\]dist[/\\]gen[/\\]index\.js$/, parts: ["configuration", "servers"] },
-  { filter: /kafka[/\\]dist[/\\]registries[/\\]index\.js$/, parts: [] },
 ];
 
 /** Leaves out what only an index leads to. The build fails by name if a program needs a part that is not listed. */

@@ -88,13 +88,15 @@ export function encodeRequest<Q extends Shape, S extends Shape>(
 /** The correlation id of a response, without its size. It names the request that is answered. */
 export const correlationIdOf = (frame: Uint8Array): number => new Reader(frame).int32();
 
-/** Reads a response without its size, for a client. */
+/** Reads a response without its size, for a client. `elementsMax` replaces the limit that is meant for requests. */
 export function decodeResponse<Q extends Shape, S extends Shape>(
   api: Api<Q, S>,
   version: number,
   frame: Uint8Array,
+  elementsMax?: number,
 ): { correlationId: number; body: Infer<S> } {
   const reader = new Reader(frame);
+  if (elementsMax !== undefined) reader.elementsLeft = reader.entriesMax = elementsMax;
   const correlationId = reader.int32();
   if (hasTaggedResponseHeader(api, version)) reader.skipTags();
   return { correlationId, body: api.readResponse(reader, version) };

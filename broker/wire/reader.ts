@@ -22,7 +22,7 @@ export class Reader {
   readonly bytes: Buffer;
   at: number;
   readonly end: number;
-  private elementsLeft = MAX_ELEMENTS;
+  elementsLeft = MAX_ELEMENTS;
   // What was read so far, and its limits (request-limits.ts).
   entries = 0;
   entriesMax = MAX_ELEMENTS;

@@ -1,4 +1,3 @@
-import type { createAclsV3, deleteAclsV3, describeAclsV3 } from "@platformatic/kafka";
 import { TidemarkError } from "#base/errors.ts";
 import {
   type AclRow,
@@ -11,6 +10,9 @@ import {
   resourceTypes,
 } from "#contract/acls.ts";
 import { ADMIN_PRINCIPAL } from "#contract/users.ts";
+import { describeAcls } from "../../broker/wire/apis/29-describe-acls.ts";
+import { createAcls } from "../../broker/wire/apis/30-create-acls.ts";
+import { deleteAcls } from "../../broker/wire/apis/31-delete-acls.ts";
 import { AdminClient } from "../client/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader, warn } from "../terminal/exit.ts";
@@ -28,10 +30,6 @@ export interface AclOptions extends ClientOptions {
   readonly deny?: boolean;
   readonly literal?: boolean;
 }
-
-type Created = createAclsV3.CreateAclsResponse;
-type Deleted = deleteAclsV3.DeleteAclsResponse;
-type Described = describeAclsV3.DescribeAclsResponse;
 
 const ANY = 1;
 
@@ -99,25 +97,22 @@ const HEAD = ["PRINCIPAL", "RULE", "OPERATION", "ON", "NAME", "FROM"];
 /** `tidemark acls list`: every ACL. */
 export async function listAcls(options: ClientOptions & { readonly output: Output }): Promise<void> {
   endWithReader();
-  const { askAny } = await import("../client/any-broker.ts");
   const filter = {
-    resourceType: ANY,
-    resourceName: null,
-    resourcePatternType: ANY,
-    principal: null,
-    host: null,
+    resourceTypeFilter: ANY,
+    resourceNameFilter: null,
+    patternTypeFilter: ANY,
+    principalFilter: null,
+    hostFilter: null,
     operation: ANY,
     permissionType: ANY,
   };
-  const { resources } = await AdminClient.with(options, (client) =>
-    client.ask((admin) => askAny<unknown[], Described>(admin, "DescribeAcls", [filter])),
-  );
-  const acls = resources.flatMap(({ resourceType, resourceName, resourcePatternType, acls: entries }) =>
+  const { resources } = await AdminClient.with(options, (client) => client.request(describeAcls, filter));
+  const acls = resources.flatMap(({ resourceType, resourceName, patternType, acls: entries }) =>
     entries.map(
       ({ principal, host, operation, permissionType }): AclRow => ({
         resourceType: wordOf(resourceTypes, resourceType),
         resourceName,
-        patternType: wordOf(patternTypes, resourcePatternType),
+        patternType: wordOf(patternTypes, patternType),
         principal,
         host,
         operation: wordOf(operations, operation),
@@ -138,15 +133,23 @@ const numbered = (row: AclRow) => ({
   permissionType: permissions[row.permission],
 });
 
+/** Matches exactly this ACL. */
+const filterOf = (row: AclRow) => ({
+  resourceTypeFilter: resourceTypes[row.resourceType],
+  resourceNameFilter: row.resourceName,
+  patternTypeFilter: patternTypes[row.patternType],
+  principalFilter: row.principal,
+  hostFilter: row.host,
+  operation: operations[row.operation],
+  permissionType: permissions[row.permission],
+});
+
 /** `tidemark acls add`: allows a user something, or denies it. */
 export async function addAcl(user: string, operation: string, options: AclOptions): Promise<void> {
   const isLiteral = options.literal === true;
   const row = rowOf(isLiteral ? user : userNameOf(user), operation, options);
   if (!isLiteral) expectMatchable(row);
-  const { askAny } = await import("../client/any-broker.ts");
-  await AdminClient.with(options, (client) =>
-    client.ask((admin) => askAny<unknown[], Created>(admin, "CreateAcls", [[numbered(row)]])),
-  );
+  await AdminClient.with(options, (client) => client.request(createAcls, { creations: [numbered(row)] }));
   if (row.permission === "DENY" && row.principal === ADMIN_PRINCIPAL) {
     warn("warning: ACLs do not apply to superusers, such as admin in a Tidemark cluster");
   }
@@ -158,12 +161,9 @@ export async function removeAcl(user: string, operation: string, options: AclOpt
   // Version 0.1.0 stored `User:alice` as User:User:alice: the same arguments still remove that ACL.
   const users = new Set(options.literal === true ? [user] : [userNameOf(user), user]);
   const rows = [...users].map((one) => rowOf(one, operation, options));
-  const { askAny } = await import("../client/any-broker.ts");
   const removed = await AdminClient.with(options, async (client) => {
     for (const row of rows) {
-      const { filterResults } = await client.ask((admin) =>
-        askAny<unknown[], Deleted>(admin, "DeleteAcls", [[numbered(row)]]),
-      );
+      const { filterResults } = await client.request(deleteAcls, { filters: [filterOf(row)] });
       if (filterResults.some(({ matchingAcls }) => matchingAcls.length > 0)) return row;
     }
     throw new TidemarkError("BAD_INPUT", "no such ACL exists; see `tidemark acls list`");

@@ -10,6 +10,8 @@ import {
   quotaTypes,
   type QuotaValues,
 } from "#contract/quotas.ts";
+import { describeClientQuotas } from "../../broker/wire/apis/48-describe-client-quotas.ts";
+import { alterClientQuotas } from "../../broker/wire/apis/49-alter-client-quotas.ts";
 import { AdminClient } from "../client/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader } from "../terminal/exit.ts";
@@ -29,13 +31,6 @@ export interface QuotaOptions extends ClientOptions {
 interface Quota {
   readonly entity: QuotaEntity;
   readonly quotas: QuotaValues;
-}
-
-interface Described {
-  readonly entries: readonly {
-    readonly entity: readonly { readonly entityType: string; readonly entityName: string | null }[];
-    readonly values: readonly { readonly key: string; readonly value: number }[];
-  }[];
 }
 
 /** Instead of a name: each one that has no quota of its own. */
@@ -81,11 +76,8 @@ const rowsOf = ({ entity, quotas }: Quota): string[][] =>
   Object.entries(quotas).map(([key, value]) => [wordsFor(entity), key, String(value)]);
 
 async function quotasOf(client: AdminClient): Promise<Quota[]> {
-  const { askAny } = await import("../client/any-broker.ts");
-  const { entries } = await client.ask((admin) =>
-    askAny<unknown[], Described>(admin, "DescribeClientQuotas", [[], false]),
-  );
-  const quotas = entries.map(
+  const { entries } = await client.request(describeClientQuotas, { components: [], strict: false });
+  const quotas = (entries ?? []).map(
     ({ entity, values }): Quota => ({
       entity: Object.fromEntries(entity.map(({ entityType, entityName }) => [entityType, entityName])),
       quotas: Object.fromEntries(values.map(({ key, value }) => [key, value])),
@@ -98,10 +90,9 @@ async function quotasOf(client: AdminClient): Promise<Quota[]> {
 async function alter(client: AdminClient, change: QuotaChange): Promise<void> {
   const problem = quotaProblem(change);
   if (problem !== null) throw new TidemarkError("BAD_INPUT", problem);
-  const { askAny } = await import("../client/any-broker.ts");
-  const entities = Object.entries(change.entity).map(([entityType, entityName]) => ({ entityType, entityName }));
+  const entity = Object.entries(change.entity).map(([entityType, entityName]) => ({ entityType, entityName }));
   const ops = Object.entries(change.values).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }));
-  await client.ask((admin) => askAny<unknown[], unknown>(admin, "AlterClientQuotas", [[{ entities, ops }], false]));
+  await client.request(alterClientQuotas, { entries: [{ entity, ops }], validateOnly: false });
 }
 
 /** `tidemark quotas list`: every quota. */

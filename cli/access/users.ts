@@ -1,11 +1,13 @@
 import { randomBytes } from "node:crypto";
-import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { TidemarkError } from "#base/errors.ts";
 import { ADMIN_USER, type ScramMechanism, scramMechanismNames, scramMechanisms } from "#contract/users.ts";
 import { saltedPasswordOf, saltFrom } from "#contract/verifier.ts";
-import type { alterUserScramCredentialsV0, describeUserScramCredentialsV0 } from "@platformatic/kafka";
+import { describeUserScramCredentials } from "../../broker/wire/apis/50-describe-user-scram-credentials.ts";
+import { alterUserScramCredentials } from "../../broker/wire/apis/51-alter-user-scram-credentials.ts";
 import { AdminClient } from "../client/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { refusalIn } from "../client/client-errors.ts";
+import { kafkaErrorIn } from "../client/client-errors.ts";
+import type { RequestFields } from "../client/messages.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { rejectName, userProblem } from "./matchable.ts";
@@ -25,14 +27,10 @@ interface User {
   readonly mechanisms: readonly ScramMechanism[];
 }
 
-type Alter = alterUserScramCredentialsV0.AlterUserScramCredentialsRequest;
-type Described = describeUserScramCredentialsV0.DescribeUserScramCredentialsResponse;
+type Changes = RequestFields<typeof alterUserScramCredentials.request>;
 
 async function usersOf(client: AdminClient): Promise<User[]> {
-  const { askAny } = await import("../client/any-broker.ts");
-  const { results } = await client.ask((admin) =>
-    askAny<[{ name: string }[]], Described>(admin, "DescribeUserScramCredentials", [[]]),
-  );
+  const { results } = await client.request(describeUserScramCredentials, { users: null });
   return results
     .map(({ user, credentialInfos }) => ({
       user,
@@ -47,16 +45,14 @@ async function usersOf(client: AdminClient): Promise<User[]> {
  * All in one request: brokers cut off a user who changes its own password. Kafka refuses a request that names a user
  * twice, and gets one for each mechanism.
  */
-async function alter(client: AdminClient, [deletions, upsertions]: Alter): Promise<void> {
-  const { askAny } = await import("../client/any-broker.ts");
-  const ask = (...request: Alter): Promise<unknown> =>
-    client.ask((admin) => askAny<Alter, unknown>(admin, "AlterUserScramCredentials", request));
+async function alter(client: AdminClient, changes: Changes): Promise<void> {
+  const send = (some: Changes): Promise<unknown> => client.request(alterUserScramCredentials, some);
   try {
-    await ask(deletions, upsertions);
+    await send(changes);
   } catch (error) {
-    if (!isTidemarkError(error) || refusalIn(error.cause)?.error !== "DUPLICATE_RESOURCE") throw error;
-    for (const deletion of deletions) await ask([deletion], []);
-    for (const upsertion of upsertions) await ask([], [upsertion]);
+    if (kafkaErrorIn(error)?.errorName !== "DUPLICATE_RESOURCE") throw error;
+    for (const deletion of changes.deletions) await send({ deletions: [deletion], upsertions: [] });
+    for (const upsertion of changes.upsertions) await send({ deletions: [], upsertions: [upsertion] });
   }
 }
 
@@ -106,7 +102,7 @@ export async function setPassword(
       const salted = { salt: Buffer.from(salt), saltedPassword: Buffer.from(rest.saltedPassword) };
       return { name: user, mechanism, iterations: rest.iterations, ...salted };
     });
-    await alter(client, [[], upsertions]);
+    await alter(client, { deletions: [], upsertions });
   });
   const done = isNew ? "created" : "password changed";
   const told = given === null ? { password } : {};
@@ -121,7 +117,7 @@ export async function deleteUser(user: string, options: UserOptions): Promise<vo
     const found = (await usersOf(client)).find((one) => one.user === user);
     if (found === undefined) throw noSuchUser(user);
     const deletions = found.mechanisms.map((name) => ({ name: user, mechanism: scramMechanisms[name].number }));
-    await alter(client, [deletions, []]);
+    await alter(client, { deletions, upsertions: [] });
   });
   print(options.output, { json: { deleted: user }, rows: [[`user ${user} is deleted`]] });
 }

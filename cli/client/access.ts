@@ -1,4 +1,4 @@
-import type { ClientSecurity } from "./client-security.ts";
+import type { ClientSecurity } from "./security.ts";
 import type { Dial } from "./dial.ts";
 
 /** How brokers are reached for the length of one command. */

@@ -1,10 +1,14 @@
-import { Admin, type Broker, type listOffsetsV9, type metadataV12 } from "@platformatic/kafka";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import type { Api } from "../../broker/wire/api.ts";
+import type { Infer, Shape } from "../../broker/wire/schema.ts";
 import { brokerAccess, type ClientOptions } from "./broker-access.ts";
-import { denialIn, denialText, reasons, refusalIn, throwIfPermanent } from "./client-errors.ts";
+import { denialIn, denialText, kafkaErrorIn, reasonOf, throwIfPermanent } from "./client-errors.ts";
+import type { Address } from "./dial.ts";
+import { type ClusterMetadata, KafkaClient } from "./kafka-client.ts";
+import type { RequestBody } from "./messages.ts";
 import { RetryBudget } from "./retry-budget.ts";
-import { reroute } from "./reroute.ts";
+import { offsetsOnLeader } from "./topic-metadata.ts";
 import { byTopic, type TopicPartition, topicPartitionKey } from "./topic-partition.ts";
 
 /** A partition as brokers see it. */
@@ -17,85 +21,95 @@ export interface PartitionView {
 }
 
 export interface ClusterView {
-  readonly brokers: ReadonlyMap<number, Broker & { readonly rack: string | null }>;
+  readonly brokers: ReadonlyMap<number, Address & { readonly rack: string | null }>;
   /** By name; partitions in the order of their numbers. */
   readonly topics: ReadonlyMap<string, readonly PartitionView[]>;
 }
 
-/** Kafka's timestamps for the first offset of a log, and for its end. */
-export const EARLIEST = -2n;
-export const LATEST = -1n;
+/** How long a broker may take to complete a change. */
+export const ADMIN_TIMEOUT_MS = 15_000;
 /** Kafka's codes for a topic that does not exist, or cannot. */
 const NO_TOPIC = [3, 17];
-const NO_REPLICA = -1;
-const COMMITTED_OR_NOT = 0;
 const LEADER_RETRY_BUDGET_MS = 10_000;
 const LEADER_MOVED = ["NOT_LEADER_OR_FOLLOWER", "LEADER_NOT_AVAILABLE", "FENCED_LEADER_EPOCH", "UNKNOWN_LEADER_EPOCH"];
 
-/** The admin client of a Kafka library for the length of one command; what fails, fails with a TidemarkError. */
+/** Returns a more specific error for the name of a Kafka error, or null. */
+export type Explain = (errorName: string) => TidemarkError | null;
+
+/** Administrative requests with retries. Every failure is a TidemarkError with a message for the user. */
 export class AdminClient {
-  readonly #admin: Admin;
-  /** Whom it asks, for messages. */
+  readonly #kafka: KafkaClient;
+  /** The cluster's name in messages. */
   readonly #name: string;
 
-  private constructor(admin: Admin, name: string) {
-    this.#admin = admin;
+  private constructor(kafka: KafkaClient, name: string) {
+    this.#kafka = kafka;
     this.#name = name;
   }
 
-  /** Runs `use`, and lets go of every connection. */
+  /** Runs `use`, and closes every connection. */
   static async with<T>(options: ClientOptions, use: (client: AdminClient) => Promise<T>): Promise<T> {
     const access = await brokerAccess(options);
-    const admin = new Admin({
+    const kafka = new KafkaClient(access, {
       clientId: "tidemark",
-      bootstrapBrokers: [...access.brokers],
-      ...access.security,
       retries: 10,
-      retryDelay: 200,
-      connectTimeout: 3000,
-      timeout: 15_000,
-      // A little longer: after that another broker is asked.
-      requestTimeout: 20_000,
+      retryDelayMs: 200,
+      requestTimeoutMs: ADMIN_TIMEOUT_MS + 5000,
     });
-    reroute(admin.connections, access);
     try {
-      return await use(new AdminClient(admin, access.name));
+      return await use(new AdminClient(kafka, access.name));
     } finally {
-      await admin.close();
+      kafka.close();
       access.close();
     }
   }
 
-  /** `explain` may say in better words what one of Kafka's errors means here. */
-  async ask<T>(
-    call: (admin: Admin) => Promise<T>,
-    explain: (error: string) => TidemarkError | null = () => null,
-  ): Promise<T> {
+  /** Sends a request to any broker. Fails if the response has an error code. */
+  request<Q extends Shape, S extends Shape>(
+    api: Api<Q, S>,
+    body: RequestBody<Q>,
+    explain?: Explain,
+  ): Promise<Infer<S>> {
+    return this.call((kafka) => kafka.request(api, body), explain);
+  }
+
+  /** Sends a request to any broker. The caller checks the error codes, of which each part may have its own. */
+  requestUnchecked<Q extends Shape, S extends Shape>(api: Api<Q, S>, body: RequestBody<Q>): Promise<Infer<S>> {
+    return this.call((kafka) => kafka.withRetries(() => kafka.sendToAny(api, body)));
+  }
+
+  /** Sends a request to every live broker, and returns the responses by broker id. Fails if any has an error code. */
+  requestFromAll<Q extends Shape, S extends Shape>(
+    api: Api<Q, S>,
+    body: RequestBody<Q>,
+  ): Promise<Map<number, Infer<S>>> {
+    return this.call(async (kafka) => {
+      const { brokers } = await kafka.metadata([]);
+      const responses = brokers.map(async (broker) => [broker.nodeId, await kafka.request(api, body, broker)] as const);
+      return new Map(await Promise.all(responses));
+    });
+  }
+
+  /** Runs `requests`, and translates their failure. */
+  async call<T>(requests: (kafka: KafkaClient) => Promise<T>, explain: Explain = () => null): Promise<T> {
     try {
-      return await call(this.#admin);
+      return await requests(this.#kafka);
     } catch (error) {
       throwIfPermanent(error);
       const denial = denialIn(error);
       if (denial !== null) throw new TidemarkError("REFUSED", denial, { cause: error });
-      const refusal = refusalIn(error);
-      if (refusal !== null)
-        throw explain(refusal.error) ?? new TidemarkError("REFUSED", refusal.text, { cause: error });
-      const says = `request to ${this.#name} failed: ${reasons(error).at(-1) ?? "no reason given"}`;
-      throw new TidemarkError("PEER_UNREACHABLE", `${says}; is the cluster running?`, { cause: error });
+      const kafkaError = kafkaErrorIn(error);
+      if (kafkaError !== null) {
+        throw explain(kafkaError.errorName) ?? new TidemarkError("REFUSED", kafkaError.message, { cause: error });
+      }
+      const message = `request to ${this.#name} failed: ${reasonOf(error)}; is the cluster running?`;
+      throw new TidemarkError("PEER_UNREACHABLE", message, { cause: error });
     }
   }
 
-  /** Brokers that are up, and every topic or those named, as far as they exist. */
+  /** The live brokers, and every topic or those of the named topics that exist. */
   async cluster(names: readonly string[] | null): Promise<ClusterView> {
-    const { askAnyInParts } = await import("./any-broker.ts");
-    const { brokers, topics } = await this.ask((admin) =>
-      // The library's own method leaves internal topics out.
-      askAnyInParts<[string[] | null, boolean, boolean], metadataV12.MetadataResponse>(admin, "Metadata", [
-        names?.slice() ?? null,
-        false,
-        false,
-      ]),
-    );
+    const { brokers, topics } = await this.call((kafka) => kafka.metadata(names));
     const denied = topics.find(({ errorCode }) => errorCode === kafkaErrors.TOPIC_AUTHORIZATION_FAILED);
     if (denied !== undefined) {
       throw new TidemarkError("REFUSED", `topic ${denied.name}: ${denialText("TOPIC_AUTHORIZATION_FAILED")}`);
@@ -120,34 +134,16 @@ export class AdminClient {
   async #offsetsAt(places: readonly TopicPartition[], timestamp: bigint): Promise<Map<string, bigint>> {
     const topics = byTopic(places);
     if (topics.size === 0) return new Map();
-    const { askBroker } = await import("./any-broker.ts");
     const view = await this.cluster([...topics.keys()]);
     const leaderOf = ({ topic, partition }: TopicPartition): number =>
       view.topics.get(topic)?.[partition]?.leader ?? -1;
     const byLeader = Map.groupBy(places, (place) => view.brokers.get(leaderOf(place)));
     const [leaderless] = byLeader.get(undefined) ?? [];
     if (leaderless !== undefined) throw hasNoLeader(leaderless);
-    const answers = [...byLeader].map(([broker, led]) => {
-      const asked = [...byTopic(led)].map(([name, of]) => ({
-        name,
-        partitions: of.map(({ partition }) => ({ partitionIndex: partition, currentLeaderEpoch: -1, timestamp })),
-      }));
-      return this.ask((admin) =>
-        askBroker<[number, number, typeof asked], listOffsetsV9.ListOffsetsResponse>(admin, broker!, "ListOffsets", [
-          NO_REPLICA,
-          COMMITTED_OR_NOT,
-          asked,
-        ]),
-      );
-    });
-    const found = (await Promise.all(answers)).flatMap((answer) => answer.topics);
-    return new Map(
-      found.flatMap(({ name: topic, partitions }) =>
-        partitions.map(
-          ({ partitionIndex: partition, offset }) => [topicPartitionKey({ topic, partition }), offset] as const,
-        ),
-      ),
+    const responses = [...byLeader].map(([leader, partitions]) =>
+      this.call((kafka) => offsetsOnLeader(kafka, leader!, { partitions, timestamp, isCommittedOnly: false })),
     );
+    return new Map((await Promise.all(responses)).flat().map((found) => [topicPartitionKey(found), found.offset]));
   }
 
   /** Partitions of a topic that was just made: another broker than the one that made it may have yet to hear of it. */
@@ -171,7 +167,7 @@ export class AdminClient {
 }
 
 /** In the order of their numbers. */
-const partitionsOf = (partitions: readonly metadataV12.MetadataResponsePartition[]): PartitionView[] =>
+const partitionsOf = (partitions: ClusterMetadata["topics"][number]["partitions"]): PartitionView[] =>
   partitions
     .map(({ partitionIndex: partition, leaderId: leader, isrNodes: isr, replicaNodes: replicas }) => {
       return { partition, leader, isr, replicas };
@@ -184,7 +180,7 @@ const hasNoLeader = ({ topic, partition }: TopicPartition): TidemarkError =>
 /** Leaders move, and brokers come back. */
 function willPass(error: unknown): boolean {
   if (!isTidemarkError(error)) return false;
-  return error.isRetriable || LEADER_MOVED.includes(refusalIn(error.cause)?.error ?? "");
+  return error.isRetriable || LEADER_MOVED.includes(kafkaErrorIn(error)?.errorName ?? "");
 }
 
 export const noSuchTopic = (topic: string): TidemarkError =>

@@ -1,5 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
-import type { ClientSecurity } from "./client-security.ts";
+import type { ClientSecurity } from "./security.ts";
 import type { Dial } from "./dial.ts";
 import { probeListener } from "./listener-probe.ts";
 

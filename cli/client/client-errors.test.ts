@@ -1,10 +1,12 @@
 import { expect, test } from "@jest/globals";
-import { throwIfBug } from "./client-errors.ts";
+import { throwIfPermanent } from "./client-errors.ts";
 
-test("a bug inside the client library's errors is thrown as it is; a broker that does not answer is none", () => {
+test("a nested bug is thrown as it is; an unreachable broker is not a bug", () => {
   const bug = new TypeError("x is not a function");
   const nested = new AggregateError([new Error("closed"), new Error("failed", { cause: bug })], "Cannot connect");
-  expect(() => throwIfBug(nested)).toThrow(bug);
+  expect(() => throwIfPermanent(nested)).toThrow(bug);
   const away = Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" });
-  expect(() => throwIfBug(new AggregateError([away, new RangeError("port 99999")], "Cannot connect"))).not.toThrow();
+  expect(() =>
+    throwIfPermanent(new AggregateError([away, new RangeError("port 99999")], "Cannot connect")),
+  ).not.toThrow();
 });

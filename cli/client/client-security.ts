@@ -1,21 +1,12 @@
 import { isUtf8 } from "node:buffer";
-import type { ConnectionOptions } from "node:tls";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { decodeText } from "#base/bom-decoder.ts";
-import type { PasswordLogin } from "#contract/client-access.ts";
 import { propertiesIn } from "#contract/client-properties.ts";
 import { readBytes } from "../local/files.ts";
-import { loginIn, type TokenLogin } from "./config/sasl-settings.ts";
+import { loginIn } from "./config/sasl-settings.ts";
 import { Settings } from "./config/settings.ts";
 import { tlsIn } from "./config/tls-settings.ts";
-
-/** Options for every Kafka client that a command creates. */
-export interface ClientSecurity {
-  readonly tls?: ConnectionOptions;
-  readonly sasl?: PasswordLogin | TokenLogin;
-  /** Quotas may name it. */
-  readonly clientId?: string;
-}
+import type { ClientSecurity } from "./security.ts";
 
 /** What a file of `--command-config` says. */
 export interface ClientConfig {

@@ -3,6 +3,12 @@ export interface Address {
   readonly port: number;
 }
 
+/** Parses `host:port`; an IPv6 host is in brackets. */
+export function addressOf(broker: string): Address {
+  const at = broker.lastIndexOf(":");
+  return { host: broker.slice(0, at).replace(/^\[(.*)\]$/, "$1"), port: Number(broker.slice(at + 1)) };
+}
+
 /** Where to connect to instead of the addresses that brokers advertise. */
 export interface Dial {
   /** As far as is known already; the address itself where nothing is. */

@@ -1,12 +1,12 @@
 import { connect, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
-import type { ClientSecurity } from "./client-security.ts";
+import type { ClientSecurity } from "./security.ts";
 import type { Address } from "./dial.ts";
 import { expiryOf, tlsFailure } from "./tls-failure.ts";
 
 /*
- * Asks a listener for its API versions before the client library connects. The library reports most reasons for a
- * closed connection as "Connection closed", and retries. No probe sends a password or a token.
+ * Requests the API versions of a listener before the client connects, to tell apart the reasons for which a listener
+ * closes a connection. No probe sends a password or a token.
  */
 
 export type ProbeResult =

@@ -38,12 +38,6 @@ export function controllerOf(data: string): ControllerAt {
   return { url, token, credentials: credentialsIn(path.resolve(data)) };
 }
 
-/** Of `host:port`, as `bootstrapOf` leaves it. */
-export function addressOf(broker: string): { host: string; port: number } {
-  const at = broker.lastIndexOf(":");
-  return { host: broker.slice(0, at).replace(/^\[(.*)\]$/, "$1"), port: Number(broker.slice(at + 1)) };
-}
-
 /** The brokers that `--bootstrap` names. @throws TidemarkError BAD_INPUT */
 export function bootstrapOf(list: string): string[] {
   const brokers = list

@@ -1,11 +1,9 @@
 import path from "node:path";
-import { Admin, type metadataV12 } from "@platformatic/kafka";
 import { TidemarkError } from "#base/errors.ts";
 import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
 import type { BrokerAccess } from "./access.ts";
-import { askAny } from "./any-broker.ts";
-import { reasons, throwIfPermanent } from "./client-errors.ts";
-import { reroute } from "./reroute.ts";
+import { reasonOf, throwIfPermanent } from "./client-errors.ts";
+import { KafkaClient } from "./kafka-client.ts";
 
 /**
  * Somebody named a data folder and other brokers besides: they must be of the same cluster, or nobody knows which was
@@ -23,31 +21,20 @@ export async function expectClusterOf(data: string, access: BrokerAccess): Promi
 }
 
 /** @throws TidemarkError PEER_UNREACHABLE, REFUSED */
-export async function clusterIdAt({ brokers, dial, security, name }: BrokerAccess): Promise<string | null> {
-  const admin = new Admin({
+export async function clusterIdAt(access: BrokerAccess): Promise<string | null> {
+  const kafka = new KafkaClient(access, {
     clientId: "tidemark",
-    bootstrapBrokers: [...brokers],
-    ...security,
     retries: 3,
-    retryDelay: 200,
-    connectTimeout: 3000,
-    requestTimeout: 5000,
+    retryDelayMs: 200,
+    requestTimeoutMs: 5000,
   });
-  reroute(admin.connections, { dial, security });
   try {
-    const answer = await askAny<[string[], boolean, boolean], metadataV12.MetadataResponse>(admin, "Metadata", [
-      [],
-      false,
-      false,
-    ]);
-    return answer.clusterId ?? null;
+    return (await kafka.metadata([])).clusterId;
   } catch (cause) {
     throwIfPermanent(cause);
-    const why = reasons(cause).at(-1) ?? "no reason given";
-    throw new TidemarkError("PEER_UNREACHABLE", `request to ${name} failed: ${why}; is the cluster running?`, {
-      cause,
-    });
+    const message = `request to ${access.name} failed: ${reasonOf(cause)}; is the cluster running?`;
+    throw new TidemarkError("PEER_UNREACHABLE", message, { cause });
   } finally {
-    await admin.close();
+    kafka.close();
   }
 }

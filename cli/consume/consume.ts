@@ -1,14 +1,13 @@
 import { once } from "node:events";
 import { TidemarkError } from "#base/errors.ts";
-import type { BrokerAccess } from "../client/access.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
-import { reroute } from "../client/reroute.ts";
+import { KafkaClient } from "../client/kafka-client.ts";
 import { endWithReader, exitWith, FAILED, INTERRUPTED } from "../terminal/exit.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { GroupReader } from "./group-reader.ts";
 import { type Encoding, type Formatter, formatter, type ReadRecord } from "./record-format.ts";
 import { offsetStart, type Start, timeStart } from "./start-offset.ts";
-import { type Cursor, type ReadingClient, TopicReader } from "./topic-reader.ts";
+import { type Cursor, TopicReader } from "./topic-reader.ts";
 
 export interface ConsumeOptions extends ClientOptions {
   readonly group?: string;
@@ -29,7 +28,6 @@ export interface ConsumeOptions extends ClientOptions {
   readonly valueEncoding?: Encoding;
 }
 
-const CLOSE_MS_MAX = 3000;
 /** After that another broker is asked. A fetch waits for half a second at most, who joins a group for its members. */
 const ANSWER_MS_MAX = 5000;
 const ANSWER_MS_MAX_OF_GROUPS = 15_000;
@@ -120,7 +118,10 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   const format = formatter(options.output ?? options.format, encodings, { isTerminal: process.stdout.isTTY === true });
   const printer = new Printer(format, options.max ?? options.count ?? Number.POSITIVE_INFINITY);
   const access = await brokerAccess(options);
-  const client = await clientOf(access, options);
+  const client = new KafkaClient(access, {
+    clientId: "tidemark-consume",
+    requestTimeoutMs: options.group === undefined ? ANSWER_MS_MAX : ANSWER_MS_MAX_OF_GROUPS,
+  });
   const stop = { isAsked: false };
   onSignals(stop);
   const reading = new Reading(client, { topic, from: access.name, start, printer, stop }, options);
@@ -128,11 +129,11 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
     await reading.run();
   } catch (error) {
     printer.end(false);
-    await closed(client);
+    client.close();
     exitWith(FAILED, error);
   }
   printer.end(stop.isAsked);
-  await closed(client);
+  client.close();
   // Flushes what was printed before the process ends.
   process.stdout.write("", () => process.exit(0));
 }
@@ -147,32 +148,6 @@ function onSignals(stop: { isAsked: boolean }): void {
   }
 }
 
-async function clientOf(
-  { brokers, dial, security }: BrokerAccess,
-  { group, uncommitted = false }: ConsumeOptions,
-): Promise<ReadingClient> {
-  const { Consumer, FetchIsolationLevels } = await import("@platformatic/kafka");
-  const client: ReadingClient = new Consumer({
-    clientId: "tidemark-consume",
-    groupId: group ?? "tidemark-consume",
-    bootstrapBrokers: [...brokers],
-    ...security,
-    isolationLevel: uncommitted ? FetchIsolationLevels.READ_UNCOMMITTED : FetchIsolationLevels.READ_COMMITTED,
-    retries: 0,
-    connectTimeout: 3000,
-    timeout: 15_000,
-    requestTimeout: group === undefined ? ANSWER_MS_MAX : ANSWER_MS_MAX_OF_GROUPS,
-  });
-  reroute(client.connections, { dial, security });
-  return client;
-}
-
-/** Leaves the group; a broker that does not answer is not waited for: the session ends by itself. */
-async function closed(client: ReadingClient): Promise<void> {
-  const limit = new Promise<void>((resolve) => setTimeout(resolve, CLOSE_MS_MAX).unref());
-  await Promise.race([client.close(true).catch(() => {}), limit]);
-}
-
 interface What {
   readonly topic: string;
   /** Whom it is read from, for messages. */
@@ -184,12 +159,12 @@ interface What {
 
 /** One run of the command, alone or as a member of a group. */
 class Reading {
-  readonly #client: ReadingClient;
+  readonly #client: KafkaClient;
   readonly #what: What;
   readonly #options: ConsumeOptions;
   readonly #reader: TopicReader;
 
-  constructor(client: ReadingClient, what: What, options: ConsumeOptions) {
+  constructor(client: KafkaClient, what: What, options: ConsumeOptions) {
     this.#client = client;
     this.#what = what;
     this.#options = options;

@@ -1,27 +1,13 @@
-import {
-  type Broker,
-  type Consumer,
-  kGetApi,
-  kGetConnection,
-  type Reader as Received,
-  ResponseError,
-  Writer as Payload,
-} from "@platformatic/kafka";
-import type { Offset, PartitionIndex, TopicId } from "#base/ids.ts";
 import { fetch } from "../../broker/wire/apis/01-fetch.ts";
-import { Reader } from "../../broker/wire/reader.ts";
-import { Writer } from "../../broker/wire/writer.ts";
+import { throwIfError } from "../client/client-errors.ts";
+import type { Address } from "../client/dial.ts";
+import type { KafkaClient } from "../client/kafka-client.ts";
+import { int64Of } from "../client/messages.ts";
 import type { Aborted } from "./aborted-batches.ts";
 
-/*
- * Fetch requests and responses go through the brokers' own code. The client library decompresses every batch of a
- * response at once and without a limit: one megabyte of zstd can hold tens of gigabytes.
- */
-
 export interface FetchOptions {
-  readonly leader: Broker;
+  readonly leader: Address;
   readonly topic: string;
-  /** As the client library writes it. */
   readonly topicId: string;
   readonly isCommittedOnly: boolean;
   readonly from: readonly { readonly partition: number; readonly next: bigint }[];
@@ -29,7 +15,7 @@ export interface FetchOptions {
 
 export interface FetchedPartition {
   readonly partition: number;
-  /** Record batches as they are stored. The last one may be cut off. */
+  /** Record batches as they are stored, neither decompressed nor parsed. The last one may be truncated. */
   readonly batches: Uint8Array;
   readonly aborted: readonly Aborted[];
 }
@@ -37,53 +23,29 @@ export interface FetchedPartition {
 const PARTITION_BYTES_MAX = 1024 * 1024;
 const WAIT_MS = 500;
 
-function requestOf({ topic, topicId, isCommittedOnly, from }: FetchOptions, version: number): Payload {
+/** One fetch outside a fetch session. @throws KafkaError if any partition has an error. */
+export async function fetchFrom(
+  kafka: KafkaClient,
+  { leader, topic, topicId, isCommittedOnly, from }: FetchOptions,
+): Promise<FetchedPartition[]> {
   const partitions = from.map(({ partition, next }) => ({
-    partition: partition as PartitionIndex,
-    fetchOffset: Number(next) as Offset,
+    partition,
+    fetchOffset: int64Of(next),
     partitionMaxBytes: PARTITION_BYTES_MAX,
   }));
-  const body = new Writer();
-  fetch.writeRequest(body, version, {
+  const response = await kafka.send(leader, fetch, {
     maxWaitMs: WAIT_MS,
     minBytes: 1,
     maxBytes: 8 * PARTITION_BYTES_MAX,
     isolationLevel: isCommittedOnly ? 1 : 0,
-    topics: [{ topic, topicId: topicId.replaceAll("-", "") as TopicId, partitions }],
+    topics: [{ topic, topicId, partitions }],
     forgottenTopicsData: [],
   });
-  return Payload.create().append(Buffer.concat(body.chunks()));
-}
-
-function partitionsIn(_id: number, key: number, version: number, received: Received): FetchedPartition[] {
-  const response = fetch.readResponse(new Reader(received.buffer.buffer), version);
-  const partitions = response.responses.flatMap((topic) => topic.partitions);
-  const errorCode = response.errorCode || partitions.find((one) => one.errorCode !== 0)?.errorCode;
-  if (errorCode) throw new ResponseError(key, version, { "": [errorCode, null] }, null);
-  return partitions.map(({ partitionIndex: partition, records, abortedTransactions }) => ({
-    partition,
-    batches: records ?? new Uint8Array(),
-    aborted: abortedTransactions ?? [],
-  }));
-}
-
-/** One fetch outside a fetch session. Rejects with the client library's errors. */
-export function fetchFrom(
-  client: Consumer<Buffer, Buffer, Buffer, Buffer>,
-  options: FetchOptions,
-): Promise<FetchedPartition[]> {
-  return new Promise((resolve, reject) => {
-    client[kGetConnection](options.leader, (failure, connection) => {
-      if (failure) return reject(failure);
-      client[kGetApi]("Fetch", (unsupported, api) => {
-        if (unsupported) return reject(unsupported);
-        const version = Math.min(api!.version, fetch.versions.max);
-        const hasTags = fetch.isFlexible(version);
-        const payload = (): Payload => requestOf(options, version);
-        connection!.send(fetch.key, version, payload, partitionsIn, hasTags, hasTags, (error, partitions) =>
-          error ? reject(error) : resolve(partitions!),
-        );
-      });
-    });
-  });
+  return throwIfError(response)
+    .responses.flatMap((ofTopic) => ofTopic.partitions)
+    .map(({ partitionIndex: partition, records, abortedTransactions }) => ({
+      partition,
+      batches: records ?? new Uint8Array(),
+      aborted: abortedTransactions ?? [],
+    }));
 }

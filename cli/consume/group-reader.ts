@@ -1,9 +1,12 @@
+import { setTimeout } from "node:timers/promises";
 import { TidemarkError } from "#base/errors.ts";
-import { denialIn, reasons, throwIfPermanent } from "../client/client-errors.ts";
+import { denialIn, reasonOf, throwIfPermanent } from "../client/client-errors.ts";
+import type { KafkaClient } from "../client/kafka-client.ts";
 import { RetryBudget, pause } from "../client/retry-budget.ts";
+import { type Generation, GroupMember } from "./group-member.ts";
 import type { ReadRecord } from "./record-format.ts";
 import { type Start, startIn } from "./start-offset.ts";
-import { type Cursor, RETRY_BUDGET_MS, type ReadingClient, type TopicReader } from "./topic-reader.ts";
+import { type Cursor, RETRY_BUDGET_MS, type TopicReader } from "./topic-reader.ts";
 
 export interface GroupOptions {
   readonly topic: string;
@@ -20,14 +23,10 @@ export interface GroupReadOptions {
   onRecords(records: readonly ReadRecord[], next: bigint): Promise<bigint>;
 }
 
-/** What we were given in one generation of the group. */
-interface Share {
-  readonly partitions: readonly number[];
-}
-
-const SESSION_MS = 10_000;
 const HEARTBEAT_MS = 1000;
 const IDLE_LOOK_MS = 100;
+/** If the coordinator does not confirm in time that the member left, its session expires instead. */
+const LEAVE_MS_MAX = 3000;
 /** Kafka's errors that mean that the group goes on without us, until we join again. */
 const FENCED = ["REBALANCE_IN_PROGRESS", "ILLEGAL_GENERATION", "UNKNOWN_MEMBER_ID"];
 /** Kafka's errors of groups that waiting does not mend, in words. */
@@ -43,82 +42,77 @@ const refusals: Readonly<Record<string, string>> = {
  * partition is given to it; when the group changes in between, the next owner of the partition may see it once more.
  */
 export class GroupReader {
-  readonly #client: ReadingClient;
+  readonly #member: GroupMember;
   readonly #reader: TopicReader;
   readonly #options: GroupOptions;
   readonly #retryBudget = new RetryBudget(RETRY_BUDGET_MS);
-  #share: Share | null = null;
-  #fault: unknown = null;
+  /** Null during a rebalance. */
+  #generation: Generation | null = null;
+  /** Why the membership ended permanently. */
+  #failure: Error | null = null;
+  #hasLeft = false;
 
-  constructor(client: ReadingClient, reader: TopicReader, options: GroupOptions) {
-    this.#client = client;
+  constructor(client: KafkaClient, reader: TopicReader, options: GroupOptions) {
+    this.#member = new GroupMember(client, options);
     this.#reader = reader;
     this.#options = options;
   }
 
-  /** @throws TidemarkError PEER_UNREACHABLE, BAD_INPUT, REFUSED. */
+  /** Leaves the group when it is done. @throws TidemarkError PEER_UNREACHABLE, BAD_INPUT, REFUSED. */
   async read(options: GroupReadOptions): Promise<void> {
     const bounds = await this.#reader.bounds(null);
     const ends = this.#options.follows ? null : new Map(bounds.map(({ partition, end }) => [partition, end]));
-    this.#listen();
-    await this.#join();
-    while (!options.isOver()) {
-      if (this.#fault !== null) await this.#joinAgain();
-      const share = this.#share;
-      if (share === null) {
-        await pause(IDLE_LOOK_MS);
-        continue;
-      }
-      const isOver = (): boolean => options.isOver() || this.#share !== share;
-      const cursors = await this.#cursors(share, ends);
-      await this.#reader.read(cursors, { isOver, onRecords: (...some) => this.#take(some, share, options) });
-      // Everything up to the ends is read; a member without partitions has nothing to read at all.
-      if (ends !== null && this.#share === share) return;
-      if (ends === null && share.partitions.length === 0) await pause(IDLE_LOOK_MS);
+    try {
+      this.#generation = await this.#withRetries(() => this.#member.join());
+      this.#keepMembership().catch((error: Error) => {
+        this.#generation = null;
+        this.#failure = error;
+      });
+      await this.#readGenerations(ends, options);
+    } finally {
+      this.#hasLeft = true;
+      await Promise.race([this.#member.leave().catch(() => {}), setTimeout(LEAVE_MS_MAX, null, { ref: false })]);
     }
   }
 
-  /** The library heartbeats, and joins again by itself when the group changes. */
-  #listen(): void {
-    this.#client.on("consumer:group:join", ({ assignments }) => {
-      const mine = (assignments ?? []).filter(({ topic }) => topic === this.#options.topic);
-      this.#share = { partitions: mine.flatMap(({ partitions }) => partitions) };
-    });
-    this.#client.on("consumer:group:rebalance", () => {
-      this.#share = null;
-    });
-    // That it could not, it says here, and does nothing more.
-    this.#client.on("error", (error: Error) => {
-      this.#share = null;
-      this.#fault = error;
-    });
+  async #readGenerations(ends: ReadonlyMap<number, bigint> | null, options: GroupReadOptions): Promise<void> {
+    while (!options.isOver()) {
+      if (this.#failure !== null) throw this.#failure;
+      const generation = this.#generation;
+      if (generation === null) {
+        await pause(IDLE_LOOK_MS);
+        continue;
+      }
+      const isOver = (): boolean => options.isOver() || this.#generation !== generation;
+      const cursors = await this.#cursors(generation, ends);
+      await this.#reader.read(cursors, { isOver, onRecords: (...some) => this.#take(some, generation, options) });
+      // Everything up to the ends is read; a member without partitions has nothing to read at all.
+      if (ends !== null && this.#generation === generation) return;
+      if (ends === null && generation.partitions.length === 0) await pause(IDLE_LOOK_MS);
+    }
   }
 
-  #join(): Promise<unknown> {
-    const protocols = [
-      { name: "range", version: 1 },
-      { name: "roundrobin", version: 1 },
-    ] as const;
-    const timeouts = { sessionTimeout: SESSION_MS, rebalanceTimeout: SESSION_MS, heartbeatInterval: HEARTBEAT_MS };
-    return this.#withRetries(() => this.#client.joinGroup({ ...timeouts, protocols: [...protocols] }));
+  /** Sends heartbeats and rejoins after a rebalance, also while `onRecords` is blocked. */
+  async #keepMembership(): Promise<void> {
+    while (!this.#hasLeft) {
+      if (this.#generation !== null) await setTimeout(HEARTBEAT_MS, null, { ref: false });
+      await this.#withRetries(async () => {
+        const generation = this.#generation;
+        if (this.#hasLeft) return;
+        if (generation === null) this.#generation = await this.#member.join();
+        else await this.#within(generation, () => this.#member.heartbeat(generation));
+      });
+    }
   }
 
-  async #joinAgain(): Promise<void> {
-    const fault = this.#fault;
-    this.#fault = null;
-    this.#judge(fault, false);
-    await this.#join();
-  }
-
-  async #cursors({ partitions }: Share, ends: ReadonlyMap<number, bigint> | null): Promise<Cursor[]> {
-    if (partitions.length === 0) return [];
-    const { topic, start } = this.#options;
-    const committed = await this.#withRetries(() =>
-      this.#client.listCommittedOffsets({ topics: [{ topic, partitions: [...partitions] }] }),
-    );
-    const bounds = await this.#reader.bounds(partitions);
+  async #cursors(generation: Generation, ends: ReadonlyMap<number, bigint> | null): Promise<Cursor[]> {
+    if (generation.partitions.length === 0) return [];
+    const { start } = this.#options;
+    const offsets = await this.#withRetries(() => this.#member.committed(generation));
+    const committed = new Map(offsets.map(({ partition, offset }) => [partition, offset]));
+    const bounds = await this.#reader.bounds(generation.partitions);
     return bounds.map(({ partition, beginning, end }) => {
-      const offset = committed.get(topic)?.[partition] ?? -1n;
+      const offset = committed.get(partition) ?? -1n;
       const isThere = offset >= beginning && offset <= end;
       const next = isThere ? offset : startIn(start, { beginning, end, atTime: end });
       return { partition, next, end: ends === null ? null : (ends.get(partition) ?? end) };
@@ -127,29 +121,29 @@ export class GroupReader {
 
   async #take(
     [records, next]: readonly [readonly ReadRecord[], bigint],
-    share: Share,
+    generation: Generation,
     options: GroupReadOptions,
   ): Promise<void> {
     // Somebody else may have the partition by now.
-    if (this.#share !== share) return;
+    if (this.#generation !== generation) return;
     const offset = await options.onRecords(records, next);
     const [first] = records;
     if (first === undefined || offset <= first.offset) return;
     const { topic, partition } = first;
     await this.#withRetries(() =>
-      this.#within(share, () => this.#client.commit({ offsets: [{ topic, partition, offset, leaderEpoch: -1 }] })),
+      this.#within(generation, () => this.#member.commit(generation, { topic, partition, offset })),
     );
   }
 
-  /** Asks as long as we have that share; that it is ours no more, the answer may be the first to say. */
-  async #within(share: Share, ask: () => Promise<void>): Promise<void> {
-    if (this.#share !== share) return;
+  /** Sends a request if `generation` is still current. The response may be the first sign that it is not. */
+  async #within(generation: Generation, ask: () => Promise<void>): Promise<void> {
+    if (this.#generation !== generation) return;
     try {
       await ask();
     } catch (error) {
-      if (!reasons(error).some((one) => FENCED.includes(one))) throw error;
-      // By now we may have been given another one, which stands.
-      if (this.#share === share) this.#share = null;
+      if (!FENCED.includes(reasonOf(error))) throw error;
+      // The member may have joined a newer generation in the meantime.
+      if (this.#generation === generation) this.#generation = null;
     }
   }
 
@@ -159,16 +153,15 @@ export class GroupReader {
 
   #judge(error: unknown, isOver: boolean): void {
     throwIfPermanent(error);
-    const why = reasons(error);
+    const reason = reasonOf(error);
     const { group } = this.#options;
     const denial = denialIn(error);
     if (denial !== null) throw new TidemarkError("REFUSED", `group ${group}: ${denial}`, { cause: error });
-    const refusal = why.find((one) => Object.hasOwn(refusals, one));
-    if (refusal !== undefined) {
-      throw new TidemarkError("REFUSED", `group ${group}: ${refusals[refusal]} (${refusal})`, { cause: error });
+    if (Object.hasOwn(refusals, reason)) {
+      throw new TidemarkError("REFUSED", `group ${group}: ${refusals[reason]} (${reason})`, { cause: error });
     }
     if (!isOver) return;
-    const says = `cannot join group ${group}: ${why.at(-1) ?? "no reason given"}; is the cluster running?`;
+    const says = `cannot join group ${group}: ${reason}; is the cluster running?`;
     throw new TidemarkError("PEER_UNREACHABLE", says, { cause: error });
   }
 }

@@ -1,15 +1,15 @@
 import { setImmediate } from "node:timers/promises";
-import type { Broker, Consumer } from "@platformatic/kafka";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { EARLIEST, LATEST, noSuchTopic } from "../client/admin-client.ts";
-import { denialIn, reasons, throwIfPermanent } from "../client/client-errors.ts";
+import { noSuchTopic } from "../client/admin-client.ts";
+import { denialIn, isConnectionRefused, reasonOf, throwIfPermanent } from "../client/client-errors.ts";
+import type { Address } from "../client/dial.ts";
+import type { KafkaClient } from "../client/kafka-client.ts";
 import { RetryBudget } from "../client/retry-budget.ts";
+import { EARLIEST, LATEST, offsetsOnLeader, type TopicMetadata, topicMetadata } from "../client/topic-metadata.ts";
 import { type FetchedPartition, fetchFrom } from "./fetch-request.ts";
 import { chunksOf } from "./fetched-records.ts";
 import type { ReadRecord } from "./record-format.ts";
 import { type Start, startIn } from "./start-offset.ts";
-
-export type ReadingClient = Consumer<Buffer, Buffer, Buffer, Buffer>;
 
 export interface ReaderOptions {
   readonly topic: string;
@@ -41,12 +41,6 @@ export interface PartitionBounds {
   readonly end: bigint;
 }
 
-interface TopicMetadata {
-  readonly id: string;
-  readonly partitions: readonly { readonly leader: number }[];
-  readonly brokers: ReadonlyMap<number, Broker>;
-}
-
 /** How long a leader may be missing before we give up. */
 export const RETRY_BUDGET_MS = 30_000;
 
@@ -54,14 +48,13 @@ const isOpen = ({ end, next }: Cursor): boolean => end === null || next < end;
 
 /** Reads a topic from the leaders of its partitions, over their changes. */
 export class TopicReader {
-  readonly #client: ReadingClient;
+  readonly #client: KafkaClient;
   readonly #options: ReaderOptions;
   readonly #retryBudget = new RetryBudget(RETRY_BUDGET_MS);
 
-  constructor(client: ReadingClient, options: ReaderOptions) {
+  constructor(client: KafkaClient, options: ReaderOptions) {
     this.#client = client;
     this.#options = options;
-    client.topics.track(options.topic);
   }
 
   /**
@@ -70,8 +63,10 @@ export class TopicReader {
    */
   bounds(wanted: readonly number[] | null): Promise<PartitionBounds[]> {
     return this.#withRetries(async () => {
-      const partitions = await this.#wanted(wanted);
-      const [beginnings, ends] = [await this.#list(partitions, EARLIEST), await this.#list(partitions, LATEST)];
+      const metadata = await this.#metadata();
+      const partitions = this.#wanted(wanted, metadata);
+      const beginnings = await this.#list(partitions, EARLIEST, metadata);
+      const ends = await this.#list(partitions, LATEST, metadata);
       return partitions.map((partition) => ({
         partition,
         beginning: beginnings[partition] ?? 0n,
@@ -84,7 +79,10 @@ export class TopicReader {
   async cursors(start: Start, to: { partition: number | null; follows: boolean }): Promise<Cursor[]> {
     const bounds = await this.bounds(to.partition === null ? null : [to.partition]);
     const partitions = bounds.map(({ partition }) => partition);
-    const times = start.kind === "time" ? await this.#withRetries(() => this.#list(partitions, start.timestampMs)) : [];
+    const times =
+      start.kind === "time"
+        ? await this.#withRetries(async () => this.#list(partitions, start.timestampMs, await this.#metadata()))
+        : [];
     return bounds.map(({ partition, beginning, end }) => {
       const found = times[partition] ?? -1n;
       const next = startIn(start, { beginning, end, atTime: found < 0n ? end : found });
@@ -101,8 +99,7 @@ export class TopicReader {
     }
   }
 
-  async #wanted(wanted: readonly number[] | null): Promise<number[]> {
-    const { partitions } = await this.#metadata();
+  #wanted(wanted: readonly number[] | null, { leaders: partitions }: TopicMetadata): number[] {
     const unknown = wanted?.find((partition) => partition >= partitions.length);
     if (unknown === undefined) return wanted?.slice() ?? partitions.map((_, index) => index);
     const says = `topic ${this.#options.topic} has partitions 0 to ${partitions.length - 1}, not ${unknown}`;
@@ -110,10 +107,18 @@ export class TopicReader {
   }
 
   /** By partition. */
-  async #list(partitions: number[], timestamp: bigint): Promise<readonly bigint[]> {
-    const { topic } = this.#options;
-    const found = await this.#client.listOffsets({ topics: [topic], partitions: { [topic]: partitions }, timestamp });
-    return found.get(topic) ?? [];
+  async #list(wanted: number[], timestamp: bigint, metadata: TopicMetadata): Promise<readonly bigint[]> {
+    const { topic, isCommittedOnly } = this.#options;
+    const byLeader = groupByLeader(
+      wanted.map((partition) => ({ topic, partition })),
+      metadata,
+    );
+    const responses = [...byLeader].map(([leader, partitions]) =>
+      offsetsOnLeader(this.#client, leader, { partitions, timestamp, isCommittedOnly }),
+    );
+    const offsets: bigint[] = [];
+    for (const { partition, offset } of (await Promise.all(responses)).flat()) offsets[partition] = offset;
+    return offsets;
   }
 
   #withRetries<T>(attempt: () => Promise<T>): Promise<T> {
@@ -124,48 +129,40 @@ export class TopicReader {
   #judge(error: unknown, isOver: boolean): void {
     if (isTidemarkError(error)) throw error;
     throwIfPermanent(error);
-    const why = reasons(error);
+    const reason = reasonOf(error);
     const { topic, from } = this.#options;
     const denial = denialIn(error);
     if (denial !== null) throw new TidemarkError("REFUSED", `topic ${topic}: ${denial}`, { cause: error });
-    if (why.some((one) => one === "UNKNOWN_TOPIC_OR_PARTITION" || one.startsWith("Unknown topic"))) {
+    if (reason === "UNKNOWN_TOPIC_OR_PARTITION") {
       throw noSuchTopic(topic);
     }
-    if (why.includes("INVALID_TOPIC_EXCEPTION"))
+    if (reason === "INVALID_TOPIC_EXCEPTION")
       throw new TidemarkError("BAD_INPUT", `${topic} is not a valid topic name`);
-    if (why.includes("OFFSET_OUT_OF_RANGE")) {
+    if (reason === "OFFSET_OUT_OF_RANGE") {
       const says = `topic ${topic} has no record at that offset; use --offset beginning for the earliest one`;
       throw new TidemarkError("BAD_INPUT", says);
     }
-    const isUnreachable = why.some((one) => one.includes("ECONNREFUSED"));
-    if (isOver || (isUnreachable && !this.#client.isConnected())) {
-      const says = `topic ${topic} cannot be read from ${from}: ${why.at(-1) ?? "no reason given"}`;
+    const isUnreachable = isConnectionRefused(error);
+    if (isOver || (isUnreachable && !this.#client.isConnected)) {
+      const says = `topic ${topic} cannot be read from ${from}: ${reason}`;
       throw new TidemarkError("PEER_UNREACHABLE", `${says}; is the cluster running?`, { cause: error });
     }
   }
 
   async #metadata(): Promise<TopicMetadata> {
     const { topic } = this.#options;
-    const metadata = await this.#client.metadata({ topics: [topic], forceUpdate: true, autocreateTopics: false });
-    const found = metadata.topics.get(topic);
-    // Of a topic that does not exist brokers say so: this one the library passes over.
-    if (found === undefined) {
-      throw new TidemarkError("BAD_INPUT", `topic ${topic} is an internal topic; this command cannot read it`);
-    }
-    return { ...found, brokers: metadata.brokers };
+    const metadata = await topicMetadata(this.#client, topic, { createsTopics: false });
+    if (!metadata.isInternal) return metadata;
+    throw new TidemarkError("BAD_INPUT", `topic ${topic} is an internal topic; this command cannot read it`);
   }
 
   /** One loop of fetches for each leader, until one of them fails or all are at their end. */
   async #pumpAll(cursors: readonly Cursor[], metadata: TopicMetadata, options: ReadOptions): Promise<void> {
-    const byLeader = Map.groupBy(cursors, ({ partition }) =>
-      metadata.brokers.get(metadata.partitions[partition]?.leader ?? -1),
-    );
-    const [leaderless] = byLeader.get(undefined) ?? [];
-    if (leaderless !== undefined) throw new TransientError(`partition ${leaderless.partition} has no leader`);
+    const byLeader = groupByLeader(cursors, metadata);
     const state = { hasFailed: false };
     const pumps = [...byLeader].map(async ([leader, mine]) => {
       try {
-        await this.#pump({ leader: leader!, topicId: metadata.id, cursors: mine }, options, state);
+        await this.#pump({ leader, topicId: metadata.id, cursors: mine }, options, state);
       } catch (error) {
         state.hasFailed = true;
         throw error;
@@ -176,7 +173,7 @@ export class TopicReader {
   }
 
   async #pump(
-    { leader, topicId, cursors }: { leader: Broker; topicId: string; cursors: readonly Cursor[] },
+    { leader, topicId, cursors }: { leader: Address; topicId: string; cursors: readonly Cursor[] },
     options: ReadOptions,
     state: { hasFailed: boolean },
   ): Promise<void> {
@@ -210,7 +207,13 @@ export class TopicReader {
   }
 }
 
-/** Will pass: tried again. */
-class TransientError extends Error {
-  override readonly name = "TransientError";
-}
+/** Throws a retriable error if a partition has no leader. */
+const groupByLeader = <P extends { readonly partition: number }>(
+  partitions: readonly P[],
+  { leaders, brokers }: TopicMetadata,
+): Map<Address, P[]> =>
+  Map.groupBy(partitions, ({ partition }) => {
+    const leader = brokers.get(leaders[partition] ?? -1);
+    if (leader === undefined) throw new Error(`partition ${partition} has no leader`);
+    return leader;
+  });

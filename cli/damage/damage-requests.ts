@@ -1,67 +1,48 @@
-import { createAPI, type Reader, Writer } from "@platformatic/kafka";
-import type { Offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
-import type { DamageState } from "#contract/partition-damage.ts";
+import type { PartitionDamage } from "#contract/partition-damage.ts";
+import type { Api } from "../../broker/wire/api.ts";
+import { describeDamage } from "../../broker/wire/apis/32000-describe-damage.ts";
+import { skipDamaged } from "../../broker/wire/apis/32001-skip-damaged.ts";
+import type { Infer, Shape } from "../../broker/wire/schema.ts";
 import type { AdminClient } from "../client/admin-client.ts";
-import { askAnyIfSupported } from "../client/any-broker.ts";
+import type { RequestBody } from "../client/messages.ts";
 import type { TopicPartition } from "../client/topic-partition.ts";
-import type { DamagedPartition } from "./damage-report.ts";
 
-/* Tidemark's own Kafka APIs, which the client library does not know. */
+/* Tidemark's own Kafka APIs, which Apache Kafka and version 0.1.0 do not support. */
 
 const TIMEOUT_MS = 15_000;
 
-const readRanges = (reader: Reader): OffsetRanges =>
-  reader.readArray((one) => ({ from: Number(one.readInt64()) as Offset, to: Number(one.readInt64()) as Offset }));
-
-const describeDamage = createAPI<[topic: string | null], DamagedPartition[]>(
-  32_000,
-  0,
-  (topic: string | null) => Writer.create().appendString(topic).appendTaggedFields(),
-  (_correlationId, _key, _version, reader: Reader) => {
-    reader.readInt32();
-    return reader.readArray((one) => ({
-      topic: one.readString(),
-      partition: one.readInt32(),
-      replicas: one.readArray((replica) => ({
-        broker: replica.readInt32(),
-        state: replica.readString() as DamageState,
-        ranges: readRanges(replica),
-      })),
-      noIntactCopy: readRanges(one),
-    }));
-  },
-);
-
-export interface SkipResponse {
+interface SkipResponse {
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly ranges: OffsetRanges;
 }
 
-const skipDamaged = createAPI<[at: TopicPartition, validateOnly: boolean], SkipResponse>(
-  32_001,
-  0,
-  ({ topic, partition }: TopicPartition, validateOnly: boolean) =>
-    Writer.create()
-      .appendString(topic)
-      .appendInt32(partition)
-      .appendBoolean(validateOnly)
-      .appendInt32(TIMEOUT_MS)
-      .appendTaggedFields(),
-  (_correlationId, _key, _version, reader: Reader) => {
-    reader.readInt32();
-    return { errorCode: reader.readInt16(), errorMessage: reader.readNullableString(), ranges: readRanges(reader) };
-  },
-);
+const sendIfSupported = <Q extends Shape, S extends Shape>(
+  client: AdminClient,
+  api: Api<Q, S>,
+  body: RequestBody<Q>,
+): Promise<Infer<S> | null> =>
+  client.call((kafka) =>
+    kafka.withRetries(async () => {
+      const connection = await kafka.anyConnection();
+      return connection.supports(api) ? connection.send(api, body) : null;
+    }),
+  );
 
 /** The damaged partitions of one topic, or of all. None if the broker does not support the request. */
-export const damagedPartitions = async (client: AdminClient, topic: string | null): Promise<DamagedPartition[]> =>
-  (await client.ask((admin) => askAnyIfSupported(admin, describeDamage, [topic]))) ?? [];
+export async function damagedPartitions(
+  client: AdminClient,
+  topic: string | null,
+): Promise<(TopicPartition & PartitionDamage)[]> {
+  const response = await sendIfSupported(client, describeDamage, { topic });
+  return (response?.partitions ?? []) as (TopicPartition & PartitionDamage)[];
+}
 
 /** Null if the broker does not support the request. */
 export const requestSkip = (
   client: AdminClient,
-  at: TopicPartition,
+  { topic, partition }: TopicPartition,
   { validateOnly }: { validateOnly: boolean },
-): Promise<SkipResponse | null> => client.ask((admin) => askAnyIfSupported(admin, skipDamaged, [at, validateOnly]));
+): Promise<SkipResponse | null> =>
+  sendIfSupported(client, skipDamaged, { topic, partition, validateOnly, timeoutMs: TIMEOUT_MS });

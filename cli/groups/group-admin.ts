@@ -1,16 +1,22 @@
-import type { Admin, Broker, consumerGroupDescribeV0 as described, describeGroupsV5 } from "@platformatic/kafka";
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { AdminClient, EARLIEST, LATEST } from "../client/admin-client.ts";
+import { describeGroups } from "../../broker/wire/apis/15-describe-groups.ts";
+import { listGroups } from "../../broker/wire/apis/16-list-groups.ts";
+import { deleteGroups } from "../../broker/wire/apis/42-delete-groups.ts";
+import { consumerGroupDescribe } from "../../broker/wire/apis/69-consumer-group-describe.ts";
+import { shareGroupDescribe } from "../../broker/wire/apis/77-share-group-describe.ts";
+import { describeShareGroupOffsets } from "../../broker/wire/apis/90-describe-share-group-offsets.ts";
+import { alterShareGroupOffsets } from "../../broker/wire/apis/91-alter-share-group-offsets.ts";
+import { AdminClient, type Explain } from "../client/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { denialText } from "../client/client-errors.ts";
+import { denialText, throwIfError } from "../client/client-errors.ts";
+import type { Connection } from "../client/connection.ts";
+import { type Committed, commitOffsets, fetchOffsets } from "../client/group-offsets.ts";
+import { int64Of } from "../client/messages.ts";
 import { RetryBudget } from "../client/retry-budget.ts";
+import { EARLIEST, LATEST } from "../client/topic-metadata.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition } from "../client/topic-partition.ts";
 import { assignedPartitions } from "./member-assignment.ts";
-
-export interface Committed extends TopicPartition {
-  readonly offset: bigint;
-}
 
 export interface Bounds {
   readonly beginning: bigint;
@@ -45,8 +51,6 @@ export interface GroupView {
   readonly members: readonly MemberView[];
 }
 
-/** What FindCoordinator calls a group. */
-const OF_GROUP = 0;
 const RETRY_BUDGET_MS = 10_000;
 const MOVING: ReadonlySet<number> = new Set([
   kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS,
@@ -67,23 +71,23 @@ export class GroupAdmin {
   }
 
   async list(): Promise<ListedGroup[]> {
-    const groups = await this.#client.ask((admin) => admin.listGroups({ types: [...KINDS] }));
-    return [...groups.values()]
-      .map(({ id, state, protocolType, groupType = "classic" }) => {
-        return { id, state, protocolType, kind: groupType.toLowerCase() as GroupKind };
-      })
-      .sort((a, b) => (a.id < b.id ? -1 : 1));
+    const responses = await this.#client.requestFromAll(listGroups, { statesFilter: [], typesFilter: [] });
+    // A group whose coordinator moves may be listed by two brokers.
+    const groups = new Map<string, ListedGroup>();
+    for (const { groupId: id, groupState, protocolType, groupType } of responses
+      .values()
+      .flatMap((one) => one.groups)) {
+      // Older versions of the response have no type and no state.
+      const kind = KINDS.find((one) => one === (groupType.toLowerCase() || "classic"));
+      if (kind !== undefined) groups.set(id, { id, state: groupState || "Unknown", protocolType, kind });
+    }
+    return [...groups.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
   /** Null when there is no such group. */
   async describe(id: string): Promise<GroupView | null> {
-    // The library's own method decodes every member as a consumer, and throws outside any promise when that fails.
-    const { askBrokerInParts } = await import("../client/any-broker.ts");
-    type Answer = describeGroupsV5.DescribeGroupsResponse;
-    const group = await this.#atCoordinator(id, async (admin, at) => {
-      const request: [string[], boolean] = [[id], false];
-      return (await askBrokerInParts<typeof request, Answer>(admin, at, "DescribeGroups", request)).groups[0]!;
-    });
+    const request = { groups: [id], includeAuthorizedOperations: false };
+    const group = await this.#atCoordinator(id, async (to) => (await to.send(describeGroups, request)).groups[0]!);
     if (isGone(id, group.errorCode) || group.groupState === "Dead") return this.#describeNew(id);
     const members = group.members.map((member) => ({
       id: member.memberId,
@@ -103,46 +107,39 @@ export class GroupAdmin {
   }
 
   async #describeConsumers(id: string): Promise<GroupView | null> {
-    const { askBrokerInParts } = await import("../client/any-broker.ts");
-    type Answer = described.ConsumerGroupDescribeResponse;
-    const group = await this.#atCoordinator(id, async (admin, at) => {
-      const request: [string[], boolean] = [[id], false];
-      return (await askBrokerInParts<typeof request, Answer>(admin, at, "ConsumerGroupDescribe", request)).groups[0]!;
-    });
+    const request = { groupIds: [id], includeAuthorizedOperations: false };
+    const group = await this.#atCoordinator(
+      id,
+      async (to) => (await to.send(consumerGroupDescribe, request)).groups[0]!,
+    );
     if (isGone(id, group.errorCode)) return null;
-    const members = group.members.map((member) => ({
-      id: member.memberId,
-      instanceId: member.instanceId ?? null,
-      clientId: member.clientId,
-      host: member.clientHost.replace(/^\//, ""),
-      partitions: member.assignment.topicPartitions.flatMap(({ topicName: topic, partitions }) =>
-        partitions.map((partition) => ({ topic, partition })),
-      ),
-    }));
+    const members = group.members.map(memberViewOf);
     return { kind: "consumer", state: group.groupState, protocol: group.assignorName, members };
   }
 
   async #describeSharing(id: string): Promise<GroupView | null> {
-    const { askBrokerBy } = await import("../client/any-broker.ts");
-    const { describeShareGroup } = await import("./share-requests.ts");
-    const group = await this.#atCoordinator(id, (admin, at) => askBrokerBy(admin, at, describeShareGroup, [id]));
+    const request = { groupIds: [id], includeAuthorizedOperations: false };
+    const group = await this.#atCoordinator(id, async (to) => (await to.send(shareGroupDescribe, request)).groups[0]!);
     if (isGone(id, group.errorCode)) return null;
-    const members = group.members.map(({ host, ...member }) => {
-      return { ...member, instanceId: null, host: host.replace(/^\//, "") };
-    });
-    return { kind: "share", state: group.state, protocol: group.assignor, members };
+    const members = group.members.map(memberViewOf);
+    return { kind: "share", state: group.groupState, protocol: group.assignorName, members };
   }
 
-  /** Asks the group's coordinator, again while it moves or has yet to read its groups. */
+  /** Sends requests to the group's coordinator with the client's retries. An error code must be thrown to be retried. */
+  #withCoordinator<T>(id: string, send: (coordinator: Connection) => Promise<T>, explain?: Explain): Promise<T> {
+    return this.#client.call(
+      (kafka) => kafka.withRetries(async () => send(await kafka.connection(await kafka.coordinator("group", id)))),
+      explain,
+    );
+  }
+
+  /** Returns the coordinator's response with its error code, but retries while the coordinator moves or loads. */
   #atCoordinator<T extends { readonly errorCode: number }>(
     id: string,
-    ask: (admin: Admin, at: Broker) => Promise<T>,
+    send: (coordinator: Connection) => Promise<T>,
   ): Promise<T> {
     const attempt = async (): Promise<T> => {
-      const answer = await this.#client.ask(async (admin) => {
-        const [coordinator] = await admin.findCoordinator({ keyType: OF_GROUP, keys: [id] });
-        return ask(admin, coordinator!);
-      });
+      const answer = await this.#withCoordinator(id, send);
       if (!MOVING.has(answer.errorCode)) return answer;
       throw new TidemarkError("PEER_UNREACHABLE", `the coordinator of group ${id} is moving; retry the command`);
     };
@@ -158,17 +155,19 @@ export class GroupAdmin {
   }
 
   async #shareOffsets(id: string): Promise<readonly Committed[]> {
-    const { askBrokerBy } = await import("../client/any-broker.ts");
-    const { shareGroupOffsets } = await import("./share-requests.ts");
-    const answer = await this.#atCoordinator(id, (admin, at) => askBrokerBy(admin, at, shareGroupOffsets, [id]));
-    return isGone(id, answer.errorCode) ? [] : answer.offsets;
+    const request = { groups: [{ groupId: id, topics: null }] };
+    const group = await this.#atCoordinator(
+      id,
+      async (to) => (await to.send(describeShareGroupOffsets, request)).groups[0]!,
+    );
+    if (isGone(id, group.errorCode)) return [];
+    return group.topics.flatMap(({ topicName: topic, partitions }) =>
+      partitions.map((one) => ({ topic, partition: one.partitionIndex, offset: BigInt(one.startOffset) })),
+    );
   }
 
-  async #consumerOffsets(id: string): Promise<Committed[]> {
-    const [group] = await this.#client.ask((admin) => admin.listConsumerGroupOffsets({ groups: [id] }));
-    return (group?.topics ?? []).flatMap(({ name: topic, partitions }) =>
-      partitions.map(({ partitionIndex: partition, committedOffset: offset }) => ({ topic, partition, offset })),
-    );
+  #consumerOffsets(id: string): Promise<Committed[]> {
+    return this.#withCoordinator(id, (coordinator) => fetchOffsets(coordinator, id, null));
   }
 
   partitionCount(topic: string): Promise<number> {
@@ -196,26 +195,50 @@ export class GroupAdmin {
 
   async commit(id: string, kind: GroupKind, offsets: readonly Committed[]): Promise<void> {
     if (kind === "share") return this.#moveSharing(id, offsets);
-    const topics = [...byTopic(offsets)].map(([name, places]) => ({
-      name,
-      partitionOffsets: places.map(({ partition, offset }) => ({ partition, offset })),
-    }));
-    await this.#client.ask((admin) => admin.alterConsumerGroupOffsets({ groupId: id, topics }), explained(id));
+    const committer = { groupId: id, generationId: -1, memberId: "" };
+    await this.#withCoordinator(id, (coordinator) => commitOffsets(coordinator, committer, offsets), explained(id));
   }
 
   async #moveSharing(id: string, offsets: readonly Committed[]): Promise<void> {
-    const { askBrokerBy } = await import("../client/any-broker.ts");
-    const { moveShareGroup } = await import("./share-requests.ts");
-    const { errorCode } = await this.#atCoordinator(id, async (admin, at) => {
-      return { errorCode: await askBrokerBy(admin, at, moveShareGroup, [id, offsets]) };
+    const topics = [...byTopic(offsets)].map(([topicName, ofTopic]) => ({
+      topicName,
+      partitions: ofTopic.map(({ partition, offset }) => ({ partitionIndex: partition, startOffset: int64Of(offset) })),
+    }));
+    const { errorCode } = await this.#atCoordinator(id, async (coordinator) => {
+      const response = await coordinator.send(alterShareGroupOffsets, { groupId: id, topics });
+      const parts = [response, ...response.responses.flatMap(({ partitions }) => partitions)];
+      return parts.find((part) => part.errorCode !== 0) ?? response;
     });
     if (errorCode !== 0) throw explained(id)(kafkaErrorName(errorCode)) ?? refused(id, errorCode);
   }
 
   async delete(id: string): Promise<void> {
-    await this.#client.ask((admin) => admin.deleteGroups({ groups: [id] }), explained(id));
+    await this.#withCoordinator(
+      id,
+      (to) => to.send(deleteGroups, { groupsNames: [id] }).then(throwIfError),
+      explained(id),
+    );
   }
 }
+
+/** A member of a share group, or of a group with the consumer protocol. */
+interface DescribedMember {
+  readonly memberId: string;
+  readonly instanceId?: string | null;
+  readonly clientId: string;
+  readonly clientHost: string;
+  readonly assignment: { readonly topicPartitions: readonly { topicName: string; partitions: readonly number[] }[] };
+}
+
+const memberViewOf = (member: DescribedMember): MemberView => ({
+  id: member.memberId,
+  instanceId: member.instanceId ?? null,
+  clientId: member.clientId,
+  host: member.clientHost.replace(/^\//, ""),
+  partitions: member.assignment.topicPartitions.flatMap(({ topicName: topic, partitions }) =>
+    partitions.map((partition) => ({ topic, partition })),
+  ),
+});
 
 const refused = (group: string, errorCode: number): TidemarkError =>
   new TidemarkError("REFUSED", `group ${group}: ${denialText(kafkaErrorName(errorCode)) ?? kafkaErrorName(errorCode)}`);

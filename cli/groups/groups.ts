@@ -1,9 +1,10 @@
 import { TidemarkError } from "#base/errors.ts";
+import type { Committed } from "../client/group-offsets.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../client/topic-partition.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { type Output, print, printLine } from "../terminal/table.ts";
-import { type Committed, GroupAdmin, type GroupView, hasMembers, noSuchGroup } from "./group-admin.ts";
+import { GroupAdmin, type GroupView, hasMembers, noSuchGroup } from "./group-admin.ts";
 import { partitionLag } from "./partition-lag.ts";
 import { resetTarget } from "./reset-target.ts";
 

@@ -46,7 +46,7 @@ export async function produce(topic: string, files: readonly string[], options: 
     warn(`topic ${topic}: ${why}; ${sender.safe} records were acked, later ones may not be`);
     process.exit(FAILED);
   }
-  await producer.close();
+  producer.close();
   process.exit(feed.wasInterrupted ? INTERRUPTED : 0);
 }
 

@@ -4,8 +4,8 @@ export interface Part {
   readonly batch: Uint8Array;
 }
 
-/** Writes all parts by one request. Rejects with what the client library makes of an answer, or of none. */
-export type SendParts = (parts: readonly Part[]) => Promise<void>;
+/** Sends all parts in one request, and returns the errors by partition. Rejects if there is no response. */
+type SendParts = (parts: readonly Part[]) => Promise<ReadonlyMap<number, Error>>;
 
 interface Waiting {
   readonly part: Part;
@@ -42,44 +42,13 @@ export class SharedRequests {
     const { send, waiting } = this.#requests.get(receiver)!;
     this.#requests.delete(receiver);
     try {
-      await send(waiting.map(({ part }) => part));
-      for (const { outcome } of waiting) outcome.resolve();
-    } catch (error) {
-      const errors = errorsByPartition(error);
+      const errors = await send(waiting.map(({ part }) => part));
       for (const { part, outcome } of waiting) {
-        const own = errors === null ? error : errors.get(part.partition);
-        if (own === null) outcome.resolve();
-        else outcome.reject(own ?? error);
+        if (errors.has(part.partition)) outcome.reject(errors.get(part.partition));
+        else outcome.resolve();
       }
+    } catch (error) {
+      for (const { outcome } of waiting) outcome.reject(error);
     }
   }
-}
-
-/** The client library's error of an answer that refused at least one partition. */
-interface Answered {
-  readonly response?: {
-    readonly responses?: readonly { readonly partitionResponses: readonly PartitionAnswer[] }[];
-  };
-  readonly errors?: readonly { readonly path?: string }[];
-}
-
-interface PartitionAnswer {
-  readonly index: number;
-  readonly errorCode: number;
-}
-
-/** By partition what its part of the answer says, null where it was written. Null when there was no answer. */
-function errorsByPartition(error: unknown): Map<number, Error | null> | null {
-  const { response, errors = [] } = error as Answered;
-  const answers = response?.responses?.[0]?.partitionResponses;
-  if (answers === undefined) return null;
-  const byPlace = Map.groupBy(errors, ({ path = "" }) =>
-    Number(/^\/responses\/0\/partition_responses\/(\d+)/.exec(path)?.[1]),
-  );
-  return new Map(
-    answers.map(({ index, errorCode }, place) => [
-      index,
-      errorCode === 0 ? null : new AggregateError(byPlace.get(place) ?? [error], (error as Error).message),
-    ]),
-  );
 }

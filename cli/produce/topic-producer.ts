@@ -1,10 +1,12 @@
-import { type Broker, kGetApi, kGetConnection, Producer } from "@platformatic/kafka";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { initProducerId } from "../../broker/wire/apis/22-init-producer-id.ts";
 import type { RecordBatchWriter } from "../../broker/wire/records/record-batch-writer.ts";
 import type { BrokerAccess } from "../client/access.ts";
-import { denialIn, denialText, reasons, refusalIn, throwIfPermanent } from "../client/client-errors.ts";
+import { denialIn, denialText, kafkaErrorIn, reasonOf, throwIfPermanent } from "../client/client-errors.ts";
+import type { Address } from "../client/dial.ts";
+import { KafkaClient } from "../client/kafka-client.ts";
 import { RetryBudget } from "../client/retry-budget.ts";
-import { reroute } from "../client/reroute.ts";
+import { type TopicMetadata, topicMetadata } from "../client/topic-metadata.ts";
 import type { CodecName } from "../terminal/command-options.ts";
 import type { NewRecord } from "./new-record.ts";
 import { sendProduce, writeBatches } from "./produce-request.ts";
@@ -31,61 +33,56 @@ const DELIVERY_MS = 120_000;
 const SILENT_MS = 10_000;
 /** How long a topic may be unknown that was just made, by us or by others. */
 const UNKNOWN_MS = 5000;
+/** New partitions and leaders are noticed within this time. */
+const METADATA_AGE_MS_MAX = 5000;
 
 const NO_NAME = "invalid topic name; use up to 249 ASCII letters, digits, '.', '_' and '-'";
 
 /** An idempotent producer, as brokers know it. */
 interface Identity {
-  readonly producerId: bigint;
+  readonly producerId: number;
   readonly producerEpoch: number;
 }
 
 /** Sequences begin anew behind the largest number of 32 bits. */
 const SEQUENCES = 2 ** 31;
 
-interface Leaders {
-  readonly partitions: readonly { readonly leader: number }[];
-  readonly brokers: ReadonlyMap<number, Broker>;
-}
-
 /**
  * Writes to one topic, also while leaders change or brokers are frozen. A batch without an answer is sent again to the
  * current leader under the same sequence, so that with acks=all each record is written once.
  */
 export class TopicProducer {
-  readonly #client: Producer<Buffer, Buffer, Buffer, Buffer>;
+  readonly #client: KafkaClient;
   readonly #options: TopicProducerOptions;
   #identity: Promise<Identity> | null = null;
   /** Of the next record, by partition. */
   readonly #sequences = new Map<number, number>();
   readonly #requests = new SharedRequests();
   /** As they were looked up last. */
-  #leaders: Leaders | null = null;
+  #leaders: TopicMetadata | null = null;
+  #refreshedAtMs = 0;
+  #refreshing: Promise<TopicMetadata> | null = null;
   #hasToldWait = false;
 
-  private constructor(client: Producer<Buffer, Buffer, Buffer, Buffer>, options: TopicProducerOptions) {
+  private constructor(client: KafkaClient, options: TopicProducerOptions) {
     this.#client = client;
     this.#options = options;
   }
 
   /** @throws TidemarkError PEER_UNREACHABLE */
   static async connected(access: BrokerAccess, options: TopicProducerOptions): Promise<TopicProducer> {
-    const client = new Producer({
+    const client = new KafkaClient(access, {
       clientId: "tidemark-produce",
-      bootstrapBrokers: [...access.brokers],
-      ...access.security,
-      connectTimeout: 3000,
-      requestTimeout: ANSWER_MS_MAX,
+      requestTimeoutMs: ANSWER_MS_MAX,
       retries: 5,
-      retryDelay: 100,
+      retryDelayMs: 100,
     });
-    reroute(client.connections, access);
     try {
-      await client.listApis();
+      await client.withRetries(() => client.anyConnection());
     } catch (cause) {
-      await client.close(true).catch(() => {});
+      client.close();
       throwIfPermanent(cause);
-      const says = `no broker can be reached at ${access.name} (${reasons(cause).at(-1)}); is the cluster running?`;
+      const says = `no broker can be reached at ${access.name} (${reasonOf(cause)}); is the cluster running?`;
       throw new TidemarkError("PEER_UNREACHABLE", says, { cause });
     }
     return new TopicProducer(client, options);
@@ -93,8 +90,10 @@ export class TopicProducer {
 
   /** Leaders by partition, −1 without one. Has the topic made, if brokers do so. @throws TidemarkError */
   leaders(): Promise<readonly number[]> {
-    const attempt = async (): Promise<readonly number[]> =>
-      (await this.#metadata({ isFresh: false })).partitions.map(({ leader }) => leader);
+    const attempt = async (): Promise<readonly number[]> => {
+      const isCached = this.#leaders !== null && performance.now() - this.#refreshedAtMs < METADATA_AGE_MS_MAX;
+      return (isCached ? this.#leaders! : await this.#metadata()).leaders;
+    };
     return this.#withRetries(attempt, { unknownMs: UNKNOWN_MS });
   }
 
@@ -107,7 +106,7 @@ export class TopicProducer {
     const sequence = this.#sequences.get(partition) ?? 0;
     const identity = this.#options.acks === -1 ? await this.#identified() : null;
     const producer = identity && {
-      id: Number(identity.producerId),
+      id: identity.producerId,
       epoch: identity.producerEpoch,
       baseSequence: sequence,
     };
@@ -118,9 +117,9 @@ export class TopicProducer {
     let isFresh = false;
     await this.#withRetries(
       async () => {
-        const { partitions, brokers } = (isFresh ? null : this.#leaders) ?? (await this.#metadata({ isFresh }));
+        const { leaders, brokers } = (isFresh ? null : this.#leaders) ?? (await this.#metadata());
         isFresh = true;
-        const leader = brokers.get(partitions[partition]?.leader ?? -1);
+        const leader = brokers.get(leaders[partition] ?? -1);
         if (leader === undefined) throw new Error(`partition ${partition} has no leader`);
         const receiver = `${leader.host}:${leader.port} ${acks}`;
         await this.#requests.write(receiver, { partition, batch }, (parts) => this.#produce(leader, parts, acks));
@@ -130,42 +129,37 @@ export class TopicProducer {
     this.#sequences.set(partition, (sequence + written.count) % SEQUENCES);
   }
 
-  async close(): Promise<void> {
-    await this.#client.close(true).catch(() => {});
+  close(): void {
+    this.#client.close();
   }
 
-  async #metadata({ isFresh }: { isFresh: boolean }): Promise<Leaders> {
-    const { topic } = this.#options;
-    const { topics, brokers } = await this.#client.metadata({
-      topics: [topic],
-      autocreateTopics: true,
-      forceUpdate: isFresh,
-    });
-    const found = topics.get(topic);
-    // Of a topic that does not exist brokers say so: this one the library passes over.
-    if (found === undefined)
+  /** Partitions that fail together share one request. */
+  #metadata(): Promise<TopicMetadata> {
+    this.#refreshing ??= this.#refresh().finally(() => (this.#refreshing = null));
+    return this.#refreshing;
+  }
+
+  async #refresh(): Promise<TopicMetadata> {
+    const metadata = await topicMetadata(this.#client, this.#options.topic, { createsTopics: true });
+    if (metadata.isInternal) {
       throw new TidemarkError("BAD_INPUT", "it is an internal topic; this command cannot write to it");
-    this.#leaders = { partitions: found.partitions, brokers };
-    return this.#leaders;
+    }
+    this.#leaders = metadata;
+    this.#refreshedAtMs = performance.now();
+    return metadata;
   }
 
   #identified(): Promise<Identity> {
-    this.#identity ??= this.#withRetries(() => this.#client.initIdempotentProducer({}), { unknownMs: DELIVERY_MS });
+    const request = { transactionalId: null, transactionTimeoutMs: DELIVERY_MS };
+    this.#identity ??= this.#withRetries(() => this.#client.request(initProducerId, request), {
+      unknownMs: DELIVERY_MS,
+    });
     return this.#identity;
   }
 
-  #produce(leader: Broker, parts: readonly Part[], acks: Acks): Promise<void> {
+  async #produce(leader: Address, parts: readonly Part[], acks: Acks): Promise<Map<number, Error>> {
     const { topic } = this.#options;
-    return new Promise((resolve, reject) => {
-      const done = (error: Error | null | undefined): void => (error ? reject(error) : resolve());
-      this.#client[kGetConnection](leader, (failure, connection) => {
-        if (failure) return done(failure);
-        this.#client[kGetApi]("Produce", (error, api) => {
-          if (error) return done(error);
-          sendProduce(connection!, { versionMax: api!.version, topic, acks, timeoutMs: ACKS_MS_MAX, parts }, done);
-        });
-      });
-    });
+    return sendProduce(await this.#client.connection(leader), { topic, acks, timeoutMs: ACKS_MS_MAX, parts });
   }
 
   /** Tries again as long as that may help. @param unknownMs  how long the topic may be unknown */
@@ -176,7 +170,7 @@ export class TopicProducer {
       this.#judge(error, isOver || (isUnknownTopic(error) && waitedMs > unknownMs));
       if (this.#hasToldWait || waitedMs < SILENT_MS) return;
       this.#hasToldWait = true;
-      this.#options.onWait?.(refusalIn(error)?.meaning ?? reasons(error).at(-1) ?? "no reason given");
+      this.#options.onWait?.(kafkaErrorIn(error)?.description ?? reasonOf(error));
     });
     this.#hasToldWait = false;
     return result;
@@ -190,7 +184,7 @@ export class TopicProducer {
     if (denialIn(error) !== null) {
       throw new TidemarkError("REFUSED", denialText("TOPIC_AUTHORIZATION_FAILED") ?? "", { cause: error });
     }
-    const refusal = refusalIn(error);
+    const kafkaError = kafkaErrorIn(error);
     if (isUnknownTopic(error)) {
       if (isOver) {
         const remedy = `tidemark topics create ${this.#options.topic}`;
@@ -199,14 +193,14 @@ export class TopicProducer {
       }
       return;
     }
-    if (!isOver && (refusal === null || refusal.isRetriable)) return;
-    if (refusal === null) {
-      throw new TidemarkError("PEER_UNREACHABLE", reasons(error).at(-1) ?? "no reason given", { cause: error });
+    if (!isOver && (kafkaError === null || kafkaError.isRetriable)) return;
+    if (kafkaError === null) {
+      throw new TidemarkError("PEER_UNREACHABLE", reasonOf(error), { cause: error });
     }
-    const { error: name, text, meaning } = refusal;
-    if (name === "INVALID_TOPIC_EXCEPTION") throw new TidemarkError("BAD_INPUT", NO_NAME, { cause: error });
-    throw new TidemarkError("REFUSED", text === name ? meaning : text, { cause: error });
+    if (kafkaError.errorName === "INVALID_TOPIC_EXCEPTION")
+      throw new TidemarkError("BAD_INPUT", NO_NAME, { cause: error });
+    throw new TidemarkError("REFUSED", kafkaError.description, { cause: error });
   }
 }
 
-const isUnknownTopic = (error: unknown): boolean => reasons(error).some((one) => one.startsWith("Unknown topic"));
+const isUnknownTopic = (error: unknown): boolean => reasonOf(error) === "UNKNOWN_TOPIC_OR_PARTITION";

@@ -1,12 +1,11 @@
-import {
-  type alterPartitionReassignmentsV1 as alter,
-  type listPartitionReassignmentsV0 as list,
-  protocolErrorsCodesById,
-} from "@platformatic/kafka";
-import { kafkaErrors } from "#base/error-codes.ts";
+import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { describeLogDirs } from "../../broker/wire/apis/35-describe-log-dirs.ts";
+import { electLeaders } from "../../broker/wire/apis/43-elect-leaders.ts";
+import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-alter-configs.ts";
+import { alterPartitionReassignments } from "../../broker/wire/apis/45-alter-partition-reassignments.ts";
+import { listPartitionReassignments } from "../../broker/wire/apis/46-list-partition-reassignments.ts";
 import { AdminClient } from "../client/admin-client.ts";
-import { askAny, askAnyBy, askAnyInParts, electPreferred } from "../client/any-broker.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { denialText } from "../client/client-errors.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../client/topic-partition.ts";
@@ -47,6 +46,7 @@ const TIMEOUT_MS = 10_000;
 const PARTITIONS_A_REQUEST = 1000;
 const ALL_BROKERS = { resourceType: 4, resourceName: "" } as const;
 const SET = 0;
+const PREFERRED_ELECTION = 0;
 
 /** What the commands that move partitions ask of brokers. */
 export class ReassignAdmin {
@@ -79,12 +79,7 @@ export class ReassignAdmin {
   }
 
   async inProgress(): Promise<Reassignment[]> {
-    const { topics } = await this.#client.ask((admin) =>
-      askAny<[number, null], list.ListPartitionReassignmentsResponse>(admin, "ListPartitionReassignments", [
-        TIMEOUT_MS,
-        null,
-      ]),
-    );
+    const { topics } = await this.#client.request(listPartitionReassignments, { timeoutMs: TIMEOUT_MS, topics: null });
     const found = topics.flatMap(({ name: topic, partitions }) =>
       partitions.map(({ partitionIndex: partition, replicas, addingReplicas: adding, removingReplicas: removing }) => {
         return { topic, partition, replicas, adding, removing };
@@ -137,13 +132,7 @@ export class ReassignAdmin {
       name,
       partitions: partitions.map(({ partition: partitionIndex, replicas }) => ({ partitionIndex, replicas })),
     }));
-    const answer = await this.#client.ask((admin) =>
-      askAnyInParts<unknown[], alter.AlterPartitionReassignmentsResponse>(admin, "AlterPartitionReassignments", [
-        TIMEOUT_MS,
-        true,
-        topics,
-      ]),
-    );
+    const answer = await this.#client.requestUnchecked(alterPartitionReassignments, { timeoutMs: TIMEOUT_MS, topics });
     if (answer.errorCode !== 0 && answer.responses.length === 0) {
       throw new TidemarkError("REFUSED", refusalOf(answer.errorCode, answer.errorMessage ?? null) ?? "");
     }
@@ -160,14 +149,13 @@ export class ReassignAdmin {
       places === null
         ? null
         : [...byTopic(places)].map(([topic, of]) => ({ topic, partitions: of.map(({ partition }) => partition) }));
-    const { errorCode, results } = await this.#client.ask((admin) =>
-      askAnyBy(admin, electPreferred, [TIMEOUT_MS, topics]),
-    );
+    const request = { electionType: PREFERRED_ELECTION, topicPartitions: topics, timeoutMs: TIMEOUT_MS };
+    const { errorCode, replicaElectionResults } = await this.#client.requestUnchecked(electLeaders, request);
     if (errorCode !== 0) throw new TidemarkError("REFUSED", refusalOf(errorCode, null) ?? "");
-    return results.flatMap(({ topic, partitions }) =>
-      partitions
+    return replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+      partitionResult
         .filter((one) => one.errorCode !== kafkaErrors.ELECTION_NOT_NEEDED)
-        .map((one) => ({ topic, partition: one.partition, refusal: refusalOf(one.errorCode, one.says) })),
+        .map((one) => ({ topic, partition: one.partitionId, refusal: refusalOf(one.errorCode, one.errorMessage) })),
     );
   }
 
@@ -179,23 +167,23 @@ export class ReassignAdmin {
   async throttle(bytesPerSecond: number): Promise<void> {
     const rate = { name: THROTTLE_KEY, configOperation: SET, value: String(bytesPerSecond) } as const;
     const resources = [{ ...ALL_BROKERS, configs: [rate] }];
-    await this.#client.ask((admin) => admin.incrementalAlterConfigs({ resources }));
+    await this.#client.request(incrementalAlterConfigs, { resources, validateOnly: false });
   }
 
   async #sizes(places: readonly TopicPartition[]): Promise<Sizes> {
-    const topics = [...byTopic(places)].map(([name, of]) => ({
-      name,
+    const topics = [...byTopic(places)].map(([topic, of]) => ({
+      topic,
       partitions: of.map(({ partition }) => partition),
     }));
     const sizes = new Map<string, Map<number, number>>();
     if (topics.length === 0) return sizes;
-    const brokers = await this.#client.ask((admin) => admin.describeLogDirs({ topics }));
-    for (const { broker, results } of brokers) {
+    const brokers = await this.#client.requestFromAll(describeLogDirs, { topics });
+    for (const [broker, { results }] of brokers) {
       for (const { name: topic, partitions } of results.flatMap((folder) => folder.topics)) {
         for (const { partitionIndex: partition, partitionSize, isFutureKey } of partitions) {
           if (isFutureKey) continue;
           const key = topicPartitionKey({ topic, partition });
-          sizes.set(key, (sizes.get(key) ?? new Map()).set(broker, Number(partitionSize)));
+          sizes.set(key, (sizes.get(key) ?? new Map()).set(broker, partitionSize));
         }
       }
     }
@@ -212,10 +200,5 @@ function sizeOf(sizes: Sizes, place: TopicPartition & { readonly leader: number 
   return ofReplicas.get(place.leader) ?? Math.max(...ofReplicas.values());
 }
 
-const refusalOf = (errorCode: number, says: string | null): string | null =>
-  errorCode === 0
-    ? null
-    : (denialText(protocolErrorsCodesById[errorCode] ?? "") ??
-      says ??
-      protocolErrorsCodesById[errorCode] ??
-      `error ${errorCode}`);
+const refusalOf = (errorCode: number, errorMessage: string | null): string | null =>
+  errorCode === 0 ? null : (denialText(kafkaErrorName(errorCode)) ?? errorMessage ?? kafkaErrorName(errorCode));

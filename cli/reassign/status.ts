@@ -1,5 +1,5 @@
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
-import { refusalIn } from "../client/client-errors.ts";
+import { kafkaErrorIn } from "../client/client-errors.ts";
 import { RetryBudget, pause } from "../client/retry-budget.ts";
 import { endWithReader, INTERRUPTED } from "../terminal/exit.ts";
 import { StatusLine } from "../terminal/progress-line.ts";
@@ -74,4 +74,5 @@ async function watch(first: readonly Progressing[], look: () => Promise<Progress
   line.close(text);
 }
 
-const isFinal = (error: TidemarkError): boolean => !error.isRetriable && refusalIn(error.cause)?.isRetriable !== true;
+const isFinal = (error: TidemarkError): boolean =>
+  !error.isRetriable && kafkaErrorIn(error.cause)?.isRetriable !== true;

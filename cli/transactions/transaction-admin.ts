@@ -1,18 +1,17 @@
-import type {
-  Broker,
-  describeProducersV0 as producers,
-  describeTransactionsV0 as described,
-  findCoordinatorV5 as coordinator,
-  initProducerIdV5 as initialized,
-  listTransactionsV2 as listed,
-} from "@platformatic/kafka";
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { initProducerId } from "../../broker/wire/apis/22-init-producer-id.ts";
+import { writeTxnMarkers } from "../../broker/wire/apis/27-write-txn-markers.ts";
+import { describeProducers } from "../../broker/wire/apis/61-describe-producers.ts";
+import { describeTransactions } from "../../broker/wire/apis/65-describe-transactions.ts";
+import { listTransactions } from "../../broker/wire/apis/66-list-transactions.ts";
+import type { Infer } from "../../broker/wire/schema.ts";
 import { AdminClient, type ClusterView } from "../client/admin-client.ts";
-import { abortInPartition, askAny, askBroker, askBrokerBy, askBrokerInParts } from "../client/any-broker.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { denialText, refusalIn } from "../client/client-errors.ts";
+import { denialText, kafkaErrorIn, throwIfError } from "../client/client-errors.ts";
+import type { Address } from "../client/dial.ts";
+import type { Broker } from "../client/kafka-client.ts";
 import { RetryBudget } from "../client/retry-budget.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition } from "../client/topic-partition.ts";
 import type { KnownTransaction, OpenTransaction } from "./hanging.ts";
@@ -28,21 +27,19 @@ export interface TransactionView extends KnownTransaction {
 }
 
 const RETRY_BUDGET_MS = 10_000;
-const OF_TRANSACTION = 1;
 /** So that a broker's answer comes soon, however many ids there are. */
 const IDS_A_REQUEST = 1000;
-const ANY_DURATION = -1n;
 
-type Described = described.DescribeTransactionsResponse["transactionStates"][number];
+type Described = Infer<typeof describeTransactions.response>["transactionStates"][number];
 
 const viewOf = (one: Described, at: number): TransactionView => ({
   transactionalId: one.transactionalId,
   state: one.transactionState,
   coordinator: at,
-  producerId: one.producerId,
+  producerId: BigInt(one.producerId),
   producerEpoch: one.producerEpoch,
   timeoutMs: one.transactionTimeoutMs,
-  startMs: one.transactionStartTimeMs < 0n ? null : Number(one.transactionStartTimeMs),
+  startMs: one.transactionStartTimeMs < 0 ? null : one.transactionStartTimeMs,
   partitions: one.topics
     .flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
     .sort(byTopicAndNumber),
@@ -72,7 +69,7 @@ export class TransactionAdmin {
   }
 
   /** The leaders of the topic of transactions: each coordinates the ids of its partitions. */
-  async #coordinators(): Promise<{ leaders: readonly number[]; brokers: ReadonlyMap<number, Broker> }> {
+  async #coordinators(): Promise<{ leaders: readonly number[]; brokers: ReadonlyMap<number, Address> }> {
     const view = await this.#client.cluster([TRANSACTIONS_TOPIC]);
     // Without the topic there has never been a transaction.
     const leaders = (view.topics.get(TRANSACTIONS_TOPIC) ?? []).map(({ leader }) => leader);
@@ -80,14 +77,9 @@ export class TransactionAdmin {
     return { leaders, brokers };
   }
 
-  async #listAt(id: number, broker: Broker): Promise<TransactionView[]> {
-    const { transactionStates } = await this.#client.ask((admin) =>
-      askBroker<listed.ListTransactionsRequest, listed.ListTransactionsResponse>(admin, broker, "ListTransactions", [
-        [],
-        [],
-        ANY_DURATION,
-        null,
-      ]),
+  async #listAt(id: number, broker: Address): Promise<TransactionView[]> {
+    const { transactionStates } = await this.#client.call((kafka) =>
+      kafka.send(broker, listTransactions, { stateFilters: [], producerIdFilters: [] }).then(throwIfError),
     );
     const ids = transactionStates.map(({ transactionalId }) => transactionalId);
     const found: TransactionView[] = [];
@@ -96,11 +88,9 @@ export class TransactionAdmin {
   }
 
   /** Those that expired meanwhile are left out. */
-  async #describeAt(id: number, broker: Broker, ids: string[]): Promise<TransactionView[]> {
-    const { transactionStates } = await this.#client.ask((admin) =>
-      askBrokerInParts<[string[]], described.DescribeTransactionsResponse>(admin, broker, "DescribeTransactions", [
-        ids,
-      ]),
+  async #describeAt(id: number, broker: Address, ids: string[]): Promise<TransactionView[]> {
+    const { transactionStates } = await this.#client.call((kafka) =>
+      kafka.send(broker, describeTransactions, { transactionalIds: ids }),
     );
     const known = transactionStates.filter(({ errorCode }) => errorCode !== kafkaErrors.TRANSACTIONAL_ID_NOT_FOUND);
     const refused = known.find(({ errorCode }) => errorCode !== 0);
@@ -123,13 +113,8 @@ export class TransactionAdmin {
     return found;
   }
 
-  async #coordinatorOf(id: string): Promise<Broker & { nodeId: number }> {
-    const { coordinators } = await this.#client.ask((admin) =>
-      askAny<[number, string[]], coordinator.FindCoordinatorResponse>(admin, "FindCoordinator", [OF_TRANSACTION, [id]]),
-    );
-    const [found] = coordinators;
-    if (found === undefined) throw isMoving();
-    return { nodeId: found.nodeId, host: found.host, port: found.port };
+  #coordinatorOf(id: string): Promise<Broker> {
+    return this.#client.call((kafka) => kafka.withRetries(() => kafka.coordinator("transaction", id)));
   }
 
   /**
@@ -138,15 +123,9 @@ export class TransactionAdmin {
    */
   async abort({ transactionalId: id, timeoutMs }: TransactionView): Promise<void> {
     await withRetries(async () => {
-      const { host, port } = await this.#coordinatorOf(id);
-      await this.#client.ask((admin) =>
-        askBroker<initialized.InitProducerIdRequest, initialized.InitProducerIdResponse>(
-          admin,
-          { host, port },
-          "InitProducerId",
-          [id, timeoutMs],
-        ),
-      );
+      const coordinator = await this.#coordinatorOf(id);
+      const request = { transactionalId: id, transactionTimeoutMs: timeoutMs };
+      await this.#client.call((kafka) => kafka.send(coordinator, initProducerId, request).then(throwIfError));
     });
   }
 
@@ -161,26 +140,26 @@ export class TransactionAdmin {
     });
   }
 
-  async #openAt(broker: Broker, places: readonly TopicPartition[]): Promise<OpenTransaction[]> {
+  async #openAt(broker: Address, places: readonly TopicPartition[]): Promise<OpenTransaction[]> {
     const asked = [...byTopic(places)].map(([name, of]) => ({
       name,
       partitionIndexes: of.map(({ partition }) => partition),
     }));
-    const { topics } = await this.#client.ask((admin) =>
-      askBroker<[typeof asked], producers.DescribeProducersResponse>(admin, broker, "DescribeProducers", [asked]),
+    const { topics } = await this.#client.call((kafka) =>
+      kafka.send(broker, describeProducers, { topics: asked }).then(throwIfError),
     );
     return topics.flatMap(({ name: topic, partitions }) =>
       partitions.flatMap(({ partitionIndex: partition, activeProducers }) =>
         activeProducers
-          .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0n)
+          .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
           .map((one) => ({
             topic,
             partition,
-            producerId: one.producerId,
+            producerId: BigInt(one.producerId),
             producerEpoch: one.producerEpoch,
             coordinatorEpoch: one.coordinatorEpoch,
-            startOffset: one.currentTxnStartOffset,
-            lastWriteMs: Number(one.lastTimestamp),
+            startOffset: BigInt(one.currentTxnStartOffset),
+            lastWriteMs: one.lastTimestamp,
           })),
       ),
     );
@@ -188,12 +167,22 @@ export class TransactionAdmin {
 
   /** Tells a partition that a transaction is aborted, in place of the coordinator that does not know it. */
   async abortHanging(open: OpenTransaction): Promise<void> {
+    const marker = {
+      producerId: Number(open.producerId),
+      producerEpoch: open.producerEpoch,
+      transactionResult: false,
+      topics: [{ name: open.topic, partitionIndexes: [open.partition] }],
+      // The epoch is −1 if no coordinator has written a marker for this producer.
+      coordinatorEpoch: Math.max(0, open.coordinatorEpoch),
+    };
     await withRetries(async () => {
       const view = await this.#client.cluster([open.topic]);
       const leader = view.topics.get(open.topic)?.[open.partition]?.leader ?? -1;
-      const errorCode = await this.#client.ask((admin) =>
-        askBrokerBy(admin, brokerOf(view, leader), abortInPartition, [open]),
+      const broker = brokerOf(view, leader);
+      const { markers } = await this.#client.call((kafka) =>
+        kafka.send(broker, writeTxnMarkers, { markers: [marker] }),
       );
+      const errorCode = markers[0]?.topics[0]?.partitions[0]?.errorCode ?? 0;
       if (errorCode === 0) return;
       const name = kafkaErrorName(errorCode);
       const says = `${open.topic}-${open.partition}: the leader rejected the abort: ${denialText(name) ?? name}`;
@@ -205,11 +194,11 @@ export class TransactionAdmin {
 /** Again while leaders and coordinators move. */
 const withRetries = <T>(attempt: () => Promise<T>): Promise<T> =>
   new RetryBudget(RETRY_BUDGET_MS).with(attempt, (error, isOver) => {
-    const willPass = isTidemarkError(error) && (error.isRetriable || refusalIn(error.cause)?.isRetriable === true);
+    const willPass = isTidemarkError(error) && (error.isRetriable || kafkaErrorIn(error)?.isRetriable === true);
     if (isOver || !willPass) throw error;
   });
 
-function brokerOf({ brokers }: ClusterView, id: number): Broker {
+function brokerOf({ brokers }: ClusterView, id: number): Address {
   const broker = brokers.get(id);
   if (broker !== undefined) return broker;
   throw new TidemarkError("PEER_UNREACHABLE", "some partitions have no leader; see `tidemark topics list`");

@@ -257,7 +257,15 @@ const operator: readonly Layer[] = [
 ];
 
 /** What every command needs: terminal output, and connections to brokers. */
-const commands = [base, contract, "cli/terminal", "cli/client", "cli/local/files"];
+const commands = [
+  base,
+  contract,
+  "broker/wire",
+  "broker/groups/classic/subscription",
+  "cli/terminal",
+  "cli/client",
+  "cli/local/files",
+];
 const commandHint = "a command sends requests to brokers through cli/client";
 
 const cli: readonly Layer[] = [
@@ -276,6 +284,8 @@ const cli: readonly Layer[] = [
     path: "cli/client",
     may: [
       "common",
+      "broker/wire",
+      "broker/server/frames",
       "cli/local",
       "cli/terminal",
       "operator/adapters/kubernetes",
@@ -285,10 +295,9 @@ const cli: readonly Layer[] = [
     ],
     hint: "finding and connecting to a cluster depends on no command",
   },
-  // It decompresses one batch at a time and within a limit, which the client library does not.
-  { path: "cli/consume", may: [...commands, "broker/wire"], hint: commandHint },
-  // It reads the JSON that `consume` prints, and writes batches faster than the client library does.
-  { path: "cli/produce", may: [...commands, "cli/consume/record-format", "broker/wire"], hint: commandHint },
+  { path: "cli/consume", may: commands, hint: commandHint },
+  // It reads the JSON that `consume` prints.
+  { path: "cli/produce", may: [...commands, "cli/consume/record-format"], hint: commandHint },
   { path: "cli/damage", may: commands, hint: commandHint },
   {
     path: "cli/verify",
@@ -305,7 +314,11 @@ const cli: readonly Layer[] = [
   { path: "cli/transactions", may: commands, hint: commandHint },
   { path: "cli/access", may: commands, hint: commandHint },
   { path: "cli/reassign", may: commands, hint: commandHint },
-  { path: "cli", may: ["common"], hint: "the command line starts the other parts' programs, and imports none of them" },
+  {
+    path: "cli",
+    may: ["common", "broker/wire"],
+    hint: "the command line starts the other parts' programs, and imports none of them",
+  },
 ];
 
 const around: readonly Layer[] = [

@@ -55,6 +55,15 @@ export function subscribedTopics(metadata: Uint8Array): string[] | null {
   });
 }
 
+/** A version 1 subscription without owned partitions, as a consumer with an eager assignor sends it. */
+export function subscriptionBytes(topics: readonly string[]): Uint8Array {
+  const writer = new Writer();
+  writer.int16(1);
+  const write = compileWriter(subscription, targetOf("ConsumerProtocolSubscription", 1));
+  write(writer, { topics, userData: null, owned: [] });
+  return Buffer.concat(writer.chunks());
+}
+
 /** The partitions that a consumer was given; none before it was given any. Null when they cannot be read. */
 export function readAssignment(given: Uint8Array): readonly TopicPartitions[] | null {
   if (given.length === 0) return [];

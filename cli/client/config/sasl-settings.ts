@@ -1,17 +1,9 @@
-import { TidemarkError } from "#base/errors.ts";
 import type { PasswordLogin } from "#contract/client-access.ts";
 import { saslMechanisms } from "#contract/users.ts";
 import { readText } from "../../local/files.ts";
+import type { TokenLogin } from "../security.ts";
 import { parseJaas } from "./jaas.ts";
 import type { Settings } from "./settings.ts";
-
-export interface TokenLogin {
-  readonly mechanism: "OAUTHBEARER";
-  /** Read at each login: the token in it is replaced before it ends. */
-  readonly token: () => string;
-  readonly oauthBearerExtensions: Record<string, string>;
-  readonly authBytesValidator: typeof expectAccepted;
-}
 
 const JAAS = "sasl.jaas.config";
 const OAUTH_PACKAGE = "org.apache.kafka.common.security.oauthbearer";
@@ -67,18 +59,10 @@ function tokenLoginIn(settings: Settings): TokenLogin {
     return text.trim() || settings.reject(key, `names an empty file: ${file}`);
   };
   token();
-  const oauthBearerExtensions: Record<string, string> = {};
+  const extensions: Record<string, string> = {};
   for (const [name, value] of optionsIn(settings, ["OAuthBearerLoginModule"])) {
-    if (name.startsWith(EXTENSION)) oauthBearerExtensions[name.slice(EXTENSION.length)] = value;
+    if (name.startsWith(EXTENSION)) extensions[name.slice(EXTENSION.length)] = value;
     else settings.skip(`option ${name} of ${JAAS}`);
   }
-  return { mechanism: "OAUTHBEARER", token, oauthBearerExtensions, authBytesValidator: expectAccepted };
-}
-
-/** A broker rejects a token with a challenge instead of an error code (RFC 7628, 3.2.2). */
-function expectAccepted(challenge: Buffer, done: (error: Error | null, bytes: Buffer) => void): void {
-  if (challenge.length === 0) return done(null, challenge);
-  const [, status = "no status"] = /"status"\s*:\s*"([^"]{1,100})"/.exec(challenge.toString()) ?? [];
-  const says = `authentication failed (OAUTHBEARER): the broker rejected the token (${status})`;
-  done(new TidemarkError("REFUSED", `${says}; check its expiry, issuer and audience`), challenge);
+  return { mechanism: "OAUTHBEARER", token, extensions };
 }

@@ -7,7 +7,8 @@ import { mechanismsOf } from "../../../operator/resources/security.ts";
 import { passwordIn } from "../../../operator/specs/admin-user.ts";
 import { namesOf } from "../../../operator/specs/naming.ts";
 import { ADMIN_USER, isPasswordMechanism } from "#contract/users.ts";
-import { type ClientSecurity, PLAIN } from "../client-security.ts";
+import { PLAIN } from "../client-security.ts";
+import type { ClientSecurity } from "../security.ts";
 
 /**
  * What a command logs in with at a Cluster's listener: the first user's Secret, for those who may read it.

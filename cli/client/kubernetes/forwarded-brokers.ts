@@ -1,11 +1,10 @@
 import type { KubeConfig } from "@kubernetes/client-node/dist/config.js";
-import { Admin } from "@platformatic/kafka";
 import { TidemarkError } from "#base/errors.ts";
 import { answeringDial } from "../answering-dial.ts";
-import { reasons as reasonsIn, throwIfPermanent } from "../client-errors.ts";
-import type { ClientSecurity } from "../client-security.ts";
+import { reasonOf, throwIfPermanent } from "../client-errors.ts";
+import type { ClientSecurity } from "../security.ts";
 import { type Address, type Dial, directDial } from "../dial.ts";
-import { reroute } from "../reroute.ts";
+import { KafkaClient } from "../kafka-client.ts";
 import { PodRelay } from "./pod-relay.ts";
 
 export interface ForwardOptions {
@@ -99,31 +98,23 @@ export class ForwardedBrokers implements Dial {
   async #askOne(broker: number): Promise<string | null> {
     const relay = await this.#relayOf(broker);
     relay.fault = null;
-    const admin = new Admin({
-      clientId: "tidemark",
-      bootstrapBrokers: [{ host: LOCAL_HOST, port: relay.port }],
-      ...this.#options.security,
-      retries: 0,
-      connectTimeout: ANSWER_MS_MAX,
-      timeout: ANSWER_MS_MAX,
-    });
     const { security, name } = this.#options;
-    reroute(admin.connections, {
-      dial: answeringDial(directDial, { security, name, timeoutMs: ANSWER_MS_MAX }),
-      security,
-    });
+    const dial = answeringDial(directDial, { security, name, timeoutMs: ANSWER_MS_MAX });
+    const kafka = new KafkaClient(
+      { brokers: [`${LOCAL_HOST}:${relay.port}`], dial, security },
+      { clientId: "tidemark", connectTimeoutMs: ANSWER_MS_MAX, requestTimeoutMs: ANSWER_MS_MAX },
+    );
     try {
-      const { brokers } = await admin.metadata({ topics: [], forceUpdate: true, autocreateTopics: false });
-      for (const [id, address] of brokers) this.#byAddress.set(keyOf(address), await this.#relayOf(id));
+      const { brokers } = await kafka.metadata([]);
+      for (const found of brokers) this.#byAddress.set(keyOf(found), await this.#relayOf(found.nodeId));
       this.#answered = relay;
       return null;
     } catch (error) {
       throwIfPermanent(error);
       if (relay.isDenied) throw new TidemarkError("REFUSED", `${name}: ${relay.fault}`);
-      const says = reasonsIn(error).at(-1);
-      return relay.fault ?? `pod ${this.#options.podOf(broker)} does not respond: ${says}`;
+      return relay.fault ?? `pod ${this.#options.podOf(broker)} does not respond: ${reasonOf(error)}`;
     } finally {
-      await admin.close();
+      kafka.close();
     }
   }
 
