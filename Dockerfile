@@ -13,6 +13,7 @@ COPY common common
 COPY broker broker
 COPY controller controller
 COPY operator operator
+COPY client client
 COPY cli cli
 COPY package package
 COPY charts/image charts/image

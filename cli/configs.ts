@@ -1,9 +1,10 @@
 import { TidemarkError } from "#base/errors.ts";
+import { withAdmin } from "./client/with-admin.ts";
 import { describeConfigs } from "../broker/wire/apis/32-describe-configs.ts";
 import { incrementalAlterConfigs } from "../broker/wire/apis/44-incremental-alter-configs.ts";
-import { AdminClient } from "./client/admin-client.ts";
+import type { AdminClient } from "../client/admin/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
-import type { Address } from "./client/dial.ts";
+import type { Address } from "../client/network/dial.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { assignments } from "./terminal/key-values.ts";
 import { type Output, print } from "./terminal/table.ts";
@@ -62,7 +63,7 @@ async function brokerFor(client: AdminClient, { resourceType, resourceName }: Re
 export async function showConfigs(options: ConfigOptions & { readonly all?: boolean }): Promise<void> {
   endWithReader();
   const resource = resourceOf(options);
-  await AdminClient.with(options, async (client) => {
+  await withAdmin(options, async (client) => {
     const request = { resources: [{ ...resource, configurationKeys: null }] };
     const broker = await brokerFor(client, resource);
     const { results } = await client.call(
@@ -96,7 +97,7 @@ async function change(
   )[],
 ): Promise<void> {
   const resource = resourceOf(options);
-  await AdminClient.with(options, async (client) => {
+  await withAdmin(options, async (client) => {
     const request = {
       resources: [{ ...resource, configs: configs.map((one) => ({ value: null, ...one })) }],
       validateOnly: false,

@@ -2,7 +2,7 @@ import { TidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
 import { partitionDamageOf } from "#contract/partition-damage.ts";
 import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
-import { topicHealth } from "./client/topic-health.ts";
+import { topicHealth } from "../client/admin/topic-health.ts";
 import { type DamagedPartition, damageLines } from "./damage/damage-report.ts";
 import type { ClusterFile } from "./local/cluster-file.ts";
 import {

@@ -1,17 +1,18 @@
 import type { TidemarkError } from "#base/errors.ts";
 import { NO_TOPIC_ID } from "#base/ids.ts";
 import { printable } from "#base/printable.ts";
+import { withAdmin } from "./client/with-admin.ts";
 import { createTopics } from "../broker/wire/apis/19-create-topics.ts";
 import { deleteTopics } from "../broker/wire/apis/20-delete-topics.ts";
 import { createPartitions } from "../broker/wire/apis/37-create-partitions.ts";
-import { ADMIN_TIMEOUT_MS, AdminClient, noSuchTopic } from "./client/admin-client.ts";
+import { ADMIN_TIMEOUT_MS, noSuchTopic } from "../client/admin/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
-import { kafkaErrorIn } from "./client/client-errors.ts";
-import { topicHealth } from "./client/topic-health.ts";
-import { EARLIEST, LATEST } from "./client/topic-metadata.ts";
-import { topicPartitionKey } from "./client/topic-partition.ts";
+import { kafkaErrorIn } from "../client/errors.ts";
+import { topicHealth } from "../client/admin/topic-health.ts";
+import { EARLIEST, LATEST } from "../client/topic-metadata.ts";
+import { topicPartitionKey } from "../client/topic-partition.ts";
 import { damageLines } from "./damage/damage-report.ts";
-import { damagedPartitions } from "./damage/damage-requests.ts";
+import { damagedPartitions } from "../client/admin/damage-requests.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { assignments } from "./terminal/key-values.ts";
 import { idCell, type Output, print } from "./terminal/table.ts";
@@ -30,7 +31,7 @@ export interface CreateOptions extends TopicOptions {
 /** `tidemark topics list`: every topic, with how many partitions and replicas it has and what is missing. */
 export async function listTopics(options: TopicOptions): Promise<void> {
   endWithReader();
-  await AdminClient.with(options, async (client) => {
+  await withAdmin(options, async (client) => {
     const found = await client.cluster(null);
     const damaged = Map.groupBy(await damagedPartitions(client, null), ({ topic }) => topic);
     const topics = [...found.topics]
@@ -49,7 +50,7 @@ export async function listTopics(options: TopicOptions): Promise<void> {
 /** `tidemark topics show`: leader, replicas and offsets of every partition of one topic, or of all. */
 export async function showTopics(named: string | undefined, options: TopicOptions): Promise<void> {
   endWithReader();
-  await AdminClient.with(options, async (client) => {
+  await withAdmin(options, async (client) => {
     const { topics } = await client.cluster(named === undefined ? null : [named]);
     if (named !== undefined && !topics.has(named)) throw noSuchTopic(named);
     const sorted = [...topics].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -108,7 +109,7 @@ export async function createTopic(topic: string, options: CreateOptions): Promis
   const configs = Object.entries(assignments(options.config)).map(([name, value]) => ({ name, value }));
   const { partitions: numPartitions = -1, replicationFactor = -1 } = options;
   const topics = [{ name: topic, numPartitions, replicationFactor, assignments: [], configs }];
-  await AdminClient.with(options, async (client) => {
+  await withAdmin(options, async (client) => {
     const accepted = options.ifNotExists === true ? "TOPIC_ALREADY_EXISTS" : null;
     const isNew = await isDone(client.request(createTopics, { topics, timeoutMs: ADMIN_TIMEOUT_MS }), accepted);
     const rows = await client.made(topic);
@@ -122,7 +123,7 @@ export async function createTopic(topic: string, options: CreateOptions): Promis
 /** `tidemark topics grow`: more partitions. Fewer is refused, for records would be lost. */
 export async function growTopic(topic: string, options: TopicOptions & { readonly partitions: number }): Promise<void> {
   const { partitions: count } = options;
-  await AdminClient.with(options, async (client) => {
+  await withAdmin(options, async (client) => {
     const topics = [{ name: topic, count, assignments: null }];
     await client.request(
       createPartitions,
@@ -138,7 +139,7 @@ export async function deleteTopic(
   topic: string,
   options: TopicOptions & { readonly ifExists?: boolean },
 ): Promise<void> {
-  await AdminClient.with(options, async (client) => {
+  await withAdmin(options, async (client) => {
     const accepted = options.ifExists === true ? "UNKNOWN_TOPIC_OR_PARTITION" : null;
     const request = (version: number) => ({
       topics: version < 6 ? [] : [{ name: topic, topicId: NO_TOPIC_ID }],

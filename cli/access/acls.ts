@@ -10,10 +10,10 @@ import {
   resourceTypes,
 } from "#contract/acls.ts";
 import { ADMIN_PRINCIPAL } from "#contract/users.ts";
+import { withAdmin } from "../client/with-admin.ts";
 import { describeAcls } from "../../broker/wire/apis/29-describe-acls.ts";
 import { createAcls } from "../../broker/wire/apis/30-create-acls.ts";
 import { deleteAcls } from "../../broker/wire/apis/31-delete-acls.ts";
-import { AdminClient } from "../client/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader, warn } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
@@ -106,7 +106,7 @@ export async function listAcls(options: ClientOptions & { readonly output: Outpu
     operation: ANY,
     permissionType: ANY,
   };
-  const { resources } = await AdminClient.with(options, (client) => client.request(describeAcls, filter));
+  const { resources } = await withAdmin(options, (client) => client.request(describeAcls, filter));
   const acls = resources.flatMap(({ resourceType, resourceName, patternType, acls: entries }) =>
     entries.map(
       ({ principal, host, operation, permissionType }): AclRow => ({
@@ -149,7 +149,7 @@ export async function addAcl(user: string, operation: string, options: AclOption
   const isLiteral = options.literal === true;
   const row = rowOf(isLiteral ? user : userNameOf(user), operation, options);
   if (!isLiteral) expectMatchable(row);
-  await AdminClient.with(options, (client) => client.request(createAcls, { creations: [numbered(row)] }));
+  await withAdmin(options, (client) => client.request(createAcls, { creations: [numbered(row)] }));
   if (row.permission === "DENY" && row.principal === ADMIN_PRINCIPAL) {
     warn("warning: ACLs do not apply to superusers, such as admin in a Tidemark cluster");
   }
@@ -161,7 +161,7 @@ export async function removeAcl(user: string, operation: string, options: AclOpt
   // Version 0.1.0 stored `User:alice` as User:User:alice: the same arguments still remove that ACL.
   const users = new Set(options.literal === true ? [user] : [userNameOf(user), user]);
   const rows = [...users].map((one) => rowOf(one, operation, options));
-  const removed = await AdminClient.with(options, async (client) => {
+  const removed = await withAdmin(options, async (client) => {
     for (const row of rows) {
       const { filterResults } = await client.request(deleteAcls, { filters: [filterOf(row)] });
       if (filterResults.some(({ matchingAcls }) => matchingAcls.length > 0)) return row;

@@ -10,9 +10,10 @@ import {
   quotaTypes,
   type QuotaValues,
 } from "#contract/quotas.ts";
+import { withAdmin } from "../client/with-admin.ts";
 import { describeClientQuotas } from "../../broker/wire/apis/48-describe-client-quotas.ts";
 import { alterClientQuotas } from "../../broker/wire/apis/49-alter-client-quotas.ts";
-import { AdminClient } from "../client/admin-client.ts";
+import type { AdminClient } from "../../client/admin/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { assignments } from "../terminal/key-values.ts";
@@ -98,7 +99,7 @@ async function alter(client: AdminClient, change: QuotaChange): Promise<void> {
 /** `tidemark quotas list`: every quota. */
 export async function listQuotas(options: ClientOptions & { readonly output: Output }): Promise<void> {
   endWithReader();
-  const quotas = await AdminClient.with(options, quotasOf);
+  const quotas = await withAdmin(options, quotasOf);
   print(options.output, { json: quotas, rows: [HEAD, ...quotas.flatMap(rowsOf)] });
 }
 
@@ -106,7 +107,7 @@ export async function listQuotas(options: ClientOptions & { readonly output: Out
 export async function setQuotas(words: readonly string[], options: QuotaOptions): Promise<void> {
   const quota: Quota = { entity: meantEntityIn(options), quotas: valuesIn(words) };
   if (options.literal !== true) expectMatchable(quota.entity);
-  await AdminClient.with(options, (client) => alter(client, { entity: quota.entity, values: { ...quota.quotas } }));
+  await withAdmin(options, (client) => alter(client, { entity: quota.entity, values: { ...quota.quotas } }));
   print(options.output, { json: quota, rows: [HEAD, ...rowsOf(quota)] });
 }
 
@@ -118,7 +119,7 @@ export async function removeQuotas(named: readonly string[], options: QuotaOptio
   if (unknown !== undefined) {
     throw new TidemarkError("BAD_INPUT", `${unknown} is not a quota; use one of ${Object.keys(quotaKeys).join(", ")}`);
   }
-  const removed = await AdminClient.with(options, async (client) => {
+  const removed = await withAdmin(options, async (client) => {
     const stored = new Map((await quotasOf(client)).map(({ entity, quotas }) => [quotaEntityKey(entity), quotas]));
     const entity = entities.find((one) => stored.has(quotaEntityKey(one))) ?? entities[0]!;
     const held = stored.get(quotaEntityKey(entity)) ?? {};

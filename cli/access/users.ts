@@ -2,12 +2,13 @@ import { randomBytes } from "node:crypto";
 import { TidemarkError } from "#base/errors.ts";
 import { ADMIN_USER, type ScramMechanism, scramMechanismNames, scramMechanisms } from "#contract/users.ts";
 import { saltedPasswordOf, saltFrom } from "#contract/verifier.ts";
+import { withAdmin } from "../client/with-admin.ts";
 import { describeUserScramCredentials } from "../../broker/wire/apis/50-describe-user-scram-credentials.ts";
 import { alterUserScramCredentials } from "../../broker/wire/apis/51-alter-user-scram-credentials.ts";
-import { AdminClient } from "../client/admin-client.ts";
+import type { AdminClient } from "../../client/admin/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { kafkaErrorIn } from "../client/client-errors.ts";
-import type { RequestFields } from "../client/messages.ts";
+import { kafkaErrorIn } from "../../client/errors.ts";
+import type { RequestFields } from "../../client/messages.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { rejectName, userProblem } from "./matchable.ts";
@@ -73,7 +74,7 @@ function refuseFirst(user: string): void {
 /** `tidemark users list`: who can log in, and how. */
 export async function listUsers(options: UserOptions): Promise<void> {
   endWithReader();
-  const users = await AdminClient.with(options, usersOf);
+  const users = await withAdmin(options, usersOf);
   const rows = users.map(({ user, mechanisms }) => [user, mechanisms.join(", ")]);
   print(options.output, { json: users, rows: [["USER", "MECHANISMS"], ...rows] });
 }
@@ -89,7 +90,7 @@ export async function setPassword(
   const { passwordFile } = options;
   const given = passwordFile === undefined ? null : await passwordIn(passwordFile);
   const password = given ?? randomBytes(24).toString("base64url");
-  await AdminClient.with(options, async (client) => {
+  await withAdmin(options, async (client) => {
     const isThere = (await usersOf(client)).some((one) => one.user === user);
     if (isThere && isNew) {
       const says = `user ${user} already exists; to change its password, run \`tidemark users renew ${user}\``;
@@ -113,7 +114,7 @@ export async function setPassword(
 /** `tidemark users delete`: nobody logs in under the name any more, and clients that have are cut off. */
 export async function deleteUser(user: string, options: UserOptions): Promise<void> {
   refuseFirst(user);
-  await AdminClient.with(options, async (client) => {
+  await withAdmin(options, async (client) => {
     const found = (await usersOf(client)).find((one) => one.user === user);
     if (found === undefined) throw noSuchUser(user);
     const deletions = found.mechanisms.map((name) => ({ name: user, mechanism: scramMechanisms[name].number }));

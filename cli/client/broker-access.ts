@@ -3,11 +3,11 @@ import path from "node:path";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { CLIENT_FILE } from "../local/cluster-file.ts";
 import { warn } from "../terminal/exit.ts";
-import type { BrokerAccess } from "./access.ts";
-import { answeringDial } from "./answering-dial.ts";
+import type { BrokerAccess } from "../../client/access.ts";
+import { answeringDial } from "../../client/network/probing-dial.ts";
 import { type ClientConfig, clientConfigIn, PLAIN } from "./client-security.ts";
-import type { ClientSecurity } from "./security.ts";
-import { directDial } from "./dial.ts";
+import type { ClientSecurity } from "../../client/security.ts";
+import { directDial } from "../../client/network/dial.ts";
 import { localDial } from "./local-dial.ts";
 import { bootstrapOf, brokersOn } from "./running.ts";
 

@@ -7,7 +7,7 @@ import { authorityOf, processFiles } from "#adapters/tls/testing/certificates.ts
 import { writeClientFile } from "../local/client-file.ts";
 import { brokerAccess } from "./broker-access.ts";
 import { clientConfigIn } from "./client-security.ts";
-import type { ClientSecurity } from "./security.ts";
+import type { ClientSecurity } from "../../client/security.ts";
 
 let folder: string;
 const inFolder = (name: string): string => path.join(folder, name);

@@ -6,7 +6,7 @@ import { readBytes } from "../local/files.ts";
 import { loginIn } from "./config/sasl-settings.ts";
 import { Settings } from "./config/settings.ts";
 import { tlsIn } from "./config/tls-settings.ts";
-import type { ClientSecurity } from "./security.ts";
+import type { ClientSecurity } from "../../client/security.ts";
 
 /** What a file of `--command-config` says. */
 export interface ClientConfig {

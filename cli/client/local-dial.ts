@@ -1,8 +1,8 @@
 import path from "node:path";
 import { CLUSTER_FILE, readClusterFile } from "../local/cluster-file.ts";
 import { brokerStanding } from "../local/process-standing.ts";
-import { NOWHERE_PORT } from "./answering-dial.ts";
-import type { Dial } from "./dial.ts";
+import { NOWHERE_PORT } from "../../client/network/probing-dial.ts";
+import type { Dial } from "../../client/network/dial.ts";
 
 /**
  * Connects to the brokers of one data folder only. A command may run for hours, and another cluster may listen on a

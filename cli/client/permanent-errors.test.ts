@@ -8,7 +8,7 @@ import { afterAll, afterEach, expect, test } from "@jest/globals";
 import { type KeyPair, newCertificate } from "#adapters/tls/authority.ts";
 import { authorityOf, thisHour } from "#adapters/tls/testing/certificates.ts";
 import { propertiesText } from "#contract/client-properties.ts";
-import { AdminClient } from "./admin-client.ts";
+import { withAdmin } from "./with-admin.ts";
 
 const folder = mkdtempSync(path.join(tmpdir(), "permanent-errors-"));
 const servers: Server[] = [];
@@ -48,7 +48,7 @@ async function failureAt(server: Server, settings: Record<string, string>, host 
   const commandConfig = path.join(folder, "client.properties");
   writeFileSync(commandConfig, propertiesText(settings));
   const options = { data: folder, bootstrap: `${host}:${(server.address() as AddressInfo).port}`, commandConfig };
-  const error: unknown = await AdminClient.with(options, (client) => client.cluster(null)).catch((cause) => cause);
+  const error: unknown = await withAdmin(options, (client) => client.cluster(null)).catch((cause) => cause);
   return { message: Error.isError(error) ? error.message : "", connections };
 }
 

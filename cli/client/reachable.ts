@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import type { Address } from "./dial.ts";
+import type { Address } from "../../client/network/dial.ts";
 
 /** Whether anybody listens at one of the addresses, as seen from here, at once. Never rejects. */
 export async function isAnyReachable(addresses: readonly Address[], timeoutMs: number): Promise<boolean> {

@@ -13,7 +13,7 @@ import type { ControllerAt } from "../local/controller-client.ts";
 import { isDataFolderLocked } from "../local/folder-lock.ts";
 import { brokerStanding } from "../local/process-standing.ts";
 import { credentialsIn } from "../local/tls-files.ts";
-import { RetryBudget } from "./retry-budget.ts";
+import { RetryBudget } from "../../client/retry-budget.ts";
 
 /** How long brokers that start, or are frozen, are waited for. */
 const RETRY_BUDGET_MS = 10_000;

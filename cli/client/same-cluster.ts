@@ -1,9 +1,9 @@
 import path from "node:path";
 import { TidemarkError } from "#base/errors.ts";
 import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
-import type { BrokerAccess } from "./access.ts";
-import { reasonOf, throwIfPermanent } from "./client-errors.ts";
-import { KafkaClient } from "./kafka-client.ts";
+import type { BrokerAccess } from "../../client/access.ts";
+import { reasonOf, throwIfPermanent } from "../../client/errors.ts";
+import { KafkaClient } from "../../client/kafka-client.ts";
 
 /**
  * Somebody named a data folder and other brokers besides: they must be of the same cluster, or nobody knows which was

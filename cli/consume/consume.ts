@@ -1,13 +1,15 @@
 import { once } from "node:events";
 import { TidemarkError } from "#base/errors.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
-import { KafkaClient } from "../client/kafka-client.ts";
+import { KafkaClient } from "../../client/kafka-client.ts";
 import { endWithReader, exitWith, FAILED, INTERRUPTED } from "../terminal/exit.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
-import { GroupReader } from "./group-reader.ts";
-import { type Encoding, type Formatter, formatter, type ReadRecord } from "./record-format.ts";
-import { offsetStart, type Start, timeStart } from "./start-offset.ts";
-import { type Cursor, TopicReader } from "./topic-reader.ts";
+import { GroupReader } from "../../client/consumer/group-reader.ts";
+import type { ReadRecord } from "../../client/consumer/read-record.ts";
+import { type Encoding, type Formatter, formatter } from "./record-format.ts";
+import { offsetStart, timeStart } from "./start-offset.ts";
+import type { Start } from "../../client/consumer/start-position.ts";
+import { type Cursor, TopicReader } from "../../client/consumer/topic-reader.ts";
 
 export interface ConsumeOptions extends ClientOptions {
   readonly group?: string;

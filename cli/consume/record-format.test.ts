@@ -1,6 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { InputLines } from "../produce/input-lines.ts";
-import { formatter, type ReadRecord } from "./record-format.ts";
+import type { ReadRecord } from "../../client/consumer/read-record.ts";
+import { formatter } from "./record-format.ts";
 
 const record: ReadRecord = {
   topic: "t",

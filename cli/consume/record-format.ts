@@ -1,17 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { TidemarkError } from "#base/errors.ts";
 import { printable, printableLines } from "#base/printable.ts";
-
-export interface ReadRecord {
-  readonly topic: string;
-  readonly partition: number;
-  readonly offset: bigint;
-  readonly timestampMs: bigint;
-  readonly key: Buffer | null;
-  readonly value: Buffer | null;
-  /** In their order; a name may stand there several times. */
-  readonly headers: readonly (readonly [name: Buffer | null, value: Buffer | null])[];
-}
+import type { ReadRecord } from "../../client/consumer/read-record.ts";
 
 export type Formatter = (record: ReadRecord) => Buffer;
 

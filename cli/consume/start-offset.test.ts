@@ -1,5 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
-import { offsetStart, startIn, timeStart } from "./start-offset.ts";
+import { offsetStart, timeStart } from "./start-offset.ts";
+import { startIn } from "../../client/consumer/start-position.ts";
 
 const bounds = { beginning: 10n, end: 100n, atTime: 70n };
 const NOW_MS = 1_800_000_000_000;

@@ -2,14 +2,15 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { commonRanges, describeRanges, type OffsetRanges } from "#base/offset-ranges.ts";
 import { offsetsArgument } from "#contract/partition-damage.ts";
-import { AdminClient } from "../client/admin-client.ts";
+import { withAdmin } from "../client/with-admin.ts";
+import type { AdminClient } from "../../client/admin/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { denialText } from "../client/client-errors.ts";
-import { RetryBudget } from "../client/retry-budget.ts";
-import type { TopicPartition } from "../client/topic-partition.ts";
+import { denialText } from "../../client/errors.ts";
+import { RetryBudget } from "../../client/retry-budget.ts";
+import type { TopicPartition } from "../../client/topic-partition.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { skipCommand } from "./damage-report.ts";
-import { damagedPartitions, requestSkip } from "./damage-requests.ts";
+import { damagedPartitions, requestSkip } from "../../client/admin/damage-requests.ts";
 
 export interface SkipOptions extends ClientOptions {
   readonly output: Output;
@@ -25,7 +26,7 @@ const SKIP_MS_MAX = 30_000;
 export async function skipDamaged(topic: string, options: SkipOptions): Promise<void> {
   const at = { topic, partition: options.partition };
   const name = `${topic}-${options.partition}`;
-  await AdminClient.with(options, async (client) => {
+  await withAdmin(options, async (client) => {
     const lost = await rangesOf(client, at, { validateOnly: true });
     const found = `${name} has no intact copy of offsets ${describeRanges(lost)}`;
     const advice = `to skip these records permanently, run \`${skipCommand({ ...at, noIntactCopy: lost }, options)}\``;

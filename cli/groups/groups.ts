@@ -1,11 +1,12 @@
 import { TidemarkError } from "#base/errors.ts";
-import type { Committed } from "../client/group-offsets.ts";
+import { withAdmin } from "../client/with-admin.ts";
+import type { Committed } from "../../client/group-offsets.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../client/topic-partition.ts";
+import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { type Output, print, printLine } from "../terminal/table.ts";
-import { GroupAdmin, type GroupView, hasMembers, noSuchGroup } from "./group-admin.ts";
-import { partitionLag } from "./partition-lag.ts";
+import { GroupAdmin, type GroupView, hasMembers, noSuchGroup } from "../../client/admin/group-admin.ts";
+import { partitionLag } from "../../client/admin/partition-lag.ts";
 import { resetTarget } from "./reset-target.ts";
 
 interface GroupOptions extends ClientOptions {
@@ -19,10 +20,13 @@ export interface ResetOptions extends GroupOptions {
   readonly dryRun?: boolean;
 }
 
+const withGroupAdmin = <T>(options: ClientOptions, use: (admin: GroupAdmin) => Promise<T>): Promise<T> =>
+  withAdmin(options, (client) => use(new GroupAdmin(client)));
+
 /** `tidemark groups list`: every group, with its state. */
 export async function listGroups(options: GroupOptions): Promise<void> {
   endWithReader();
-  const groups = await GroupAdmin.with(options, (admin) => admin.list());
+  const groups = await withGroupAdmin(options, (admin) => admin.list());
   const rows = groups.map(({ id, state, protocolType, kind }) => [id, state, protocolType || "-", kind]);
   print(options.output, { json: groups, rows: [["GROUP", "STATE", "TYPE", "KIND"], ...rows] });
 }
@@ -38,7 +42,7 @@ interface PartitionView extends TopicPartition {
 /** `tidemark groups show`: who is in a group, what it has committed, how far it is behind. */
 export async function showGroup(id: string, options: GroupOptions): Promise<void> {
   endWithReader();
-  await GroupAdmin.with(options, async (admin) => {
+  await withGroupAdmin(options, async (admin) => {
     const group = await admin.describe(id);
     const committed = await admin.committed(id, group?.kind ?? "classic");
     if (group === null && committed.length === 0) throw noSuchGroup(id);
@@ -89,7 +93,7 @@ function placesOf(group: GroupView | null, committed: readonly Committed[]): Top
 export async function resetGroup(id: string, options: ResetOptions): Promise<void> {
   endWithReader();
   const target = resetTarget(options.to, Date.now());
-  await GroupAdmin.with(options, async (admin) => {
+  await withGroupAdmin(options, async (admin) => {
     const group = await admin.describe(id);
     if (group !== null && group.members.length > 0) throw hasMembers(id);
     const count = await admin.partitionCount(options.topic);
@@ -125,6 +129,6 @@ export async function resetGroup(id: string, options: ResetOptions): Promise<voi
 
 /** `tidemark groups delete`: forgets a group that has no members, with all that it committed. */
 export async function deleteGroup(id: string, options: GroupOptions): Promise<void> {
-  await GroupAdmin.with(options, (admin) => admin.delete(id));
+  await withGroupAdmin(options, (admin) => admin.delete(id));
   print(options.output, { json: { deleted: id }, rows: [[`group ${id} is deleted`]] });
 }

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { TidemarkError } from "#base/errors.ts";
 import { type Encoding, type Encodings, type Headers, headersIn } from "../consume/record-format.ts";
-import type { NewRecord } from "./new-record.ts";
+import type { NewRecord } from "../../client/producer/new-record.ts";
 
 const FIELDS = ["key", "value", "headers", "partition", "timestampMs"];
 /** What `tidemark consume` adds where text could not hold the bytes: they go before the text. */

@@ -3,7 +3,7 @@ import { NO_ITEMS } from "#base/empty.ts";
 import type { Encoding } from "../consume/record-format.ts";
 import { assignment } from "../terminal/key-values.ts";
 import { recordOfJson } from "./json-record.ts";
-import type { NewRecord } from "./new-record.ts";
+import type { NewRecord } from "../../client/producer/new-record.ts";
 
 export interface RecordOptions {
   readonly format: "lines" | "json";

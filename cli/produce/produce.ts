@@ -7,10 +7,10 @@ import { FAILED, INTERRUPTED, lineFor, warn } from "../terminal/exit.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { InputLines } from "./input-lines.ts";
 import { type LineReader, lineReader, type RecordOptions } from "./line-reader.ts";
-import type { NewRecord } from "./new-record.ts";
-import { Partitioner } from "./partitioner.ts";
+import type { NewRecord } from "../../client/producer/new-record.ts";
+import { Partitioner } from "../../client/producer/partitioner.ts";
 import { RecordSender } from "./record-sender.ts";
-import { type Acks, TopicProducer } from "./topic-producer.ts";
+import { type Acks, TopicProducer } from "../../client/producer/topic-producer.ts";
 
 export interface ProduceOptions extends RecordOptions, ClientOptions {
   readonly acks: string;

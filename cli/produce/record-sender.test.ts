@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { Partitioner } from "./partitioner.ts";
+import { Partitioner } from "../../client/producer/partitioner.ts";
 import { RecordSender } from "./record-sender.ts";
 
 const recordOf = (value: Buffer, partition: number | null = null) => ({

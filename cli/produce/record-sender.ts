@@ -1,6 +1,6 @@
-import { type NewRecord, sentSizeOf, sizeOf } from "./new-record.ts";
-import type { Partitioner } from "./partitioner.ts";
-import type { TopicProducer } from "./topic-producer.ts";
+import { type NewRecord, sentSizeOf, sizeOf } from "../../client/producer/new-record.ts";
+import type { Partitioner } from "../../client/producer/partitioner.ts";
+import type { TopicProducer } from "../../client/producer/topic-producer.ts";
 
 /** Of one partition. Topics may refuse larger batches. */
 const BATCH_RECORDS_MAX = 2000;

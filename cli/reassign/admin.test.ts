@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { TidemarkError } from "#base/errors.ts";
-import type { AdminClient } from "../client/admin-client.ts";
+import type { AdminClient } from "../../client/admin/admin-client.ts";
 import { ReassignAdmin } from "./admin.ts";
 
 test("of a plan that brokers take a part of before they are gone, what they took is told", async () => {

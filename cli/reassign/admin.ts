@@ -1,14 +1,15 @@
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { withAdmin } from "../client/with-admin.ts";
 import { describeLogDirs } from "../../broker/wire/apis/35-describe-log-dirs.ts";
 import { electLeaders } from "../../broker/wire/apis/43-elect-leaders.ts";
 import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-alter-configs.ts";
 import { alterPartitionReassignments } from "../../broker/wire/apis/45-alter-partition-reassignments.ts";
 import { listPartitionReassignments } from "../../broker/wire/apis/46-list-partition-reassignments.ts";
-import { AdminClient } from "../client/admin-client.ts";
+import type { AdminClient } from "../../client/admin/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { denialText } from "../client/client-errors.ts";
-import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../client/topic-partition.ts";
+import { denialText } from "../../client/errors.ts";
+import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
 import type { Assigned, Candidate } from "./plan.ts";
 
 /** A partition reassignment in progress. */
@@ -57,7 +58,7 @@ export class ReassignAdmin {
   }
 
   static with<T>(options: ClientOptions, use: (admin: ReassignAdmin) => Promise<T>): Promise<T> {
-    return AdminClient.with(options, (client) => use(new ReassignAdmin(client)));
+    return withAdmin(options, (client) => use(new ReassignAdmin(client)));
   }
 
   async layout(): Promise<ClusterLayout> {

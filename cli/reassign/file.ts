@@ -1,6 +1,6 @@
 import { TidemarkError } from "#base/errors.ts";
 import { topicNameProblem } from "#contract/topic-name.ts";
-import { type TopicPartition, topicPartitionKey } from "../client/topic-partition.ts";
+import { type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
 
 /** A partition, and the brokers that are to have it; the preferred leader comes first. */
 export interface Target extends TopicPartition {

@@ -1,4 +1,4 @@
-import { type TopicPartition, topicPartitionKey } from "../client/topic-partition.ts";
+import { type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
 
 /** A broker that may be given replicas. */
 export interface Candidate {

@@ -1,4 +1,4 @@
-import { topicPartitionKey } from "../client/topic-partition.ts";
+import { topicPartitionKey } from "../../client/topic-partition.ts";
 import { barText, bytesText, spanText } from "../terminal/units.ts";
 import type { Progressing } from "./admin.ts";
 

@@ -1,7 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
-import { noSuchTopic } from "../client/admin-client.ts";
+import { noSuchTopic } from "../../client/admin/admin-client.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
-import { type TopicPartition, topicPartitionKey } from "../client/topic-partition.ts";
+import { type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
 import { readText, writeNewText } from "../local/files.ts";
 import { endWithReader, FAILED, warn } from "../terminal/exit.ts";
 import { idCell, type Output, print } from "../terminal/table.ts";

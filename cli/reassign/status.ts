@@ -1,6 +1,6 @@
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
-import { kafkaErrorIn } from "../client/client-errors.ts";
-import { RetryBudget, pause } from "../client/retry-budget.ts";
+import { kafkaErrorIn } from "../../client/errors.ts";
+import { RetryBudget, pause } from "../../client/retry-budget.ts";
 import { endWithReader, INTERRUPTED } from "../terminal/exit.ts";
 import { StatusLine } from "../terminal/progress-line.ts";
 import { idCell, print } from "../terminal/table.ts";

@@ -1,10 +1,11 @@
 import { TidemarkError } from "#base/errors.ts";
+import { withAdmin } from "../client/with-admin.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { type Output, print, printLine } from "../terminal/table.ts";
 import { spanText } from "../terminal/units.ts";
-import { hangingOf, type OpenTransaction, ownerOf } from "./hanging.ts";
-import { TransactionAdmin, type TransactionView } from "./transaction-admin.ts";
+import { hangingOf, type OpenTransaction, ownerOf } from "../../client/admin/hanging-transactions.ts";
+import { TransactionAdmin, type TransactionView } from "../../client/admin/transaction-admin.ts";
 
 interface TransactionOptions extends ClientOptions {
   readonly output: Output;
@@ -30,10 +31,13 @@ const jsonOf = ({ producerId, startMs, partitions: _, ...others }: TransactionVi
   startedAtMs: startMs,
 });
 
+const withTransactionAdmin = <T>(options: ClientOptions, use: (admin: TransactionAdmin) => Promise<T>): Promise<T> =>
+  withAdmin(options, (client) => use(new TransactionAdmin(client)));
+
 /** `tidemark transactions list`: every transactional id, with the state of its transaction. */
 export async function listTransactions(options: TransactionOptions & { readonly open?: boolean }): Promise<void> {
   endWithReader();
-  const all = await TransactionAdmin.with(options, (admin) => admin.list());
+  const all = await withTransactionAdmin(options, (admin) => admin.list());
   const shown = options.open === true ? all.filter(isOpen) : all;
   const rows = shown.map((one) => {
     const age = isOpen(one) ? ageOf(one.startMs) : "-";
@@ -48,7 +52,7 @@ export async function listTransactions(options: TransactionOptions & { readonly 
 /** `tidemark transactions show`: the transaction of one id, with its partitions. */
 export async function showTransaction(id: string, options: TransactionOptions): Promise<void> {
   endWithReader();
-  const one = await TransactionAdmin.with(options, (admin) => admin.find(id));
+  const one = await withTransactionAdmin(options, (admin) => admin.find(id));
   if (options.output === "table") {
     const age = isOpen(one) ? `, open for ${ageOf(one.startMs)} of at most ${spanText(one.timeoutMs / 1000)}` : "";
     const who = `producer ${one.producerId}, epoch ${one.producerEpoch}; broker ${one.coordinator} coordinates it`;
@@ -88,7 +92,7 @@ const shownHanging = (hanging: readonly OpenTransaction[]) => ({
 export async function listHanging(options: TransactionOptions & { readonly topic: string[] }): Promise<void> {
   endWithReader();
   const topics = options.topic.length === 0 ? null : options.topic;
-  const { hanging } = await TransactionAdmin.with(options, (admin) => look(admin, topics));
+  const { hanging } = await withTransactionAdmin(options, (admin) => look(admin, topics));
   print(options.output, shownHanging(hanging));
 }
 
@@ -117,7 +121,7 @@ export async function abortTransactions(id: string | undefined, options: AbortOp
       "specify a transactional id, or --topic and --partition of a hanging transaction",
     );
   }
-  await TransactionAdmin.with(options, async (admin) => {
+  await withTransactionAdmin(options, async (admin) => {
     if (id !== undefined) return abortOpen(admin, id, output);
     await abortHanging(admin, { topic: topic!, partition: partition! }, output);
   });

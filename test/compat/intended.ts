@@ -122,7 +122,7 @@ export const corrected: readonly Corrected[] = [
   {
     title: "Lag excludes deleted records",
     reason: "A group could never reach a lag of zero.",
-    test: "cli/groups/partition-lag.test.ts",
+    test: "client/admin/partition-lag.test.ts",
   },
   {
     title: "Rolls wait for clients' DNS caches",

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, expect, jest, test } from "@jest/globals";
-import { AdminClient } from "../../cli/client/admin-client.ts";
+import { withAdmin } from "../../cli/client/with-admin.ts";
 import { FakeApiServer } from "../../operator/adapters/kubernetes/testing/fake-api-server.ts";
 import { LiveSite } from "./live-site.ts";
 
@@ -48,9 +48,7 @@ const loginWith = (password: string): string =>
   `sasl.jaas.config=ScramLoginModule required username="admin" password="${password}";`;
 
 const topicsWith = (commandConfig: string): Promise<string[]> =>
-  AdminClient.with({ data: site.folder, commandConfig }, async (client) => [
-    ...(await client.cluster(null)).topics.keys(),
-  ]);
+  withAdmin({ data: site.folder, commandConfig }, async (client) => [...(await client.cluster(null)).topics.keys()]);
 
 test("a password beyond ASCII authenticates with today's file, and as version 0.1.0 wrote it", async () => {
   expect(await topicsWith(inSite("client.properties"))).toContain("orders");

@@ -257,18 +257,15 @@ const operator: readonly Layer[] = [
 ];
 
 /** What every command needs: terminal output, and connections to brokers. */
-const commands = [
-  base,
-  contract,
-  "broker/wire",
-  "broker/groups/classic/subscription",
-  "cli/terminal",
-  "cli/client",
-  "cli/local/files",
-];
-const commandHint = "a command sends requests to brokers through cli/client";
+const commands = [base, contract, "broker/wire/apis", "client", "cli/terminal", "cli/client", "cli/local/files"];
+const commandHint = "a command selects its cluster with cli/client, and sends requests with client/";
 
 const cli: readonly Layer[] = [
+  {
+    path: "client",
+    may: [base, contract, "broker/wire", "broker/server/frames", "broker/groups/classic/subscription"],
+    hint: "the Kafka client shares only the protocol's encoding with the broker, and knows no options or terminal",
+  },
   { path: "cli/terminal", may: [base], hint: "terminal output does not depend on a cluster" },
   {
     path: "cli/local",
@@ -284,8 +281,7 @@ const cli: readonly Layer[] = [
     path: "cli/client",
     may: [
       "common",
-      "broker/wire",
-      "broker/server/frames",
+      "client",
       "cli/local",
       "cli/terminal",
       "operator/adapters/kubernetes",
@@ -316,7 +312,7 @@ const cli: readonly Layer[] = [
   { path: "cli/reassign", may: commands, hint: commandHint },
   {
     path: "cli",
-    may: ["common", "broker/wire"],
+    may: ["common", "broker/wire/apis", "client"],
     hint: "the command line starts the other parts' programs, and imports none of them",
   },
 ];
@@ -336,7 +332,7 @@ const around: readonly Layer[] = [
   },
   {
     path: "test",
-    may: ["common", "broker", "controller", "operator", "cli", "examples", "bench", "charts", "package"],
+    may: ["common", "broker", "controller", "operator", "cli", "client", "examples", "bench", "charts", "package"],
     hint: "tests may import everything",
   },
   {

@@ -1,7 +1,7 @@
 import type { PasswordLogin } from "#contract/client-access.ts";
 import { saslMechanisms } from "#contract/users.ts";
 import { readText } from "../../local/files.ts";
-import type { TokenLogin } from "../security.ts";
+import type { TokenLogin } from "../../../client/security.ts";
 import { parseJaas } from "./jaas.ts";
 import type { Settings } from "./settings.ts";
 

@@ -8,7 +8,7 @@ import { passwordIn } from "../../../operator/specs/admin-user.ts";
 import { namesOf } from "../../../operator/specs/naming.ts";
 import { ADMIN_USER, isPasswordMechanism } from "#contract/users.ts";
 import { PLAIN } from "../client-security.ts";
-import type { ClientSecurity } from "../security.ts";
+import type { ClientSecurity } from "../../../client/security.ts";
 
 /**
  * What a command logs in with at a Cluster's listener: the first user's Secret, for those who may read it.

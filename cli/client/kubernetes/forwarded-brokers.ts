@@ -1,10 +1,10 @@
 import type { KubeConfig } from "@kubernetes/client-node/dist/config.js";
 import { TidemarkError } from "#base/errors.ts";
-import { answeringDial } from "../answering-dial.ts";
-import { reasonOf, throwIfPermanent } from "../client-errors.ts";
-import type { ClientSecurity } from "../security.ts";
-import { type Address, type Dial, directDial } from "../dial.ts";
-import { KafkaClient } from "../kafka-client.ts";
+import { answeringDial } from "../../../client/network/probing-dial.ts";
+import { reasonOf, throwIfPermanent } from "../../../client/errors.ts";
+import type { ClientSecurity } from "../../../client/security.ts";
+import { type Address, type Dial, directDial } from "../../../client/network/dial.ts";
+import { KafkaClient } from "../../../client/kafka-client.ts";
 import { PodRelay } from "./pod-relay.ts";
 
 export interface ForwardOptions {

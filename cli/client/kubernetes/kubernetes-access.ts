@@ -9,9 +9,9 @@ import type { ClusterResource } from "../../../operator/specs/custom-resources.t
 import { namesOf } from "../../../operator/specs/naming.ts";
 import { securedCluster } from "../../../operator/specs/secured-cluster.ts";
 import { isExternal } from "../../../operator/specs/services.ts";
-import type { BrokerAccess } from "../access.ts";
-import type { ClientSecurity } from "../security.ts";
-import { addressOf, directDial } from "../dial.ts";
+import type { BrokerAccess } from "../../../client/access.ts";
+import type { ClientSecurity } from "../../../client/security.ts";
+import { addressOf, directDial } from "../../../client/network/dial.ts";
 import { isAnyReachable } from "../reachable.ts";
 import { securityAt } from "./admin-credentials.ts";
 import { ForwardedBrokers } from "./forwarded-brokers.ts";

@@ -5,7 +5,7 @@ import { objectPath } from "../../../operator/adapters/kubernetes/paths.ts";
 import type { ObjectName } from "../../../operator/ports/kubernetes.ts";
 import type { Listener } from "../../../operator/specs/broker-json.ts";
 import { namesOf } from "../../../operator/specs/naming.ts";
-import type { ClientSecurity } from "../security.ts";
+import type { ClientSecurity } from "../../../client/security.ts";
 
 /**
  * Options for TLS at a Cluster's listener, with the authorities that the operator publishes for clients. Where it

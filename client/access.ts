@@ -1,0 +1,14 @@
+import type { ClientSecurity } from "./security.ts";
+import type { Dial } from "./network/dial.ts";
+
+/** How brokers are reached for the length of one command. */
+export interface BrokerAccess {
+  /** host:port of those that are asked first. */
+  readonly brokers: readonly string[];
+  /** For messages. */
+  readonly name: string;
+  readonly dial: Dial;
+  /** Options for every Kafka client. */
+  readonly security: ClientSecurity;
+  close(): void;
+}

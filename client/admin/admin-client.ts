@@ -1,0 +1,180 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import type { Api } from "../../broker/wire/api.ts";
+import type { Infer, Shape } from "../../broker/wire/schema.ts";
+import type { BrokerAccess } from "../access.ts";
+import { denialIn, denialText, kafkaErrorIn, reasonOf, throwIfPermanent } from "../errors.ts";
+import type { Address } from "../network/dial.ts";
+import { type ClusterMetadata, KafkaClient } from "../kafka-client.ts";
+import type { RequestBody } from "../messages.ts";
+import { RetryBudget } from "../retry-budget.ts";
+import { offsetsOnLeader } from "../topic-metadata.ts";
+import { byTopic, type TopicPartition, topicPartitionKey } from "../topic-partition.ts";
+
+/** A partition as brokers see it. */
+export interface PartitionView {
+  readonly partition: number;
+  /** −1 without one. */
+  readonly leader: number;
+  readonly isr: readonly number[];
+  readonly replicas: readonly number[];
+}
+
+export interface ClusterView {
+  readonly brokers: ReadonlyMap<number, Address & { readonly rack: string | null }>;
+  /** By name; partitions in the order of their numbers. */
+  readonly topics: ReadonlyMap<string, readonly PartitionView[]>;
+}
+
+/** How long a broker may take to complete a change. */
+export const ADMIN_TIMEOUT_MS = 15_000;
+/** Kafka's codes for a topic that does not exist, or cannot. */
+const NO_TOPIC = [3, 17];
+const LEADER_RETRY_BUDGET_MS = 10_000;
+const LEADER_MOVED = ["NOT_LEADER_OR_FOLLOWER", "LEADER_NOT_AVAILABLE", "FENCED_LEADER_EPOCH", "UNKNOWN_LEADER_EPOCH"];
+
+/** Returns a more specific error for the name of a Kafka error, or null. */
+export type Explain = (errorName: string) => TidemarkError | null;
+
+/** Administrative requests with retries. Every failure is a TidemarkError with a message for the user. */
+export class AdminClient {
+  readonly #kafka: KafkaClient;
+  /** The cluster's name in messages. */
+  readonly #name: string;
+
+  /** Connects on first use. */
+  constructor(access: BrokerAccess) {
+    this.#kafka = new KafkaClient(access, {
+      clientId: "tidemark",
+      retries: 10,
+      retryDelayMs: 200,
+      requestTimeoutMs: ADMIN_TIMEOUT_MS + 5000,
+    });
+    this.#name = access.name;
+  }
+
+  close(): void {
+    this.#kafka.close();
+  }
+
+  /** Sends a request to any broker. Fails if the response has an error code. */
+  request<Q extends Shape, S extends Shape>(
+    api: Api<Q, S>,
+    body: RequestBody<Q>,
+    explain?: Explain,
+  ): Promise<Infer<S>> {
+    return this.call((kafka) => kafka.request(api, body), explain);
+  }
+
+  /** Sends a request to any broker. The caller checks the error codes, of which each part may have its own. */
+  requestUnchecked<Q extends Shape, S extends Shape>(api: Api<Q, S>, body: RequestBody<Q>): Promise<Infer<S>> {
+    return this.call((kafka) => kafka.withRetries(() => kafka.sendToAny(api, body)));
+  }
+
+  /** Sends a request to every live broker, and returns the responses by broker id. Fails if any has an error code. */
+  requestFromAll<Q extends Shape, S extends Shape>(
+    api: Api<Q, S>,
+    body: RequestBody<Q>,
+  ): Promise<Map<number, Infer<S>>> {
+    return this.call(async (kafka) => {
+      const { brokers } = await kafka.metadata([]);
+      const responses = brokers.map(async (broker) => [broker.nodeId, await kafka.request(api, body, broker)] as const);
+      return new Map(await Promise.all(responses));
+    });
+  }
+
+  /** Runs `requests`, and translates their failure. */
+  async call<T>(requests: (kafka: KafkaClient) => Promise<T>, explain: Explain = () => null): Promise<T> {
+    try {
+      return await requests(this.#kafka);
+    } catch (error) {
+      throwIfPermanent(error);
+      const denial = denialIn(error);
+      if (denial !== null) throw new TidemarkError("REFUSED", denial, { cause: error });
+      const kafkaError = kafkaErrorIn(error);
+      if (kafkaError !== null) {
+        throw explain(kafkaError.errorName) ?? new TidemarkError("REFUSED", kafkaError.message, { cause: error });
+      }
+      const message = `request to ${this.#name} failed: ${reasonOf(error)}; is the cluster running?`;
+      throw new TidemarkError("PEER_UNREACHABLE", message, { cause: error });
+    }
+  }
+
+  /** The live brokers, and every topic or those of the named topics that exist. */
+  async cluster(names: readonly string[] | null): Promise<ClusterView> {
+    const { brokers, topics } = await this.call((kafka) => kafka.metadata(names));
+    const denied = topics.find(({ errorCode }) => errorCode === kafkaErrors.TOPIC_AUTHORIZATION_FAILED);
+    if (denied !== undefined) {
+      throw new TidemarkError("REFUSED", `topic ${denied.name}: ${denialText("TOPIC_AUTHORIZATION_FAILED")}`);
+    }
+    const known = topics.filter(({ errorCode, name }) => typeof name === "string" && !NO_TOPIC.includes(errorCode));
+    return {
+      brokers: new Map(brokers.map(({ nodeId, host, port, rack }) => [nodeId, { host, port, rack: rack ?? null }])),
+      topics: new Map(known.map(({ name, partitions }) => [name!, partitionsOf(partitions)])),
+    };
+  }
+
+  /** By partition: the first offset of that time or later, −1 without one; or that of `EARLIEST` or `LATEST`. */
+  offsetsAt(places: readonly TopicPartition[], timestamp: bigint): Promise<Map<string, bigint>> {
+    return new RetryBudget(LEADER_RETRY_BUDGET_MS).with(
+      () => this.#offsetsAt(places, timestamp),
+      (error, isOver) => {
+        if (isOver || !willPass(error)) throw error;
+      },
+    );
+  }
+
+  async #offsetsAt(places: readonly TopicPartition[], timestamp: bigint): Promise<Map<string, bigint>> {
+    const topics = byTopic(places);
+    if (topics.size === 0) return new Map();
+    const view = await this.cluster([...topics.keys()]);
+    const leaderOf = ({ topic, partition }: TopicPartition): number =>
+      view.topics.get(topic)?.[partition]?.leader ?? -1;
+    const byLeader = Map.groupBy(places, (place) => view.brokers.get(leaderOf(place)));
+    const [leaderless] = byLeader.get(undefined) ?? [];
+    if (leaderless !== undefined) throw hasNoLeader(leaderless);
+    const responses = [...byLeader].map(([leader, partitions]) =>
+      this.call((kafka) => offsetsOnLeader(kafka, leader!, { partitions, timestamp, isCommittedOnly: false })),
+    );
+    return new Map((await Promise.all(responses)).flat().map((found) => [topicPartitionKey(found), found.offset]));
+  }
+
+  /** Partitions of a topic that was just made: another broker than the one that made it may have yet to hear of it. */
+  made(topic: string): Promise<readonly PartitionView[]> {
+    const look = async (): Promise<readonly PartitionView[]> => {
+      const found = (await this.cluster([topic])).topics.get(topic);
+      if (found === undefined) throw noSuchTopic(topic);
+      return found;
+    };
+    return new RetryBudget(LEADER_RETRY_BUDGET_MS).with(look, (error, isOver) => {
+      if (isOver || (isTidemarkError(error) && error.code === "REFUSED")) throw error;
+    });
+  }
+
+  /** How many partitions a topic has. @throws TidemarkError BAD_INPUT when it does not exist. */
+  async partitionCount(topic: string): Promise<number> {
+    const found = (await this.cluster([topic])).topics.get(topic);
+    if (found === undefined) throw noSuchTopic(topic);
+    return found.length;
+  }
+}
+
+/** In the order of their numbers. */
+const partitionsOf = (partitions: ClusterMetadata["topics"][number]["partitions"]): PartitionView[] =>
+  partitions
+    .map(({ partitionIndex: partition, leaderId: leader, isrNodes: isr, replicaNodes: replicas }) => {
+      return { partition, leader, isr, replicas };
+    })
+    .sort((a, b) => a.partition - b.partition);
+
+const hasNoLeader = ({ topic, partition }: TopicPartition): TidemarkError =>
+  new TidemarkError("PEER_UNREACHABLE", `${topic}-${partition} has no leader; see \`tidemark topics show ${topic}\``);
+
+/** Leaders move, and brokers come back. */
+function willPass(error: unknown): boolean {
+  if (!isTidemarkError(error)) return false;
+  return error.isRetriable || LEADER_MOVED.includes(kafkaErrorIn(error)?.errorName ?? "");
+}
+
+export const noSuchTopic = (topic: string): TidemarkError =>
+  new TidemarkError("BAD_INPUT", `topic ${topic} does not exist; see \`tidemark topics list\``);

@@ -1,0 +1,48 @@
+import type { OffsetRanges } from "#base/offset-ranges.ts";
+import type { PartitionDamage } from "#contract/partition-damage.ts";
+import type { Api } from "../../broker/wire/api.ts";
+import { describeDamage } from "../../broker/wire/apis/32000-describe-damage.ts";
+import { skipDamaged } from "../../broker/wire/apis/32001-skip-damaged.ts";
+import type { Infer, Shape } from "../../broker/wire/schema.ts";
+import type { AdminClient } from "./admin-client.ts";
+import type { RequestBody } from "../messages.ts";
+import type { TopicPartition } from "../topic-partition.ts";
+
+/* Tidemark's own Kafka APIs, which Apache Kafka and version 0.1.0 do not support. */
+
+const TIMEOUT_MS = 15_000;
+
+interface SkipResponse {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+  readonly ranges: OffsetRanges;
+}
+
+const sendIfSupported = <Q extends Shape, S extends Shape>(
+  client: AdminClient,
+  api: Api<Q, S>,
+  body: RequestBody<Q>,
+): Promise<Infer<S> | null> =>
+  client.call((kafka) =>
+    kafka.withRetries(async () => {
+      const connection = await kafka.anyConnection();
+      return connection.supports(api) ? connection.send(api, body) : null;
+    }),
+  );
+
+/** The damaged partitions of one topic, or of all. None if the broker does not support the request. */
+export async function damagedPartitions(
+  client: AdminClient,
+  topic: string | null,
+): Promise<(TopicPartition & PartitionDamage)[]> {
+  const response = await sendIfSupported(client, describeDamage, { topic });
+  return (response?.partitions ?? []) as (TopicPartition & PartitionDamage)[];
+}
+
+/** Null if the broker does not support the request. */
+export const requestSkip = (
+  client: AdminClient,
+  { topic, partition }: TopicPartition,
+  { validateOnly }: { validateOnly: boolean },
+): Promise<SkipResponse | null> =>
+  sendIfSupported(client, skipDamaged, { topic, partition, validateOnly, timeoutMs: TIMEOUT_MS });

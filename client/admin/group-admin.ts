@@ -1,0 +1,258 @@
+import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { describeGroups } from "../../broker/wire/apis/15-describe-groups.ts";
+import { listGroups } from "../../broker/wire/apis/16-list-groups.ts";
+import { deleteGroups } from "../../broker/wire/apis/42-delete-groups.ts";
+import { consumerGroupDescribe } from "../../broker/wire/apis/69-consumer-group-describe.ts";
+import { shareGroupDescribe } from "../../broker/wire/apis/77-share-group-describe.ts";
+import { describeShareGroupOffsets } from "../../broker/wire/apis/90-describe-share-group-offsets.ts";
+import { alterShareGroupOffsets } from "../../broker/wire/apis/91-alter-share-group-offsets.ts";
+import type { AdminClient, Explain } from "./admin-client.ts";
+import { denialText, throwIfError } from "../errors.ts";
+import type { Connection } from "../network/connection.ts";
+import { type Committed, commitOffsets, fetchOffsets } from "../group-offsets.ts";
+import { int64Of } from "../messages.ts";
+import { RetryBudget } from "../retry-budget.ts";
+import { EARLIEST, LATEST } from "../topic-metadata.ts";
+import { byTopic, byTopicAndNumber, type TopicPartition } from "../topic-partition.ts";
+import { assignedPartitions } from "./member-assignment.ts";
+
+export interface Bounds {
+  readonly beginning: bigint;
+  readonly end: bigint;
+}
+
+/** A member of a group, with what it was given. */
+export interface MemberView {
+  readonly id: string;
+  readonly instanceId: string | null;
+  readonly clientId: string;
+  readonly host: string;
+  readonly partitions: readonly TopicPartition[];
+}
+
+/** "consumer": of KIP-848. */
+export type GroupKind = (typeof KINDS)[number];
+
+const KINDS = ["classic", "consumer", "share"] as const;
+
+export interface ListedGroup {
+  readonly id: string;
+  readonly state: string;
+  readonly protocolType: string;
+  readonly kind: GroupKind;
+}
+
+export interface GroupView {
+  readonly kind: GroupKind;
+  readonly state: string;
+  readonly protocol: string;
+  readonly members: readonly MemberView[];
+}
+
+const RETRY_BUDGET_MS = 10_000;
+const MOVING: ReadonlySet<number> = new Set([
+  kafkaErrors.COORDINATOR_LOAD_IN_PROGRESS,
+  kafkaErrors.COORDINATOR_NOT_AVAILABLE,
+  kafkaErrors.NOT_COORDINATOR,
+]);
+
+/** What the group commands ask of brokers. */
+export class GroupAdmin {
+  readonly #client: AdminClient;
+
+  constructor(client: AdminClient) {
+    this.#client = client;
+  }
+
+  async list(): Promise<ListedGroup[]> {
+    const responses = await this.#client.requestFromAll(listGroups, { statesFilter: [], typesFilter: [] });
+    // A group whose coordinator moves may be listed by two brokers.
+    const groups = new Map<string, ListedGroup>();
+    for (const { groupId: id, groupState, protocolType, groupType } of responses
+      .values()
+      .flatMap((one) => one.groups)) {
+      // Older versions of the response have no type and no state.
+      const kind = KINDS.find((one) => one === (groupType.toLowerCase() || "classic"));
+      if (kind !== undefined) groups.set(id, { id, state: groupState || "Unknown", protocolType, kind });
+    }
+    return [...groups.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  }
+
+  /** Null when there is no such group. */
+  async describe(id: string): Promise<GroupView | null> {
+    const request = { groups: [id], includeAuthorizedOperations: false };
+    const group = await this.#atCoordinator(id, async (to) => (await to.send(describeGroups, request)).groups[0]!);
+    if (isGone(id, group.errorCode) || group.groupState === "Dead") return this.#describeNew(id);
+    const members = group.members.map((member) => ({
+      id: member.memberId,
+      instanceId: member.groupInstanceId ?? null,
+      clientId: member.clientId,
+      host: member.clientHost.replace(/^\//, ""),
+      partitions: assignedPartitions(group.protocolType, member.memberAssignment),
+    }));
+    return { kind: "classic", state: group.groupState, protocol: group.protocolData, members };
+  }
+
+  /** A group of another kind, of which the request for classic groups knows nothing. */
+  async #describeNew(id: string): Promise<GroupView | null> {
+    const kind = (await this.list()).find((one) => one.id === id)?.kind;
+    if (kind === "consumer") return this.#describeConsumers(id);
+    return kind === "share" ? this.#describeSharing(id) : null;
+  }
+
+  async #describeConsumers(id: string): Promise<GroupView | null> {
+    const request = { groupIds: [id], includeAuthorizedOperations: false };
+    const group = await this.#atCoordinator(
+      id,
+      async (to) => (await to.send(consumerGroupDescribe, request)).groups[0]!,
+    );
+    if (isGone(id, group.errorCode)) return null;
+    const members = group.members.map(memberViewOf);
+    return { kind: "consumer", state: group.groupState, protocol: group.assignorName, members };
+  }
+
+  async #describeSharing(id: string): Promise<GroupView | null> {
+    const request = { groupIds: [id], includeAuthorizedOperations: false };
+    const group = await this.#atCoordinator(id, async (to) => (await to.send(shareGroupDescribe, request)).groups[0]!);
+    if (isGone(id, group.errorCode)) return null;
+    const members = group.members.map(memberViewOf);
+    return { kind: "share", state: group.groupState, protocol: group.assignorName, members };
+  }
+
+  /** Sends requests to the group's coordinator. Retries connection failures and thrown retriable errors. */
+  #withCoordinator<T>(id: string, send: (coordinator: Connection) => Promise<T>, explain?: Explain): Promise<T> {
+    return this.#client.call(
+      (kafka) => kafka.withRetries(async () => send(await kafka.connection(await kafka.coordinator("group", id)))),
+      explain,
+    );
+  }
+
+  /** Returns the coordinator's response with its error code, but retries while the coordinator moves or loads. */
+  #atCoordinator<T extends { readonly errorCode: number }>(
+    id: string,
+    send: (coordinator: Connection) => Promise<T>,
+  ): Promise<T> {
+    const attempt = async (): Promise<T> => {
+      const answer = await this.#withCoordinator(id, send);
+      if (!MOVING.has(answer.errorCode)) return answer;
+      throw new TidemarkError("PEER_UNREACHABLE", `the coordinator of group ${id} is moving; retry the command`);
+    };
+    return new RetryBudget(RETRY_BUDGET_MS).with(attempt, (error, isOver) => {
+      if (isOver || !isTidemarkError(error) || !error.isRetriable) throw error;
+    });
+  }
+
+  /** Where the members of a group go on. Of a share group: the first records that are not done with. */
+  async committed(id: string, kind: GroupKind): Promise<Committed[]> {
+    const offsets = kind === "share" ? await this.#shareOffsets(id) : await this.#consumerOffsets(id);
+    return offsets.filter(({ offset }) => offset >= 0n).sort(byTopicAndNumber);
+  }
+
+  async #shareOffsets(id: string): Promise<readonly Committed[]> {
+    const request = { groups: [{ groupId: id, topics: null }] };
+    const group = await this.#atCoordinator(
+      id,
+      async (to) => (await to.send(describeShareGroupOffsets, request)).groups[0]!,
+    );
+    if (isGone(id, group.errorCode)) return [];
+    return group.topics.flatMap(({ topicName: topic, partitions }) =>
+      partitions.map((one) => ({ topic, partition: one.partitionIndex, offset: BigInt(one.startOffset) })),
+    );
+  }
+
+  #consumerOffsets(id: string): Promise<Committed[]> {
+    return this.#withCoordinator(id, (coordinator) => fetchOffsets(coordinator, id, null));
+  }
+
+  partitionCount(topic: string): Promise<number> {
+    return this.#client.partitionCount(topic);
+  }
+
+  /** Where each partition begins and ends now; of those that exist no more nothing. */
+  async bounds(places: readonly TopicPartition[]): Promise<Map<string, Bounds>> {
+    const { topics } = await this.#client.cluster([...byTopic(places).keys()]);
+    const known = places.filter(({ topic, partition }) => topics.get(topic)?.[partition] !== undefined);
+    const beginnings = await this.#client.offsetsAt(known, EARLIEST);
+    const ends = await this.#client.offsetsAt(known, LATEST);
+    const found = [...ends].map(([key, end]) => [key, { beginning: beginnings.get(key) ?? 0n, end }] as const);
+    return new Map(found);
+  }
+
+  /** Offset of the first record of that time or later, by partition; where there is none, the end. */
+  async at(places: readonly TopicPartition[], timestampMs: bigint): Promise<Map<string, bigint>> {
+    const [found, ends] = [
+      await this.#client.offsetsAt(places, timestampMs),
+      await this.#client.offsetsAt(places, LATEST),
+    ];
+    return new Map([...ends].map(([key, end]) => [key, (found.get(key) ?? -1n) < 0n ? end : found.get(key)!]));
+  }
+
+  async commit(id: string, kind: GroupKind, offsets: readonly Committed[]): Promise<void> {
+    if (kind === "share") return this.#moveSharing(id, offsets);
+    const committer = { groupId: id, generationId: -1, memberId: "" };
+    await this.#withCoordinator(id, (coordinator) => commitOffsets(coordinator, committer, offsets), explained(id));
+  }
+
+  async #moveSharing(id: string, offsets: readonly Committed[]): Promise<void> {
+    const topics = [...byTopic(offsets)].map(([topicName, ofTopic]) => ({
+      topicName,
+      partitions: ofTopic.map(({ partition, offset }) => ({ partitionIndex: partition, startOffset: int64Of(offset) })),
+    }));
+    const { errorCode } = await this.#atCoordinator(id, async (coordinator) => {
+      const response = await coordinator.send(alterShareGroupOffsets, { groupId: id, topics });
+      const parts = [response, ...response.responses.flatMap(({ partitions }) => partitions)];
+      return parts.find((part) => part.errorCode !== 0) ?? response;
+    });
+    if (errorCode !== 0) throw explained(id)(kafkaErrorName(errorCode)) ?? refused(id, errorCode);
+  }
+
+  async delete(id: string): Promise<void> {
+    await this.#withCoordinator(
+      id,
+      (to) => to.send(deleteGroups, { groupsNames: [id] }).then(throwIfError),
+      explained(id),
+    );
+  }
+}
+
+/** A member of a share group, or of a group with the consumer protocol. */
+interface DescribedMember {
+  readonly memberId: string;
+  readonly instanceId?: string | null;
+  readonly clientId: string;
+  readonly clientHost: string;
+  readonly assignment: { readonly topicPartitions: readonly { topicName: string; partitions: readonly number[] }[] };
+}
+
+const memberViewOf = (member: DescribedMember): MemberView => ({
+  id: member.memberId,
+  instanceId: member.instanceId ?? null,
+  clientId: member.clientId,
+  host: member.clientHost.replace(/^\//, ""),
+  partitions: member.assignment.topicPartitions.flatMap(({ topicName: topic, partitions }) =>
+    partitions.map((partition) => ({ topic, partition })),
+  ),
+});
+
+const refused = (group: string, errorCode: number): TidemarkError =>
+  new TidemarkError("REFUSED", `group ${group}: ${denialText(kafkaErrorName(errorCode)) ?? kafkaErrorName(errorCode)}`);
+
+/** @throws TidemarkError REFUSED for any other error. */
+function isGone(group: string, errorCode: number): boolean {
+  if (errorCode === 0 || errorCode === kafkaErrors.GROUP_ID_NOT_FOUND) return errorCode !== 0;
+  throw refused(group, errorCode);
+}
+
+const explained =
+  (group: string) =>
+  (error: string): TidemarkError | null => {
+    if (error === "GROUP_ID_NOT_FOUND") return noSuchGroup(group);
+    return error === "NON_EMPTY_GROUP" || error === "UNKNOWN_MEMBER_ID" ? hasMembers(group) : null;
+  };
+
+export const hasMembers = (group: string): TidemarkError =>
+  new TidemarkError("REFUSED", `group ${group} has members; stop its consumers first`);
+
+export const noSuchGroup = (group: string): TidemarkError =>
+  new TidemarkError("BAD_INPUT", `group ${group} does not exist; see \`tidemark groups list\``);

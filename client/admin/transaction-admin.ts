@@ -1,0 +1,206 @@
+import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { initProducerId } from "../../broker/wire/apis/22-init-producer-id.ts";
+import { writeTxnMarkers } from "../../broker/wire/apis/27-write-txn-markers.ts";
+import { describeProducers } from "../../broker/wire/apis/61-describe-producers.ts";
+import { describeTransactions } from "../../broker/wire/apis/65-describe-transactions.ts";
+import { listTransactions } from "../../broker/wire/apis/66-list-transactions.ts";
+import type { Infer } from "../../broker/wire/schema.ts";
+import type { AdminClient, ClusterView } from "./admin-client.ts";
+import { denialText, kafkaErrorIn, throwIfError } from "../errors.ts";
+import type { Address } from "../network/dial.ts";
+import type { Broker } from "../kafka-client.ts";
+import { RetryBudget } from "../retry-budget.ts";
+import { byTopic, byTopicAndNumber, type TopicPartition } from "../topic-partition.ts";
+import type { KnownTransaction, OpenTransaction } from "./hanging-transactions.ts";
+
+/** A transactional id, with its last transaction. */
+export interface TransactionView extends KnownTransaction {
+  /** The broker that coordinates it. */
+  readonly coordinator: number;
+  readonly producerEpoch: number;
+  readonly timeoutMs: number;
+  /** Null while no transaction is open. */
+  readonly startMs: number | null;
+}
+
+const RETRY_BUDGET_MS = 10_000;
+/** So that a broker's answer comes soon, however many ids there are. */
+const IDS_A_REQUEST = 1000;
+
+type Described = Infer<typeof describeTransactions.response>["transactionStates"][number];
+
+const viewOf = (one: Described, at: number): TransactionView => ({
+  transactionalId: one.transactionalId,
+  state: one.transactionState,
+  coordinator: at,
+  producerId: BigInt(one.producerId),
+  producerEpoch: one.producerEpoch,
+  timeoutMs: one.transactionTimeoutMs,
+  startMs: one.transactionStartTimeMs < 0 ? null : one.transactionStartTimeMs,
+  partitions: one.topics
+    .flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
+    .sort(byTopicAndNumber),
+});
+
+/** What the commands for transactions ask of brokers. */
+export class TransactionAdmin {
+  readonly #client: AdminClient;
+
+  constructor(client: AdminClient) {
+    this.#client = client;
+  }
+
+  /** Every transactional id that the user may see, by name. Complete: fails while coordinators move or are away. */
+  list(): Promise<TransactionView[]> {
+    return withRetries(async () => {
+      const before = await this.#coordinators();
+      const lists = await Promise.all([...before.brokers].map(([id, broker]) => this.#listAt(id, broker)));
+      const after = await this.#coordinators();
+      if (before.leaders.join() !== after.leaders.join()) throw isMoving();
+      return lists.flat().sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1));
+    });
+  }
+
+  /** The leaders of the topic of transactions: each coordinates the ids of its partitions. */
+  async #coordinators(): Promise<{ leaders: readonly number[]; brokers: ReadonlyMap<number, Address> }> {
+    const view = await this.#client.cluster([TRANSACTIONS_TOPIC]);
+    // Without the topic there has never been a transaction.
+    const leaders = (view.topics.get(TRANSACTIONS_TOPIC) ?? []).map(({ leader }) => leader);
+    const brokers = new Map(leaders.map((id) => [id, brokerOf(view, id)]));
+    return { leaders, brokers };
+  }
+
+  async #listAt(id: number, broker: Address): Promise<TransactionView[]> {
+    const { transactionStates } = await this.#client.call((kafka) =>
+      kafka.send(broker, listTransactions, { stateFilters: [], producerIdFilters: [] }).then(throwIfError),
+    );
+    const ids = transactionStates.map(({ transactionalId }) => transactionalId);
+    const found: TransactionView[] = [];
+    while (ids.length > 0) found.push(...(await this.#describeAt(id, broker, ids.splice(0, IDS_A_REQUEST))));
+    return found;
+  }
+
+  /** Those that expired meanwhile are left out. */
+  async #describeAt(id: number, broker: Address, ids: string[]): Promise<TransactionView[]> {
+    const { transactionStates } = await this.#client.call((kafka) =>
+      kafka.send(broker, describeTransactions, { transactionalIds: ids }),
+    );
+    const known = transactionStates.filter(({ errorCode }) => errorCode !== kafkaErrors.TRANSACTIONAL_ID_NOT_FOUND);
+    const refused = known.find(({ errorCode }) => errorCode !== 0);
+    if (refused === undefined) return known.map((one) => viewOf(one, id));
+    if (refused.errorCode !== kafkaErrors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED) throw isMoving();
+    const denial = denialText("TRANSACTIONAL_ID_AUTHORIZATION_FAILED");
+    throw new TidemarkError("REFUSED", `transactional id ${refused.transactionalId}: ${denial}`);
+  }
+
+  /** @throws TidemarkError BAD_INPUT when no coordinator knows the id. */
+  async find(id: string): Promise<TransactionView> {
+    const { leaders } = await this.#coordinators();
+    // Looking for a coordinator would make the topic.
+    if (leaders.length === 0) throw noSuchId(id);
+    const [found] = await withRetries(async () => {
+      const { nodeId, ...broker } = await this.#coordinatorOf(id);
+      return this.#describeAt(nodeId, broker, [id]);
+    });
+    if (found === undefined) throw noSuchId(id);
+    return found;
+  }
+
+  #coordinatorOf(id: string): Promise<Broker> {
+    return this.#client.call((kafka) => kafka.withRetries(() => kafka.coordinator("transaction", id)));
+  }
+
+  /**
+   * Ends the open transaction of an id: its coordinator aborts it for whoever asks for a producer id under that name,
+   * and shuts the earlier producer out.
+   */
+  async abort({ transactionalId: id, timeoutMs }: TransactionView): Promise<void> {
+    await withRetries(async () => {
+      const coordinator = await this.#coordinatorOf(id);
+      const request = { transactionalId: id, transactionTimeoutMs: timeoutMs };
+      await this.#client.call((kafka) => kafka.send(coordinator, initProducerId, request).then(throwIfError));
+    });
+  }
+
+  /** Transactions that are open in partitions of these topics, or of all (null). */
+  openIn(topics: readonly string[] | null): Promise<OpenTransaction[]> {
+    return withRetries(async () => {
+      const view = await this.#client.cluster(topics);
+      const places = [...view.topics].flatMap(([topic, rows]) => rows.map((row) => ({ topic, ...row })));
+      const byLeader = Map.groupBy(places, ({ leader }) => leader);
+      const found = await Promise.all([...byLeader].map(([id, led]) => this.#openAt(brokerOf(view, id), led)));
+      return found.flat().sort(byTopicAndNumber);
+    });
+  }
+
+  async #openAt(broker: Address, places: readonly TopicPartition[]): Promise<OpenTransaction[]> {
+    const asked = [...byTopic(places)].map(([name, of]) => ({
+      name,
+      partitionIndexes: of.map(({ partition }) => partition),
+    }));
+    const { topics } = await this.#client.call((kafka) =>
+      kafka.send(broker, describeProducers, { topics: asked }).then(throwIfError),
+    );
+    return topics.flatMap(({ name: topic, partitions }) =>
+      partitions.flatMap(({ partitionIndex: partition, activeProducers }) =>
+        activeProducers
+          .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
+          .map((one) => ({
+            topic,
+            partition,
+            producerId: BigInt(one.producerId),
+            producerEpoch: one.producerEpoch,
+            coordinatorEpoch: one.coordinatorEpoch,
+            startOffset: BigInt(one.currentTxnStartOffset),
+            lastWriteMs: one.lastTimestamp,
+          })),
+      ),
+    );
+  }
+
+  /** Tells a partition that a transaction is aborted, in place of the coordinator that does not know it. */
+  async abortHanging(open: OpenTransaction): Promise<void> {
+    const marker = {
+      producerId: Number(open.producerId),
+      producerEpoch: open.producerEpoch,
+      transactionResult: false,
+      topics: [{ name: open.topic, partitionIndexes: [open.partition] }],
+      // The epoch is −1 if no coordinator has written a marker for this producer.
+      coordinatorEpoch: Math.max(0, open.coordinatorEpoch),
+    };
+    await withRetries(async () => {
+      const view = await this.#client.cluster([open.topic]);
+      const leader = view.topics.get(open.topic)?.[open.partition]?.leader ?? -1;
+      const broker = brokerOf(view, leader);
+      const { markers } = await this.#client.call((kafka) =>
+        kafka.send(broker, writeTxnMarkers, { markers: [marker] }),
+      );
+      const errorCode = markers[0]?.topics[0]?.partitions[0]?.errorCode ?? 0;
+      if (errorCode === 0) return;
+      const name = kafkaErrorName(errorCode);
+      const says = `${open.topic}-${open.partition}: the leader rejected the abort: ${denialText(name) ?? name}`;
+      throw new TidemarkError("REFUSED", says);
+    });
+  }
+}
+
+/** Again while leaders and coordinators move. */
+const withRetries = <T>(attempt: () => Promise<T>): Promise<T> =>
+  new RetryBudget(RETRY_BUDGET_MS).with(attempt, (error, isOver) => {
+    const willPass = isTidemarkError(error) && (error.isRetriable || kafkaErrorIn(error)?.isRetriable === true);
+    if (isOver || !willPass) throw error;
+  });
+
+function brokerOf({ brokers }: ClusterView, id: number): Address {
+  const broker = brokers.get(id);
+  if (broker !== undefined) return broker;
+  throw new TidemarkError("PEER_UNREACHABLE", "some partitions have no leader; see `tidemark topics list`");
+}
+
+const isMoving = (): TidemarkError =>
+  new TidemarkError("PEER_UNREACHABLE", "the transaction coordinators are moving; retry the command");
+
+const noSuchId = (id: string): TidemarkError =>
+  new TidemarkError("BAD_INPUT", `transactional id ${id} does not exist; see \`tidemark transactions list\``);

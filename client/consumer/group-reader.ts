@@ -1,0 +1,167 @@
+import { setTimeout } from "node:timers/promises";
+import { TidemarkError } from "#base/errors.ts";
+import { denialIn, reasonOf, throwIfPermanent } from "../errors.ts";
+import type { KafkaClient } from "../kafka-client.ts";
+import { RetryBudget, pause } from "../retry-budget.ts";
+import { type Generation, GroupMember } from "./group-member.ts";
+import type { ReadRecord } from "./read-record.ts";
+import { type Start, startIn } from "./start-position.ts";
+import { type Cursor, RETRY_BUDGET_MS, type TopicReader } from "./topic-reader.ts";
+
+export interface GroupOptions {
+  readonly topic: string;
+  readonly group: string;
+  /** Where nothing is committed, or what is committed is gone. */
+  readonly start: Start;
+  /** Goes on beyond the ends as of the start. */
+  readonly follows: boolean;
+}
+
+export interface GroupReadOptions {
+  isOver(): boolean;
+  /** Takes records of one partition; says up to where, exclusively, they may be committed. */
+  onRecords(records: readonly ReadRecord[], next: bigint): Promise<bigint>;
+}
+
+const HEARTBEAT_MS = 1000;
+const IDLE_LOOK_MS = 100;
+/** If the coordinator does not confirm in time that the member left, its session expires instead. */
+const LEAVE_MS_MAX = 3000;
+/** Kafka's errors that mean that the group goes on without us, until we join again. */
+const FENCED = ["REBALANCE_IN_PROGRESS", "ILLEGAL_GENERATION", "UNKNOWN_MEMBER_ID"];
+/** Kafka's errors of groups that waiting does not mend, in words. */
+const refusals: Readonly<Record<string, string>> = {
+  INCONSISTENT_GROUP_PROTOCOL: "its members use a protocol or assignor that this command does not support",
+  INVALID_GROUP_ID: "the group id is not valid",
+  GROUP_MAX_SIZE_REACHED: "the group has reached its maximum size",
+  OFFSET_METADATA_TOO_LARGE: "the offset metadata exceeds the brokers' limit",
+};
+
+/**
+ * Reads as a member of a consumer group (the classic protocol). What `onRecords` took is committed before more of that
+ * partition is given to it; when the group changes in between, the next owner of the partition may see it once more.
+ */
+export class GroupReader {
+  readonly #member: GroupMember;
+  readonly #reader: TopicReader;
+  readonly #options: GroupOptions;
+  readonly #retryBudget = new RetryBudget(RETRY_BUDGET_MS);
+  /** Null during a rebalance. */
+  #generation: Generation | null = null;
+  /** Why the membership ended permanently. */
+  #failure: Error | null = null;
+  #hasLeft = false;
+
+  constructor(client: KafkaClient, reader: TopicReader, options: GroupOptions) {
+    this.#member = new GroupMember(client, options);
+    this.#reader = reader;
+    this.#options = options;
+  }
+
+  /** Leaves the group when it is done. @throws TidemarkError PEER_UNREACHABLE, BAD_INPUT, REFUSED. */
+  async read(options: GroupReadOptions): Promise<void> {
+    const bounds = await this.#reader.bounds(null);
+    const ends = this.#options.follows ? null : new Map(bounds.map(({ partition, end }) => [partition, end]));
+    try {
+      this.#generation = await this.#withRetries(() => this.#member.join());
+      this.#keepMembership().catch((error: Error) => {
+        this.#generation = null;
+        this.#failure = error;
+      });
+      await this.#readGenerations(ends, options);
+    } finally {
+      this.#hasLeft = true;
+      await Promise.race([this.#member.leave().catch(() => {}), setTimeout(LEAVE_MS_MAX, null, { ref: false })]);
+    }
+  }
+
+  async #readGenerations(ends: ReadonlyMap<number, bigint> | null, options: GroupReadOptions): Promise<void> {
+    while (!options.isOver()) {
+      if (this.#failure !== null) throw this.#failure;
+      const generation = this.#generation;
+      if (generation === null) {
+        await pause(IDLE_LOOK_MS);
+        continue;
+      }
+      const isOver = (): boolean => options.isOver() || this.#generation !== generation;
+      const cursors = await this.#cursors(generation, ends);
+      await this.#reader.read(cursors, { isOver, onRecords: (...some) => this.#take(some, generation, options) });
+      // Everything up to the ends is read; a member without partitions has nothing to read at all.
+      if (ends !== null && this.#generation === generation) return;
+      if (ends === null && generation.partitions.length === 0) await pause(IDLE_LOOK_MS);
+    }
+  }
+
+  /** Sends heartbeats and rejoins after a rebalance, also while `onRecords` is blocked. */
+  async #keepMembership(): Promise<void> {
+    while (!this.#hasLeft) {
+      if (this.#generation !== null) await setTimeout(HEARTBEAT_MS, null, { ref: false });
+      await this.#withRetries(async () => {
+        const generation = this.#generation;
+        if (this.#hasLeft) return;
+        if (generation === null) this.#generation = await this.#member.join();
+        else await this.#within(generation, () => this.#member.heartbeat(generation));
+      });
+    }
+  }
+
+  async #cursors(generation: Generation, ends: ReadonlyMap<number, bigint> | null): Promise<Cursor[]> {
+    if (generation.partitions.length === 0) return [];
+    const { start } = this.#options;
+    const offsets = await this.#withRetries(() => this.#member.committed(generation));
+    const committed = new Map(offsets.map(({ partition, offset }) => [partition, offset]));
+    const bounds = await this.#reader.bounds(generation.partitions);
+    return bounds.map(({ partition, beginning, end }) => {
+      const offset = committed.get(partition) ?? -1n;
+      const isThere = offset >= beginning && offset <= end;
+      const next = isThere ? offset : startIn(start, { beginning, end, atTime: end });
+      return { partition, next, end: ends === null ? null : (ends.get(partition) ?? end) };
+    });
+  }
+
+  async #take(
+    [records, next]: readonly [readonly ReadRecord[], bigint],
+    generation: Generation,
+    options: GroupReadOptions,
+  ): Promise<void> {
+    // Somebody else may have the partition by now.
+    if (this.#generation !== generation) return;
+    const offset = await options.onRecords(records, next);
+    const [first] = records;
+    if (first === undefined || offset <= first.offset) return;
+    const { topic, partition } = first;
+    await this.#withRetries(() =>
+      this.#within(generation, () => this.#member.commit(generation, { topic, partition, offset })),
+    );
+  }
+
+  /** Sends a request if `generation` is still current. The response may be the first sign that it is not. */
+  async #within(generation: Generation, ask: () => Promise<void>): Promise<void> {
+    if (this.#generation !== generation) return;
+    try {
+      await ask();
+    } catch (error) {
+      if (!FENCED.includes(reasonOf(error))) throw error;
+      // The member may have joined a newer generation in the meantime.
+      if (this.#generation === generation) this.#generation = null;
+    }
+  }
+
+  #withRetries<T>(attempt: () => Promise<T>): Promise<T> {
+    return this.#retryBudget.with(attempt, (error, isOver) => this.#judge(error, isOver));
+  }
+
+  #judge(error: unknown, isOver: boolean): void {
+    throwIfPermanent(error);
+    const reason = reasonOf(error);
+    const { group } = this.#options;
+    const denial = denialIn(error);
+    if (denial !== null) throw new TidemarkError("REFUSED", `group ${group}: ${denial}`, { cause: error });
+    if (Object.hasOwn(refusals, reason)) {
+      throw new TidemarkError("REFUSED", `group ${group}: ${refusals[reason]} (${reason})`, { cause: error });
+    }
+    if (!isOver) return;
+    const says = `cannot join group ${group}: ${reason}; is the cluster running?`;
+    throw new TidemarkError("PEER_UNREACHABLE", says, { cause: error });
+  }
+}

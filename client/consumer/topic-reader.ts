@@ -1,0 +1,219 @@
+import { setImmediate } from "node:timers/promises";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { noSuchTopic } from "../admin/admin-client.ts";
+import { denialIn, isConnectionRefused, reasonOf, throwIfPermanent } from "../errors.ts";
+import type { Address } from "../network/dial.ts";
+import type { KafkaClient } from "../kafka-client.ts";
+import { RetryBudget } from "../retry-budget.ts";
+import { EARLIEST, LATEST, offsetsOnLeader, type TopicMetadata, topicMetadata } from "../topic-metadata.ts";
+import { type FetchedPartition, fetchFrom } from "./fetch-request.ts";
+import { chunksOf } from "./fetched-records.ts";
+import type { ReadRecord } from "./read-record.ts";
+import { type Start, startIn } from "./start-position.ts";
+
+export interface ReaderOptions {
+  readonly topic: string;
+  /** Whom it is read from, for messages. */
+  readonly from: string;
+  /** Records of open and aborted transactions are left out. */
+  readonly isCommittedOnly: boolean;
+}
+
+/** How far one partition is read. */
+export interface Cursor {
+  readonly partition: number;
+  next: bigint;
+  /** Reading stops here; null = never. */
+  readonly end: bigint | null;
+}
+
+export interface ReadOptions {
+  /** Looked at after each answer of a broker. */
+  isOver(): boolean;
+  /** Records of one partition, in order; the next one's offset is `next`. One call at a time for each partition. */
+  onRecords(records: readonly ReadRecord[], next: bigint): Promise<void>;
+}
+
+/** One partition as it is now. */
+export interface PartitionBounds {
+  readonly partition: number;
+  readonly beginning: bigint;
+  readonly end: bigint;
+}
+
+/** How long a leader may be missing before we give up. */
+export const RETRY_BUDGET_MS = 30_000;
+
+const isOpen = ({ end, next }: Cursor): boolean => end === null || next < end;
+
+/** Reads a topic from the leaders of its partitions, over their changes. */
+export class TopicReader {
+  readonly #client: KafkaClient;
+  readonly #options: ReaderOptions;
+  readonly #retryBudget = new RetryBudget(RETRY_BUDGET_MS);
+
+  constructor(client: KafkaClient, options: ReaderOptions) {
+    this.#client = client;
+    this.#options = options;
+  }
+
+  /**
+   * Where every partition, or those named, begin and end.
+   * @throws TidemarkError PEER_UNREACHABLE, BAD_INPUT (no such topic or partition).
+   */
+  bounds(wanted: readonly number[] | null): Promise<PartitionBounds[]> {
+    return this.#withRetries(async () => {
+      const metadata = await this.#metadata();
+      const partitions = this.#wanted(wanted, metadata);
+      const beginnings = await this.#list(partitions, EARLIEST, metadata);
+      const ends = await this.#list(partitions, LATEST, metadata);
+      return partitions.map((partition) => ({
+        partition,
+        beginning: beginnings[partition] ?? 0n,
+        end: ends[partition] ?? 0n,
+      }));
+    });
+  }
+
+  /** Cursors for every partition or one of them: to the ends as they are now, or for ever. @throws as `bounds`. */
+  async cursors(start: Start, to: { partition: number | null; follows: boolean }): Promise<Cursor[]> {
+    const bounds = await this.bounds(to.partition === null ? null : [to.partition]);
+    const partitions = bounds.map(({ partition }) => partition);
+    const times =
+      start.kind === "time"
+        ? await this.#withRetries(async () => this.#list(partitions, start.timestampMs, await this.#metadata()))
+        : [];
+    return bounds.map(({ partition, beginning, end }) => {
+      const found = times[partition] ?? -1n;
+      const next = startIn(start, { beginning, end, atTime: found < 0n ? end : found });
+      return { partition, next, end: to.follows ? null : end };
+    });
+  }
+
+  /** Reads on from cursors, which it moves, until all are at their end. @throws as `bounds`, and no such offset. */
+  async read(cursors: readonly Cursor[], options: ReadOptions): Promise<void> {
+    while (!options.isOver()) {
+      const open = cursors.filter(isOpen);
+      if (open.length === 0) return;
+      await this.#withRetries(async () => this.#pumpAll(open, await this.#metadata(), options));
+    }
+  }
+
+  #wanted(wanted: readonly number[] | null, { leaders: partitions }: TopicMetadata): number[] {
+    const unknown = wanted?.find((partition) => partition >= partitions.length);
+    if (unknown === undefined) return wanted?.slice() ?? partitions.map((_, index) => index);
+    const says = `topic ${this.#options.topic} has partitions 0 to ${partitions.length - 1}, not ${unknown}`;
+    throw new TidemarkError("BAD_INPUT", says);
+  }
+
+  /** By partition. */
+  async #list(wanted: number[], timestamp: bigint, metadata: TopicMetadata): Promise<readonly bigint[]> {
+    const { topic, isCommittedOnly } = this.#options;
+    const byLeader = groupByLeader(
+      wanted.map((partition) => ({ topic, partition })),
+      metadata,
+    );
+    const responses = [...byLeader].map(([leader, partitions]) =>
+      offsetsOnLeader(this.#client, leader, { partitions, timestamp, isCommittedOnly }),
+    );
+    const offsets: bigint[] = [];
+    for (const { partition, offset } of (await Promise.all(responses)).flat()) offsets[partition] = offset;
+    return offsets;
+  }
+
+  #withRetries<T>(attempt: () => Promise<T>): Promise<T> {
+    return this.#retryBudget.with(attempt, (error, isOver) => this.#judge(error, isOver));
+  }
+
+  /** Throws what will not get better by waiting. */
+  #judge(error: unknown, isOver: boolean): void {
+    if (isTidemarkError(error)) throw error;
+    throwIfPermanent(error);
+    const reason = reasonOf(error);
+    const { topic, from } = this.#options;
+    const denial = denialIn(error);
+    if (denial !== null) throw new TidemarkError("REFUSED", `topic ${topic}: ${denial}`, { cause: error });
+    if (reason === "UNKNOWN_TOPIC_OR_PARTITION") {
+      throw noSuchTopic(topic);
+    }
+    if (reason === "INVALID_TOPIC_EXCEPTION")
+      throw new TidemarkError("BAD_INPUT", `${topic} is not a valid topic name`);
+    if (reason === "OFFSET_OUT_OF_RANGE") {
+      const says = `topic ${topic} has no record at that offset; use --offset beginning for the earliest one`;
+      throw new TidemarkError("BAD_INPUT", says);
+    }
+    const isUnreachable = isConnectionRefused(error);
+    if (isOver || (isUnreachable && !this.#client.isConnected)) {
+      const says = `topic ${topic} cannot be read from ${from}: ${reason}`;
+      throw new TidemarkError("PEER_UNREACHABLE", `${says}; is the cluster running?`, { cause: error });
+    }
+  }
+
+  async #metadata(): Promise<TopicMetadata> {
+    const { topic } = this.#options;
+    const metadata = await topicMetadata(this.#client, topic, { createsTopics: false });
+    if (!metadata.isInternal) return metadata;
+    throw new TidemarkError("BAD_INPUT", `topic ${topic} is an internal topic; this command cannot read it`);
+  }
+
+  /** One loop of fetches for each leader, until one of them fails or all are at their end. */
+  async #pumpAll(cursors: readonly Cursor[], metadata: TopicMetadata, options: ReadOptions): Promise<void> {
+    const byLeader = groupByLeader(cursors, metadata);
+    const state = { hasFailed: false };
+    const pumps = [...byLeader].map(async ([leader, mine]) => {
+      try {
+        await this.#pump({ leader, topicId: metadata.id, cursors: mine }, options, state);
+      } catch (error) {
+        state.hasFailed = true;
+        throw error;
+      }
+    });
+    const results = await Promise.allSettled(pumps);
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+  }
+
+  async #pump(
+    { leader, topicId, cursors }: { leader: Address; topicId: string; cursors: readonly Cursor[] },
+    options: ReadOptions,
+    state: { hasFailed: boolean },
+  ): Promise<void> {
+    const { topic, isCommittedOnly } = this.#options;
+    // Brokers fill a response in the order of the request, so a partition that was served goes to the end.
+    const queue = new Map(cursors.map((cursor) => [cursor.partition, cursor]));
+    while (!options.isOver() && !state.hasFailed) {
+      const from = [...queue.values()].filter(isOpen);
+      if (from.length === 0) return;
+      const partitions = await fetchFrom(this.#client, { leader, topic, topicId, isCommittedOnly, from });
+      this.#retryBudget.renew();
+      for (const fetched of partitions) {
+        const cursor = queue.get(fetched.partition);
+        if (cursor === undefined || fetched.batches.length === 0) continue;
+        queue.delete(cursor.partition);
+        queue.set(cursor.partition, cursor);
+        await this.#deliver(fetched, cursor, options);
+      }
+    }
+  }
+
+  async #deliver(fetched: FetchedPartition, cursor: Cursor, options: ReadOptions): Promise<void> {
+    if (options.isOver()) return;
+    for (const { records, next } of chunksOf(this.#options.topic, fetched, cursor)) {
+      cursor.next = next;
+      if (records.length > 0) await options.onRecords(records, next);
+      // Writes to a file never wait, and signals and heartbeats need a turn.
+      await setImmediate();
+      if (options.isOver()) return;
+    }
+  }
+}
+
+/** Throws a retriable error if a partition has no leader. */
+const groupByLeader = <P extends { readonly partition: number }>(
+  partitions: readonly P[],
+  { leaders, brokers }: TopicMetadata,
+): Map<Address, P[]> =>
+  Map.groupBy(partitions, ({ partition }) => {
+    const leader = brokers.get(leaders[partition] ?? -1);
+    if (leader === undefined) throw new Error(`partition ${partition} has no leader`);
+    return leader;
+  });

@@ -1,0 +1,52 @@
+import { offsetCommit } from "../broker/wire/apis/08-offset-commit.ts";
+import { offsetFetch } from "../broker/wire/apis/09-offset-fetch.ts";
+import { throwIfError } from "./errors.ts";
+import type { Connection } from "./network/connection.ts";
+import { int64Of } from "./messages.ts";
+import { byTopic, type TopicPartition } from "./topic-partition.ts";
+
+export interface Committed extends TopicPartition {
+  readonly offset: bigint;
+}
+
+/** Identifies the member that commits. An administrator commits with generation −1 and an empty member id. */
+export interface Committer {
+  readonly groupId: string;
+  readonly generationId: number;
+  readonly memberId: string;
+}
+
+/** A group's offsets of these partitions, or of all (null); −1 where none is committed. @throws KafkaError */
+export async function fetchOffsets(
+  coordinator: Connection,
+  groupId: string,
+  partitions: readonly TopicPartition[] | null,
+): Promise<Committed[]> {
+  const topics =
+    partitions &&
+    [...byTopic(partitions)].map(([name, of]) => ({ name, partitionIndexes: of.map(({ partition }) => partition) }));
+  const response = await coordinator.send(offsetFetch, (version) =>
+    version < 8 ? { groupId, topics, groups: [] } : { groupId: "", topics: [], groups: [{ groupId, topics }] },
+  );
+  return (throwIfError(response).groups[0] ?? response).topics.flatMap(({ name: topic, partitions: found }) =>
+    found.map((one) => ({ topic, partition: one.partitionIndex, offset: BigInt(one.committedOffset) })),
+  );
+}
+
+/** @throws KafkaError */
+export async function commitOffsets(
+  coordinator: Connection,
+  { groupId, generationId, memberId }: Committer,
+  offsets: readonly Committed[],
+): Promise<void> {
+  const topics = [...byTopic(offsets)].map(([name, ofTopic]) => ({
+    name,
+    partitions: ofTopic.map(({ partition, offset }) => ({
+      partitionIndex: partition,
+      committedOffset: int64Of(offset),
+      committedMetadata: null,
+    })),
+  }));
+  const request = { groupId, generationIdOrMemberEpoch: generationId, memberId, topics };
+  throwIfError(await coordinator.send(offsetCommit, request));
+}

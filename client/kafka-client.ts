@@ -1,0 +1,202 @@
+import { isTidemarkError } from "#base/errors.ts";
+import type { Api } from "../broker/wire/api.ts";
+import { metadata } from "../broker/wire/apis/03-metadata.ts";
+import { findCoordinator } from "../broker/wire/apis/10-find-coordinator.ts";
+import type { Infer, Shape } from "../broker/wire/schema.ts";
+import type { BrokerAccess } from "./access.ts";
+import { kafkaErrorIn, throwIfError, throwIfPermanent } from "./errors.ts";
+import { Connection, type ConnectionOptions } from "./network/connection.ts";
+import { type Address, addressOf, type Dial } from "./network/dial.ts";
+import type { RequestBody } from "./messages.ts";
+import { pause } from "./retry-budget.ts";
+
+export interface KafkaClientOptions {
+  /** Used unless the security settings name a client id. */
+  readonly clientId: string;
+  readonly requestTimeoutMs: number;
+  readonly connectTimeoutMs?: number;
+  /** How often `withRetries` repeats an attempt. By default it does not. */
+  readonly retries?: number;
+  readonly retryDelayMs?: number;
+}
+
+export interface Broker extends Address {
+  readonly nodeId: number;
+}
+
+export type ClusterMetadata = Infer<typeof metadata.response>;
+
+const CONNECT_TIMEOUT_MS = 3000;
+const KEY_TYPES = { group: 0, transaction: 1 } as const;
+
+/**
+ * The connections of one principal to one cluster, which may be Tidemark or Apache Kafka. Any API of broker/wire/apis
+ * can be sent. Methods reject with a KafkaError for an error code, with a TidemarkError if no retry can succeed, and
+ * otherwise with the reason why a connection failed.
+ */
+export class KafkaClient {
+  readonly #bootstrap: readonly Address[];
+  readonly #dial: Dial;
+  readonly #options: KafkaClientOptions;
+  readonly #connectionOptions: ConnectionOptions;
+  readonly #connections = new Map<string, Connection>();
+  readonly #connecting = new Map<string, Promise<Connection>>();
+  /** The brokers in the latest metadata. */
+  #discovered: readonly Address[] = [];
+  /** The position of the broker that `sendToAny` tries first, among the bootstrap and discovered brokers. */
+  #preferred = 0;
+  /** Fails all later connections, so that rejected credentials are not sent to the next broker. */
+  #failure: Error | null = null;
+
+  /** Connects on first use. */
+  constructor(access: Pick<BrokerAccess, "brokers" | "dial" | "security">, options: KafkaClientOptions) {
+    const { security } = access;
+    this.#bootstrap = access.brokers.map(addressOf);
+    this.#dial = access.dial;
+    this.#options = options;
+    this.#connectionOptions = {
+      clientId: security.clientId ?? options.clientId,
+      security,
+      connectTimeoutMs: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
+      requestTimeoutMs: options.requestTimeoutMs,
+    };
+  }
+
+  get isConnected(): boolean {
+    return this.#connections.values().some(({ isOpen }) => isOpen);
+  }
+
+  /**
+   * The connection to the broker that advertises `address`.
+   * @param lane  Selects a separate connection, for requests that must not wait behind a fetch, or delay one.
+   */
+  async connection(address: Address, lane = ""): Promise<Connection> {
+    const { host, port } = this.#dial.known(address);
+    const key = `${host}:${port} ${lane}`;
+    const existing = this.#connections.get(key);
+    if (existing?.isOpen) return existing;
+    const connecting =
+      this.#connecting.get(key) ?? this.#open(address, key).finally(() => this.#connecting.delete(key));
+    this.#connecting.set(key, connecting);
+    return connecting;
+  }
+
+  async #open(address: Address, key: string): Promise<Connection> {
+    this.#throwIfFailed();
+    const target = await this.#dial.find(address);
+    this.#throwIfFailed();
+    const connection = await Connection.open(target, this.#connectionOptions).catch((error: unknown) => {
+      if (isTidemarkError(error)) this.#failure ??= error;
+      throw error;
+    });
+    if (this.#failure !== null) connection.close();
+    this.#throwIfFailed();
+    this.#connections.set(key, connection);
+    return connection;
+  }
+
+  #throwIfFailed(): void {
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  /** A connection to the first broker that accepts one. Rejects with the last broker's error if none does. */
+  async anyConnection(): Promise<Connection> {
+    const [brokers, first] = [[...this.#bootstrap, ...this.#discovered], this.#preferred];
+    const errors = new Map<string, unknown>();
+    for (let step = 0; step < brokers.length; step++) {
+      const index = (first + step) % brokers.length;
+      const broker = brokers[index]!;
+      const name = `${broker.host}:${broker.port}`;
+      if (errors.has(name)) continue;
+      try {
+        const connection = await this.connection(broker);
+        this.#preferred = index;
+        return connection;
+      } catch (error) {
+        throwIfPermanent(error);
+        errors.set(name, error);
+      }
+    }
+    throw [...errors.values()].at(-1);
+  }
+
+  /** Sends a request to one broker, once. The caller checks the error codes. */
+  async send<Q extends Shape, S extends Shape>(to: Address, api: Api<Q, S>, body: RequestBody<Q>): Promise<Infer<S>> {
+    return (await this.connection(to)).send(api, body);
+  }
+
+  /** Sends a request to any broker, once. The caller checks the error codes. */
+  async sendToAny<Q extends Shape, S extends Shape>(api: Api<Q, S>, body: RequestBody<Q>): Promise<Infer<S>> {
+    const connection = await this.anyConnection();
+    try {
+      return await connection.send(api, body);
+    } catch (error) {
+      this.#preferred++;
+      throw error;
+    }
+  }
+
+  /** Sends a request with retries, to any broker unless `to` names one. Any error code in the response is thrown. */
+  request<Q extends Shape, S extends Shape>(api: Api<Q, S>, body: RequestBody<Q>, to?: Address): Promise<Infer<S>> {
+    return this.withRetries(async () => {
+      try {
+        return throwIfError(await (to === undefined ? this.sendToAny(api, body) : this.send(to, api, body)));
+      } catch (error) {
+        // A Kafka cluster with ZooKeeper does not forward requests to its controller.
+        if (kafkaErrorIn(error)?.errorName === "NOT_CONTROLLER") await this.#preferController();
+        throw error;
+      }
+    });
+  }
+
+  async #preferController(): Promise<void> {
+    const { brokers, controllerId } = await this.metadata([]);
+    const index = brokers.findIndex(({ nodeId }) => nodeId === controllerId);
+    if (index >= 0) this.#preferred = this.#bootstrap.length + index;
+  }
+
+  /** Repeats `attempt` after a connection failure or a retriable error code. */
+  async withRetries<T>(attempt: () => Promise<T>): Promise<T> {
+    const { retries = 0, retryDelayMs = 0 } = this.#options;
+    for (let left = retries; ; left--) {
+      try {
+        return await attempt();
+      } catch (error) {
+        throwIfPermanent(error);
+        if (left === 0 || this.#failure !== null || kafkaErrorIn(error)?.isRetriable === false) throw error;
+        await pause(retryDelayMs);
+      }
+    }
+  }
+
+  /** Current metadata of the named topics, or of all (null). The caller checks the error code of each topic. */
+  async metadata(names: readonly string[] | null, { createsTopics = false } = {}): Promise<ClusterMetadata> {
+    const response = await this.withRetries(() =>
+      this.sendToAny(metadata, {
+        topics: names?.map((name) => ({ name })) ?? null,
+        allowAutoTopicCreation: createsTopics,
+        includeClusterAuthorizedOperations: false,
+        includeTopicAuthorizedOperations: false,
+      }),
+    );
+    this.#discovered = response.brokers;
+    return response;
+  }
+
+  /** Looks up the coordinator of a group or a transactional id, once. */
+  async coordinator(type: keyof typeof KEY_TYPES, key: string): Promise<Broker> {
+    const response = await this.sendToAny(findCoordinator, (version) => ({
+      keyType: KEY_TYPES[type],
+      ...(version < 4 ? { key, coordinatorKeys: [] } : { key: "", coordinatorKeys: [key] }),
+    }));
+    const { nodeId, host, port } = throwIfError(response).coordinators[0] ?? response;
+    return { nodeId, host, port };
+  }
+
+  /** Closes all connections. Requests in flight fail. */
+  close(): void {
+    this.#failure ??= new Error("the client is closed");
+    for (const connection of this.#connections.values()) connection.close();
+    this.#connections.clear();
+  }
+}

@@ -1,0 +1,202 @@
+import { connect, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { TidemarkError } from "#base/errors.ts";
+import { FrameCutter } from "../../broker/server/frames.ts";
+import type { Api } from "../../broker/wire/api.ts";
+import { apiVersions } from "../../broker/wire/apis/18-api-versions.ts";
+import { correlationIdOf, decodeResponse } from "../../broker/wire/frame.ts";
+import { isMalformed } from "../../broker/wire/malformed.ts";
+import type { Infer, Shape } from "../../broker/wire/schema.ts";
+import { throwIfError } from "../errors.ts";
+import type { Address } from "./dial.ts";
+import { serverNameOf } from "./listener-probe.ts";
+import { commonVersion, encoded, type RequestBody, type VersionRange } from "../messages.ts";
+import type { ClientSecurity } from "../security.ts";
+
+export interface ConnectionOptions {
+  readonly clientId: string;
+  readonly security: ClientSecurity;
+  /** Covers the TCP and TLS handshakes, version negotiation and authentication. */
+  readonly connectTimeoutMs: number;
+  /** A request without a response by then closes the connection, because responses arrive in order. */
+  readonly requestTimeoutMs: number;
+}
+
+/** The metadata of a million partitions is about a fifth of this. */
+const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
+const RESPONSE_ELEMENTS_MAX = 16_000_000;
+/** The share of a SASL session's lifetime after which the client re-authenticates (KIP-368). */
+const SESSION_SHARE = 0.8;
+/** A broker that rejects the client's certificate without a TLS alert gives no other sign. */
+const CLOSED = "Connection closed (the broker's log may say why)";
+
+interface InFlight {
+  readonly correlationId: number;
+  readonly response: PromiseWithResolvers<Uint8Array>;
+}
+
+/**
+ * One connection to a broker. Requests are pipelined, and sent in the order of the calls. A method rejects with a
+ * TidemarkError if no retry can succeed, and with a plain Error if the connection is lost.
+ */
+export class Connection {
+  readonly #name: string;
+  readonly #options: ConnectionOptions;
+  readonly #socket: Socket;
+  readonly #frames = new FrameCutter(RESPONSE_BYTES_MAX);
+  readonly #inFlight: InFlight[] = [];
+  #versions: ReadonlyMap<number, VersionRange> = new Map();
+  #correlationId = 0;
+  #failure: Error | null = null;
+  /** Requests wait for it: a broker accepts no other request during authentication. */
+  #authenticated: Promise<void> = Promise.resolve();
+  #reauthenticateAtMs = Number.POSITIVE_INFINITY;
+
+  private constructor({ host, port }: Address, options: ConnectionOptions) {
+    const { tls } = options.security;
+    this.#name = `${host}:${port}`;
+    this.#options = options;
+    this.#socket =
+      tls === undefined ? connect({ host, port }) : connectTls({ ...tls, host, port, servername: serverNameOf(host) });
+    this.#socket.setNoDelay(true);
+    this.#socket.on("data", (chunk: Buffer) => this.#receive(chunk));
+    this.#socket.on("error", (error) => this.#fail(error));
+    this.#socket.on("close", () => this.#fail(new Error(CLOSED)));
+  }
+
+  /** Connects, negotiates versions and authenticates. */
+  static async open(address: Address, options: ConnectionOptions): Promise<Connection> {
+    const connection = new Connection(address, options);
+    const timer = connection.#failAfter(options.connectTimeoutMs, `Connection to ${connection.#name} timed out`);
+    try {
+      // Every broker supports version 0. Node buffers the request until the handshakes are complete.
+      const { apiKeys } = throwIfError(await connection.#exchange(apiVersions, 0, {}));
+      connection.#versions = new Map(apiKeys.map((range) => [range.apiKey, range]));
+      await connection.#authenticate();
+      return connection;
+    } catch (error) {
+      connection.close();
+      throw error;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  get isOpen(): boolean {
+    return this.#failure === null;
+  }
+
+  supports(api: Pick<Api, "key" | "name" | "versions">): boolean {
+    return commonVersion(api, this.#versions.get(api.key)) !== null;
+  }
+
+  /** Returns the response without checking its error codes. Byte strings in it are views that stay valid. */
+  async send<Q extends Shape, S extends Shape>(api: Api<Q, S>, body: RequestBody<Q>): Promise<Infer<S>> {
+    await this.#session();
+    return this.#exchange(api, this.#versionOf(api), body);
+  }
+
+  /** For Produce with acks=0. Resolves once the operating system has accepted the request. */
+  async sendWithoutResponse<Q extends Shape, S extends Shape>(api: Api<Q, S>, body: RequestBody<Q>): Promise<void> {
+    await this.#session();
+    const written = Promise.withResolvers<void>();
+    this.#write(api, this.#versionOf(api), body, (error) => written.resolve(error ? this.#fail(error) : undefined));
+    await this.#withTimeout(written.promise);
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  close(): void {
+    this.#fail(new Error("the client closed the connection"));
+  }
+
+  #versionOf(api: Pick<Api, "key" | "name" | "versions">): number {
+    const version = commonVersion(api, this.#versions.get(api.key));
+    if (version !== null) return version;
+    throw new TidemarkError("REFUSED", `the broker at ${this.#name} does not support ${api.name} requests`);
+  }
+
+  #session(): Promise<void> {
+    if (performance.now() >= this.#reauthenticateAtMs) {
+      this.#reauthenticateAtMs = Number.POSITIVE_INFINITY;
+      this.#authenticated = this.#authenticate().catch((error: Error) => this.#fail(error));
+    }
+    return this.#authenticated;
+  }
+
+  async #authenticate(): Promise<void> {
+    const { sasl } = this.#options.security;
+    if (sasl === undefined) return;
+    const { authenticate } = await import("./sasl.ts");
+    const lifetimeMs = await authenticate(sasl, (api, body) => this.#exchange(api, this.#versionOf(api), body));
+    if (lifetimeMs > 0) this.#reauthenticateAtMs = performance.now() + lifetimeMs * SESSION_SHARE;
+  }
+
+  async #exchange<Q extends Shape, S extends Shape>(
+    api: Api<Q, S>,
+    version: number,
+    body: RequestBody<Q>,
+  ): Promise<Infer<S>> {
+    const response = Promise.withResolvers<Uint8Array>();
+    this.#inFlight.push({ correlationId: this.#write(api, version, body), response });
+    const frame = await this.#withTimeout(response.promise);
+    try {
+      return decodeResponse(api, version, frame, RESPONSE_ELEMENTS_MAX).body;
+    } catch (error) {
+      if (!isMalformed(error)) throw error;
+      this.#fail(new Error(`the ${api.name} response is malformed: ${(error as Error).message}`));
+      throw this.#failure;
+    }
+  }
+
+  /** Returns the request's correlation id. */
+  #write<Q extends Shape, S extends Shape>(
+    api: Api<Q, S>,
+    version: number,
+    body: RequestBody<Q>,
+    onWritten?: (error?: Error | null) => void,
+  ): number {
+    if (this.#failure !== null) throw this.#failure;
+    const correlationId = (this.#correlationId = (this.#correlationId + 1) & 0x7fff_ffff);
+    const chunks = encoded(api, { version, correlationId, clientId: this.#options.clientId }, body);
+    this.#socket.cork();
+    for (const [index, chunk] of chunks.entries()) {
+      this.#socket.write(chunk, index === chunks.length - 1 ? onWritten : undefined);
+    }
+    this.#socket.uncork();
+    return correlationId;
+  }
+
+  #receive(chunk: Buffer): void {
+    this.#frames.push(chunk);
+    for (let frame = this.#frames.next(); frame !== null; frame = this.#frames.next()) {
+      if (frame.length < 4 || this.#inFlight[0]?.correlationId !== correlationIdOf(frame)) {
+        return this.#fail(new Error("the broker sent a response that matches no request"));
+      }
+      this.#inFlight.shift()!.response.resolve(frame);
+    }
+    const { problem } = this.#frames;
+    if (problem === null) return;
+    if (problem.kind !== "size") return this.#fail(new Error("the port does not speak the Kafka protocol"));
+    const excess = `a response of ${problem.size >>> 0} bytes exceeds the limit of ${RESPONSE_BYTES_MAX}`;
+    this.#fail(new TidemarkError("REFUSED", `${this.#name}: ${excess}; request less data`));
+  }
+
+  async #withTimeout<T>(pending: Promise<T>): Promise<T> {
+    const timer = this.#failAfter(this.#options.requestTimeoutMs, "Request timed out");
+    try {
+      return await pending;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #failAfter(delayMs: number, reason: string): NodeJS.Timeout {
+    return setTimeout(() => this.#fail(new Error(reason)), delayMs);
+  }
+
+  #fail(error: Error): void {
+    this.#failure ??= error;
+    this.#socket.destroy();
+    for (const { response } of this.#inFlight.splice(0)) response.reject(this.#failure);
+  }
+}

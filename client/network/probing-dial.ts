@@ -1,0 +1,36 @@
+import { TidemarkError } from "#base/errors.ts";
+import type { ClientSecurity } from "../security.ts";
+import type { Dial } from "./dial.ts";
+import { probeListener } from "./listener-probe.ts";
+
+/** Below the time that clients give a connection. */
+const ANSWER_MS_MAX = 2000;
+/** Nobody listens there: connecting fails at once, and the client asks another broker. */
+export const NOWHERE_PORT = 0;
+
+interface AnsweringOptions {
+  readonly security: ClientSecurity;
+  /** For messages, where the address is that of a relay. */
+  readonly name?: string;
+  readonly timeoutMs?: number;
+}
+
+/**
+ * Leaves out brokers that take connections and never answer. The kernel goes on accepting for a process that is frozen,
+ * and clients would try it again and again. `find` rejects for a listener that these settings cannot use.
+ */
+export function answeringDial(dial: Dial, { security, name, timeoutMs = ANSWER_MS_MAX }: AnsweringOptions): Dial {
+  let isFirst = true;
+  return {
+    known: (address) => dial.known(address),
+    async find(address) {
+      const found = await dial.find(address);
+      const result = await probeListener(found, { security, timeoutMs, isFirst });
+      if (result.kind === "unusable") {
+        throw new TidemarkError("REFUSED", `${name ?? `${address.host}:${address.port}`}: ${result.cause}`);
+      }
+      if (result.kind === "responds") isFirst = false;
+      return result.kind === "silent" ? { host: found.host, port: NOWHERE_PORT } : found;
+    },
+  };
+}

@@ -1,0 +1,206 @@
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { initProducerId } from "../../broker/wire/apis/22-init-producer-id.ts";
+import type { CompressionName } from "../../broker/wire/records/record-batch.ts";
+import type { RecordBatchWriter } from "../../broker/wire/records/record-batch-writer.ts";
+import type { BrokerAccess } from "../access.ts";
+import { denialIn, denialText, kafkaErrorIn, reasonOf, throwIfPermanent } from "../errors.ts";
+import type { Address } from "../network/dial.ts";
+import { KafkaClient } from "../kafka-client.ts";
+import { RetryBudget } from "../retry-budget.ts";
+import { type TopicMetadata, topicMetadata } from "../topic-metadata.ts";
+import type { NewRecord } from "./new-record.ts";
+import { sendProduce, writeBatches } from "./produce-request.ts";
+import { type Part, SharedRequests } from "./shared-requests.ts";
+
+export interface TopicProducerOptions {
+  readonly topic: string;
+  readonly acks: Acks;
+  readonly compression: CompressionName;
+  /** Called when records have waited for seconds, with the reason. */
+  readonly onWait?: (why: string) => void;
+}
+
+/** Kafka's numbers: −1 for all in-sync replicas. */
+export type Acks = -1 | 0 | 1;
+
+/** How long a leader may wait for its in-sync replicas before it says so. */
+const ACKS_MS_MAX = 5000;
+/** A broker that has not answered by then may be frozen: the current leader is looked up and asked. */
+const ANSWER_MS_MAX = ACKS_MS_MAX + 1000;
+/** Records are sent again for this long, over changes of leaders. Kafka's clients take the same time. */
+const DELIVERY_MS = 120_000;
+/** Leaders change in less, frozen ones too. After that the user is told what the command waits for. */
+const SILENT_MS = 10_000;
+/** How long a topic may be unknown that was just made, by us or by others. */
+const UNKNOWN_MS = 5000;
+/** New partitions and leaders are noticed within this time. */
+const METADATA_AGE_MS_MAX = 5000;
+
+const NO_NAME = "invalid topic name; use up to 249 ASCII letters, digits, '.', '_' and '-'";
+
+/** An idempotent producer, as brokers know it. */
+interface Identity {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+}
+
+/** Sequences begin anew behind the largest number of 32 bits. */
+const SEQUENCES = 2 ** 31;
+
+/**
+ * Writes to one topic, also while leaders change or brokers are frozen. A batch without an answer is sent again to the
+ * current leader under the same sequence, so that with acks=all each record is written once.
+ */
+export class TopicProducer {
+  readonly #client: KafkaClient;
+  readonly #options: TopicProducerOptions;
+  #identity: Promise<Identity> | null = null;
+  /** Of the next record, by partition. */
+  readonly #sequences = new Map<number, number>();
+  readonly #requests = new SharedRequests();
+  /** As they were looked up last. */
+  #leaders: TopicMetadata | null = null;
+  #refreshedAtMs = 0;
+  #refreshing: Promise<TopicMetadata> | null = null;
+  #hasToldWait = false;
+
+  private constructor(client: KafkaClient, options: TopicProducerOptions) {
+    this.#client = client;
+    this.#options = options;
+  }
+
+  /** @throws TidemarkError PEER_UNREACHABLE */
+  static async connected(access: BrokerAccess, options: TopicProducerOptions): Promise<TopicProducer> {
+    const client = new KafkaClient(access, {
+      clientId: "tidemark-produce",
+      requestTimeoutMs: ANSWER_MS_MAX,
+      retries: 5,
+      retryDelayMs: 100,
+    });
+    try {
+      await client.withRetries(() => client.anyConnection());
+    } catch (cause) {
+      client.close();
+      throwIfPermanent(cause);
+      const says = `no broker can be reached at ${access.name} (${reasonOf(cause)}); is the cluster running?`;
+      throw new TidemarkError("PEER_UNREACHABLE", says, { cause });
+    }
+    return new TopicProducer(client, options);
+  }
+
+  /** Leaders by partition, −1 without one. Has the topic made, if brokers do so. @throws TidemarkError */
+  leaders(): Promise<readonly number[]> {
+    const attempt = async (): Promise<readonly number[]> => {
+      const isCached = this.#leaders !== null && performance.now() - this.#refreshedAtMs < METADATA_AGE_MS_MAX;
+      return (isCached ? this.#leaders! : await this.#metadata()).leaders;
+    };
+    return this.#withRetries(attempt, { unknownMs: UNKNOWN_MS });
+  }
+
+  /** Resolves once they are acknowledged. @throws TidemarkError that says why they are not. */
+  async send(partition: number, records: readonly NewRecord[]): Promise<void> {
+    for (const written of writeBatches(records, Date.now())) await this.#sendBatch(partition, written);
+  }
+
+  async #sendBatch(partition: number, written: RecordBatchWriter): Promise<void> {
+    const sequence = this.#sequences.get(partition) ?? 0;
+    const identity = this.#options.acks === -1 ? await this.#identified() : null;
+    const producer = identity && {
+      id: identity.producerId,
+      epoch: identity.producerEpoch,
+      baseSequence: sequence,
+    };
+    const batch = written.batch({ compression: this.#options.compression, ...(producer && { producer }) });
+    // The leader of a new topic may have yet to hear of it, and would drop what wants no answer.
+    const isFirst = !this.#sequences.has(partition);
+    const acks = this.#options.acks === 0 && isFirst ? 1 : this.#options.acks;
+    let isFresh = false;
+    await this.#withRetries(
+      async () => {
+        const { leaders, brokers } = (isFresh ? null : this.#leaders) ?? (await this.#metadata());
+        isFresh = true;
+        const leader = brokers.get(leaders[partition] ?? -1);
+        if (leader === undefined) throw new Error(`partition ${partition} has no leader`);
+        const receiver = `${leader.host}:${leader.port} ${acks}`;
+        await this.#requests.write(receiver, { partition, batch }, (parts) => this.#produce(leader, parts, acks));
+      },
+      { unknownMs: DELIVERY_MS },
+    );
+    this.#sequences.set(partition, (sequence + written.count) % SEQUENCES);
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  /** Partitions that fail together share one request. */
+  #metadata(): Promise<TopicMetadata> {
+    this.#refreshing ??= this.#refresh().finally(() => (this.#refreshing = null));
+    return this.#refreshing;
+  }
+
+  async #refresh(): Promise<TopicMetadata> {
+    const metadata = await topicMetadata(this.#client, this.#options.topic, { createsTopics: true });
+    if (metadata.isInternal) {
+      throw new TidemarkError("BAD_INPUT", "it is an internal topic; this command cannot write to it");
+    }
+    this.#leaders = metadata;
+    this.#refreshedAtMs = performance.now();
+    return metadata;
+  }
+
+  #identified(): Promise<Identity> {
+    const request = { transactionalId: null, transactionTimeoutMs: DELIVERY_MS };
+    this.#identity ??= this.#withRetries(() => this.#client.request(initProducerId, request), {
+      unknownMs: DELIVERY_MS,
+    });
+    return this.#identity;
+  }
+
+  async #produce(leader: Address, parts: readonly Part[], acks: Acks): Promise<Map<number, Error>> {
+    const { topic } = this.#options;
+    return sendProduce(await this.#client.connection(leader), { topic, acks, timeoutMs: ACKS_MS_MAX, parts });
+  }
+
+  /** Tries again as long as that may help. @param unknownMs  how long the topic may be unknown */
+  async #withRetries<T>(attempt: () => Promise<T>, { unknownMs }: { unknownMs: number }): Promise<T> {
+    const startedAtMs = performance.now();
+    const result = await new RetryBudget(DELIVERY_MS).with(attempt, (error, isOver) => {
+      const waitedMs = performance.now() - startedAtMs;
+      this.#judge(error, isOver || (isUnknownTopic(error) && waitedMs > unknownMs));
+      if (this.#hasToldWait || waitedMs < SILENT_MS) return;
+      this.#hasToldWait = true;
+      this.#options.onWait?.(kafkaErrorIn(error)?.description ?? reasonOf(error));
+    });
+    this.#hasToldWait = false;
+    return result;
+  }
+
+  /** Throws what will not get better by waiting. */
+  #judge(error: unknown, isOver: boolean): void {
+    if (isTidemarkError(error)) throw error;
+    throwIfPermanent(error);
+    // Brokers deny a producer id as an operation on the cluster, but Write on any topic allows it.
+    if (denialIn(error) !== null) {
+      throw new TidemarkError("REFUSED", denialText("TOPIC_AUTHORIZATION_FAILED") ?? "", { cause: error });
+    }
+    const kafkaError = kafkaErrorIn(error);
+    if (isUnknownTopic(error)) {
+      if (isOver) {
+        const remedy = `tidemark topics create ${this.#options.topic}`;
+        const says = `it does not exist and is not created automatically; run \`${remedy}\``;
+        throw new TidemarkError("BAD_INPUT", says, { cause: error });
+      }
+      return;
+    }
+    if (!isOver && (kafkaError === null || kafkaError.isRetriable)) return;
+    if (kafkaError === null) {
+      throw new TidemarkError("PEER_UNREACHABLE", reasonOf(error), { cause: error });
+    }
+    if (kafkaError.errorName === "INVALID_TOPIC_EXCEPTION")
+      throw new TidemarkError("BAD_INPUT", NO_NAME, { cause: error });
+    throw new TidemarkError("REFUSED", kafkaError.description, { cause: error });
+  }
+}
+
+const isUnknownTopic = (error: unknown): boolean => reasonOf(error) === "UNKNOWN_TOPIC_OR_PARTITION";
