@@ -33,6 +33,7 @@ describe("the repository", () => {
 
   test("imports only what the table of layers allows", () => expect(checks.importBreaks(sources)).toEqual([]));
   test("keeps its pure files pure", () => expect(checks.purityBreaks(sources)).toEqual([]));
+  test("ships no Kafka client library", () => expect(checks.kafkaLibraryBreaks(sources)).toEqual([]));
   test("compares no secret byte by byte", () => expect(checks.secretBreaks(sources)).toEqual([]));
   test("has nothing unfinished in it", () => expect(checks.unfinishedBreaks(files)).toEqual([]));
   test("has files of one idea and lines that fit", () => expect(checks.sizeBreaks(sources)).toEqual([]));
@@ -104,6 +105,13 @@ describe("the checks find injected violations", () => {
     expect(importBreaks("controller/machine/events.ts", "#base/ids.ts")).toEqual([]);
     expect(importBreaks("controller/controller.ts", "../operator/ports/cluster-control.ts")).toHaveLength(1);
     expect(importBreaks("operator/main.ts", "../cli/program.ts")).toHaveLength(1);
+  });
+
+  test("a Kafka client library in shipped code, but not in a test", () => {
+    const text = 'import { Admin } from "@platformatic/kafka";';
+    expect(checks.kafkaLibraryBreaks(file("cli/topics.ts", text))).toHaveLength(1);
+    expect(checks.kafkaLibraryBreaks(file("cli/topics.test.ts", text))).toEqual([]);
+    expect(importBreaks("client/kafka-client.ts", "../cli/terminal/exit.ts")).toHaveLength(1);
   });
 
   test("imports of test/, and paths without .ts, in any form of import", () => {

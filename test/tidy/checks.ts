@@ -56,6 +56,19 @@ export const importBreaks = (files: readonly SourceFile[]): Breaks =>
     }),
   );
 
+const KAFKA_LIBRARY = /^(?:@platformatic\/kafka|kafkajs|@confluentinc\/kafka-javascript|node-rdkafka)(?:\/|$)/;
+const SHIPPED = /^(?!(?:test|bench|examples)\/)(?!.*(?:\.test\.ts$|\/testing\/))/;
+
+/** Shipped code has one Kafka client (docs/adr/0044). Tests, benchmarks and examples use the libraries of users. */
+export const kafkaLibraryBreaks = (files: readonly SourceFile[]): Breaks =>
+  files
+    .filter((file) => SHIPPED.test(file.path))
+    .flatMap((file) =>
+      importsOf(file)
+        .filter(({ specifier }) => KAFKA_LIBRARY.test(specifier))
+        .map(({ specifier, line }) => `${file.path}:${line} imports ${specifier}: use the Kafka client in client/`),
+    );
+
 const impurities: readonly { pattern: RegExp; instead: string }[] = [
   { pattern: /\b(?:async|await|Promise)\b/g, instead: "a pure file never waits: return what to do, a shell does it" },
   { pattern: /\b(?:Date|performance)\s*[.(]/g, instead: "time is an argument" },
