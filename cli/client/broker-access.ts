@@ -66,8 +66,10 @@ async function targetOf(options: ClientOptions): Promise<{ config: ClientConfig 
     return { config, open: (security) => kubernetesAccess(cluster, { ...place, security }) };
   }
   refuseKubernetes(options);
-  const local = bootstrap === undefined ? await brokersOn(data, { isNamed: isDataNamed }) : null;
-  const brokers = local ?? bootstrapOf(bootstrap ?? config?.bootstrap ?? BOOTSTRAP_DEFAULT);
+  // Precedence: --bootstrap, --data, the file of --command-config, the default data directory.
+  const servers = bootstrap ?? (isDataNamed ? null : (config?.bootstrap ?? null));
+  const local = servers === null ? await brokersOn(data, { isNamed: isDataNamed }) : null;
+  const brokers = local ?? bootstrapOf(servers ?? BOOTSTRAP_DEFAULT);
   const dial = local === null ? directDial : localDial(data);
   // A cluster that speaks TLS, or on which clients log in, has this file in its data folder.
   const own = path.resolve(data, CLIENT_FILE);

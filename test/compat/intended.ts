@@ -115,6 +115,11 @@ export const corrected: readonly Corrected[] = [
     test: "cli/terminal/table.test.ts",
   },
   {
+    title: "`--command-config` selects its cluster",
+    reason: "A directory in the working directory redirected the command, and its credentials, to another cluster.",
+    test: "cli/client/broker-access.test.ts",
+  },
+  {
     title: "JWKS fetches use the proxy",
     reason: "Issuers behind a proxy could not be reached.",
     test: "common/adapters/jwks-fetch.test.ts",
