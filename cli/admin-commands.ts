@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { aclsCommand, quotasCommand, usersCommand } from "./access/command.ts";
 import { reassignCommand } from "./reassign/command.ts";
-import { collect, adminCommand as command, partitionOption, wholeNumber } from "./terminal/command-options.ts";
+import { collect, adminCommand as command, partitionOption, integerIn } from "./terminal/command-options.ts";
 import { transactionsCommand } from "./transactions/command.ts";
 
 const PARTITIONS_MAX = 100_000;
@@ -60,8 +60,8 @@ function topicsCommand(): Command {
     .addCommand(
       command("create", "create a topic; omitted options use the broker defaults")
         .argument(topic, about)
-        .option("--partitions <n>", "number of partitions", wholeNumber(1, PARTITIONS_MAX))
-        .option("--replication-factor <n>", "number of replicas of each partition", wholeNumber(1, REPLICAS_MAX))
+        .option("--partitions <n>", "number of partitions", integerIn(1, PARTITIONS_MAX))
+        .option("--replication-factor <n>", "number of replicas of each partition", integerIn(1, REPLICAS_MAX))
         .option("--config <key=value>", "set a topic config; repeatable", collect, [])
         .option("--if-not-exists", "succeed without a change if the topic exists")
         .action(async (name: string, options) => (await load()).createTopic(name, options)),
@@ -70,7 +70,7 @@ function topicsCommand(): Command {
       command("grow", "add partitions to a topic; keys may then map to different partitions")
         .alias("alter")
         .argument(topic, about)
-        .requiredOption("--partitions <n>", "new total number of partitions", wholeNumber(1, PARTITIONS_MAX))
+        .requiredOption("--partitions <n>", "new total number of partitions", integerIn(1, PARTITIONS_MAX))
         .action(async (name: string, options) => (await load()).growTopic(name, options)),
     )
     .addCommand(
@@ -85,7 +85,7 @@ function topicsCommand(): Command {
 const skipDamagedCommand = (): Command =>
   command("skip-damaged", "skip the records of a partition that are damaged on every replica; this cannot be undone")
     .argument("<topic>", "name of the topic")
-    .requiredOption("--partition <n>", "number of the partition", wholeNumber(0, 2 ** 31 - 1))
+    .requiredOption("--partition <n>", "number of the partition", integerIn(0, 2 ** 31 - 1))
     .option("--offsets <ranges>", "confirm the offsets that are lost, as --dry-run prints them: 10-19,25")
     .option("--dry-run", "print the offsets, and skip nothing")
     .action(async (name: string, options) => (await import("./damage/skip-damaged.ts")).skipDamaged(name, options));

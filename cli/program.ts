@@ -8,7 +8,7 @@ import {
   collect,
   dataOption,
   partitionOption,
-  wholeNumber,
+  integerIn,
   withOutput,
 } from "./terminal/command-options.ts";
 
@@ -26,17 +26,17 @@ function upCommand(): Command {
       [],
     )
     .addOption(dataOption())
-    .option("--brokers <n>", "number of brokers (default: spec.replicas of the file, or 3)", wholeNumber(1, 100))
+    .option("--brokers <n>", "number of brokers (default: spec.replicas of the file, or 3)", integerIn(1, 100))
     .option(
       "--port <port>",
       "Kafka port of the first broker; further brokers use the following ports; 0 picks free ports",
-      wholeNumber(0, 65_535),
+      integerIn(0, 65_535),
     )
     .option(
       "--http-port <port>",
       "serve the HTTP API, starting at this port; 0 picks free ports; unauthenticated unless the cluster " +
         "requires authentication (default: from the file)",
-      wholeNumber(0, 65_535),
+      integerIn(0, 65_535),
     )
     .option(
       "--recover",
@@ -127,9 +127,9 @@ function consumeCommand(): Command {
     )
     .addOption(new Option("--from-beginning", "alias for --offset beginning").conflicts(["offset", "from", "fromTime"]))
     .addOption(partitionOption())
-    .option("--max <n>", "exit after this number of records", wholeNumber(1, Number.MAX_SAFE_INTEGER))
+    .option("--max <n>", "exit after this number of records", integerIn(1, Number.MAX_SAFE_INTEGER))
     .addOption(
-      new Option("--count <n>", "alias for --max").argParser(wholeNumber(1, Number.MAX_SAFE_INTEGER)).conflicts("max"),
+      new Option("--count <n>", "alias for --max").argParser(integerIn(1, Number.MAX_SAFE_INTEGER)).conflicts("max"),
     )
     .option("--follow", "keep printing new records until ctrl-C (the default with --group)")
     .addOption(

@@ -11,7 +11,7 @@ import {
   controllerStatus,
   type PartitionStatus,
 } from "./local/controller-client.ts";
-import { controllerStanding } from "./local/process-standing.ts";
+import { controllerLiveness } from "./local/process-liveness.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { recoveryAdvice } from "./terminal/shell-command.ts";
 import { idCell, jsonText, type Output, table } from "./terminal/table.ts";
@@ -25,7 +25,7 @@ export interface StatusOptions {
 export async function status(options: StatusOptions): Promise<void> {
   endWithReader();
   const running = runningCluster(options.data);
-  const isOurs = (await controllerStanding(options.data, running)) !== "gone";
+  const isOurs = (await controllerLiveness(options.data, running)) !== "gone";
   // Nobody else is shown the token. What the file says of a cluster that is gone altogether is not repeated.
   if (!isOurs) await brokersOn(options.data, { isNamed: true });
   const answer = isOurs ? await controllerStatus(controllerOf(options.data)) : null;

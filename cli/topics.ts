@@ -112,11 +112,12 @@ export async function createTopic(topic: string, options: CreateOptions): Promis
   await withAdmin(options, async (client) => {
     const accepted = options.ifNotExists === true ? "TOPIC_ALREADY_EXISTS" : null;
     const isNew = await isDone(client.request(createTopics, { topics, timeoutMs: ADMIN_TIMEOUT_MS }), accepted);
-    const rows = await client.made(topic);
-    const made = { topic, partitions: rows.length, replicationFactor: rows[0]?.replicas.length ?? 0 };
+    const rows = await client.createdPartitions(topic);
+    const created = { topic, partitions: rows.length, replicationFactor: rows[0]?.replicas.length ?? 0 };
     const state = isNew ? "created" : "exists";
-    const text = `topic ${topic}: ${state} with ${made.partitions} partitions, ${made.replicationFactor} replicas each`;
-    print(options.output, { json: made, rows: [[text]] });
+    const layout = `${created.partitions} partitions, ${created.replicationFactor} replicas each`;
+    const text = `topic ${topic}: ${state} with ${layout}`;
+    print(options.output, { json: created, rows: [[text]] });
   });
 }
 

@@ -64,7 +64,7 @@ const noSuchUser = (user: string): TidemarkError =>
  * Commands log in with the first user's password as it stands in its file or Secret, and the cluster sets it from
  * there. @throws TidemarkError BAD_INPUT
  */
-function refuseFirst(user: string): void {
+function rejectAdminUser(user: string): void {
   if (user !== ADMIN_USER) return;
   const place = "`admin-password` in the data directory, or in Secret NAME-admin on Kubernetes";
   const says = `user ${user} is managed by the cluster; to change its password, edit ${place}`;
@@ -85,7 +85,7 @@ export async function setPassword(
   options: PasswordOptions,
   { isNew }: { readonly isNew: boolean },
 ): Promise<void> {
-  if (!isNew) refuseFirst(user);
+  if (!isNew) rejectAdminUser(user);
   else if (options.literal !== true) rejectName(userProblem(user), { what: "user", name: user });
   const { passwordFile } = options;
   const given = passwordFile === undefined ? null : await passwordIn(passwordFile);
@@ -113,7 +113,7 @@ export async function setPassword(
 
 /** `tidemark users delete`: nobody logs in under the name any more, and clients that have are cut off. */
 export async function deleteUser(user: string, options: UserOptions): Promise<void> {
-  refuseFirst(user);
+  rejectAdminUser(user);
   await withAdmin(options, async (client) => {
     const found = (await usersOf(client)).find((one) => one.user === user);
     if (found === undefined) throw noSuchUser(user);

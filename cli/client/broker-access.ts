@@ -4,7 +4,7 @@ import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { CLIENT_FILE } from "../local/cluster-file.ts";
 import { warn } from "../terminal/exit.ts";
 import type { BrokerAccess } from "../../client/access.ts";
-import { answeringDial } from "../../client/network/probing-dial.ts";
+import { probingDial } from "../../client/network/probing-dial.ts";
 import { type ClientConfig, clientConfigIn, PLAIN } from "./client-security.ts";
 import type { ClientSecurity } from "../../client/security.ts";
 import { directDial } from "../../client/network/dial.ts";
@@ -37,7 +37,7 @@ export async function brokerAccess(options: ClientOptions): Promise<BrokerAccess
   const { config, open } = await targetOf(options);
   const opened = async (security: ClientSecurity | null, { isTrial = false } = {}): Promise<BrokerAccess> => {
     const found = await open(security);
-    const access = { ...found, dial: answeringDial(found.dial, { security: found.security }) };
+    const access = { ...found, dial: probingDial(found.dial, { security: found.security }) };
     try {
       if (isTrial) await (await import("./same-cluster.ts")).clusterIdAt(access);
       if (isDataNamed && (bootstrap ?? cluster) !== undefined) {
@@ -65,7 +65,7 @@ async function targetOf(options: ClientOptions): Promise<{ config: ClientConfig 
     const place = { file: kubeconfig ?? null, context: context ?? null };
     return { config, open: (security) => kubernetesAccess(cluster, { ...place, security }) };
   }
-  refuseKubernetes(options);
+  rejectKubernetesOptions(options);
   // Precedence: --bootstrap, --data, the file of --command-config, the default data directory.
   const servers = bootstrap ?? (isDataNamed ? null : (config?.bootstrap ?? null));
   const local = servers === null ? await brokersOn(data, { isNamed: isDataNamed }) : null;
@@ -86,7 +86,7 @@ function configIn(file: string): ClientConfig {
   return config;
 }
 
-function refuseKubernetes({ kubeconfig, context }: ClientOptions): void {
+function rejectKubernetesOptions({ kubeconfig, context }: ClientOptions): void {
   const alone = kubeconfig === undefined ? "--context" : "--kubeconfig";
   if ((kubeconfig ?? context) !== undefined) throw new TidemarkError("BAD_INPUT", `${alone} requires --cluster`);
 }

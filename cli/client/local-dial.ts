@@ -1,6 +1,6 @@
 import path from "node:path";
 import { CLUSTER_FILE, readClusterFile } from "../local/cluster-file.ts";
-import { brokerStanding } from "../local/process-standing.ts";
+import { brokerLiveness } from "../local/process-liveness.ts";
 import { NOWHERE_PORT } from "../../client/network/probing-dial.ts";
 import type { Dial } from "../../client/network/dial.ts";
 
@@ -13,7 +13,7 @@ export const localDial = (data: string): Dial => ({
   async find(address) {
     const brokers = readClusterFile(path.resolve(data, CLUSTER_FILE))?.brokers ?? [];
     const broker = brokers.find(({ kafka }) => kafka === `${address.host}:${address.port}`);
-    const isOurs = broker !== undefined && (await brokerStanding(data, broker)) === "ours";
+    const isOurs = broker !== undefined && (await brokerLiveness(data, broker)) === "ours";
     return isOurs ? address : { host: address.host, port: NOWHERE_PORT };
   },
 });

@@ -10,8 +10,8 @@ import {
   tokenIn,
 } from "../local/cluster-file.ts";
 import type { ControllerAt } from "../local/controller-client.ts";
-import { isDataFolderLocked } from "../local/folder-lock.ts";
-import { brokerStanding } from "../local/process-standing.ts";
+import { isDataDirectoryLocked } from "../local/directory-lock.ts";
+import { brokerLiveness } from "../local/process-liveness.ts";
 import { credentialsIn } from "../local/tls-files.ts";
 import { RetryBudget } from "../../client/retry-budget.ts";
 
@@ -70,12 +70,12 @@ export async function brokersOn(data: string, options: { isNamed: boolean }): Pr
   if (!options.isNamed && !hasCluster(data)) return null;
   const look = async (): Promise<string[]> => {
     const brokers = readClusterFile(path.resolve(data, CLUSTER_FILE))?.brokers ?? [];
-    const standings = await Promise.all(brokers.map((broker) => brokerStanding(data, broker)));
-    const ours = brokers.filter((_, index) => standings[index] === "ours").map(({ kafka }) => kafka);
+    const states = await Promise.all(brokers.map((broker) => brokerLiveness(data, broker)));
+    const ours = brokers.filter((_, index) => states[index] === "ours").map(({ kafka }) => kafka);
     if (ours.length > 0) return ours;
     // An `up` that holds the folder is about to start brokers, or to stop them.
-    const isHopeful = standings.includes("silent") || (await isDataFolderLocked(path.resolve(data)));
-    throw isHopeful ? new Error("the brokers are starting") : noCluster(data);
+    const mayBeStarting = states.includes("silent") || (await isDataDirectoryLocked(path.resolve(data)));
+    throw mayBeStarting ? new Error("the brokers are starting") : noCluster(data);
   };
   return new RetryBudget(RETRY_BUDGET_MS).with(look, (error, isOver) => {
     if (!isTidemarkError(error) && !isOver) return;

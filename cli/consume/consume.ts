@@ -31,8 +31,8 @@ export interface ConsumeOptions extends ClientOptions {
 }
 
 /** After that another broker is asked. A fetch waits for half a second at most, who joins a group for its members. */
-const ANSWER_MS_MAX = 5000;
-const ANSWER_MS_MAX_OF_GROUPS = 15_000;
+const RESPONSE_TIMEOUT_MS = 5000;
+const GROUP_RESPONSE_TIMEOUT_MS = 15_000;
 
 function startOf({ offset, from, fromTime }: ConsumeOptions): Start {
   if (fromTime !== undefined) return timeStart(fromTime, Date.now());
@@ -80,10 +80,10 @@ class Printer {
     const text = Buffer.concat(wanted.map((record) => this.#formatted(record)));
     this.records += wanted.length;
     this.bytes += text.length;
-    const isRoom = process.stdout.write(text);
+    const isBelowLimit = process.stdout.write(text);
     // On a terminal the records themselves are the progress.
     if (!process.stdout.isTTY) this.#line.show(() => this.text());
-    if (!isRoom) await once(process.stdout, "drain");
+    if (!isBelowLimit) await once(process.stdout, "drain");
     return wanted.length;
   }
 
@@ -104,10 +104,10 @@ class Printer {
     return amountText(amount, "read", (performance.now() - this.#startedAtMs) / 1000);
   }
 
-  /** @param isTold  Whether to say how much it was where nobody watches, too. */
-  end(isTold: boolean): void {
+  /** @param printsSummary  Whether to say how much it was where nobody watches, too. */
+  end(printsSummary: boolean): void {
     if (!process.stdout.isTTY) this.#line.close(() => this.text());
-    if (isTold && (process.stdout.isTTY || !process.stderr.isTTY)) process.stderr.write(`${this.text()}\n`);
+    if (printsSummary && (process.stdout.isTTY || !process.stderr.isTTY)) process.stderr.write(`${this.text()}\n`);
   }
 }
 
@@ -122,9 +122,9 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   const access = await brokerAccess(options);
   const client = new KafkaClient(access, {
     clientId: "tidemark-consume",
-    requestTimeoutMs: options.group === undefined ? ANSWER_MS_MAX : ANSWER_MS_MAX_OF_GROUPS,
+    requestTimeoutMs: options.group === undefined ? RESPONSE_TIMEOUT_MS : GROUP_RESPONSE_TIMEOUT_MS,
   });
-  const stop = { isAsked: false };
+  const stop = { isRequested: false };
   onSignals(stop);
   const reading = new Reading(client, { topic, from: access.name, start, printer, stop }, options);
   try {
@@ -134,18 +134,18 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
     client.close();
     exitWith(FAILED, error);
   }
-  printer.end(stop.isAsked);
+  printer.end(stop.isRequested);
   client.close();
   // Flushes what was printed before the process ends.
   process.stdout.write("", () => process.exit(0));
 }
 
 /** Asked once, the command ends in good order; asked twice, at once. */
-function onSignals(stop: { isAsked: boolean }): void {
+function onSignals(stop: { isRequested: boolean }): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
-      if (stop.isAsked) process.exit(INTERRUPTED);
-      stop.isAsked = true;
+      if (stop.isRequested) process.exit(INTERRUPTED);
+      stop.isRequested = true;
     });
   }
 }
@@ -156,7 +156,7 @@ interface What {
   readonly from: string;
   readonly start: Start;
   readonly printer: Printer;
-  readonly stop: { readonly isAsked: boolean };
+  readonly stop: { readonly isRequested: boolean };
 }
 
 /** One run of the command, alone or as a member of a group. */
@@ -204,7 +204,7 @@ class Reading {
   }
 
   get #isOver(): boolean {
-    return this.#what.stop.isAsked || this.#what.printer.isDone;
+    return this.#what.stop.isRequested || this.#what.printer.isDone;
   }
 }
 

@@ -7,7 +7,7 @@ export interface KnownOffsets {
   readonly end: bigint;
   /** Null when nothing was committed. */
   readonly committed: bigint | null;
-  /** First record of the wished time or later, else the end. */
+  /** First record of the requested time or later, else the end. */
   readonly atTime: bigint;
 }
 

@@ -4,7 +4,7 @@ import { propertiesText } from "#contract/client-properties.ts";
 import { ADMIN_USER, isPasswordMechanism, type PasswordMechanism } from "#contract/users.ts";
 import { CLIENT_FILE, IDENTITY_FILE, readIdentity } from "./cluster-file.ts";
 import { readText, removeFile, writeSecretFile } from "./files.ts";
-import { authoritiesOf } from "./tls-files.ts";
+import { caCertificatesOf } from "./tls-files.ts";
 
 /** The first user's password, for the owner's eyes only. Another one written into it counts from the next start on. */
 export const PASSWORD_FILE = "admin-password";
@@ -18,7 +18,7 @@ export function localClientAccess(data: string, bootstrap: string): LocalClientA
   const identity = readIdentity(path.join(data, IDENTITY_FILE));
   const mechanisms = (identity !== "unreadable" && identity?.security?.mechanisms) || [];
   const mechanism = mechanisms.find(isPasswordMechanism);
-  const authorities = authoritiesOf(data);
+  const authorities = caCertificatesOf(data);
   const transport = authorities === null ? "PLAINTEXT" : "SSL";
   const securityProtocol = mechanism === undefined ? transport : `SASL_${transport}`;
   return { bootstrap, securityProtocol, authorities, mechanism };

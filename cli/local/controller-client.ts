@@ -2,7 +2,7 @@ import type { Credentials } from "#adapters/tls/credentials.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { AdminRequest, AdminResponse, Reassignment } from "#contract/control.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
-import { askJson } from "./json-request.ts";
+import { requestJson } from "./json-request.ts";
 
 /** What the controller answers to GET /v1/standing, as far as it is used here. */
 export interface ControllerStanding {
@@ -53,13 +53,13 @@ export interface ControllerAt {
 
 /** Null when no controller answers there, or it is not ready yet. */
 export async function controllerStatus({ url, ...shown }: ControllerAt): Promise<ControllerStatus | null> {
-  const answer = await askJson(`${url}/v1/status`, { timeoutMs: STATUS_TIMEOUT_MS, ...shown });
+  const answer = await requestJson(`${url}/v1/status`, { timeoutMs: STATUS_TIMEOUT_MS, ...shown });
   return answer?.status === 200 ? (answer.body as ControllerStatus) : null;
 }
 
 /** Null when no controller answers there. */
 export async function controllerStanding({ url, ...shown }: ControllerAt): Promise<ControllerStanding | null> {
-  const answer = await askJson(`${url}/v1/standing`, { timeoutMs: STANDING_TIMEOUT_MS, ...shown });
+  const answer = await requestJson(`${url}/v1/standing`, { timeoutMs: STANDING_TIMEOUT_MS, ...shown });
   // `tidemark up` may have taken over the controller of an earlier release.
   if (answer?.status === 404) return controllerStatus({ url, ...shown });
   return answer?.status === 200 ? (answer.body as ControllerStanding) : null;
@@ -70,7 +70,7 @@ export async function controllerAdmin(
   { url, ...shown }: ControllerAt,
   request: AdminRequest,
 ): Promise<AdminResponse | null> {
-  const answer = await askJson(`${url}/v1/admin`, { timeoutMs: ADMIN_TIMEOUT_MS, ...shown, body: request });
+  const answer = await requestJson(`${url}/v1/admin`, { timeoutMs: ADMIN_TIMEOUT_MS, ...shown, body: request });
   return answer?.status === 200 ? (answer.body as AdminResponse) : null;
 }
 
@@ -78,7 +78,7 @@ export async function controllerAdmin(
  * The same, for a request that has to be decided.
  * @throws TidemarkError PEER_UNREACHABLE, REFUSED
  */
-export async function askController(controller: ControllerAt, request: AdminRequest): Promise<AdminResponse> {
+export async function requestController(controller: ControllerAt, request: AdminRequest): Promise<AdminResponse> {
   const response = await controllerAdmin(controller, request);
   if (response === null) throw new TidemarkError("PEER_UNREACHABLE", "the controller does not respond; see its log");
   if (response.kind === "failed")
@@ -91,7 +91,7 @@ export async function askController(controller: ControllerAt, request: AdminRequ
 
 /** The incarnation that the process at `url` answers with; null when none does, or it does not know it yet. */
 export async function incarnationAt(url: string, timeoutMs: number): Promise<string | null> {
-  const answer = await askJson(`${url}/v1/incarnation`, { timeoutMs });
+  const answer = await requestJson(`${url}/v1/incarnation`, { timeoutMs });
   const incarnation = (answer?.body as { incarnation?: unknown } | undefined)?.incarnation;
   const isKnown = answer?.status === 200 && typeof incarnation === "string" && incarnation !== "";
   return isKnown ? incarnation : null;
@@ -99,5 +99,5 @@ export async function incarnationAt(url: string, timeoutMs: number): Promise<str
 
 /** Asks a blocked controller to recover its metadata from the brokers. False: it is not blocked, or does not answer. */
 export async function requestRecovery({ url, ...shown }: ControllerAt): Promise<boolean> {
-  return (await askJson(`${url}/v1/recover`, { timeoutMs: ADMIN_TIMEOUT_MS, ...shown, body: {} }))?.status === 200;
+  return (await requestJson(`${url}/v1/recover`, { timeoutMs: ADMIN_TIMEOUT_MS, ...shown, body: {} }))?.status === 200;
 }

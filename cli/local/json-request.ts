@@ -3,17 +3,17 @@ import type { Credentials } from "#adapters/tls/credentials.ts";
 
 const BODY_BYTES_MAX = 256 * 1024 * 1024;
 
-/** Answer of a process on this machine; null when it does not answer in time, or not in JSON. */
-export interface Answer {
+/** JsonResponse of a process on this machine; null when it does not answer in time, or not in JSON. */
+export interface JsonResponse {
   readonly status: number;
   readonly body: unknown;
 }
 
 /** One JSON request to an HTTP server on this machine: GET without a `body`, else POST. */
-export async function askJson(
+export async function requestJson(
   url: string,
   options: { timeoutMs: number; token?: string; body?: unknown; credentials?: Credentials | null },
-): Promise<Answer | null> {
+): Promise<JsonResponse | null> {
   const { hostname, port, pathname, search } = new URL(url);
   const { timeoutMs, token = "", body, credentials = null } = options;
   const text = body === undefined ? null : JSON.stringify(body);
@@ -24,7 +24,7 @@ export async function askJson(
   return "errorCode" in reply ? null : parse(reply.status, reply.text);
 }
 
-function parse(status: number, text: string): Answer | null {
+function parse(status: number, text: string): JsonResponse | null {
   try {
     return { status, body: JSON.parse(text) as unknown };
   } catch {

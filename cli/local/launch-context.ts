@@ -5,7 +5,7 @@ import { commandLine } from "./process-table.ts";
 
 /** What a checkout's launcher has seen that Node cannot: "seen", then the signals that it was told to ignore. */
 const LAUNCHED = "TIDEMARK_LAUNCHED";
-const LOOK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 /** A hang-up reaches all processes of a terminal, one after another. */
 const HANGUP_MS_MAX = 500;
 
@@ -64,11 +64,11 @@ export function watchParent(parent: number, { hungUpAtMs, onGone }: { hungUpAtMs
   const timer = setInterval(() => {
     if (process.ppid === parent) return;
     clearInterval(timer);
-    const sinceMs = performance.now() - LOOK_MS - HANGUP_MS_MAX;
+    const sinceMs = performance.now() - POLL_INTERVAL_MS - HANGUP_MS_MAX;
     setTimeout(() => {
       if (hungUpAtMs() < sinceMs) onGone();
     }, HANGUP_MS_MAX);
-  }, LOOK_MS);
+  }, POLL_INTERVAL_MS);
   timer.unref();
 }
 

@@ -7,7 +7,7 @@ import { type Credentials, credentialsOf } from "#adapters/tls/credentials.ts";
 import { authoritiesIn, filesOf, renewedAuthorities, renewedCertificate, textOf } from "#adapters/tls/renewal.ts";
 import { makeFolder, readText, writeSecretFile } from "./files.ts";
 
-const AUTHORITIES_FILE = "authorities.pem";
+const CA_FILE = "authorities.pem";
 /** Hosts by which clients on this machine reach brokers. */
 const HOSTS = ["localhost", "127.0.0.1", "::1"];
 
@@ -15,7 +15,7 @@ const folderOf = (data: string): string => path.join(data, "tls");
 
 /** Folder with the certificate of the processes; null if they do not speak TLS. */
 export const tlsFolderOf = (data: string): string | null =>
-  [AUTHORITIES_FILE, "ca.crt"].some((file) => existsSync(path.join(folderOf(data), file))) ? folderOf(data) : null;
+  [CA_FILE, "ca.crt"].some((file) => existsSync(path.join(folderOf(data), file))) ? folderOf(data) : null;
 
 /** Whether the key makes signatures that the certificate verifies. */
 function isKeyOfCertificate({ certificate, key }: KeyPair): boolean {
@@ -32,7 +32,7 @@ function isKeyOfCertificate({ certificate, key }: KeyPair): boolean {
   }
 }
 
-function isIntactAuthority(authority: KeyPair): boolean {
+function isIntactCa(authority: KeyPair): boolean {
   if (!isKeyOfCertificate(authority)) return false;
   const certificate = new X509Certificate(authority.certificate);
   return certificate.verify(certificate.publicKey);
@@ -54,7 +54,7 @@ export function credentialsIn(data: string): Credentials | null {
 }
 
 /** What clients trust, in PEM; null if the processes do not speak TLS. */
-export function authoritiesOf(data: string): string | null {
+export function caCertificatesOf(data: string): string | null {
   const folder = tlsFolderOf(data);
   return folder === null ? null : readText(path.join(folder, "ca.crt"));
 }
@@ -69,12 +69,12 @@ export function authoritiesOf(data: string): string | null {
 export function renewTls(data: string, name: string, { checksKey = true } = {}): boolean {
   const folder = folderOf(data);
   const nowMs = Date.now();
-  const hadAuthority = tlsFolderOf(data) !== null;
+  const hadCa = tlsFolderOf(data) !== null;
   makeFolder(folder);
   const write = (file: string, text: string): void => {
     if (readText(file)?.trimEnd() !== text.trimEnd()) writeSecretFile(file, text.trimEnd());
   };
-  const held = authoritiesIn(readText(path.join(folder, AUTHORITIES_FILE)) ?? "").filter(isIntactAuthority);
+  const held = authoritiesIn(readText(path.join(folder, CA_FILE)) ?? "").filter(isIntactCa);
   const authorities = renewedAuthorities(held, { name: `Tidemark ${name}`, nowMs });
   const hosts = [processHostOf(name), ...HOSTS];
   const stored = certificateIn(folder);
@@ -90,6 +90,6 @@ export function renewTls(data: string, name: string, { checksKey = true } = {}):
   write(path.join(folder, "ca.crt"), files.authorities);
   write(path.join(folder, "tls.crt"), files.chain);
   write(path.join(folder, "tls.key"), files.key);
-  write(path.join(folder, AUTHORITIES_FILE), textOf(authorities));
-  return hadAuthority && held.length === 0;
+  write(path.join(folder, CA_FILE), textOf(authorities));
+  return hadCa && held.length === 0;
 }

@@ -44,7 +44,7 @@ export interface Progressing extends Reassignment {
 
 const TIMEOUT_MS = 10_000;
 /** So that a broker's answer comes soon whatever the size of a plan. */
-const PARTITIONS_A_REQUEST = 1000;
+const PARTITIONS_PER_REQUEST = 1000;
 const ALL_BROKERS = { resourceType: 4, resourceName: "" } as const;
 const SET = 0;
 const PREFERRED_ELECTION = 0;
@@ -97,11 +97,11 @@ export class ReassignAdmin {
     const sizes = await this.#sizes(moving);
     return moving.map((one) => {
       const leader = topics.get(one.topic)?.[one.partition]?.leader ?? -1;
-      const wholeBytes = sizeOf(sizes, { ...one, leader });
-      if (wholeBytes === null) return { ...one, totalBytes: null, missingBytes: null };
+      const leaderBytes = sizeOf(sizes, { ...one, leader });
+      if (leaderBytes === null) return { ...one, totalBytes: null, missingBytes: null };
       const ofReplicas = sizes.get(topicPartitionKey(one));
-      const missing = one.adding.map((broker) => Math.max(0, wholeBytes - (ofReplicas?.get(broker) ?? 0)));
-      return { ...one, totalBytes: wholeBytes * one.adding.length, missingBytes: missing.reduce((a, b) => a + b, 0) };
+      const missing = one.adding.map((broker) => Math.max(0, leaderBytes - (ofReplicas?.get(broker) ?? 0)));
+      return { ...one, totalBytes: leaderBytes * one.adding.length, missingBytes: missing.reduce((a, b) => a + b, 0) };
     });
   }
 
@@ -113,8 +113,8 @@ export class ReassignAdmin {
     targets: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
   ): Promise<Outcome[]> {
     const outcomes: Outcome[] = [];
-    for (let from = 0; from < targets.length; from += PARTITIONS_A_REQUEST) {
-      const some = targets.slice(from, from + PARTITIONS_A_REQUEST);
+    for (let from = 0; from < targets.length; from += PARTITIONS_PER_REQUEST) {
+      const some = targets.slice(from, from + PARTITIONS_PER_REQUEST);
       try {
         outcomes.push(...(await this.#alterSome(some)));
       } catch (error) {

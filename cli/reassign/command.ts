@@ -4,10 +4,10 @@ import {
   collect,
   adminCommand as command,
   partitionOption,
-  wholeNumber,
+  integerIn,
 } from "../terminal/command-options.ts";
 
-const broker = wholeNumber(0, 2 ** 31 - 1);
+const broker = integerIn(0, 2 ** 31 - 1);
 const alsoBroker = (text: string, before: readonly number[]): number[] => [...before, broker(text)];
 
 const moves = () => import("./reassign.ts");
@@ -65,6 +65,6 @@ const startCommand = (): Command =>
       "--throttle <bytes>",
       "limit each broker's replication to out-of-sync replicas, in bytes per second; applies to all partitions " +
         "until unset",
-      wholeNumber(1, Number.MAX_SAFE_INTEGER),
+      integerIn(1, Number.MAX_SAFE_INTEGER),
     )
     .action(async (file: string | undefined, options) => (await moves()).startMoves(file, options));

@@ -14,7 +14,7 @@ export interface MovesOptions extends ReassignOptions {
   readonly watch?: boolean;
 }
 
-const LOOK_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 /** How long brokers may not answer while we watch. */
 const RETRY_BUDGET_MS = 30_000;
 
@@ -60,13 +60,13 @@ async function watch(first: readonly Progressing[], look: () => Promise<Progress
   const retryBudget = new RetryBudget(RETRY_BUDGET_MS);
   let moving = first;
   while (moving.length > 0) {
-    const lookSoon = async (): Promise<readonly Progressing[]> => {
+    const schedulePoll = async (): Promise<readonly Progressing[]> => {
       line.show(text);
-      await pause(LOOK_MS);
+      await pause(POLL_INTERVAL_MS);
       return await look();
     };
     // Brokers and controllers come back: what moves goes on meanwhile.
-    moving = await retryBudget.with(lookSoon, (error, isOver) => {
+    moving = await retryBudget.with(schedulePoll, (error, isOver) => {
       if (isOver || !isTidemarkError(error) || isFinal(error)) throw error;
     });
     progress.update(moving);

@@ -17,7 +17,7 @@ export function once(value: string, before: string | undefined): string {
   return value;
 }
 
-export function wholeNumber(least: number, most: number): (text: string) => number {
+export function integerIn(least: number, most: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
     const isGood = /^[0-9]+$/.test(text) && value >= least && value <= most;
@@ -74,7 +74,7 @@ export const clientCommand = (name: string, summary: string): Command => {
 export const adminCommand = (name: string, summary: string): Command => withOutput(clientCommand(name, summary));
 
 export const partitionOption = (): Option =>
-  new Option("--partition <n>", "select only this partition").argParser(wholeNumber(0, 2 ** 31 - 1));
+  new Option("--partition <n>", "select only this partition").argParser(integerIn(0, 2 ** 31 - 1));
 
 const outputOption = (): Option => new Option("-o, --output <form>", "output format").choices(outputs).default("table");
 

@@ -1,7 +1,7 @@
 import { brokerId } from "#base/ids.ts";
 import type { BrokerRack } from "#contract/control.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
-import { askController, type ControllerAt, controllerStanding } from "../local/controller-client.ts";
+import { requestController, type ControllerAt, controllerStanding } from "../local/controller-client.ts";
 import type { Applied } from "./apply-topics.ts";
 
 /**
@@ -18,9 +18,9 @@ export async function applyNodes(controller: ControllerAt, spec: ClusterSpec | u
     if (node === before) return [];
     return [node === undefined ? { broker: brokerId(id), rack: null } : { broker: brokerId(id), rack: node, node }];
   });
-  if (racks.length > 0) await askController(controller, { kind: "setRacks", racks });
+  if (racks.length > 0) await requestController(controller, { kind: "setRacks", racks });
   if (brokersPerNode === undefined) return [];
-  const answer = await askController(controller, { kind: "rebalance" });
+  const answer = await requestController(controller, { kind: "rebalance" });
   const moving = answer.kind === "rebalance" && answer.remaining > 0 ? `, moving ${answer.remaining} partitions` : "";
   return [{ what: "nodes", did: `${Math.ceil(brokers.length / brokersPerNode)} × ${brokersPerNode} brokers${moving}` }];
 }

@@ -3,7 +3,7 @@ import type { ConfigChange } from "#contract/control.ts";
 import { isCoordinatorTopic, isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { type Topic, topicNameOf } from "../../operator/resources/topic.ts";
-import { type ControllerAt, askController, controllerStatus } from "../local/controller-client.ts";
+import { type ControllerAt, requestController, controllerStatus } from "../local/controller-client.ts";
 
 /** What was done for one resource, in a few words for people. */
 export interface Applied {
@@ -84,7 +84,7 @@ async function create(controller: ControllerAt, topic: Topic): Promise<string> {
     assignments: null,
     config: topic.spec.config ?? {},
   };
-  const response = await askController(controller, { kind: "createTopics", topics: [wanted], validateOnly: false });
+  const response = await requestController(controller, { kind: "createTopics", topics: [wanted], validateOnly: false });
   const answer = response.kind === "createTopics" ? response.topics[0] : undefined;
   expectDone(name, answer);
   return `created, ${answer?.partitionCount} partitions × ${answer?.replicationFactor}`;
@@ -92,7 +92,7 @@ async function create(controller: ControllerAt, topic: Topic): Promise<string> {
 
 async function grow(controller: ControllerAt, options: { name: string; totalCount: number }): Promise<void> {
   const topics = [{ ...options, assignments: null }];
-  const response = await askController(controller, { kind: "createPartitions", topics, validateOnly: false });
+  const response = await requestController(controller, { kind: "createPartitions", topics, validateOnly: false });
   expectDone(options.name, response.kind === "createPartitions" ? response.topics[0] : undefined);
 }
 
@@ -101,7 +101,7 @@ async function setConfig(
   options: { name: string; changes: readonly ConfigChange[] },
 ): Promise<void> {
   const resources = [{ kind: "topic" as const, ...options }];
-  const response = await askController(controller, { kind: "alterConfigs", resources, validateOnly: false });
+  const response = await requestController(controller, { kind: "alterConfigs", resources, validateOnly: false });
   expectDone(options.name, response.kind === "alterConfigs" ? response.resources[0] : undefined);
 }
 

@@ -20,7 +20,7 @@ export interface Child {
 }
 
 /** How soon the end of an adopted process is seen: the kernel tells only parents. */
-const ADOPTED_LOOK_MS = 50;
+const ADOPTED_POLL_MS = 50;
 
 export interface ChildOptions {
   /** What Node is started with: flags, program, arguments. */
@@ -73,7 +73,7 @@ export function adoptChild(pid: number): Child {
       if (isAlive(pid)) return;
       clearInterval(timer);
       resolve({ code: null, signal: null });
-    }, ADOPTED_LOOK_MS);
+    }, ADOPTED_POLL_MS);
   });
   return { pid, whenGone, signal: (name) => void (isAlive(pid) && sendSignal(pid, name)) };
 }

@@ -4,7 +4,7 @@ import path from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { type Identity, readClusterFile, readIdentity, tokenIn, writeIdentity } from "../local/cluster-file.ts";
 import { credentialsIn, renewTls } from "../local/tls-files.ts";
-import { identityOf } from "./folder-identity.ts";
+import { identityOf } from "./directory-identity.ts";
 
 let folder = "";
 const at = (...parts: string[]): string => path.join(folder, ...parts);
@@ -90,9 +90,9 @@ test.each(["tls.key", "tls.crt", "ca.crt", "authorities.pem"])("a damaged or mis
   for (const damage of [...damages, () => rmSync(file)]) {
     const trusted = readFileSync(at("tls", "ca.crt"), "utf8");
     damage();
-    const isNewAuthority = renewTls(folder, "local");
+    const isNewCa = renewTls(folder, "local");
     expect(credentialsIn(folder)).not.toBeNull();
-    expect(readFileSync(at("tls", "ca.crt"), "utf8") !== trusted).toBe(isNewAuthority);
-    if (name !== "authorities.pem") expect(isNewAuthority).toBe(false);
+    expect(readFileSync(at("tls", "ca.crt"), "utf8") !== trusted).toBe(isNewCa);
+    if (name !== "authorities.pem") expect(isNewCa).toBe(false);
   }
 });

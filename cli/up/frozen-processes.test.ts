@@ -2,7 +2,7 @@ import { expect, test } from "@jest/globals";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { FrozenProcesses, type Watched } from "./frozen-processes.ts";
 
-const LOOK_MS = 5000;
+const POLL_INTERVAL_MS = 5000;
 
 /** Two brokers; the second one can be frozen. Says which were ended. */
 function site() {
@@ -21,12 +21,12 @@ function site() {
     processes: () => brokers,
     answers: async ({ id }) => id === 0 || !state.isFrozen,
     lost: async () => new Set(state.isLost ? [1] : []),
-    lookMsMax: 3 * LOOK_MS,
+    lookMsMax: 3 * POLL_INTERVAL_MS,
     say: () => {},
   });
   const pass = async (looks: number): Promise<void> => {
     for (let n = 0; n < looks; n++) {
-      await clock.advance(LOOK_MS);
+      await clock.advance(POLL_INTERVAL_MS);
       await frozen.look();
     }
   };

@@ -30,21 +30,21 @@ export class FrozenProcesses<W extends Watched> {
   readonly #options: FrozenProcessesOptions<W>;
   /** By process: when it was first found silent. */
   readonly #silentSinceMs = new Map<number, number>();
-  #lookedAtMs: number;
-  #isLooking = false;
+  #discoveredAtMs: number;
+  #isPolling = false;
 
   constructor(clock: Clock, options: FrozenProcessesOptions<W>) {
     this.#clock = clock;
     this.#options = options;
-    this.#lookedAtMs = clock.monotonic();
+    this.#discoveredAtMs = clock.monotonic();
   }
 
   /** To be called again and again. */
   async look(): Promise<void> {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
+    if (this.#isPolling) return;
+    this.#isPolling = true;
     const startedAtMs = this.#clock.monotonic();
-    if (startedAtMs - this.#lookedAtMs > this.#options.lookMsMax) this.#silentSinceMs.clear();
+    if (startedAtMs - this.#discoveredAtMs > this.#options.lookMsMax) this.#silentSinceMs.clear();
     const running = this.#options.processes().flatMap((watched) => {
       const { pid } = watched.process;
       return pid === null ? [] : [{ watched, pid }];
@@ -60,8 +60,8 @@ export class FrozenProcesses<W extends Watched> {
       return startedAtMs - sinceMs >= SILENCE_MS_MAX;
     });
     if (frozen.length > 0) await this.#end(frozen);
-    this.#lookedAtMs = this.#clock.monotonic();
-    this.#isLooking = false;
+    this.#discoveredAtMs = this.#clock.monotonic();
+    this.#isPolling = false;
   }
 
   async #end(frozen: readonly { readonly watched: W; readonly pid: number }[]): Promise<void> {

@@ -3,7 +3,7 @@ import { type Clock, sleep } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { CLUSTER_FILE, readClusterFile, TOKEN_FILE, tokenIn } from "../local/cluster-file.ts";
 import { controllerStanding, requestRecovery } from "../local/controller-client.ts";
-import { controllerStanding as processStanding } from "../local/process-standing.ts";
+import { controllerLiveness } from "../local/process-liveness.ts";
 import { credentialsIn } from "../local/tls-files.ts";
 
 const POLL_MS = 50;
@@ -18,7 +18,7 @@ export async function recoverRunning(
   ports: { clock: Clock; say(line: string): void },
 ): Promise<boolean> {
   const running = readClusterFile(path.join(folder, CLUSTER_FILE));
-  if (running === null || (await processStanding(folder, running)) !== "ours") return false;
+  if (running === null || (await controllerLiveness(folder, running)) !== "ours") return false;
   const token = tokenIn(path.join(folder, TOKEN_FILE)) ?? "";
   const controller = { url: running.controller.url, token, credentials: credentialsIn(folder) };
   if (!(await requestRecovery(controller))) return false;
@@ -27,7 +27,7 @@ export async function recoverRunning(
     const standing = await controllerStanding(controller);
     if (standing?.condition === "active") return true;
     const hasFailed =
-      standing === null ? (await processStanding(folder, running)) === "gone" : standing.condition === "blocked";
+      standing === null ? (await controllerLiveness(folder, running)) === "gone" : standing.condition === "blocked";
     if (hasFailed) {
       const log = path.join(folder, "logs", "controller.log");
       throw new TidemarkError("PEER_UNREACHABLE", `the controller did not recover (log: ${log})`);

@@ -21,15 +21,15 @@ import {
 } from "../local/cluster-file.ts";
 import { type ControllerAt, controllerStanding, incarnationAt } from "../local/controller-client.ts";
 import { boundLog, makeFolder, readText, removeFile, writeJson, writeSecretFile } from "../local/files.ts";
-import { lockDataFolder } from "../local/folder-lock.ts";
+import { lockDataDirectory } from "../local/directory-lock.ts";
 import { isAlive, runsWith } from "../local/process-table.ts";
 import { credentialsIn } from "../local/tls-files.ts";
 import { recoveryAdvice } from "../terminal/shell-command.ts";
 import { applyNodes } from "./apply-nodes.ts";
 import { type Applied, applyTopics } from "./apply-topics.ts";
 import { clusterConfig } from "./cluster-config.ts";
-import { CLUSTER_NAME_DEFAULT, identityOf } from "./folder-identity.ts";
-import { PLACE_FILE, placeOf } from "./folder-place.ts";
+import { CLUSTER_NAME_DEFAULT, identityOf } from "./directory-identity.ts";
+import { PLACE_FILE, placeOf } from "./directory-location.ts";
 import { FrozenProcesses } from "./frozen-processes.ts";
 import { KeptFiles } from "./kept-files.ts";
 import { LocalAccess } from "./local-access.ts";
@@ -63,7 +63,7 @@ export interface LocalOptions {
   readonly programs: { readonly controller: string; readonly broker: string };
 }
 
-export interface LocalPortsOfCall {
+export interface LocalEndpoints {
   readonly clock: Clock;
   /** One line for people. */
   say(line: string): void;
@@ -79,7 +79,7 @@ export interface Ready {
 }
 
 const BROKERS_DEFAULT = 3;
-const LOOK_MS = 15;
+const POLL_INTERVAL_MS = 15;
 /** A process needs about this long until it can say who it is. */
 const LEARN_MS_FIRST = 150;
 const LEARN_MS = 40;
@@ -88,8 +88,8 @@ const WAIT_NOTICE_MS = 10_000;
 const BROKER_STOP_MS = 45_000;
 const CONTROLLER_STOP_MS = 5000;
 const LOG_BYTES_MAX = 32 * 1024 * 1024;
-const LOOK_AGAIN_MS = 5000;
-const ANSWER_MS_MAX = 5000;
+const POLL_AGAIN_MS = 5000;
+const RESPONSE_TIMEOUT_MS = 5000;
 const FLAGS = nodeFlagsOf(process.versions.node);
 const LIFELINE = new URL("./lifeline.ts", import.meta.url);
 
@@ -125,11 +125,11 @@ export class LocalCluster {
   #controller: Member | null = null;
   #brokers: Member[] = [];
   #startFault: ((error: TidemarkError) => void) | null = null;
-  #lookTimer: Timer | null = null;
+  #pollTimer: Timer | null = null;
   #isStopping = false;
   #wasBlocked = false;
 
-  constructor(ports: LocalPortsOfCall, options: LocalOptions) {
+  constructor(ports: LocalEndpoints, options: LocalOptions) {
     this.#clock = ports.clock;
     this.#say = (line) => ports.say(line);
     this.#options = options;
@@ -153,7 +153,7 @@ export class LocalCluster {
   async start(): Promise<Ready> {
     const { folder } = this.#options;
     makeFolder(folder);
-    this.#lock = await lockDataFolder(folder);
+    this.#lock = await lockDataDirectory(folder);
     if (this.#lock === null) throw this.#inUse();
     for (const part of ["logs", "run"]) makeFolder(path.join(folder, part));
     const { resources } = this.#options;
@@ -173,7 +173,7 @@ export class LocalCluster {
     fault.catch(() => {});
     this.#launch(running, adoptable);
     const frozen = this.#frozenProcesses();
-    this.#lookTimer = every(this.#clock, LOOK_AGAIN_MS, () => {
+    this.#pollTimer = every(this.#clock, POLL_AGAIN_MS, () => {
       this.#boundLogs();
       // The start applies the users itself, and prints what it did.
       if (this.#startFault === null) void this.#unlessRefused(() => this.#watchRunning());
@@ -248,7 +248,7 @@ export class LocalCluster {
   /** Brokers first, each handing over what it leads, the controller last. Safe to call at any time after `start`. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    this.#lookTimer?.cancel();
+    this.#pollTimer?.cancel();
     const stopped = await Promise.all(
       this.#brokers.map(async (broker) => ({ broker, wasClean: await broker.process.stop(BROKER_STOP_MS) })),
     );
@@ -269,7 +269,7 @@ export class LocalCluster {
   /** Ends every process at once, and waits until all are gone: for data that nobody will read. */
   async discard(): Promise<void> {
     this.#isStopping = true;
-    this.#lookTimer?.cancel();
+    this.#pollTimer?.cancel();
     await Promise.all(this.#members.map(({ process }) => process.stop(0)));
     this.#release();
   }
@@ -448,7 +448,7 @@ export class LocalCluster {
       logFile: this.#path("logs", `${name.replace(" ", "-")}.log`),
       restarts: id === null || this.#options.restarts,
       prepare: () => this.#prepare(optionsFile),
-      onTrouble: (reason) => this.#say(`cannot start ${name}: ${reason}; retrying`),
+      onError: (reason) => this.#say(`cannot start ${name}: ${reason}; retrying`),
       onChange: () => this.#onChange(member),
       onGone: (gone) => this.#onGone(member, gone),
     });
@@ -528,7 +528,7 @@ export class LocalCluster {
         const why = status?.condition === "recovering" ? ` (the controller ${status.reason})` : "";
         this.#say(`still waiting for ${who}${why}; logs are in ${this.#path("logs")}`);
       }
-      await sleep(this.#clock, LOOK_MS);
+      await sleep(this.#clock, POLL_INTERVAL_MS);
     }
   }
 
@@ -565,12 +565,12 @@ export class LocalCluster {
   #frozenProcesses(): FrozenProcesses<Member> {
     return new FrozenProcesses(this.#clock, {
       processes: () => this.#members,
-      answers: async ({ url }) => (await incarnationAt(url, ANSWER_MS_MAX)) !== null,
+      answers: async ({ url }) => (await incarnationAt(url, RESPONSE_TIMEOUT_MS)) !== null,
       lost: async () => {
         const status = await controllerStanding(this.#controllerAt());
         return new Set(status?.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id));
       },
-      lookMsMax: 2 * LOOK_AGAIN_MS + ANSWER_MS_MAX,
+      lookMsMax: 2 * POLL_AGAIN_MS + RESPONSE_TIMEOUT_MS,
       say: this.#say,
     });
   }

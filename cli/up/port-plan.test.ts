@@ -27,14 +27,14 @@ async function freeStretch(length: number): Promise<number> {
 const nothing = { api: null, before: null, held: new Set<number>() };
 
 describe("the ports of a cluster on one machine", () => {
-  test("Kafka's are the one wished for and the next ones; all differ", async () => {
+  test("Kafka's are the one requested and the next ones; all differ", async () => {
     const first = await freeStretch(3);
     const ports = await planPorts({ brokers: 3, first, ...nothing });
     expect(ports.kafka).toEqual([first, first + 1, first + 2]);
     expect(new Set([...ports.kafka, ...ports.http, ports.controller]).size).toBe(7);
   });
 
-  test("the HTTP API's are the one wished for and the next ones, or any free ones, and stay those", async () => {
+  test("the HTTP API's are the one requested and the next ones, or any free ones, and stay those", async () => {
     const first = await freeStretch(2);
     const requested = await planPorts({ ...nothing, brokers: 2, first: 0, api: first });
     expect(requested.api).toEqual([first, first + 1]);

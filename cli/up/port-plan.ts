@@ -19,7 +19,7 @@ export interface PortRequest {
 }
 
 /**
- * Chooses the ports of one cluster. Kafka's, and the HTTP API's, are promised to clients: they must be free as wished.
+ * Chooses the ports of one cluster. The requested Kafka and HTTP ports must be free, because clients rely on them.
  * The processes' own stay what they were as long as nobody else took them.
  * @throws TidemarkError PORT_IN_USE, BAD_INPUT.
  */

@@ -12,7 +12,7 @@ export interface SupervisedOptions extends ChildOptions {
   /** After every start and every end. */
   onChange(): void;
   /** It could not even be started again; that is tried until it can. Told once for each reason. */
-  onTrouble(reason: string): void;
+  onError(reason: string): void;
   /** It ended; `isFinal`: it is not started again. `reason` is the last thing it said, "" when nothing. */
   onGone(gone: ProcessExit): void;
 }
@@ -151,7 +151,7 @@ export class SupervisedProcess {
       return true;
     } catch (error) {
       const reason = Error.isError(error) ? error.message : String(error);
-      if (reason !== this.#trouble) this.options.onTrouble(reason);
+      if (reason !== this.#trouble) this.options.onError(reason);
       this.#trouble = reason;
       this.#failures++;
       this.#startLater();

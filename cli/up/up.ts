@@ -9,7 +9,7 @@ import type { SecurityLevel } from "../../operator/resources/cluster-security.ts
 import type { AllConfigRules, Resources } from "../../operator/resources/read.ts";
 import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
 import { readText } from "../local/files.ts";
-import { isDataFolderLocked } from "../local/folder-lock.ts";
+import { isDataDirectoryLocked } from "../local/directory-lock.ts";
 import { launchContextOf, watchParent } from "../local/launch-context.ts";
 import { FAILED, lineFor } from "../terminal/exit.ts";
 import { shellCommand } from "../terminal/shell-command.ts";
@@ -85,7 +85,7 @@ export async function up(options: UpOptions): Promise<never> {
   const isRecovered =
     options.recover === true && !isTemporary && (await recoverRunning(folder, { clock: nodeClock, say }));
   // Without another `tidemark up`, this one adopts the running processes.
-  if (isRecovered && (await isDataFolderLocked(folder))) {
+  if (isRecovered && (await isDataDirectoryLocked(folder))) {
     process.stdout.write("recovered the metadata; the cluster keeps running\n");
     process.exit(0);
   }

@@ -119,7 +119,7 @@ export class AdminClient {
     return new RetryBudget(LEADER_RETRY_BUDGET_MS).with(
       () => this.#offsetsAt(places, timestamp),
       (error, isOver) => {
-        if (isOver || !willPass(error)) throw error;
+        if (isOver || !isTransient(error)) throw error;
       },
     );
   }
@@ -139,8 +139,8 @@ export class AdminClient {
     return new Map((await Promise.all(responses)).flat().map((found) => [topicPartitionKey(found), found.offset]));
   }
 
-  /** Partitions of a topic that was just made: another broker than the one that made it may have yet to hear of it. */
-  made(topic: string): Promise<readonly PartitionView[]> {
+  /** The partitions of a topic that was just created. Retries until the metadata has reached the broker. */
+  createdPartitions(topic: string): Promise<readonly PartitionView[]> {
     const look = async (): Promise<readonly PartitionView[]> => {
       const found = (await this.cluster([topic])).topics.get(topic);
       if (found === undefined) throw noSuchTopic(topic);
@@ -171,7 +171,7 @@ const hasNoLeader = ({ topic, partition }: TopicPartition): TidemarkError =>
   new TidemarkError("PEER_UNREACHABLE", `${topic}-${partition} has no leader; see \`tidemark topics show ${topic}\``);
 
 /** Leaders move, and brokers come back. */
-function willPass(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   if (!isTidemarkError(error)) return false;
   return error.isRetriable || LEADER_MOVED.includes(kafkaErrorIn(error)?.errorName ?? "");
 }

@@ -27,7 +27,7 @@ export interface TransactionView extends KnownTransaction {
 
 const RETRY_BUDGET_MS = 10_000;
 /** So that a broker's answer comes soon, however many ids there are. */
-const IDS_A_REQUEST = 1000;
+const IDS_PER_REQUEST = 1000;
 
 type Described = Infer<typeof describeTransactions.response>["transactionStates"][number];
 
@@ -78,7 +78,7 @@ export class TransactionAdmin {
     );
     const ids = transactionStates.map(({ transactionalId }) => transactionalId);
     const found: TransactionView[] = [];
-    while (ids.length > 0) found.push(...(await this.#describeAt(id, broker, ids.splice(0, IDS_A_REQUEST))));
+    while (ids.length > 0) found.push(...(await this.#describeAt(id, broker, ids.splice(0, IDS_PER_REQUEST))));
     return found;
   }
 
@@ -189,8 +189,8 @@ export class TransactionAdmin {
 /** Again while leaders and coordinators move. */
 const withRetries = <T>(attempt: () => Promise<T>): Promise<T> =>
   new RetryBudget(RETRY_BUDGET_MS).with(attempt, (error, isOver) => {
-    const willPass = isTidemarkError(error) && (error.isRetriable || kafkaErrorIn(error)?.isRetriable === true);
-    if (isOver || !willPass) throw error;
+    const isTransient = isTidemarkError(error) && (error.isRetriable || kafkaErrorIn(error)?.isRetriable === true);
+    if (isOver || !isTransient) throw error;
   });
 
 function brokerOf({ brokers }: ClusterView, id: number): Address {

@@ -24,7 +24,7 @@ export interface GroupReadOptions {
 }
 
 const HEARTBEAT_MS = 1000;
-const IDLE_LOOK_MS = 100;
+const IDLE_POLL_MS = 100;
 /** If the coordinator does not confirm in time that the member left, its session expires instead. */
 const LEAVE_MS_MAX = 3000;
 /** Kafka's errors that mean that the group goes on without us, until we join again. */
@@ -80,7 +80,7 @@ export class GroupReader {
       if (this.#failure !== null) throw this.#failure;
       const generation = this.#generation;
       if (generation === null) {
-        await pause(IDLE_LOOK_MS);
+        await pause(IDLE_POLL_MS);
         continue;
       }
       const isOver = (): boolean => options.isOver() || this.#generation !== generation;
@@ -88,7 +88,7 @@ export class GroupReader {
       await this.#reader.read(cursors, { isOver, onRecords: (...some) => this.#take(some, generation, options) });
       // Everything up to the ends is read; a member without partitions has nothing to read at all.
       if (ends !== null && this.#generation === generation) return;
-      if (ends === null && generation.partitions.length === 0) await pause(IDLE_LOOK_MS);
+      if (ends === null && generation.partitions.length === 0) await pause(IDLE_POLL_MS);
     }
   }
 

@@ -4,11 +4,11 @@ import type { Dial } from "./dial.ts";
 import { probeListener } from "./listener-probe.ts";
 
 /** Below the time that clients give a connection. */
-const ANSWER_MS_MAX = 2000;
+const RESPONSE_TIMEOUT_MS = 2000;
 /** Nobody listens there: connecting fails at once, and the client asks another broker. */
 export const NOWHERE_PORT = 0;
 
-interface AnsweringOptions {
+interface ProbingOptions {
   readonly security: ClientSecurity;
   /** For messages, where the address is that of a relay. */
   readonly name?: string;
@@ -19,7 +19,7 @@ interface AnsweringOptions {
  * Leaves out brokers that take connections and never answer. The kernel goes on accepting for a process that is frozen,
  * and clients would try it again and again. `find` rejects for a listener that these settings cannot use.
  */
-export function answeringDial(dial: Dial, { security, name, timeoutMs = ANSWER_MS_MAX }: AnsweringOptions): Dial {
+export function probingDial(dial: Dial, { security, name, timeoutMs = RESPONSE_TIMEOUT_MS }: ProbingOptions): Dial {
   let isFirst = true;
   return {
     known: (address) => dial.known(address),

@@ -26,7 +26,7 @@ export type Acks = -1 | 0 | 1;
 /** How long a leader may wait for its in-sync replicas before it says so. */
 const ACKS_MS_MAX = 5000;
 /** A broker that has not answered by then may be frozen: the current leader is looked up and asked. */
-const ANSWER_MS_MAX = ACKS_MS_MAX + 1000;
+const RESPONSE_TIMEOUT_MS = ACKS_MS_MAX + 1000;
 /** Records are sent again for this long, over changes of leaders. Kafka's clients take the same time. */
 const DELIVERY_MS = 120_000;
 /** Leaders change in less, frozen ones too. After that the user is told what the command waits for. */
@@ -62,7 +62,7 @@ export class TopicProducer {
   #leaders: TopicMetadata | null = null;
   #refreshedAtMs = 0;
   #refreshing: Promise<TopicMetadata> | null = null;
-  #hasToldWait = false;
+  #hasReportedWait = false;
 
   private constructor(client: KafkaClient, options: TopicProducerOptions) {
     this.#client = client;
@@ -73,7 +73,7 @@ export class TopicProducer {
   static async connected(access: BrokerAccess, options: TopicProducerOptions): Promise<TopicProducer> {
     const client = new KafkaClient(access, {
       clientId: "tidemark-produce",
-      requestTimeoutMs: ANSWER_MS_MAX,
+      requestTimeoutMs: RESPONSE_TIMEOUT_MS,
       retries: 5,
       retryDelayMs: 100,
     });
@@ -168,11 +168,11 @@ export class TopicProducer {
     const result = await new RetryBudget(DELIVERY_MS).with(attempt, (error, isOver) => {
       const waitedMs = performance.now() - startedAtMs;
       this.#judge(error, isOver || (isUnknownTopic(error) && waitedMs > unknownMs));
-      if (this.#hasToldWait || waitedMs < SILENT_MS) return;
-      this.#hasToldWait = true;
+      if (this.#hasReportedWait || waitedMs < SILENT_MS) return;
+      this.#hasReportedWait = true;
       this.#options.onWait?.(kafkaErrorIn(error)?.description ?? reasonOf(error));
     });
-    this.#hasToldWait = false;
+    this.#hasReportedWait = false;
     return result;
   }
 

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import path from "node:path";
-import { askJson } from "../../cli/local/json-request.ts";
+import { requestJson } from "../../cli/local/json-request.ts";
 import { type Run, Site, until } from "../../cli/up/testing/site.ts";
 import { readText } from "../../cli/local/files.ts";
 import { operatorAnswers } from "./operator-answers.ts";
@@ -132,7 +132,7 @@ class Asked {
     const { brokers, controller } = this.#site.clusterFile();
     const token = (readText(path.join(this.#site.folder, "token")) ?? "").trim();
     const broker = brokers[0]?.http ?? "";
-    await until(async () => (await askJson(`${broker}/readyz`, { timeoutMs: 5000 }))?.status === 200);
+    await until(async () => (await requestJson(`${broker}/readyz`, { timeoutMs: 5000 }))?.status === 200);
     for (const page of ["/healthz", "/readyz", "/v1/incarnation"]) await this.#page("broker", broker, { page, token });
     for (const page of ["/v1/incarnation", STATUS_PAGE]) {
       await this.#page("controller", controller.url, { page, token });
@@ -144,7 +144,7 @@ class Asked {
   }
 
   async #page(who: string, url: string, { page, ...how }: { page: string; token: string; body?: object }) {
-    const answer = await askJson(url + page, { ...how, timeoutMs: 5000 });
+    const answer = await requestJson(url + page, { ...how, timeoutMs: 5000 });
     if (answer === null || answer.status === 404) return;
     const name = `${how.body === undefined ? "GET" : "POST"} ${page} of a ${who}`;
     this.facts[name] = String(answer.status);

@@ -3,7 +3,7 @@ import path from "node:path";
 import { afterAll, expect, jest, test } from "@jest/globals";
 import { brokerId } from "#base/ids.ts";
 import { controllerOf } from "../../cli/client/running.ts";
-import { askController } from "../../cli/local/controller-client.ts";
+import { requestController } from "../../cli/local/controller-client.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { byKey, LiveSite, linesOf } from "./live-site.ts";
 
@@ -37,7 +37,7 @@ test("with brokersPerNode replicas move apart, and every record outlives the bro
   const first = await site.started("-f", fileWith({}));
   await site.produce("orders", linesOf(500));
   const onOneNode = [{ topic: "orders", partition: 0, replicas: [brokerId(0), brokerId(1)] }];
-  await askController(controllerOf(site.folder), {
+  await requestController(controllerOf(site.folder), {
     kind: "alterReassignments",
     partitions: onOneNode,
     mayChangeReplicationFactor: false,

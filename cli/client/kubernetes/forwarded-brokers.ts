@@ -1,6 +1,6 @@
 import type { KubeConfig } from "@kubernetes/client-node/dist/config.js";
 import { TidemarkError } from "#base/errors.ts";
-import { answeringDial } from "../../../client/network/probing-dial.ts";
+import { probingDial } from "../../../client/network/probing-dial.ts";
 import { reasonOf, throwIfPermanent } from "../../../client/errors.ts";
 import type { ClientSecurity } from "../../../client/security.ts";
 import { type Address, type Dial, directDial } from "../../../client/network/dial.ts";
@@ -22,9 +22,9 @@ export interface ForwardOptions {
 }
 
 const LOCAL_HOST = "127.0.0.1";
-const ANSWER_MS_MAX = 5000;
+const RESPONSE_TIMEOUT_MS = 5000;
 /** Addresses that nobody knows are not looked for more often. */
-const LOOK_REST_MS = 1000;
+const DISCOVERY_INTERVAL_MS = 1000;
 
 const keyOf = ({ host, port }: Address): string => `${host}:${port}`;
 
@@ -34,9 +34,9 @@ export class ForwardedBrokers implements Dial {
   readonly #relays = new Map<number, PodRelay>();
   /** By the address that is advertised. */
   readonly #byAddress = new Map<string, PodRelay>();
-  #answered: PodRelay | null = null;
-  #looking: Promise<void> | null = null;
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
+  #lastResponder: PodRelay | null = null;
+  #discovery: Promise<void> | null = null;
+  #discoveredAtMs = Number.NEGATIVE_INFINITY;
 
   private constructor(options: ForwardOptions) {
     this.#options = options;
@@ -50,7 +50,7 @@ export class ForwardedBrokers implements Dial {
     const forwarded = new ForwardedBrokers(options);
     const reasons: string[] = [];
     for (const broker of options.brokers) {
-      const reason = await forwarded.#askOne(broker).catch((cause: unknown) => {
+      const reason = await forwarded.#discoverFrom(broker).catch((cause: unknown) => {
         forwarded.close();
         throw cause;
       });
@@ -63,7 +63,7 @@ export class ForwardedBrokers implements Dial {
 
   /** host:port of every relay, the one first whose broker answered last. */
   get addresses(): string[] {
-    const first = this.#answered === null ? [] : [this.#answered];
+    const first = this.#lastResponder === null ? [] : [this.#lastResponder];
     const relays = new Set([...first, ...this.#relays.values()]);
     return [...relays].map(({ port }) => `${LOCAL_HOST}:${port}`);
   }
@@ -75,8 +75,8 @@ export class ForwardedBrokers implements Dial {
 
   async find(address: Address): Promise<Address> {
     const isKnown = this.#byAddress.has(keyOf(address)) || this.addresses.includes(keyOf(address));
-    const isRested = performance.now() - this.#lookedAtMs >= LOOK_REST_MS;
-    if (!isKnown && (isRested || this.#looking !== null)) await (this.#looking ??= this.#look());
+    const isDue = performance.now() - this.#discoveredAtMs >= DISCOVERY_INTERVAL_MS;
+    if (!isKnown && (isDue || this.#discovery !== null)) await (this.#discovery ??= this.#discover());
     return this.known(address);
   }
 
@@ -85,29 +85,29 @@ export class ForwardedBrokers implements Dial {
   }
 
   /** Who is there may have changed. That nobody answers shows where the address is used. */
-  async #look(): Promise<void> {
+  async #discover(): Promise<void> {
     try {
-      for (const broker of [...this.#relays.keys()]) if ((await this.#askOne(broker)) === null) break;
+      for (const broker of [...this.#relays.keys()]) if ((await this.#discoverFrom(broker)) === null) break;
     } finally {
-      this.#lookedAtMs = performance.now();
-      this.#looking = null;
+      this.#discoveredAtMs = performance.now();
+      this.#discovery = null;
     }
   }
 
   /** Has one broker name all; null, or why it could not be asked. */
-  async #askOne(broker: number): Promise<string | null> {
+  async #discoverFrom(broker: number): Promise<string | null> {
     const relay = await this.#relayOf(broker);
     relay.fault = null;
     const { security, name } = this.#options;
-    const dial = answeringDial(directDial, { security, name, timeoutMs: ANSWER_MS_MAX });
+    const dial = probingDial(directDial, { security, name, timeoutMs: RESPONSE_TIMEOUT_MS });
     const kafka = new KafkaClient(
       { brokers: [`${LOCAL_HOST}:${relay.port}`], dial, security },
-      { clientId: "tidemark", connectTimeoutMs: ANSWER_MS_MAX, requestTimeoutMs: ANSWER_MS_MAX },
+      { clientId: "tidemark", connectTimeoutMs: RESPONSE_TIMEOUT_MS, requestTimeoutMs: RESPONSE_TIMEOUT_MS },
     );
     try {
       const { brokers } = await kafka.metadata([]);
       for (const found of brokers) this.#byAddress.set(keyOf(found), await this.#relayOf(found.nodeId));
-      this.#answered = relay;
+      this.#lastResponder = relay;
       return null;
     } catch (error) {
       throwIfPermanent(error);

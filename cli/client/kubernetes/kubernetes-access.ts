@@ -23,7 +23,7 @@ interface AccessOptions extends KubeconfigOptions {
   readonly security: ClientSecurity | null;
 }
 
-const ANSWER_MS_MAX = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 const REACHED_MS_MAX = 2000;
 
 /**
@@ -36,7 +36,8 @@ export async function kubernetesAccess(cluster: string, options: AccessOptions):
   const kubeconfig = await readKubeconfig(options, process.env);
   const place = placeOf(cluster, kubeconfig.namespace);
   const client = await clientOf(kubeconfig.config, kubeconfig.context);
-  const ask = (path: string): Promise<ApiAnswer> => client.request({ method: "GET", path, timeoutMs: ANSWER_MS_MAX });
+  const ask = (path: string): Promise<ApiAnswer> =>
+    client.request({ method: "GET", path, timeoutMs: RESPONSE_TIMEOUT_MS });
   try {
     const resource = securedCluster(await clusterAt(kubeconfig, place, ask));
     const outside = await reachedFromHere(resource);

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { readText } from "../local/files.ts";
 
 /** `run/place.json`: which folder of this machine the data was last started in. A copy of it is another one. */
-export interface FolderPlace {
+export interface DirectoryLocation {
   readonly device: string;
   readonly inode: string;
   /** Names this copy; "" for the folder that the cluster was made in, as far as that is known. */
@@ -13,7 +13,7 @@ export interface FolderPlace {
 export const PLACE_FILE = "place.json";
 
 /** What `file` says of an earlier start, and what is true of `folder` now. */
-export function placeOf(folder: string, file: string): { readonly isSame: boolean; readonly now: FolderPlace } {
+export function placeOf(folder: string, file: string): { readonly isSame: boolean; readonly now: DirectoryLocation } {
   const { dev, ino } = statSync(folder, { bigint: true });
   const [device, inode] = [String(dev), String(ino)];
   const before = placeIn(readText(file));
@@ -22,10 +22,10 @@ export function placeOf(folder: string, file: string): { readonly isSame: boolea
   return { isSame, now: { device, inode, copy } };
 }
 
-function placeIn(text: string | null): FolderPlace | null {
+function placeIn(text: string | null): DirectoryLocation | null {
   try {
-    const place = JSON.parse(text ?? "null") as Partial<FolderPlace> | null;
-    return typeof place?.copy === "string" ? (place as FolderPlace) : null;
+    const place = JSON.parse(text ?? "null") as Partial<DirectoryLocation> | null;
+    return typeof place?.copy === "string" ? (place as DirectoryLocation) : null;
   } catch {
     return null;
   }

@@ -18,7 +18,7 @@ function namesOf(folder: string): LockNames {
  * Locks `folder`, which must exist; null when another process holds the lock.
  * @throws TidemarkError DISK_FULL, DISK_FAILED
  */
-export async function lockDataFolder(folder: string): Promise<FolderLock | null> {
+export async function lockDataDirectory(folder: string): Promise<FolderLock | null> {
   try {
     return await acquireLock(namesOf(folder));
   } catch (error) {
@@ -27,5 +27,5 @@ export async function lockDataFolder(folder: string): Promise<FolderLock | null>
 }
 
 /** Whether a process holds the lock of `folder`. */
-export const isDataFolderLocked = async (folder: string): Promise<boolean> =>
+export const isDataDirectoryLocked = async (folder: string): Promise<boolean> =>
   existsSync(folder) && (await isLockHeld(namesOf(folder)));
