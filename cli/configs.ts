@@ -10,7 +10,7 @@ import { assignments } from "./terminal/key-values.ts";
 import { type Output, print } from "./terminal/table.ts";
 import { missing } from "./topics.ts";
 
-export interface ConfigOptions extends ClientOptions {
+interface ConfigOptions extends ClientOptions {
   readonly output: Output;
   readonly topic?: string;
   /** A broker's id, or "all". */

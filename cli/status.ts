@@ -16,7 +16,7 @@ import { endWithReader } from "./terminal/exit.ts";
 import { recoveryAdvice } from "./terminal/shell-command.ts";
 import { idCell, jsonText, type Output, table } from "./terminal/table.ts";
 
-export interface StatusOptions {
+interface StatusOptions {
   readonly data: string;
   readonly output: Output;
 }

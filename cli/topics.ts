@@ -21,7 +21,7 @@ interface TopicOptions extends ClientOptions {
   readonly output: Output;
 }
 
-export interface CreateOptions extends TopicOptions {
+interface CreateOptions extends TopicOptions {
   readonly partitions?: number;
   readonly replicationFactor?: number;
   readonly config: readonly string[];

@@ -10,7 +10,7 @@ import { type Address, addressOf, type Dial } from "./network/dial.ts";
 import type { RequestBody } from "./messages.ts";
 import { pause } from "./retry-budget.ts";
 
-export interface KafkaClientOptions {
+interface KafkaClientOptions {
   /** Used unless the security settings name a client id. */
   readonly clientId: string;
   readonly requestTimeoutMs: number;

@@ -36,7 +36,7 @@ export async function topicMetadata(
   };
 }
 
-export interface OffsetQuery {
+interface OffsetQuery {
   readonly partitions: readonly TopicPartition[];
   /** A time, `EARLIEST` or `LATEST`. */
   readonly timestamp: bigint;

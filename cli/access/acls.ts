@@ -19,7 +19,7 @@ import { endWithReader, warn } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { expectMatchable, spelled, userNameOf } from "./matchable.ts";
 
-export interface AclOptions extends ClientOptions {
+interface AclOptions extends ClientOptions {
   readonly output: Output;
   readonly topic?: string;
   readonly group?: string;

@@ -20,7 +20,7 @@ import { assignments } from "../terminal/key-values.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { nameProblem, rejectName, userNameOf, userProblem } from "./matchable.ts";
 
-export interface QuotaOptions extends ClientOptions {
+interface QuotaOptions extends ClientOptions {
   readonly output: Output;
   readonly user?: string;
   readonly clientId?: string;

@@ -14,11 +14,11 @@ import { type Output, print } from "../terminal/table.ts";
 import { rejectName, userProblem } from "./matchable.ts";
 import { passwordIn } from "./password-file.ts";
 
-export interface UserOptions extends ClientOptions {
+interface UserOptions extends ClientOptions {
   readonly output: Output;
 }
 
-export interface PasswordOptions extends UserOptions {
+interface PasswordOptions extends UserOptions {
   readonly passwordFile?: string;
   readonly literal?: boolean;
 }

@@ -11,7 +11,7 @@ import { offsetStart, timeStart } from "./start-offset.ts";
 import type { Start } from "../../client/consumer/start-position.ts";
 import { type Cursor, TopicReader } from "../../client/consumer/topic-reader.ts";
 
-export interface ConsumeOptions extends ClientOptions {
+interface ConsumeOptions extends ClientOptions {
   readonly group?: string;
   readonly offset?: string;
   /** Another name of `offset`. */

@@ -12,7 +12,7 @@ import { type Output, print } from "../terminal/table.ts";
 import { skipCommand } from "./damage-report.ts";
 import { damagedPartitions, requestSkip } from "../../client/admin/damage-requests.ts";
 
-export interface SkipOptions extends ClientOptions {
+interface SkipOptions extends ClientOptions {
   readonly output: Output;
   readonly partition: number;
   readonly offsets?: string;

@@ -13,7 +13,7 @@ interface GroupOptions extends ClientOptions {
   readonly output: Output;
 }
 
-export interface ResetOptions extends GroupOptions {
+interface ResetOptions extends GroupOptions {
   readonly topic: string;
   readonly partition?: number;
   readonly to: string;

@@ -2,7 +2,7 @@ import { TidemarkError } from "#base/errors.ts";
 import { momentOf } from "../terminal/times.ts";
 
 /** What is known of one partition when its offset is to be reset. */
-export interface KnownOffsets {
+interface KnownOffsets {
   readonly beginning: bigint;
   readonly end: bigint;
   /** Null when nothing was committed. */
@@ -12,7 +12,7 @@ export interface KnownOffsets {
 }
 
 /** Where a group's offsets are to go. What would lie outside the log is moved to its nearer end. */
-export type ResetTarget =
+type ResetTarget =
   | { readonly kind: "place"; offset(known: KnownOffsets): bigint }
   | { readonly kind: "time"; readonly timestampMs: bigint; offset(known: KnownOffsets): bigint };
 

@@ -10,7 +10,7 @@ import { caCertificatesOf } from "./tls-files.ts";
 export const PASSWORD_FILE = "admin-password";
 
 /** What a user of the cluster in a data folder connects with; `mechanism` undefined: nobody has to log in. */
-export interface LocalClientAccess extends Omit<ClientAccess, "login"> {
+interface LocalClientAccess extends Omit<ClientAccess, "login"> {
   readonly mechanism: PasswordMechanism | undefined;
 }
 

@@ -5,7 +5,7 @@ import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { requestJson } from "./json-request.ts";
 
 /** What the controller answers to GET /v1/standing, as far as it is used here. */
-export interface ControllerStanding {
+interface ControllerStanding {
   readonly clusterId: string;
   /** `starting`, `active`, `storeUnreachable`, `blocked` or `ended`. */
   readonly condition: string;

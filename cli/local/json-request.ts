@@ -4,7 +4,7 @@ import type { Credentials } from "#adapters/tls/credentials.ts";
 const BODY_BYTES_MAX = 256 * 1024 * 1024;
 
 /** JsonResponse of a process on this machine; null when it does not answer in time, or not in JSON. */
-export interface JsonResponse {
+interface JsonResponse {
   readonly status: number;
   readonly body: unknown;
 }

@@ -9,7 +9,7 @@ const POLL_INTERVAL_MS = 250;
 /** A hang-up reaches all processes of a terminal, one after another. */
 const HANGUP_MS_MAX = 500;
 
-export interface LaunchContext {
+interface LaunchContext {
   /** It was told to go on without its terminal. */
   readonly outlivesTerminal: boolean;
   /** The shell between npm and us; null when there is none. npm tells that shell alone when it is to end. */

@@ -4,7 +4,7 @@ import type { BrokerEntry, ClusterFile, ProcessEntry } from "./cluster-file.ts";
 import { incarnationAt } from "./controller-client.ts";
 
 /** `silent`: the process runs but does not report its incarnation, because it is starting, frozen or overloaded. */
-export type Liveness = "ours" | "silent" | "gone";
+type Liveness = "ours" | "silent" | "gone";
 
 const RESPONSE_TIMEOUT_MS = 1000;
 

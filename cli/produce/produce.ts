@@ -12,7 +12,7 @@ import { Partitioner } from "../../client/producer/partitioner.ts";
 import { RecordSender } from "./record-sender.ts";
 import { type Acks, TopicProducer } from "../../client/producer/topic-producer.ts";
 
-export interface ProduceOptions extends RecordOptions, ClientOptions {
+interface ProduceOptions extends RecordOptions, ClientOptions {
   readonly acks: string;
   readonly compression: CodecName;
 }

@@ -15,7 +15,7 @@ const ROUND_MS = 1000;
 const WAITING_RECORDS_MAX = ROUND_RECORDS_MAX;
 const WAITING_BYTES_MAX = ROUND_BYTES_MAX;
 
-export interface Sending {
+interface Sending {
   readonly producer: Pick<TopicProducer, "leaders" | "send">;
   readonly choice: Partitioner;
 }

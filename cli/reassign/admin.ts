@@ -13,7 +13,7 @@ import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } fro
 import type { Assigned, Candidate } from "./plan.ts";
 
 /** A partition reassignment in progress. */
-export interface Reassignment extends TopicPartition {
+interface Reassignment extends TopicPartition {
   /** The target first, then those that leave. */
   readonly replicas: readonly number[];
   readonly adding: readonly number[];
@@ -27,7 +27,7 @@ export interface Outcome extends TopicPartition {
 }
 
 /** Brokers that are up, and every partition with its target assignment. */
-export interface ClusterLayout {
+interface ClusterLayout {
   readonly candidates: readonly Candidate[];
   readonly partitions: readonly Assigned[];
 }

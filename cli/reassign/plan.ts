@@ -32,7 +32,7 @@ export interface PlanInput {
 }
 
 /** Partitions that want more brokers than may have them. */
-export type PlanProblem = { readonly kind: "tooFewBrokers"; readonly place: TopicPartition; readonly replicas: number };
+type PlanProblem = { readonly kind: "tooFewBrokers"; readonly place: TopicPartition; readonly replicas: number };
 
 /** How many replicas, or preferred leaderships, each broker has: of one topic, and of all. */
 class Load {

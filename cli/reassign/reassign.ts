@@ -14,7 +14,7 @@ export interface ReassignOptions extends ClientOptions {
   readonly output: Output;
 }
 
-export interface PlanOptions extends ReassignOptions {
+interface PlanOptions extends ReassignOptions {
   readonly topic: readonly string[];
   readonly brokers?: readonly number[];
   readonly removeBroker: readonly number[];
@@ -27,12 +27,12 @@ interface OnePartition {
   readonly partition?: number;
 }
 
-export interface StartOptions extends ReassignOptions, OnePartition {
+interface StartOptions extends ReassignOptions, OnePartition {
   readonly replicas?: readonly number[];
   readonly throttle?: number;
 }
 
-export interface CancelOptions extends ReassignOptions, OnePartition {
+interface CancelOptions extends ReassignOptions, OnePartition {
   readonly all?: boolean;
 }
 

@@ -9,7 +9,7 @@ import { type Progressing, ReassignAdmin } from "./admin.ts";
 import { ReassignProgress } from "./progress.ts";
 import type { ReassignOptions } from "./reassign.ts";
 
-export interface MovesOptions extends ReassignOptions {
+interface MovesOptions extends ReassignOptions {
   readonly topic?: string;
   readonly watch?: boolean;
 }

@@ -43,7 +43,7 @@ function folderName(text: string): string {
 export const dataOption = (): Option =>
   new Option("--data <directory>", "data directory of the cluster").argParser(folderName).default(DATA_DEFAULT);
 
-export const bootstrapOption = (): Option =>
+const bootstrapOption = (): Option =>
   new Option(
     "--bootstrap-server, --bootstrap <host:port,…>",
     `bootstrap brokers (default: the brokers of --data, or 127.0.0.1:9092 if ${DATA_DEFAULT} does not exist)`,

@@ -34,7 +34,7 @@ export class StatusLine {
 }
 
 /** How far a stream of records is. */
-export interface Amount {
+interface Amount {
   readonly records: number;
   readonly bytes: number;
   /** 0 … 1; null when nobody knows where it ends. */

@@ -6,7 +6,7 @@ const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, 
  * Reads an ISO 8601 time, also as logs have it: a space for the T, a comma for the point, +0200. Without a zone it is
  * UTC, as for Kafka's own tools. Null when it is none.
  */
-export function timeOf(text: string): number | null {
+function timeOf(text: string): number | null {
   const [, day, time = "00:00", zone = "Z"] = TIME.exec(text) ?? [];
   if (day === undefined) return null;
   const offset = zone

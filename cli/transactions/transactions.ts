@@ -11,7 +11,7 @@ interface TransactionOptions extends ClientOptions {
   readonly output: Output;
 }
 
-export interface AbortOptions extends TransactionOptions {
+interface AbortOptions extends TransactionOptions {
   readonly topic?: string;
   readonly partition?: number;
 }

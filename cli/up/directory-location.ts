@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { readText } from "../local/files.ts";
 
 /** `run/place.json`: which folder of this machine the data was last started in. A copy of it is another one. */
-export interface DirectoryLocation {
+interface DirectoryLocation {
   readonly device: string;
   readonly inode: string;
   /** Names this copy; "" for the folder that the cluster was made in, as far as that is known. */

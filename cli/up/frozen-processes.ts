@@ -10,7 +10,7 @@ export interface Watched {
   readonly process: Pick<SupervisedProcess, "pid" | "options" | "end">;
 }
 
-export interface FrozenProcessesOptions<W extends Watched> {
+interface FrozenProcessesOptions<W extends Watched> {
   readonly processes: () => readonly W[];
   answers(watched: W): Promise<boolean>;
   /** Brokers that the controller counts as gone; none while it does not answer. */

@@ -38,7 +38,7 @@ import { startWarnings } from "./start-warnings.ts";
 import { type ProcessExit, SupervisedProcess } from "./supervised-process.ts";
 
 /** What `tidemark up` was asked for. */
-export interface LocalOptions {
+interface LocalOptions {
   /** Absolute path of the data folder; made when missing. */
   readonly folder: string;
   /** Null without files: one cluster of three brokers. */
@@ -63,13 +63,13 @@ export interface LocalOptions {
   readonly programs: { readonly controller: string; readonly broker: string };
 }
 
-export interface LocalEndpoints {
+interface LocalEndpoints {
   readonly clock: Clock;
   /** One line for people. */
   say(line: string): void;
 }
 
-export interface Ready {
+interface Ready {
   readonly bootstrap: string;
   /** Base URLs of the HTTP API; none when it is not served. */
   readonly api: readonly string[];

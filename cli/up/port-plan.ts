@@ -7,7 +7,7 @@ const KAFKA_PORT_DEFAULT = 9092;
 /** HTTP ports are looked for this far above the first Kafka port. */
 const HTTP_DISTANCE = 1000;
 
-export interface PortRequest {
+interface PortRequest {
   readonly brokers: number;
   /** First Kafka port; 0 = any free ones; null = as before, else the default. */
   readonly first: number | null;

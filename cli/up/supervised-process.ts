@@ -2,7 +2,7 @@ import type { Clock, Timer } from "#base/clock.ts";
 import { lastLines, sizeOf } from "../local/files.ts";
 import { adoptChild, type Child, type ChildOptions, type Exit, startChild } from "./child-process.ts";
 
-export interface SupervisedOptions extends ChildOptions {
+interface SupervisedOptions extends ChildOptions {
   /** "controller", "broker 2": as people read it. */
   readonly name: string;
   /** Whether it is started again when it dies. */
@@ -32,7 +32,7 @@ const WAIT_MS_MAX = 5000;
 const BANNED = 3;
 
 /** What a process said last for people: its own last line, else the error that Node shows, else whatever came last. */
-export function exitReasonIn(lines: readonly string[]): string {
+function exitReasonIn(lines: readonly string[]): string {
   const own = /^tidemark[ -]\w+: /;
   const said = lines.findLast((line) => own.test(line));
   if (said !== undefined) return said.replace(own, "");

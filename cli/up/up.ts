@@ -16,7 +16,7 @@ import { shellCommand } from "../terminal/shell-command.ts";
 import { recoverRunning } from "./live-recovery.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
-export interface UpOptions {
+interface UpOptions {
   readonly file: readonly string[];
   readonly data: string;
   readonly brokers?: number;

@@ -17,13 +17,13 @@ import { EARLIEST, LATEST } from "../topic-metadata.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition } from "../topic-partition.ts";
 import { assignedPartitions } from "./member-assignment.ts";
 
-export interface Bounds {
+interface Bounds {
   readonly beginning: bigint;
   readonly end: bigint;
 }
 
 /** A member of a group, with what it was given. */
-export interface MemberView {
+interface MemberView {
   readonly id: string;
   readonly instanceId: string | null;
   readonly clientId: string;
@@ -32,11 +32,11 @@ export interface MemberView {
 }
 
 /** "consumer": of KIP-848. */
-export type GroupKind = (typeof KINDS)[number];
+type GroupKind = (typeof KINDS)[number];
 
 const KINDS = ["classic", "consumer", "share"] as const;
 
-export interface ListedGroup {
+interface ListedGroup {
   readonly id: string;
   readonly state: string;
   readonly protocolType: string;

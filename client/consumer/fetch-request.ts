@@ -5,7 +5,7 @@ import type { KafkaClient } from "../kafka-client.ts";
 import { int64Of } from "../messages.ts";
 import type { Aborted } from "./aborted-batches.ts";
 
-export interface FetchOptions {
+interface FetchOptions {
   readonly leader: Address;
   readonly topic: string;
   readonly topicId: string;

@@ -8,7 +8,7 @@ import type { ReadRecord } from "./read-record.ts";
 import { type Start, startIn } from "./start-position.ts";
 import { type Cursor, RETRY_BUDGET_MS, type TopicReader } from "./topic-reader.ts";
 
-export interface GroupOptions {
+interface GroupOptions {
   readonly topic: string;
   readonly group: string;
   /** Where nothing is committed, or what is committed is gone. */
@@ -17,7 +17,7 @@ export interface GroupOptions {
   readonly follows: boolean;
 }
 
-export interface GroupReadOptions {
+interface GroupReadOptions {
   isOver(): boolean;
   /** Takes records of one partition; says up to where, exclusively, they may be committed. */
   onRecords(records: readonly ReadRecord[], next: bigint): Promise<bigint>;

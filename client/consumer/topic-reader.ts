@@ -11,7 +11,7 @@ import { chunksOf } from "./fetched-records.ts";
 import type { ReadRecord } from "./read-record.ts";
 import { type Start, startIn } from "./start-position.ts";
 
-export interface ReaderOptions {
+interface ReaderOptions {
   readonly topic: string;
   /** Whom it is read from, for messages. */
   readonly from: string;
@@ -27,7 +27,7 @@ export interface Cursor {
   readonly end: bigint | null;
 }
 
-export interface ReadOptions {
+interface ReadOptions {
   /** Looked at after each answer of a broker. */
   isOver(): boolean;
   /** Records of one partition, in order; the next one's offset is `next`. One call at a time for each partition. */
@@ -35,7 +35,7 @@ export interface ReadOptions {
 }
 
 /** One partition as it is now. */
-export interface PartitionBounds {
+interface PartitionBounds {
   readonly partition: number;
   readonly beginning: bigint;
   readonly end: bigint;

@@ -9,7 +9,7 @@ import { expiryOf, tlsFailure } from "./tls-failure.ts";
  * closes a connection. No probe sends a password or a token.
  */
 
-export type ProbeResult =
+type ProbeResult =
   /** It responds, or it is down, which the client finds out itself. */
   | { readonly kind: "responds" | "unknown" }
   /** It accepts connections and does not respond. */

@@ -13,7 +13,7 @@ import type { RequestBody } from "../messages.ts";
 import type { TokenLogin } from "../security.ts";
 
 type Login = PasswordLogin | TokenLogin;
-export type Send = <Q extends Shape, S extends Shape>(api: Api<Q, S>, body: RequestBody<Q>) => Promise<Infer<S>>;
+type Send = <Q extends Shape, S extends Shape>(api: Api<Q, S>, body: RequestBody<Q>) => Promise<Infer<S>>;
 /** Sends one SASL message and returns the broker's challenge. */
 type Step = (message: string) => Promise<string>;
 

@@ -12,7 +12,7 @@ import type { NewRecord } from "./new-record.ts";
 import { sendProduce, writeBatches } from "./produce-request.ts";
 import { type Part, SharedRequests } from "./shared-requests.ts";
 
-export interface TopicProducerOptions {
+interface TopicProducerOptions {
   readonly topic: string;
   readonly acks: Acks;
   readonly compression: CompressionName;

@@ -3,13 +3,13 @@
  * Kafka's JaasConfig reads it with java.io.StreamTokenizer, whose comments, quotes and escapes apply.
  */
 
-export interface LoginModule {
+interface LoginModule {
   readonly name: string;
   readonly options: ReadonlyMap<string, string>;
 }
 
 /** Problems never quote the text: any part of it may be a password. */
-export type ParsedJaas = LoginModule | { readonly problem: string };
+type ParsedJaas = LoginModule | { readonly problem: string };
 
 /** `text` is null for a character that is neither in a word nor in quotes. */
 interface Token {

@@ -7,7 +7,7 @@ import { type Address, type Dial, directDial } from "../../../client/network/dia
 import { KafkaClient } from "../../../client/kafka-client.ts";
 import { PodRelay } from "./pod-relay.ts";
 
-export interface ForwardOptions {
+interface ForwardOptions {
   readonly config: KubeConfig;
   readonly namespace: string;
   /** Port of the listener in every pod. */
