@@ -26,7 +26,7 @@ const TRUST = {
   "ssl.truststore.certificates": ca.certificate,
 };
 
-/** Responds to the probes' requests with an empty body, and to the library's with the start of a huge response. */
+/** Responds to the probes' requests with an empty body, and to the client's with the start of a huge response. */
 function respond(socket: Socket): void {
   socket.on("error", () => {});
   socket.on("data", (request: Buffer) => {
