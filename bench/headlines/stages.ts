@@ -19,7 +19,7 @@ export interface StageContext extends Context {
 
 export interface Stage {
   readonly name: string;
-  /** The workload that the stage warms up on. A stage without one starts clusters of its own, and measures them cold. */
+  /** The workload that the stage warms up on. A stage without one measures cold clusters of its own. */
   readonly workload?: string;
   /** The stage should end this long after the start of the run. Time that a stage does not use goes to the next one. */
   readonly endsAtSeconds: number;
