@@ -352,7 +352,7 @@ export class Controller {
     const elsewhere = registered.filter((broker) => !this.#hasClusterAddress(broker));
     // In one decision and before any broker registers, so that their addresses are never published.
     if (elsewhere.length > 0) {
-      const reason = "its address no longer belongs to this cluster";
+      const reason = "the broker's address no longer belongs to this cluster";
       this.#onLost(elsewhere.map(({ id: broker, incarnation }) => ({ broker, incarnation, reason })));
     }
     for (const { id: broker, incarnation, http } of registered.filter((one) => !elsewhere.includes(one))) {

@@ -89,7 +89,7 @@ export class Takeover {
     const found = await this.#recovery.result();
     this.#recovery = null;
     if (found === null || this.#isStopped) return null;
-    if (found.kept === null) logger.info("recovering from the metadata store itself");
+    if (found.kept === null) logger.info("no broker has newer metadata; recovering from the metadata store");
     else {
       const { version, rows } = found.kept;
       const what = { version, topics: rows.topics.length, brokers: rows.brokers.length };

@@ -46,7 +46,7 @@ export function addDamageMetrics(metrics: Metrics, measured: MeasuredDamage, rep
     metrics.countersOf(name, help, () => [{ labels: {}, value: measure() }]);
   counter(
     "tidemark_damage_found_total",
-    "Number of times that an intact replica was found damaged or failed.",
+    "Number of times that a previously healthy replica was found to be damaged or to have failed.",
     () => measured.damageFoundCount,
   );
   counter(
@@ -56,7 +56,7 @@ export function addDamageMetrics(metrics: Metrics, measured: MeasuredDamage, rep
   );
   counter(
     "tidemark_repair_ranges_total",
-    "Damaged ranges that were fetched from other replicas.",
+    "Damaged offset ranges that were repaired from other replicas.",
     () => repair.repairedRanges,
   );
   counter("tidemark_repair_bytes_total", "Bytes of records that repair fetched.", () => repair.repairedBytes);

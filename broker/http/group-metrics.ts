@@ -19,7 +19,7 @@ export function addGroupMetrics(metrics: Metrics, lags: () => readonly GroupLag[
   );
   metrics.gauge(
     "tidemark_group_lag_without_series",
-    "Pairs of group and topic without a lag series, because only the pairs with the highest lag are exported.",
+    "Number of group-topic pairs omitted from the lag metric, which exports only the 1,000 with the highest lag.",
     () => [{ labels: {}, value: Math.max(0, lags().length - LAG_SERIES_MAX) }],
   );
 }

@@ -146,7 +146,7 @@ function addPartitions(metrics: Metrics, { replicas }: MeasuredReplicas): void {
   );
   metrics.gauge(
     "tidemark_partitions_without_series",
-    "Partitions led by this broker that exceed the limit of per-partition series.",
+    "Number of partitions led by this broker that are omitted from per-partition metrics (the limit is 10,000).",
     () => {
       let led = 0;
       for (const replica of replicas()) if (isLed(replica)) led += 1;

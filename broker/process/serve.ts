@@ -215,7 +215,7 @@ async function apiOf(broker: Broker, { listeners, api }: ServeOptions, logger: L
   const { authentication } = gateway;
   const mustLogIn = api?.mustLogIn === true || listeners.every(({ logins }) => authenticatesAllClients(logins));
   if (api?.certificates === undefined && apiHandshakeOf({ listeners }).clientCertificates === "required") {
-    logger.warn("the HTTP API rejects every client: all listeners require client certificates, and it has no TLS");
+    logger.warn("the HTTP API rejects every client: client certificates are required, but http.tls is not set");
   }
   return new HttpApi({
     ...gateway,

@@ -197,7 +197,7 @@ export class RepairService {
       this.#logger.info("repaired damaged records from other replicas", fields);
     }
     if (skipped.length > 0) {
-      this.#logger.error("skipped damaged records; they are lost", {
+      this.#logger.error("skipped damaged records at an administrator's request; they are lost", {
         topic,
         partition,
         offsets: describeRanges(skipped),

@@ -361,7 +361,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const topic = this.cluster.topic(topicId)?.name;
     if (topic === undefined) return;
     const namesake = this.#table.getByName(topic, partition);
-    if (namesake !== undefined) this.#setAside(namesake, "another topic has the same name");
+    if (namesake !== undefined)
+      this.#setAside(namesake, "a topic with the same name and another topic id is now assigned to this broker");
     this.#openLater({ topic, topicId, partition });
   }
 

@@ -38,7 +38,7 @@ export class AccessControl {
     this.#logger = ports.logger;
     this.#denials = ports.metrics.counter(
       "tidemark_authorization_denials_total",
-      "Operations denied by ACLs, or that would have been denied while authorization only reports.",
+      "Operations denied by ACLs. In authorization mode Report, operations that would have been denied.",
     );
   }
 

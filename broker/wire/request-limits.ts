@@ -47,7 +47,7 @@ export function limitRequest(reader: Reader, apiName: string): Reader {
 export function decodedBytesOf({ entries, textBytes, repeatedTextBytes }: Reader, apiName: string): number {
   // The handler of ListOffsets never repeats a name.
   if (repeatedTextBytes > REPEATED_TEXT_BYTES_MAX && apiName !== "ListOffsets") {
-    throw new MalformedError(`names of more than ${REPEATED_TEXT_BYTES_MAX} bytes, counted for each nested entry`);
+    throw new MalformedError(`name lengths multiplied by nested entries exceed ${REPEATED_TEXT_BYTES_MAX} bytes`);
   }
   return entries * ENTRY_HEAP_BYTES + 2 * textBytes + Math.min(repeatedTextBytes, REPEATED_TEXT_BYTES_MAX);
 }

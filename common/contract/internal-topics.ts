@@ -47,7 +47,7 @@ export function reservedTopicProblem(name: string): string {
   const first = told.get(name)?.first;
   return first === undefined
     ? `${name} is reserved by Kafka; choose another name`
-    : `${name} is created automatically for ${first}; no action is needed`;
+    : `${name} is an internal topic; it is created automatically when ${first} needs it`;
 }
 
 /** The error message for a change of a coordinators' topic that would lose their state. */

@@ -70,7 +70,7 @@ export class PieceJoiner {
     if (message === null) return message;
     const field = "snapshot" in message ? "snapshot" : "rows";
     const rest = (message as Record<string, unknown>)[field];
-    if (!isObject(rest)) throw malformed("belongs to no message");
+    if (!isObject(rest)) throw malformed("is not followed by a snapshot or an update");
     return { ...message, [field]: { ...rest, topics, partitions } };
   }
 }

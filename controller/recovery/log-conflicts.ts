@@ -56,9 +56,10 @@ export function onConflictChecked(
     if (!isCommitted) return;
     if (verdict === "superseded") {
       links.logger.error(
-        "log conflict resolved: committed records are lost, a later leader epoch replaced them",
+        "log conflict resolved: committed records are lost, because a later leader overwrote their offsets",
         fields,
       );
-    } else links.logger.warn("log conflict resolved: the follower's high watermark or log is wrong", fields);
+    } else
+      links.logger.warn("log conflict resolved: truncating the follower, whose high watermark or log is wrong", fields);
   });
 }

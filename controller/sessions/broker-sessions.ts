@@ -313,7 +313,7 @@ export class BrokerSessions {
     if (verdict === "doubtful" && this.#unverifiedAhead.add(brokerId).size === 1) {
       // A registered broker agrees with the store. Until there is one, a snapshot would overwrite the only evidence.
       if ([...this.#sessions.keys()].some((other) => other !== brokerId)) return null;
-      const reason = `the metadata of broker ${brokerId} has no checksum and is ahead of the store`;
+      const reason = `broker ${brokerId} reports an unverified metadata version that is ahead of the metadata store`;
       return { code: "NOT_READY", reason: `${reason}; waiting for another broker to register` };
     }
     const { version } = state;

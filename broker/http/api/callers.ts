@@ -112,7 +112,7 @@ export class CallerAuthenticator {
 
 const USERS_NOT_LOADED = serviceUnavailable("this broker has not loaded its users yet; try another broker");
 
-const PASSWORDS_OFF: Failed = { kind: "failed", why: "no listener accepts a password from this client" };
+const PASSWORDS_OFF: Failed = { kind: "failed", why: "no listener available to this client accepts passwords" };
 
 /** Authenticates the header's sender. @param listeners  those whose client certificate settings the client meets. */
 async function provenBy(

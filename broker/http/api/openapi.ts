@@ -80,7 +80,7 @@ const paths: Json = {
   "/topics/{topic}": {
     get: get("Get a topic's configuration and partitions.", [topic], answer("The topic.", ref("Topic"))),
     post: {
-      summary: "Produce records. Each record goes to its specified partition, else to that of its key, else to any.",
+      summary: "Produce records. A record without a partition is assigned one by its key hash, if it has a key.",
       parameters: [topic],
       requestBody: records(""),
       responses: produced,

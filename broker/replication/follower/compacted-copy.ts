@@ -25,7 +25,7 @@ export function whenToCopyAgain({ row, log }: CompactedReplica, me: BrokerId): "
 export async function emptyForCopy(replica: CompactedReplica, logger: Logger): Promise<void> {
   const { topic, row, log } = replica;
   const fields = { topic, partition: row.partition, logEnd: log.logEnd, supersededEnd: log.compaction.supersededEnd };
-  logger.warn("compacted log lost its tail; replicating it again", fields);
+  logger.warn("compacted log lost its tail; deleting the local log and replicating it from the leader", fields);
   await log.resetTo(FIRST_OFFSET);
   await replica.lowerHighWatermark();
 }

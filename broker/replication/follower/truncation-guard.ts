@@ -95,7 +95,7 @@ export class TruncationGuard {
     if (this.#reportedAtMs === null) {
       const fields = { topic, partition, from: conflict.from, to: log.logEnd, highWatermark };
       const message =
-        "log conflict: the leader lacks records that may be committed; keeping them until the controller decides";
+        "log conflict: the leader lacks records that may be committed; replication paused until it is resolved";
       if (conflict.isCommitted) logger.warn(message, fields);
       else logger.info(message, fields);
       if (conflict.isCommitted) this.#ports.onLogConflict?.();

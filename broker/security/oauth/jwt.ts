@@ -71,7 +71,7 @@ export class Jwt {
       });
       const expiresAtMs = Number(claims.exp) * 1000;
       if (Number.isFinite(expiresAtMs)) return { kind: "verified", claims, expiresAtMs };
-      return { kind: "rejected", reason: "its claim exp is not a time" };
+      return { kind: "rejected", reason: "its claim exp is not a numeric date" };
     } catch (error) {
       return { kind: "rejected", reason: reasonOf(error, audience) };
     }
@@ -108,12 +108,12 @@ function reasonOf(error: unknown, audience: string): string {
   if (error instanceof errors.JWTExpired) return "it has expired";
   if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is invalid";
   if (error instanceof errors.JOSEAlgNotAllowed) return "its signature algorithm (alg) is not supported";
-  if (error instanceof errors.JWKSNoMatchingKey) return "its key is not for its signature algorithm (alg)";
+  if (error instanceof errors.JWKSNoMatchingKey) return "the signing key does not match its algorithm (alg)";
   if (!(error instanceof errors.JWTClaimValidationFailed)) return "it is malformed, or has an unsupported extension";
   const { claim, reason } = error;
-  if (claim === "aud" && reason === "missing") return "it has no audience (aud); allowMissingAudience accepts that";
+  if (claim === "aud" && reason === "missing") return "it has no aud claim and allowMissingAudience is off";
   if (claim === "aud") return `its audience (aud) does not include ${audience}`;
   if (reason === "missing") return `it lacks the claim ${claim}`;
   if (claim === "iss") return "its issuer (iss) is not the configured issuer";
-  return reason === "invalid" ? `its claim ${claim} is not a time` : `it is not valid yet (${claim})`;
+  return reason === "invalid" ? `its claim ${claim} is not a numeric date` : `it is not valid yet (${claim})`;
 }

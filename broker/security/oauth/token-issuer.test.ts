@@ -99,10 +99,10 @@ describe("a token is accepted", () => {
 describe("a token is refused", () => {
   test.each<[string, object, string]>([
     ["for another audience", { aud: "payments" }, "audience (aud) does not include orders"],
-    ["without an audience", { aud: undefined }, "has no audience (aud)"],
+    ["without an audience", { aud: undefined }, "has no aud claim"],
     ["of another issuer", { iss: "j" }, "not the configured issuer"],
     ["without an end", { exp: undefined }, "lacks the claim exp"],
-    ["that ends in words", { exp: "tomorrow" }, "exp is not a time"],
+    ["that ends in words", { exp: "tomorrow" }, "exp is not a numeric date"],
     ["without a beginning", { iat: undefined }, "lacks the claim iat"],
     ["that has ended", { exp: 1 }, "it has expired"],
     ["that does not count yet", { nbf: 10_000 }, "not valid yet"],
@@ -126,7 +126,9 @@ describe("a token is refused", () => {
   test("by an algorithm that its key is not for", async () => {
     const rsa = new TokenMaker("RS256");
     const text = JSON.stringify({ keys: [{ ...rsa.jwk, alg: "PS256" }] });
-    expect(await whyNot(issuer({ keys: { kind: "text", text } }), rsa.token(claims()))).toContain("not for");
+    expect(await whyNot(issuer({ keys: { kind: "text", text } }), rsa.token(claims()))).toContain(
+      "does not match its algorithm",
+    );
   });
 
   test("with an extension that nobody here knows, and what is no token at all", async () => {

@@ -66,7 +66,7 @@ export class TokenIssuer {
     }
     const { audience, allowsMissingAudience = false } = this.#rules;
     const issuer = this.#rules.issuer ?? keys.issuer;
-    if (issuer === null) return reject("no issuer is configured, and the key document does not specify one");
+    if (issuer === null) return reject("no issuer is configured, and the JWKS has no issuer field");
     const expected = { issuer, audience, allowsMissingAudience, nowMs: this.#clock.now(), clockSkewMs: SKEW_MS };
     const result = await jwt.verify(keys, expected);
     return result.kind === "rejected" ? reject(result.reason) : this.#userOf(result.claims, result.expiresAtMs);

@@ -95,7 +95,7 @@ export class TokenIssuers {
 export function addOauthMetrics(metrics: Metrics, issuers: Pick<TokenIssuers, "keyCounts">): void {
   metrics.gauge(
     "tidemark_oauth_keys",
-    "Signing keys that the broker holds for an OAuth issuer. At 0 its clients cannot authenticate, and a roll pauses.",
+    "Signing keys loaded for an OAuth issuer. At 0, its tokens cannot be verified and a rolling restart pauses.",
     () => issuers.keyCounts().map(({ issuer, count }) => ({ labels: { issuer }, value: count })),
   );
 }

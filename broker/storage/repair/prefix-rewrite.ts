@@ -57,7 +57,7 @@ export async function rewritePrefix(job: PrefixRewrite): Promise<void> {
     const state: RewriteState = { open, removed: new Map() };
     await rewriteSegment(job, segment, (batch) => rewritten(job, batch, state));
     for (const [producerId, ranges] of state.removed) {
-      log.logger.error("removed intact records of a transaction whose marker may have been skipped", {
+      log.logger.error("removed intact records of a transaction: its marker may be among the lost offsets", {
         folder: log.folder.path,
         producerId,
         offsets: describeRanges(ranges),

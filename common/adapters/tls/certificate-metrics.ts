@@ -13,7 +13,7 @@ export function addCertificateMetrics(
     );
   metrics.gauge(
     "tidemark_certificate_remaining_seconds",
-    "Time until the certificate expires: of a listener, the HTTP API (http), or inter-broker TLS (processes).",
+    "Time until the certificate expires. The label is a listener name, http (HTTP API) or processes (inter-broker).",
     samples(({ validToMs }) => validToMs - nowMs()),
   );
   metrics.gauge(

@@ -28,7 +28,7 @@ interface Measure {
 
 const SESSION_TIMEOUT = "How long the coordinator waits for a member's heartbeat before it removes the member.";
 const HEARTBEAT_INTERVAL = "Heartbeat interval that the coordinator gives to members.";
-const ASSIGNMENT_INTERVAL = "Minimum time between two assignments of a group.";
+const ASSIGNMENT_INTERVAL = "Minimum time between two computations of a group's partition assignment.";
 
 const measures: readonly Measure[] = [
   {

@@ -118,7 +118,7 @@ export const topicKeys: ConfigKeyDrafts = {
     least: 1,
     most: RECORD_BYTES_MAX,
     synonyms: ["max.decompressed.message.bytes"],
-    doc: "Maximum decompressed size of a record. Below the default, every compressed batch is decompressed.",
+    doc: "Maximum decompressed size of a record. Setting it below the default makes brokers decompress every batch.",
   },
   "max.message.bytes": {
     type: "int",

@@ -8,7 +8,7 @@ import type { State } from "../state.ts";
 const REPEATS_MAX = 10_000;
 const TOO_MANY = {
   errorCode: kafkaErrors.POLICY_VIOLATION,
-  errorMessage: "The filters of this request match the same ACLs too often; send fewer filters.",
+  errorMessage: "The filters overlap and produce too many duplicate matches; send fewer filters per request.",
   deleted: [],
 };
 

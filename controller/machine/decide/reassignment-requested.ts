@@ -81,11 +81,11 @@ const refusals: Readonly<Record<RetargetProblem, Problem>> = {
   repairPending: {
     errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT,
     errorMessage:
-      "The remaining replicas are damaged and may need a replica that would be removed. Retry after the repair.",
+      "This would remove a replica that may have the only intact copy of some records. Retry after the repair.",
   },
   nobodyWouldBeLeft: {
     errorCode: kafkaErrors.INVALID_REPLICA_ASSIGNMENT,
-    errorMessage: "Only replicas that would be removed have every record; wait until another replica is in sync.",
+    errorMessage: "This would remove all replicas known to have every record; wait until another one is in sync.",
   },
 };
 

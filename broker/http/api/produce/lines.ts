@@ -185,7 +185,7 @@ class LineIntake {
         }
         const errorCode = outcome.isRetriable ? KAFKA_RETRIABLE_ERROR : KAFKA_ERROR;
         text += `${JSON.stringify({ ...at, error_code: errorCode, error: outcome.message })}\n`;
-        const stopped = `stopped at line ${this.#lineNumber}: records failed, see above`;
+        const stopped = `stopped at line ${this.#lineNumber}: a batch failed; see the errors earlier in this response`;
         failure = new ApiError({ status: 500, errorCode }, stopped);
       }
     }

@@ -117,7 +117,11 @@ describe("a batch", () => {
   test("that may have been appended reports that on failure, and the next batch starts a new session", async () => {
     world.answers.push("lost", ...Array.from({ length: 1000 }, () => "unsent" as const));
     expect(await after(world.send(0, 1))).toEqual([
-      { kind: "failed", isRetriable: true, message: "the partition leader is unreachable; it may have been appended" },
+      {
+        kind: "failed",
+        isRetriable: true,
+        message: "the partition leader is unreachable; the batch may have been appended",
+      },
     ]);
     world.answers.length = 0;
     expect(await world.send(0, 1)).toEqual([appended(100)]);
@@ -171,7 +175,7 @@ describe("batches of one request", () => {
     const outcomes = await after(world.send(0, 3));
     expect(outcomes.map((outcome) => (outcome.kind === "failed" ? outcome.message : "appended"))).toEqual([
       "appended",
-      "the partition leader is unreachable; it may have been appended",
+      "the partition leader is unreachable; the batch may have been appended",
       "not sent: an earlier batch failed",
     ]);
   });

@@ -123,7 +123,7 @@ export class Producer {
       if (this.#clock.monotonic() >= endMs) {
         // The leader may or may not have recorded this batch's sequence, so the next batch uses a new producer id.
         if (isUnsure) forget(session);
-        return failed(isUnsure ? `${attempt.why}; it may have been appended` : attempt.why, true);
+        return failed(isUnsure ? `${attempt.why}; the batch may have been appended` : attempt.why, true);
       }
       await sleep(this.#clock, PAUSE_MS);
     }
@@ -238,7 +238,7 @@ function judged(
   const why = errorMessage === null ? kafkaErrorName(errorCode) : `${kafkaErrorName(errorCode)}: ${errorMessage}`;
   if (SESSION_ERRORS.has(errorCode)) {
     if (!isUnsure) return { kind: "again", why, mayHaveAppended: false, isSessionUnknown: true };
-    return { kind: "done", outcome: failed(`${why}; it may have been appended`, true) };
+    return { kind: "done", outcome: failed(`${why}; the batch may have been appended`, true) };
   }
   if (isRetriableCode(errorCode)) return again(why, !NOTHING_APPENDED.has(errorCode));
   return { kind: "done", outcome: failed(why, false) };
