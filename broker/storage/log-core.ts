@@ -24,6 +24,7 @@ import { canCloseStateGap, closeStateGap } from "./producers/state-rebuild.ts";
 import type { Segment } from "./segment.ts";
 import { isSyncLimited, SyncSchedule } from "./write/sync-schedule.ts";
 import { Tail, TAIL_BYTES_MAX } from "./write/tail.ts";
+import { unlessFull } from "./files/unless-full.ts";
 
 /** Hears what becomes of the records that were appended to a log. */
 export interface LogListener {
@@ -64,6 +65,9 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   #syncer: LogSyncer | null = null;
   #schedule: SyncSchedule | null = null;
   #writtenWaiters: OffsetWaiters | null = null;
+  #isEpochSaveQueued = false;
+  /** The background save of the leader epochs, once it has left the queue. Never rejects. */
+  #epochSave: Promise<unknown> | null = null;
 
   constructor(options: OpenOptions, { folder, loaded }: { folder: LogFolder; loaded: LoadedLog }) {
     this.folder = folder;
@@ -126,6 +130,22 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.#writtenWaiters?.reached(endOffset);
     this.#raiseAckable();
     this.syncIfDue();
+    if (!this.#isEpochSaveQueued && this.persistence.mustSaveEpochs) void this.#saveEpochsSoon();
+  }
+
+  /**
+   * No CRC covers a batch's leader epoch, so recovery needs durable epochs to verify the unsynced records that
+   * survive a power loss. Acknowledgements do not wait for this.
+   */
+  async #saveEpochsSoon(): Promise<void> {
+    this.#isEpochSaveQueued = true;
+    await this.folder.shared.epochSaves.pass(async () => {
+      this.#isEpochSaveQueued = false;
+      if (this.isClosed || this.failure !== null || this.turns.isCutting) return;
+      this.#epochSave = unlessFull(this.persistence.saveEpochs()).catch((error: unknown) => this.fail(error));
+      await this.#epochSave;
+      this.#epochSave = null;
+    });
   }
 
   onSynced(endOffset: Offset): void {
@@ -181,6 +201,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   async idle(): Promise<void> {
     await this.writer.idle();
     await this.#syncer?.idle();
+    await this.#epochSave;
   }
 
   /** A flush would have nothing to do. */
@@ -223,6 +244,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.isClosed = true;
     this.#schedule?.stop();
     await this.#syncer?.idle();
+    await this.#epochSave;
     try {
       if (isDoomed) await this.turns.idle();
       else if (this.failure === null) await this.#saveAll();

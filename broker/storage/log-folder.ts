@@ -302,6 +302,15 @@ export class LogFolder {
     }
   }
 
+  async syncEpochsCopy(): Promise<void> {
+    const file = await this.shared.disk.open(this.#at(EPOCHS_NAME + CHECKED_SUFFIX));
+    try {
+      await file?.sync();
+    } finally {
+      await file?.close();
+    }
+  }
+
   /** Null when missing or damaged. */
   async readEpochsCopy(): Promise<LeaderEpochCache | null> {
     const content = await this.#read(EPOCHS_NAME + CHECKED_SUFFIX);

@@ -281,7 +281,7 @@ export class PartitionLog {
     for (const [index, end] of ends.entries()) {
       const lastOffset = lastOffsets[index]!;
       const epoch = leaderEpochOf(bytes, at);
-      if (epoch > this.#core.epochs.latest) this.#core.persistence.assignEpoch(epoch, baseOffsetOf(bytes, at));
+      if (epoch > this.#core.epochs.latest) this.#core.epochs.assign(epoch, baseOffsetOf(bytes, at));
       segment.note(
         { lastOffset, maxTimestampMs: newestTimestampOf(bytes, at), sizeBytes: end - at },
         this.#core.config.indexIntervalBytes,
@@ -313,7 +313,7 @@ export class PartitionLog {
 
   /** Records that leader epoch `epoch` starts at the log end, unless it has already started. */
   startEpoch(epoch: LeaderEpoch): void {
-    if (epoch > this.#core.epochs.latest) this.#core.persistence.assignEpoch(epoch, this.#ends.logEnd);
+    this.#core.epochs.assign(epoch, this.#ends.logEnd);
   }
 
   /**
@@ -321,7 +321,7 @@ export class PartitionLog {
    * records of an older epoch at those offsets.
    */
   forgetEmptyEpochs(): void {
-    this.#core.persistence.forgetEmptyEpochs(this.#ends.logEnd);
+    this.#core.epochs.truncateFromEnd(this.#ends.logEnd);
   }
 
   /** The result of OffsetForLeaderEpoch: the greatest epoch ≤ `epoch` and its end; (−1, −1) when unknown. */
@@ -508,9 +508,10 @@ export class PartitionLog {
     this.#core.turns.removed();
     const start = this.#core.segments[0]!.baseOffset;
     this.damage.keepWithin({ from: start, to: this.logEnd });
-    if (this.#core.epochs.truncateFromStart(start)) this.#core.persistence.areEpochsDirty = true;
     this.#remover ??= new SegmentRemover(this.#core);
     await this.#remover.remove(leaving, fileDeleteDelayMs);
+    // The epochs may be saved at any moment, and must describe every segment that a crash would leave.
+    if (this.#core.epochs.truncateFromStart(start)) this.#core.persistence.areEpochsDirty = true;
     await this.#core.persistence.dropSnapshotsBelow(start);
     return count;
   }

@@ -1,5 +1,6 @@
 import { MemoryPool } from "#base/memory-pool.ts";
 import { CoalescedTask } from "#base/coalesced-task.ts";
+import { Semaphore } from "#base/semaphore.ts";
 import { runAtOnce, type TimeSlices } from "#base/time-slices.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
@@ -28,6 +29,8 @@ export class SharedStorage {
   readonly blocks = new MemoryPool(READ_BLOCK_BYTES, READ_BLOCKS_KEPT);
   /** For searches in large batches. */
   readonly slices: Pick<TimeSlices, "run">;
+  /** After a failover all logs save their leader epochs. One at a time leaves the disk to the records. */
+  readonly epochSaves = new Semaphore(1);
   readonly #rootSync = new CoalescedTask(() => this.disk.syncFolder(""));
   #foldersNoted = 0;
   #foldersSynced = 0;

@@ -16,7 +16,7 @@ function voteOn(epoch: number, starts: Readonly<Record<number, number>>) {
   const known = { known: new LeaderEpochCache(), knownEnd: offset(0) };
   const { damaged, epochs, isDoubtful } = voteOnEpochs(
     [stretch(0, 5, 7), stretch(5, 6, epoch), stretch(6, 9, 10)],
-    { ...known, recorded, isChecked: false, recordedEnd: 6, reliableFrom: Infinity },
+    { ...known, recorded, other: null, isChecked: false, recordedEnd: 6, reliableFrom: Infinity },
     { canKeep: () => true, wasDamaged: () => false },
   );
   return { damaged, starts: Object.fromEntries(epochs.entries()), isDoubtful };

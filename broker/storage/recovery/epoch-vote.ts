@@ -20,11 +20,16 @@ export interface EpochEvidence {
   readonly knownEnd: Offset;
   /** Stored epochs that could not be verified, or that cover the unsynced tail. */
   readonly recorded: LeaderEpochCache | null;
+  /** The other file with epochs. Either file may be damaged or out of date. */
+  readonly other: LeaderEpochCache | null;
   /** `recorded` has a valid checksum, although it may be out of date. */
   readonly isChecked: boolean;
-  /** Every epoch below this offset was recorded, although the record may have been lost or damaged since. */
+  /**
+   * Every epoch below this offset was recorded, or has only unsynced records. The record may have been lost or damaged
+   * since.
+   */
   readonly recordedEnd: number;
-  /** From this offset on, `recorded` has a valid checksum and is up to date. */
+  /** From this offset on, `recorded` has a valid checksum and lacks at most the epochs of unsynced records. */
   readonly reliableFrom: number;
 }
 
@@ -78,11 +83,13 @@ export function voteOnEpochs(stretches: readonly Stretch[], evidence: EpochEvide
 
 function judge(
   { epoch, from, to, batches }: Stretch & { epoch: LeaderEpoch },
-  { recorded, isChecked, recordedEnd, reliableFrom }: EpochEvidence,
+  { recorded, other, isChecked, recordedEnd, reliableFrom }: EpochEvidence,
   neighbours: { previous: LeaderEpoch; next(): LeaderEpoch | null | undefined },
 ): "right" | "doubtful" | "wrong" {
   // Damage does not change two batches in the same way.
   if (batches > 1 || recorded?.epochAt(from) === epoch) return "right";
+  // A file that is out of date continues the previous epoch, so it can only confirm the start of an epoch.
+  if (epoch !== neighbours.previous && other?.epochAt(from) === epoch) return "right";
   if (from >= reliableFrom) return "wrong";
   const next = neighbours.next() ?? null;
   // An epoch begins at the same offset in every log, so a record of the next batch's epoch is not out of date.

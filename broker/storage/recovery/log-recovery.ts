@@ -163,8 +163,8 @@ class LogRecovery {
     const stored = await readStoredEpochs(folder, names);
     await this.#restoreFirstSegment(stored);
     if (this.#hasFailed && !this.#isClean) await this.#rewriteUnsynced();
-    const { hasPageCache = false } = this.#options;
-    const log = { segments: this.#segments, trusted: this.#trusted, hasPageCache };
+    const { hasPageCache = false, isOfThisVersion = false } = this.#options;
+    const log = { segments: this.#segments, trusted: this.#trusted, hasPageCache, isOfThisVersion };
     const evidence = await epochEvidence(folder, stored, log);
     this.#epochs = evidence.known.copy();
     const isReady = this.#isClean && evidence.knownEnd === this.#trusted && (await this.#openActive());

@@ -10,11 +10,14 @@ import type { EpochEvidence } from "./epoch-vote.ts";
 
 const PROBE_BYTES = 16 * 1024;
 
-/** The two files with a log's leader epochs. Null: missing or unreadable. */
+/**
+ * The two files with a log's leader epochs. Null: missing or unreadable. Since 0.2.0 both are synced with the first
+ * records of an epoch, or soon after these were written.
+ */
 export interface StoredEpochs {
-  /** `leader-epoch-checkpoint`: synced, without a checksum, and complete up to the recovery point. */
+  /** `leader-epoch-checkpoint`: without a checksum, and complete up to the recovery point. */
   readonly checkpoint: LeaderEpochCache | null;
-  /** Its copy with a checksum: not synced, and written before the first record of each epoch. */
+  /** Its copy with a checksum, written before the first record of each epoch. */
   readonly copy: LeaderEpochCache | null;
 }
 
@@ -33,6 +36,18 @@ export function epochsWithin(epochs: LeaderEpochCache, { from, to }: { from: Off
   return within;
 }
 
+interface RecoveredLog {
+  readonly segments: readonly Segment[];
+  readonly trusted: Offset;
+  readonly hasPageCache: boolean;
+  readonly isOfThisVersion: boolean;
+}
+
+/** Whether the checkpoint has the copy's latest epoch and later ones: the copy is then probably out of date. */
+function continues(checkpoint: LeaderEpochCache, copy: LeaderEpochCache): boolean {
+  return checkpoint.latest > copy.latest && checkpoint.startOf(copy.latest) === copy.startOf(copy.latest);
+}
+
 /**
  * What is known of a log's epochs before its tail is scanned. Below `trusted`, the files are verified if they agree.
  * If they do not, as after an older version has rewritten the checkpoint, each is checked against the log.
@@ -40,26 +55,27 @@ export function epochsWithin(epochs: LeaderEpochCache, { from, to }: { from: Off
 export async function epochEvidence(
   folder: LogFolder,
   { checkpoint, copy }: StoredEpochs,
-  log: { readonly segments: readonly Segment[]; readonly trusted: Offset; readonly hasPageCache: boolean },
+  log: RecoveredLog,
 ): Promise<EpochEvidence & { readonly isVerified: boolean }> {
-  const { segments, trusted, hasPageCache } = log;
+  const { segments, trusted, hasPageCache, isOfThisVersion } = log;
   const range = { from: segments[0]!.baseOffset, to: trusted };
-  const tail = {
-    recorded: copy ?? checkpoint,
-    isChecked: copy !== null,
-    recordedEnd: hasPageCache && copy !== null ? Infinity : trusted,
-    reliableFrom: hasPageCache && copy !== null ? trusted : Infinity,
+  const recordedEnd = isOfThisVersion ? Infinity : trusted;
+  const byCheckpoint = { recorded: checkpoint, other: copy, isChecked: false, recordedEnd, reliableFrom: Infinity };
+  const isReliable = hasPageCache || isOfThisVersion;
+  const byCopy = {
+    recorded: copy,
+    other: checkpoint,
+    isChecked: true,
+    recordedEnd: isReliable ? Infinity : trusted,
+    reliableFrom: isReliable ? trusted : Infinity,
   };
+  const tail = copy === null || (checkpoint !== null && continues(checkpoint, copy)) ? byCheckpoint : byCopy;
   if (checkpoint !== null && copy !== null && epochsWithin(checkpoint, range).equals(epochsWithin(copy, range))) {
     return { ...tail, known: copy, knownEnd: trusted, isVerified: true };
   }
   for (const known of [copy, checkpoint]) {
     if (known === null || !(await agreesWithLog(folder, known, log))) continue;
-    const isCopyStale = known !== copy && copy !== null;
-    const rest = isCopyStale
-      ? { recorded: known, isChecked: false, recordedEnd: trusted, reliableFrom: Infinity }
-      : tail;
-    return { ...rest, known, knownEnd: trusted, isVerified: false };
+    return { ...(known === copy ? tail : byCheckpoint), known, knownEnd: trusted, isVerified: false };
   }
   return { ...tail, known: new LeaderEpochCache(), knownEnd: lowerOffset(range.from, trusted), isVerified: false };
 }
@@ -68,7 +84,7 @@ export async function epochEvidence(
 async function agreesWithLog(
   folder: LogFolder,
   epochs: LeaderEpochCache,
-  { segments, trusted }: { readonly segments: readonly Segment[]; readonly trusted: Offset },
+  { segments, trusted }: RecoveredLog,
 ): Promise<boolean> {
   const from = segments[0]!.baseOffset;
   const boundaries = [from, ...epochs.entries().map(([, start]) => start), trusted];

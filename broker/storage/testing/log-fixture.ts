@@ -40,7 +40,13 @@ export class LogFixture {
     options: Partial<
       Pick<
         OpenOptions,
-        "checkpoint" | "isCleanStart" | "summary" | "hasPageCache" | "hasFailed" | "isNewerThanCheckpoint"
+        | "checkpoint"
+        | "isCleanStart"
+        | "summary"
+        | "hasPageCache"
+        | "hasFailed"
+        | "isNewerThanCheckpoint"
+        | "isOfThisVersion"
       >
     > = {},
   ): Promise<PartitionLog> {
@@ -60,6 +66,7 @@ export class LogFixture {
       hasPageCache: options.hasPageCache ?? false,
       hasFailed: options.hasFailed ?? false,
       isNewerThanCheckpoint: options.isNewerThanCheckpoint ?? false,
+      isOfThisVersion: options.isOfThisVersion ?? false,
       shared: this.shared,
     });
     this.log = log;

@@ -1,4 +1,4 @@
-import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";
@@ -25,10 +25,11 @@ export class LogPersistence {
   /** Whether the epochs of records are other than what their file says. */
   areEpochsDirty: boolean;
   /**
-   * The file may differ in epochs that begin at the log's end. It is written with the next records: recovery forgets
-   * epochs without a record anyway, and every restart begins one in every log.
+   * The version of the epochs that is durable in both files; −1 before this process has saved them. They are
+   * only saved with records: recovery forgets epochs without a record, and every restart begins one in every log.
    */
-  #hasOtherLastEpoch = true;
+  #savedVersion = -1;
+  #saving: Promise<void> | null = null;
   /** The version of the epochs that their copy has; −1 before this process has written it. */
   #copiedVersion = -1;
   #copying: Promise<void> | null = null;
@@ -88,7 +89,7 @@ export class LogPersistence {
       await this.#folder.writeSnapshot(target, what.snapshot);
       this.#snapshots = [...this.#snapshots, target];
     }
-    if (this.areEpochsDirty || this.#hasOtherLastEpoch) await this.writeEpochs();
+    await (this.areEpochsDirty ? this.writeEpochs() : this.saveEpochs());
     await this.#folder.syncEntries();
     if (!isAhead) return;
     this.#recoveryPoint = target;
@@ -98,19 +99,34 @@ export class LogPersistence {
     await this.#dropSnapshots((at) => at < target && !bases.has(at));
   }
 
-  assignEpoch(epoch: LeaderEpoch, start: Offset): void {
-    if (this.#epochs.assign(epoch, start)) this.#hasOtherLastEpoch = true;
-  }
-
-  forgetEmptyEpochs(logEnd: Offset): void {
-    if (this.#epochs.truncateFromEnd(logEnd)) this.#hasOtherLastEpoch = true;
-  }
-
+  /** Writes `leader-epoch-checkpoint`, whatever it is believed to hold. */
   async writeEpochs(): Promise<void> {
+    while (this.#saving !== null) await this.#saving;
     this.areEpochsDirty = false;
-    this.#hasOtherLastEpoch = false;
-    await this.copyEpochs();
-    await this.#folder.writeEpochs(this.#epochs);
+    this.#savedVersion = -1;
+    await this.saveEpochs();
+  }
+
+  get mustSaveEpochs(): boolean {
+    return this.#savedVersion !== this.#epochs.version;
+  }
+
+  /** Makes the current epochs durable, unless they are. Needs no turn, but must not overlap a truncation. */
+  async saveEpochs(): Promise<void> {
+    const { version } = this.#epochs;
+    while (this.#savedVersion < version) await (this.#saving ??= this.#saveOnce());
+  }
+
+  async #saveOnce(): Promise<void> {
+    try {
+      await this.copyEpochs();
+      const { version } = this.#epochs;
+      await this.#folder.syncEpochsCopy();
+      await this.#folder.writeEpochs(this.#epochs);
+      this.#savedVersion = version;
+    } finally {
+      this.#saving = null;
+    }
   }
 
   /**

@@ -16,6 +16,7 @@ export interface SyncedLog {
   /** The segments as they are now, oldest first. */
   readonly segments: readonly Segment[];
   readonly ends: { readonly writtenEnd: Offset };
+  readonly persistence: { saveEpochs(): Promise<void> };
   /** Everything below `endOffset` is synced. */
   onSynced(endOffset: Offset): void;
   fail(error: unknown): void;
@@ -68,6 +69,8 @@ export class LogSyncer {
     for (const segment of [...this.#log.segments]) {
       if (segment.baseOffset < target && segment.isOnDisk) await syncSegment(folder.shared, segment);
     }
+    // Recovery discards a last batch whose epoch is not stored.
+    await this.#log.persistence.saveEpochs();
     await folder.syncEntries();
     this.#log.onSynced(target);
   }

@@ -1,0 +1,86 @@
+import { expect, test } from "@jest/globals";
+import { offset } from "#base/ids.ts";
+import { CHECKED_SUFFIX, EPOCHS_NAME, logName } from "../files/file-names.ts";
+import type { LogConfig } from "../log-config.ts";
+import { putFile } from "../testing/file-damage.ts";
+import { FOLDER, LogFixture } from "../testing/log-fixture.ts";
+
+/** Every batch has one record of three bytes. */
+const BATCH_BYTES = 71;
+const LOWEST_EPOCH_BYTE = 15;
+const COPY = EPOCHS_NAME + CHECKED_SUFFIX;
+const SEGMENT = logName(offset(0));
+
+/** Appends one batch for each epoch, and lets the background work finish. */
+async function append(fixture: LogFixture, epochs: readonly number[]): Promise<void> {
+  for (const epoch of epochs) fixture.append(["abc"], { epoch });
+  await fixture.written();
+  await fixture.clock.advance(0);
+}
+
+async function logOf(epochs: readonly number[], config: Partial<LogConfig> = {}): Promise<LogFixture> {
+  const fixture = new LogFixture(config);
+  await fixture.open();
+  await append(fixture, epochs);
+  return fixture;
+}
+
+const contentOf = ({ disk }: LogFixture, name: string): Uint8Array => disk.contentOf(`${FOLDER}/${name}`)!.slice();
+
+/** The power fails after the kernel has written the segment back, and nothing else. */
+async function losePower(fixture: LogFixture): Promise<void> {
+  const records = contentOf(fixture, SEGMENT);
+  fixture.disk.crash({ losesPageCache: true });
+  await putFile(fixture.disk, SEGMENT, records);
+}
+
+const flipEpoch = ({ disk }: LogFixture, batch: number): void =>
+  disk.corrupt(`${FOLDER}/${SEGMENT}`, batch * BATCH_BYTES + LOWEST_EPOCH_BYTE);
+
+async function recover(fixture: LogFixture, { hasPageCache = false } = {}) {
+  const log = await fixture.open({ hasPageCache, isOfThisVersion: true });
+  const epochs = Array.from({ length: log.logEnd }, (_, at) => log.epochAt(offset(at)));
+  return { epochs, damaged: log.damage.ranges.map(({ from }) => from) };
+}
+
+test.each([
+  ["last batch of an epoch", [0, 0, 0, 1, 1], 2],
+  ["first batch of an epoch", [0, 0, 1, 1, 1], 2],
+  ["only batch of an epoch", [0, 0, 2, 4, 4], 2],
+  ["only batch of the last epoch", [0, 0, 1], 2],
+  ["only batch of a log", [0], 0],
+])("after a power loss, a flipped epoch in the unsynced %s is not adopted", async (_, epochs, batch) => {
+  const fixture = await logOf(epochs);
+  await losePower(fixture);
+  flipEpoch(fixture, batch);
+  expect(await recover(fixture)).toEqual({ epochs: epochs.slice(0, batch), damaged: [] });
+});
+
+test.each([[[2]], [[2, 4]]])("an older copy of the epochs costs no batch of the epochs %j", async (later) => {
+  const fixture = await logOf([0, 0]);
+  const older = contentOf(fixture, COPY);
+  await append(fixture, later);
+  fixture.disk.crash({ losesPageCache: false });
+  await putFile(fixture.disk, COPY, older);
+  expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, ...later], damaged: [] });
+});
+
+test("an older copy with a truncated epoch costs no batch of the epoch that replaced it", async () => {
+  const fixture = await logOf([0, 0, 3]);
+  const older = contentOf(fixture, COPY);
+  await fixture.log.truncateTo(offset(2));
+  await append(fixture, [2]);
+  fixture.disk.crash({ losesPageCache: false });
+  await putFile(fixture.disk, COPY, older);
+  expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 2], damaged: [] });
+});
+
+test("with flush.messages=1 the first batch of an epoch survives a power loss once it is acknowledged", async () => {
+  const fixture = await logOf([0], { flushMessages: 1 });
+  // Other logs keep the background save waiting.
+  void fixture.shared.epochSaves.pass(() => new Promise(() => undefined));
+  await append(fixture, [2]);
+  expect(fixture.log.ackableEnd).toBe(2);
+  fixture.disk.crash({ losesPageCache: true });
+  expect(await recover(fixture)).toEqual({ epochs: [0, 2], damaged: [] });
+});
