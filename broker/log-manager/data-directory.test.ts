@@ -35,6 +35,8 @@ class Directory {
   readonly clock = new FakeClock();
   /** Reads of these paths, and of everything below them, fail with an I/O error until the path is replaced. */
   readonly unreadable = new Set<string>();
+  /** So many of these reads fail before all paths are readable again. */
+  readErrorsLeft = Number.POSITIVE_INFINITY;
   warnings: string[] = [];
   #processes = 0;
 
@@ -89,7 +91,9 @@ class Directory {
   #mount(): Disk {
     const disk = this.disk.mount();
     const checked = <T>(path: string, read: () => Promise<T>): Promise<T> =>
-      this.unreadable.has(path) ? Promise.reject(new TidemarkError("DISK_FAILED", `${path}: EIO`)) : read();
+      this.unreadable.has(path) && this.readErrorsLeft-- > 0
+        ? Promise.reject(new TidemarkError("DISK_FAILED", `${path}: EIO`))
+        : read();
     return {
       ...disk,
       readFile: (path) => checked(path, () => disk.readFile(path)),
@@ -330,6 +334,17 @@ describe("a partition directory", () => {
     await expect(open(false)).rejects.toMatchObject({ code: "LOG_CORRUPT" });
     expect(await directory.disk.list("t-1")).toContain("00000000000000000000.log");
     expect((await open(true)).log.logEnd).toBe(0);
+  });
+
+  test.each([
+    ["checkpoints", "t-1/partition.metadata"],
+    ["t-1/partition.metadata", "checkpoints"],
+  ])("keeps its topic id if five reads of %s fail and %s is lost", async (failing, lost) => {
+    const directory = await Directory.written();
+    for (const path of [lost, "closed-logs"]) await directory.disk.remove(path);
+    directory.unreadable.add(failing);
+    directory.readErrorsLeft = 5;
+    expect((await directory.start()).found.map(({ end }) => end)).toEqual([INTACT.end, INTACT.end]);
   });
 
   test("that is opened late gets its topic id restored", async () => {

@@ -2,7 +2,7 @@ import { TidemarkError } from "#base/errors.ts";
 import { type Offset, type TopicId } from "#base/ids.ts";
 import { DONE } from "#base/empty.ts";
 import { swapFile } from "#ports/disk.ts";
-import { orUnreadable } from "./damage/indexed-place.ts";
+import { orUnreadable, readStored } from "#ports/stored-file.ts";
 import {
   CHECKED_SUFFIX,
   CLEANED_SUFFIX,
@@ -74,7 +74,7 @@ export class LogFolder {
   }
 
   async #storedId(names: readonly string[]): Promise<TopicId | null> {
-    const content = names.includes(METADATA_NAME) ? await this.shared.disk.readFile(this.#at(METADATA_NAME)) : null;
+    const content = names.includes(METADATA_NAME) ? await readStored(this.shared.disk, this.#at(METADATA_NAME)) : null;
     return content === null ? null : decodePartitionMetadata(content);
   }
 
@@ -354,7 +354,7 @@ export class LogFolder {
 
   /** Null if the file is missing or the disk cannot read it. */
   async #read(name: string): Promise<Uint8Array | null> {
-    return await orUnreadable(this.shared.disk.readFile(this.#at(name)), null);
+    return await orUnreadable(readStored(this.shared.disk, this.#at(name)), null);
   }
 
   async #write(name: string, content: Uint8Array): Promise<void> {

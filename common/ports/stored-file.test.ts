@@ -12,9 +12,14 @@ const diskThatFails = (times: number) => ({
 });
 
 test("a transient read error does not make a file count as damaged", async () => {
-  expect(await readOrDamaged(diskThatFails(2), "file")).toEqual(CONTENT);
+  expect(await readOrDamaged(diskThatFails(5), "file")).toEqual(CONTENT);
 });
 
 test("a file that stays unreadable is neither intact nor missing", async () => {
   expect([null, CONTENT]).not.toContainEqual(await readOrDamaged(diskThatFails(Number.POSITIVE_INFINITY), "file"));
+});
+
+test("a shortage of file descriptors says nothing about a file", async () => {
+  const error = new TidemarkError("DISK_FAILED", "too many open files", { cause: { code: "EMFILE" } });
+  await expect(readOrDamaged({ readFile: () => Promise.reject(error) }, "file")).rejects.toBe(error);
 });

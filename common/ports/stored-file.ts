@@ -1,4 +1,4 @@
-import { isTidemarkError } from "../base/errors.ts";
+import { isUnreadable } from "../base/errors.ts";
 import type { Disk } from "./disk.ts";
 
 /** What a check has found wrong with a file. */
@@ -8,20 +8,38 @@ export interface FileProblem {
 }
 
 const UNREADABLE = new Uint8Array([0]);
-/** A transient read error must not discard the last intact copy of a file. */
-const READ_ATTEMPTS = 3;
+const READ_ATTEMPTS = 6;
 
-/** Like `Disk.readFile`, but repeated read errors yield content that no format accepts: the file counts as damaged. */
-export async function readOrDamaged(disk: Pick<Disk, "readFile">, path: string): Promise<Uint8Array | null> {
-  for (let attempt = 1; attempt <= READ_ATTEMPTS; attempt++) {
+/** Repeats a read that the disk fails: a transient error must not discard the last intact copy of anything. */
+export async function retryRead<T>(read: () => Promise<T>, attempts = READ_ATTEMPTS): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
     try {
-      return await disk.readFile(path);
+      return await read();
     } catch (error) {
-      if (!isTidemarkError(error) || error.code !== "DISK_FAILED") throw error;
+      if (attempt === attempts || !isUnreadable(error)) throw error;
     }
   }
-  return UNREADABLE;
 }
+
+/** The result of a read, or `fallback` if the disk cannot return the data. */
+export async function orUnreadable<T>(read: Promise<T>, fallback: T): Promise<T> {
+  try {
+    return await read;
+  } catch (error) {
+    if (isUnreadable(error)) return fallback;
+    throw error;
+  }
+}
+
+type FileReader = Pick<Disk, "readFile">;
+
+/** `Disk.readFile` with retries. */
+export const readStored = (disk: FileReader, path: string): Promise<Uint8Array | null> =>
+  retryRead(() => disk.readFile(path));
+
+/** Like `readStored`, but a lasting read error yields content that no format accepts: the file counts as damaged. */
+export const readOrDamaged = (disk: FileReader, path: string): Promise<Uint8Array | null> =>
+  orUnreadable(readStored(disk, path), UNREADABLE);
 
 export const textOf = (content: Uint8Array): string =>
   Buffer.from(content.buffer, content.byteOffset, content.length).toString();

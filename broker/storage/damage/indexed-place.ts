@@ -1,5 +1,5 @@
-import { isTidemarkError } from "#base/errors.ts";
 import type { Offset } from "#base/ids.ts";
+import { orUnreadable } from "#ports/stored-file.ts";
 import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf, MAGIC_V2, magicOf } from "../../wire/records/record-batch.ts";
 import type { OffsetEntry } from "../indexes/offset-index.ts";
 import type { Segment } from "../segment.ts";
@@ -27,14 +27,4 @@ export async function placeBefore(shared: SharedStorage, segment: Segment, targe
   if (entry === null || entry.offset > target) return startOf(segment);
   const place = await shared.files.use(segment.path, { create: false }, (file) => confirmedPlace(file, entry));
   return place === null || place === missing || place.offset < segment.baseOffset ? startOf(segment) : place;
-}
-
-/** The result of a read, or `fallback` if the disk cannot read the file. */
-export async function orUnreadable<T>(read: Promise<T>, fallback: T): Promise<T> {
-  try {
-    return await read;
-  } catch (error) {
-    if (isTidemarkError(error) && error.code === "DISK_FAILED") return fallback;
-    throw error;
-  }
 }

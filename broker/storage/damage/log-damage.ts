@@ -13,6 +13,7 @@ import {
   withRange,
 } from "#base/offset-ranges.ts";
 import { replaceFile } from "#ports/disk.ts";
+import { readStored } from "#ports/stored-file.ts";
 import { DAMAGED_RANGES_NAME } from "../files/file-names.ts";
 import type { LogFolder } from "../log-folder.ts";
 
@@ -91,7 +92,7 @@ export async function storeDamagedRanges(folder: LogFolder, ranges: OffsetRanges
 
 /** Empty if the file is missing or damaged. The ranges may be out of date: repair checks them against the segments. */
 export async function loadDamagedRanges(folder: LogFolder): Promise<OffsetRanges> {
-  const content = await folder.shared.disk.readFile(pathIn(folder));
+  const content = await readStored(folder.shared.disk, pathIn(folder));
   return (content === null ? undefined : (decodeCheckedFile(FORMAT, content) as OffsetRanges | undefined)) ?? NO_ITEMS;
 }
 

@@ -1,6 +1,6 @@
-import { isUnreadable } from "#base/errors.ts";
 import { type LeaderEpoch, type Offset, plusRecords } from "#base/ids.ts";
 import type { DiskFile } from "#ports/disk.ts";
+import { orUnreadable } from "#ports/stored-file.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffsetOf,
@@ -196,10 +196,7 @@ async function readAt(file: ReadableFile, position: number, sizeBytes: number): 
 /** Pages that the disk cannot read appear as zeros, so that a read error is one more kind of damaged batch. */
 export function zeroingUnreadable(file: ReadableFile): ReadableFile {
   const attempt = (target: Uint8Array, position: number): Promise<number | null> =>
-    file.read(target, position).catch((error: unknown) => {
-      if (isUnreadable(error)) return null;
-      throw error;
-    });
+    orUnreadable(file.read(target, position), null);
   const readByPage = async (target: Uint8Array, position: number): Promise<number> => {
     for (let at = 0; at < target.length; ) {
       const page = target.subarray(at, at + PAGE_BYTES - ((position + at) % PAGE_BYTES));

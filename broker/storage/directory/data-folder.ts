@@ -33,7 +33,7 @@ import {
 } from "./directory-record.ts";
 import { encodeMetaProperties, META_NAME } from "./meta-properties.ts";
 import { checkOwner, ownerAtStart, stateAtStart } from "./startup.ts";
-import { type FileProblem, readOrDamaged, textOf } from "#ports/stored-file.ts";
+import { type FileProblem, readOrDamaged, readStored, textOf } from "#ports/stored-file.ts";
 import { isDamagedCopy } from "./topic-id.ts";
 import { DAMAGE_NAME, METADATA_NAME } from "../files/file-names.ts";
 import type { LogSummary } from "../recovery/log-summary.ts";
@@ -332,7 +332,7 @@ export class DataFolder {
     const expected = this.#checkpoints.get(folder)?.topicId ?? null;
     const path = `${folder}/${METADATA_NAME}`;
     try {
-      const content = await (expected === null ? this.#disk.readFile(path) : readOrDamaged(this.#disk, path));
+      const content = await (expected === null ? readStored(this.#disk, path) : readOrDamaged(this.#disk, path));
       const topicId = content === null ? null : decodePartitionMetadata(content);
       if (expected === null || topicId === expected) return { topicId, refusal: null };
       if (!isDamagedCopy(topicId, { of: expected })) {

@@ -1,7 +1,8 @@
 import type { Clock } from "#base/clock.ts";
-import { isUnreadable, TidemarkError } from "#base/errors.ts";
+import { TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { NO_ITEMS } from "#base/empty.ts";
+import { orUnreadable } from "#ports/stored-file.ts";
 import { BATCH_HEADER_BYTES } from "../../wire/records/record-batch.ts";
 import { READ_BYTES_MIN, type TakeLimits, takeBatches } from "./batch-take.ts";
 import {
@@ -99,7 +100,7 @@ export class LogReader {
         file.read(target, position);
       return this.#readBatches({ read: readBacklog }, wanted);
     });
-    const read = await reading.catch(nullIfUnreadable);
+    const read = await orUnreadable(reading, null);
     return read === missing ? null : read;
   }
 
@@ -216,11 +217,6 @@ export class LogReader {
 }
 
 type Wanted = TakeLimits["wanted"] & { readonly start: Start };
-
-function nullIfUnreadable(error: unknown): null {
-  if (isUnreadable(error)) return null;
-  throw error;
-}
 
 function ignoreDamage(error: unknown): void {
   if (!isDamageError(error)) throw error;

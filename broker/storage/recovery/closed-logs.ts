@@ -2,7 +2,7 @@ import { crc32c } from "#base/crc32c.ts";
 import { isRefusal, isTidemarkError } from "#base/errors.ts";
 import type { Incarnation, TopicId } from "#base/ids.ts";
 import { type Disk, replaceFile } from "#ports/disk.ts";
-import { orUnreadable } from "../damage/indexed-place.ts";
+import { orUnreadable } from "#ports/stored-file.ts";
 import { logName, TEMPORARY_SUFFIX } from "../files/file-names.ts";
 import type { LogSummary } from "./log-summary.ts";
 

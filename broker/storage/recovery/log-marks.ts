@@ -1,7 +1,7 @@
 import { decodeCheckedFile, encodeCheckedFile } from "#base/checked-file.ts";
 import { higherOffset, lowerOffset, type Offset, offset } from "#base/ids.ts";
 import { type Disk, replaceFile, swapFile } from "#ports/disk.ts";
-import { orUnreadable } from "../damage/indexed-place.ts";
+import { orUnreadable, readStored } from "#ports/stored-file.ts";
 import { CHECKED_SUFFIX } from "../files/file-names.ts";
 
 /*
@@ -33,8 +33,8 @@ async function writeMark(disk: Disk, path: string, mark: { text: Offset[]; copy:
 }
 
 async function readMark(disk: Disk, path: string, count: number): Promise<Mark> {
-  const text = await orUnreadable(disk.readFile(path), new Uint8Array(0));
-  const checked = await orUnreadable(disk.readFile(path + CHECKED_SUFFIX), null);
+  const text = await orUnreadable(readStored(disk, path), new Uint8Array(0));
+  const checked = await orUnreadable(readStored(disk, path + CHECKED_SUFFIX), null);
   const decoded = checked === null ? undefined : decodeCheckedFile(FORMAT, checked);
   const copy = Array.isArray(decoded) && decoded.every(Number.isSafeInteger) ? (decoded as Offset[]) : null;
   if (text === null) return { text, copy };

@@ -10,8 +10,8 @@ import {
   withoutRange,
   withRange,
 } from "#base/offset-ranges.ts";
+import { orUnreadable } from "#ports/stored-file.ts";
 import { finishSwaps } from "../compaction/swap-recovery.ts";
-import { orUnreadable } from "../damage/indexed-place.ts";
 import { loadDamagedRanges, storeDamagedRanges } from "../damage/log-damage.ts";
 import {
   CHECKED_SUFFIX,

@@ -1,5 +1,6 @@
 import { type Offset, plusRecords } from "#base/ids.ts";
-import { confirmedPlace, orUnreadable, startOf } from "../damage/indexed-place.ts";
+import { orUnreadable } from "#ports/stored-file.ts";
+import { confirmedPlace, startOf } from "../damage/indexed-place.ts";
 import { type Gap, surveySegment } from "../damage/segment-survey.ts";
 import { logName } from "../files/file-names.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";

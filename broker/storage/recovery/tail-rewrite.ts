@@ -1,6 +1,7 @@
 import type { Offset } from "#base/ids.ts";
 import type { DiskFile } from "#ports/disk.ts";
-import { orUnreadable, placeBefore } from "../damage/indexed-place.ts";
+import { orUnreadable } from "#ports/stored-file.ts";
+import { placeBefore } from "../damage/indexed-place.ts";
 import { PAGE_BYTES } from "../damage/segment-survey.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { Segment } from "../segment.ts";

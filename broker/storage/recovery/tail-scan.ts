@@ -1,6 +1,7 @@
 import { higherOffset, type LeaderEpoch, NO_EPOCH, type Offset, offset, plusRecords } from "#base/ids.ts";
 import type { OffsetRange } from "#base/offset-ranges.ts";
 import type { DiskFile } from "#ports/disk.ts";
+import { orUnreadable } from "#ports/stored-file.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffsetOf,
@@ -11,7 +12,7 @@ import {
   sizeBytesOf,
 } from "../../wire/records/record-batch.ts";
 import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
-import { confirmedPlace, orUnreadable, startOf } from "../damage/indexed-place.ts";
+import { confirmedPlace, startOf } from "../damage/indexed-place.ts";
 import { type Gap, nextGap, type Place, type SurveyHooks, zeroingUnreadable } from "../damage/segment-survey.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { KnownProducers } from "../producers/producer-rebuild.ts";
