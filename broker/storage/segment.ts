@@ -10,8 +10,8 @@ import type { AbortedTransaction } from "./producers/producer-state.ts";
 import type { SharedStorage } from "./shared-storage.ts";
 import { TIME_ENTRY_BYTES, type TimeEntry, TimeIndex } from "./indexes/time-index.ts";
 import type { VerifiedRange } from "./read/verified-range.ts";
+import { OFFSET_DELTA_MAX } from "./offset-delta.ts";
 
-const INT32_MAX = 2 ** 31 - 1;
 /** Index entries that may wait in memory before they are written: about 2 MB of log. */
 const PENDING_ENTRIES_MAX = 512;
 
@@ -140,7 +140,7 @@ export class Segment {
     const held = this.sizeBytes + now.pendingBytes;
     if (held === 0) return false;
     if (held + batch.sizeBytes > now.limits.segmentBytes) return true;
-    if (batch.lastOffset - this.baseOffset > INT32_MAX) return true;
+    if (batch.lastOffset - this.baseOffset > OFFSET_DELTA_MAX) return true;
     if (this.#ageMs(batch.maxTimestampMs, now.nowMs) > this.#longestMs(now.limits)) return true;
     return this.#isIndexFull(now.limits.segmentIndexBytes);
   }

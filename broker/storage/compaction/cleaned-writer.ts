@@ -14,8 +14,8 @@ import type { IndexFile } from "../indexes/index-file.ts";
 import { noTimestamp, Segment } from "../segment.ts";
 import type { SharedStorage } from "../shared-storage.ts";
 import type { TimeEntry } from "../indexes/time-index.ts";
+import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 
-const INT32_MAX = 2 ** 31 - 1;
 const PENDING_ENTRIES_MAX = 4096;
 /** Synced piece by piece, so that no sync is long and others' syncs do not wait for it. */
 const UNSYNCED_BYTES_MAX = 16 * 1024 * 1024;
@@ -89,7 +89,7 @@ export class CleanedWriter {
   addGap(batch: Uint8Array): void {
     const [lastOffset, leaderEpoch] = [lastOffsetOf(batch, 0), leaderEpochOf(batch, 0)];
     const open = this.#gap;
-    if (open !== null && open.leaderEpoch === leaderEpoch && lastOffset - open.baseOffset <= INT32_MAX) {
+    if (open !== null && open.leaderEpoch === leaderEpoch && lastOffset - open.baseOffset <= OFFSET_DELTA_MAX) {
       open.lastOffset = lastOffset;
       this.hasMerged = true;
       return;

@@ -1,6 +1,5 @@
 import type { Offset } from "#base/ids.ts";
-
-const INT32_MAX = 2 ** 31 - 1;
+import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 
 /** One closed segment as compaction sees it. */
 export interface PlannedSegment {
@@ -47,7 +46,7 @@ export function groupSegments<S extends PlannedSegment>(segments: readonly S[], 
     const fits =
       first !== undefined &&
       bytes + segment.sizeBytes <= segmentBytes &&
-      segment.endOffset - 1 - first.baseOffset <= INT32_MAX;
+      segment.endOffset - 1 - first.baseOffset <= OFFSET_DELTA_MAX;
     if (group !== undefined && fits) {
       group.push(segment);
       bytes += segment.sizeBytes;

@@ -15,11 +15,11 @@ import {
   withoutDeadValues,
 } from "./batch-merge.ts";
 import type { Found, SourceCursor } from "./source-cursor.ts";
+import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 
 /** Memory for the keys of tombstones that this replica has removed and another replica still has. */
 const TOMBSTONE_BYTES_MAX = 32 * 1024 * 1024;
 const TOMBSTONE_OVERHEAD_BYTES = 64;
-const INT32_MAX = 2 ** 31 - 1;
 
 /** Contiguous batches for a gap, from `from` to `to`. */
 export interface FetchedRun extends OffsetRange {
@@ -118,7 +118,7 @@ export class GapFill {
       const batch = this.#merge(copiesIn(found), end);
       if (batch === null && batches.length === 0) return holeOf(found, { from, to: end });
       if (batch === null) break;
-      const isFull = sizeBytes + batch.length > maxBytes || end - range.from > INT32_MAX;
+      const isFull = sizeBytes + batch.length > maxBytes || end - range.from > OFFSET_DELTA_MAX;
       if (isFull && batches.length > 0) break;
       batches.push(batch);
       sizeBytes += batch.length;

@@ -13,10 +13,10 @@ import { rewritePrefix } from "./prefix-rewrite.ts";
 import { SegmentEditor } from "./segment-editor.ts";
 import { type Receiver, SourceCursor } from "./source-cursor.ts";
 import type { Source, Supply, SupplyRequest } from "./supply.ts";
+import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 
 /** Fetched batches are written in steps of this size. */
 const STEP_BYTES = 8 * 1024 * 1024;
-const INT32_MAX = 2 ** 31 - 1;
 
 export interface RepairRequest {
   /** All other replicas of the partition, in the order in which they are asked. */
@@ -195,7 +195,7 @@ export class RepairAttempt {
       const found = await this.#locate({ from, to: range.to });
       if (found === null) return;
       from = higherOffset(from, found.gap.start.offset);
-      const to = lowerOffset(lowerOffset(range.to, found.gap.end.offset), plusRecords(from, INT32_MAX));
+      const to = lowerOffset(lowerOffset(range.to, found.gap.end.offset), plusRecords(from, OFFSET_DELTA_MAX));
       await this.#patch(found, this.#placeholders({ from, to }));
       this.editor.hasReshaped = true;
       const visible = { from: higherOffset(from, this.#log.ends.logStart), to };

@@ -14,8 +14,7 @@ import type { Segment } from "../segment.ts";
 import { keepAside } from "./quarantine.ts";
 import { SegmentCopy, SEGMENT_BYTES_MAX } from "./segment-copy.ts";
 import { unlessFull } from "../files/unless-full.ts";
-
-const INT32_MAX = 2 ** 31 - 1;
+import { OFFSET_DELTA_MAX } from "../offset-delta.ts";
 
 /** The log was truncated, compacted or closed, or lost the segment: what the attempt has found is out of date. */
 export class RepairOvertaken extends Error {}
@@ -208,7 +207,7 @@ export class SegmentEditor {
 
   async #mustSplit(segment: Segment, start: Place, next: Place): Promise<boolean> {
     if (start.offset === segment.baseOffset || start.offset >= segment.endOffset) return false;
-    if (next.position > SEGMENT_BYTES_MAX || next.offset - 1 - segment.baseOffset > INT32_MAX) return true;
+    if (next.position > SEGMENT_BYTES_MAX || next.offset - 1 - segment.baseOffset > OFFSET_DELTA_MAX) return true;
     if (next.position <= Math.max(this.#log.config.segmentBytes, segment.sizeBytes)) return false;
     // A marker stays in the segment whose `.txnindex` lists it.
     return (await this.#listedMarkers(segment, { from: start.offset, to: segment.endOffset })).length === 0;
