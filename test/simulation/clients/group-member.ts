@@ -332,7 +332,7 @@ export class SimulatedMember implements GroupMember {
     const { groupId, memberId, groupInstanceId } = this.#who;
     if (memberId === "") return "over";
     // It stops reading before it leaves: the next owner's assignment can arrive before the response.
-    if (this.#held !== null) this.#options.observer.released(groupId, this.#held.member, this.#held.partitions);
+    this.#revoke();
     const members = [{ memberId, groupInstanceId }];
     const answer = await connection.ask(leaveGroup, 5, { groupId, memberId: "", members });
     if (answer === null) return "elsewhere";
