@@ -26,4 +26,7 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 133, isDense: true, story: "a first segment that was lost before the first checkpoint became the log start" },
   { seed: 134, isDense: true, story: "repaired batches whose fsync had failed stayed in the page cache only" },
   { seed: 153, isDense: true, story: "a coordinator that had lost its log end returned an old committed offset" },
+  { seed: 8507, isDense: true, story: "three failed reads of the checkpoints lost the last copy of a topic id" },
+  { seed: 9094, isDense: true, story: "a flipped epoch was adopted after a power loss took the unsynced epochs" },
+  { seed: 9123, isDense: true, story: "an older copy of the epochs made recovery truncate intact batches" },
 ];
