@@ -7,7 +7,7 @@ import { noFaults, type StoreFault } from "./testing/memory-store.ts";
 const refusalOf = (broker: FakeBroker) => broker.received.find((message) => message.type === "refused");
 
 describe("registration", () => {
-  test("a broker is answered with all there is, once its entry is committed", async () => {
+  test("a broker receives all metadata once its registry entry is committed", async () => {
     const cluster = new TestCluster();
     await cluster.start(2);
     const { registered } = cluster.broker(2);
@@ -27,7 +27,7 @@ describe("registration", () => {
     expect(versions.at(-1)).toEqual(cluster.metadata.state.version);
   });
 
-  test("a second process under the id of one that lives is refused; after its death it is taken", async () => {
+  test("a second process with the id of a live broker is rejected, and accepted after that broker dies", async () => {
     const cluster = new TestCluster();
     await cluster.start(2);
     const elsewhere = { host: "h", port: 8900 };
@@ -39,7 +39,7 @@ describe("registration", () => {
     expect(successor.registered).toMatchObject({ brokerEpoch: 3 });
   });
 
-  test("a store that came with a copy leaves the original's brokers alone, and tells nobody of them", async () => {
+  test("a copied store neither contacts the original cluster's brokers nor publishes them", async () => {
     const original = new TestCluster();
     await original.start(2);
     const announced = original.brokers.map((broker) => broker.announced);
@@ -53,7 +53,7 @@ describe("registration", () => {
     expect(original.brokers.map((broker) => broker.announced)).toEqual(announced);
   });
 
-  test("whether the earlier process lives is waited for when it answers nothing", async () => {
+  test("a registration must wait while the previous process is unresponsive but not known to be dead", async () => {
     const cluster = new TestCluster();
     await cluster.start(1);
     cluster.broker(1).process = "silent";
@@ -83,7 +83,7 @@ describe("registration", () => {
     expect(one.isConnected).toBe(false);
   });
 
-  test("another cluster's broker and another contract are refused", async () => {
+  test("a broker of another cluster or with another contract version is rejected", async () => {
     const cluster = new TestCluster();
     await cluster.start(0);
     const foreign = await cluster.join(new FakeBroker(1, { clusterId: "c2" }));
@@ -92,7 +92,7 @@ describe("registration", () => {
     expect(refusalOf(ancient)).toMatchObject({ code: "WRONG_VERSION" });
   });
 
-  test("a stream that speaks garbage, or never registers, is closed", async () => {
+  test("a stream that sends garbage, or never registers, is closed", async () => {
     const cluster = new TestCluster();
     await cluster.start(1);
     const liar = cluster.broker(1);
@@ -106,7 +106,7 @@ describe("registration", () => {
 });
 
 describe("failure detection", () => {
-  test("a process that is gone is replaced as leader within a tenth of a second", async () => {
+  test("a process that has exited is replaced as leader within a tenth of a second", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.createTopic("t", [[1, 2, 3]]);
@@ -116,7 +116,7 @@ describe("failure detection", () => {
     expect(cluster.broker(2).received.at(-1)).toMatchObject({ type: "delta" });
   });
 
-  test("a broken stream alone is no death: the process answers and comes back", async () => {
+  test("a broken stream alone does not fence a broker that responds to probes and reconnects", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.createTopic("t", [[1, 2, 3]]);
@@ -128,7 +128,7 @@ describe("failure detection", () => {
     expect(cluster.row()).toMatchObject({ leader: 1, leaderEpoch: 0, isr: [1, 2, 3] });
   });
 
-  test("a frozen process is replaced when its session ends", async () => {
+  test("a frozen process is replaced when its session expires", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.createTopic("t", [[1, 2, 3]]);
@@ -141,7 +141,7 @@ describe("failure detection", () => {
     expect(cluster.metadata.state.brokers.get(brokerId(1))?.isFenced).toBe(true);
   });
 
-  test("sessions that end together are one decision", async () => {
+  test("sessions that expire together are handled in one decision", async () => {
     const cluster = new TestCluster();
     await cluster.start(4);
     await cluster.createTopic("t", [[1, 2, 3]]);
@@ -153,7 +153,7 @@ describe("failure detection", () => {
     expect(cluster.row()).toMatchObject({ leader: 3, leaderEpoch: 1, isr: [3] });
   });
 
-  test("when most streams break at once a refusal is not trusted before the sessions end", async () => {
+  test("when most streams break at once, a refused connection is not trusted before the sessions expire", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.createTopic("t", [[1, 2, 3]]);
@@ -165,7 +165,7 @@ describe("failure detection", () => {
     expect(cluster.row()).toMatchObject({ leader: 3, isr: [3] });
   });
 
-  test("a controller that stood still itself blames nobody for the silence", async () => {
+  test("a controller that was paused fences no broker for the missed heartbeats", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.createTopic("t", [[1, 2, 3]]);
@@ -177,7 +177,7 @@ describe("failure detection", () => {
     expect(cluster.ends).toEqual([]);
   });
 
-  test("nor does it when it stood still in the middle of judging somebody", async () => {
+  test("a controller that was paused while it probed a broker fences no broker either", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.pass(2500);
@@ -192,7 +192,7 @@ describe("failure detection", () => {
     expect(cluster.metadata.state.brokers.get(brokerId(1))?.isFenced).toBe(false);
   });
 
-  test("a broker whose disk failed leads nothing any more, though its process still answers", async () => {
+  test("a broker whose disk failed loses all leaderships, although its process still responds", async () => {
     const cluster = new TestCluster();
     await cluster.start(2);
     await cluster.createTopic("t", [[1, 2]]);
@@ -203,7 +203,7 @@ describe("failure detection", () => {
 });
 
 describe("a start with other settings", () => {
-  test("takes back that members are synced before any broker may rely on the looser setting", async () => {
+  test("clears `synced` before any broker may rely on the relaxed setting", async () => {
     const strict = new TestCluster({ config: { "log.flush.interval.messages": "1" } });
     await strict.start(2);
     await strict.createTopic("t", [[1, 2]]);
@@ -220,7 +220,7 @@ describe("a start with other settings", () => {
 });
 
 describe("proposals", () => {
-  test("a refusal names the attempt; an accepted one shows as a newer row at every broker", async () => {
+  test("a rejected proposal names the attempt; an accepted one reaches every broker as a newer row", async () => {
     const cluster = new TestCluster();
     await cluster.start(2);
     await cluster.createTopic("t", [[1, 2]]);
@@ -236,7 +236,7 @@ describe("proposals", () => {
     }
   });
 
-  test("what waits while a write is in flight goes into one write", async () => {
+  test("events that arrive while a write is in flight share the next write", async () => {
     let delayMs = 0;
     const faults = { next: (): StoreFault => ({ kind: "none", delayMs }) };
     const cluster = new TestCluster({ faults });
@@ -257,7 +257,7 @@ describe("proposals", () => {
 });
 
 describe("commits", () => {
-  test("nothing is told before it is committed", async () => {
+  test("nothing is published before it is committed", async () => {
     let isHeld = false;
     const faults = { next: (): StoreFault => ({ kind: "none", delayMs: isHeld ? 1000 : 0 }) };
     const cluster = new TestCluster({ faults });
@@ -279,7 +279,7 @@ describe("commits", () => {
   const isElection = (rows: { partitions: readonly { leader: number }[] }): boolean =>
     rows.partitions.some((row) => row.leader === 2);
 
-  test.each([true, false])("an unknown outcome is settled by the same write (landed: %s)", async (landed) => {
+  test.each([true, false])("an unknown outcome is resolved by retrying the same write (landed: %s)", async (landed) => {
     let doubts = 0;
     const faults = {
       next(access: string): StoreFault {
@@ -300,7 +300,7 @@ describe("commits", () => {
     expect(cluster.ends).toEqual([]);
   });
 
-  test("while the store cannot be reached nothing fails over, and all is made up for afterwards", async () => {
+  test("while the store is unreachable nothing fails over, and the controller catches up afterwards", async () => {
     let isReachable = true;
     const faults = { next: (): StoreFault => (isReachable ? { kind: "none" } : { kind: "unreachable" }) };
     const cluster = new TestCluster({ faults });
@@ -320,7 +320,7 @@ describe("commits", () => {
 });
 
 describe("takeover", () => {
-  test("a successor takes a higher epoch, calls the brokers, and elects for those who died meanwhile", async () => {
+  test("a successor takes a higher epoch, announces itself, and replaces leaders that died meanwhile", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.createTopic("t", [[1, 2, 3]]);
@@ -339,7 +339,7 @@ describe("takeover", () => {
     expect(cluster.broker(2).registered).toMatchObject({ controllerEpoch: 2, brokerEpoch: 2 });
   });
 
-  test("brokers that cannot be asked count as alive for a session timeout", async () => {
+  test("brokers that cannot be probed are presumed alive for a session timeout", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.createTopic("t", [[1, 2, 3]]);
@@ -354,7 +354,7 @@ describe("takeover", () => {
     expect(cluster.row().leader).toBe(2);
   });
 
-  test("a predecessor that was paused decides nothing any more, and ends", async () => {
+  test("a predecessor that was paused makes no more decisions, and stops", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.createTopic("t", [[1, 2, 3]]);
@@ -370,7 +370,7 @@ describe("takeover", () => {
     expect(cluster.broker(1).isConnected).toBe(false);
   });
 
-  test("a predecessor without work notices, too", async () => {
+  test("an idle predecessor notices the takeover too", async () => {
     const cluster = new TestCluster();
     await cluster.start(1);
     await cluster.newController().start();
@@ -378,7 +378,7 @@ describe("takeover", () => {
     expect(cluster.ends).toEqual([{ kind: "deposed" }]);
   });
 
-  test("a takeover that a predecessor's last commit overtook is tried again", async () => {
+  test("a takeover that loses a race with a predecessor's last commit is retried", async () => {
     const cluster = new TestCluster();
     await cluster.start(1);
     let isFirst = true;
@@ -399,7 +399,7 @@ describe("takeover", () => {
     expect(successor.status().condition).toBe("active");
   });
 
-  test("a store of another cluster is not taken", async () => {
+  test("a store of another cluster is rejected", async () => {
     const cluster = new TestCluster();
     await cluster.start(1);
     const other = new TestCluster({ metadata: cluster.metadata, clusterId: "c2" });
@@ -407,10 +407,10 @@ describe("takeover", () => {
   });
 });
 
-describe("a store that was set back", () => {
+describe("a store that was rolled back", () => {
   const told = { controllerEpoch: controllerEpoch(7), sequence: 12 };
 
-  test("nothing is decided once a broker was told more than the store knows", async () => {
+  test("the controller halts once a broker has newer metadata than the store", async () => {
     const cluster = new TestCluster();
     await cluster.start(1);
     const witness = await cluster.join(new FakeBroker(2, { metadataVersion: told }));
@@ -424,7 +424,7 @@ describe("a store that was set back", () => {
     expect(cluster.metadata.state.version).toEqual(version);
   });
 
-  test("starting again and again on such a store does not make it trusted", async () => {
+  test("repeated restarts on such a store do not make it trusted", async () => {
     const first = new TestCluster();
     await first.start(1);
     const { version } = first.metadata.state;
@@ -443,7 +443,7 @@ describe("a store that was set back", () => {
 });
 
 describe("planned moves", () => {
-  test("a broker that wishes to stop hands over what it leads, leaves every ISR, and may go", async () => {
+  test("a broker that requests shutdown transfers its leaderships, leaves every ISR, and may stop", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.createTopic("t", [
@@ -457,7 +457,7 @@ describe("planned moves", () => {
     expect(cluster.broker(1).received.at(-1)).toEqual({ type: "shutdownReady" });
   });
 
-  test("a hand-over that nobody answers keeps the leader, and the broker may go all the same", async () => {
+  test("a leadership transfer without a response keeps the leader, and the broker may still stop", async () => {
     const cluster = new TestCluster();
     await cluster.start(2);
     await cluster.createTopic("t", [[1, 2]]);
@@ -471,7 +471,7 @@ describe("planned moves", () => {
     expect(cluster.row()).toMatchObject({ leader: 2, isr: [2] });
   });
 
-  test("leadership goes back to the preferred replica by itself, unless that is switched off", async () => {
+  test("leadership returns to the preferred replica automatically, unless that is disabled", async () => {
     for (const isEnabled of [true, false]) {
       const cluster = new TestCluster({ config: { "auto.leader.rebalance.enable": `${isEnabled}` } });
       await cluster.start(2);
@@ -488,7 +488,7 @@ describe("planned moves", () => {
     }
   });
 
-  test("leadership goes back to a restarted broker only when clients' DNS caches have expired", async () => {
+  test("leadership returns to a restarted broker only when clients' DNS caches have expired", async () => {
     const cluster = new TestCluster({ clientDnsCacheMs: 30_000 });
     await cluster.start(2);
     await cluster.createTopic("t", [[1, 2]]);
@@ -506,7 +506,7 @@ describe("planned moves", () => {
     expect(cluster.row().leader).toBe(1);
   });
 
-  test("a preferred election says what became of each partition", async () => {
+  test("a preferred election reports the outcome for each partition", async () => {
     const cluster = new TestCluster();
     await cluster.start(3);
     await cluster.createTopic("t", [
@@ -528,7 +528,7 @@ describe("planned moves", () => {
 });
 
 describe("administrative requests", () => {
-  test("a call on the control stream is answered under its number", async () => {
+  test("a call on the control stream gets a response with its call number", async () => {
     const cluster = new TestCluster();
     await cluster.start(1);
     cluster.broker(1).say({ type: "admin", call: 9, request: { kind: "allocateProducerIds" } });
@@ -541,7 +541,7 @@ describe("administrative requests", () => {
     expect(cluster.metadata.state.nextProducerId).toBe(1000);
   });
 
-  test("what is posted is checked before it is decided", async () => {
+  test("a posted request is validated before it is decided", async () => {
     const cluster = new TestCluster();
     await cluster.start(1);
     const post = (body: unknown) => cluster.controller.exchangeServer.onPost("/v1/admin", body);
@@ -552,7 +552,7 @@ describe("administrative requests", () => {
     expect((await cluster.controller.exchangeServer.onPost("/other", {})).status).toBe(404);
   });
 
-  test("status names brokers, leaders, and whom an offline partition waits for", async () => {
+  test("status lists brokers, leaders, and the brokers that an offline partition waits for", async () => {
     const cluster = new TestCluster();
     await cluster.start(2);
     await cluster.createTopic("t", [[1]]);

@@ -98,7 +98,7 @@ test.each([1, 2])("broker %d repairs its replica, and later deletes the quaranti
   expect([await brokers.disk(id).list(QUARANTINE_NAME), brokers.exchanges]).toEqual([[], 1]);
 });
 
-test.each(["old", "silent"] as const)("a source that is %s is passed over", async (fault) => {
+test.each(["old", "silent"] as const)("a source that is %s is skipped", async (fault) => {
   const brokers = await Brokers.start();
   brokers.faults.set(2, fault);
   await brokers.damage(1);

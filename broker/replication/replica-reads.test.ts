@@ -5,7 +5,7 @@ import { DamageableLog } from "../storage/testing/damageable-log.ts";
 import { ReplicaReads } from "./replica-reads.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
 
-test("only a read that asks for it skips the CRC of a recent batch, and damage is KAFKA_STORAGE_ERROR", async () => {
+test("a read skips the CRC of a recent batch only on request, and damage is KAFKA_STORAGE_ERROR", async () => {
   const fixture = new DamageableLog();
   const log = await fixture.fill(10);
   fixture.corruptBatch(5);

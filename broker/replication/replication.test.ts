@@ -14,7 +14,7 @@ async function started(replicas: number[], minIsr: number): Promise<TestCluster>
 afterEach(() => expect(cluster.failures).toEqual([]));
 
 describe("a leader and its followers", () => {
-  test("what is produced is on all replicas before it is answered, and the high watermark tells so", async () => {
+  test("produced records are on all replicas before the response, and the high watermark shows it", async () => {
     await started([1, 2, 3], 2);
     const produced = ["a", "b", "c"].map((text) => cluster.produce(1, text));
     expect(produced.map((one) => one.errorCode)).toEqual([null, null, null]);
@@ -26,7 +26,7 @@ describe("a leader and its followers", () => {
     expect(cluster.replica(2).highWatermark).toBe(3);
   });
 
-  test("one follower whose write has not returned holds the ack back", async () => {
+  test("one follower whose write has not returned delays the ack", async () => {
     await started([1, 2, 3], 2);
     cluster.log(3).isStalled = true;
     const produced = cluster.produce(1, "a");
@@ -38,7 +38,7 @@ describe("a leader and its followers", () => {
     expect([produced.errorCode, cluster.replica(1).highWatermark]).toEqual([0, 1]);
   });
 
-  test("the leader's own write counts like any other", async () => {
+  test("the leader's own write is required like any follower's", async () => {
     await started([1, 2, 3], 2);
     cluster.log(1).isStalled = true;
     const produced = cluster.produce(1, "a");
@@ -50,7 +50,7 @@ describe("a leader and its followers", () => {
     expect(produced.errorCode).toBe(0);
   });
 
-  test("consumers read up to the high watermark, nothing beyond it, and are refused beyond the log", async () => {
+  test("consumers read only up to the high watermark, and are rejected beyond the log end", async () => {
     await started([1, 2], 1);
     cluster.produce(1, "a");
     await settle();
@@ -68,7 +68,7 @@ describe("a leader and its followers", () => {
     });
   });
 
-  test("below minIsr acks=all is refused, acks=1 accepted, and the high watermark stands still", async () => {
+  test("below minIsr acks=all is rejected, acks=1 is accepted, and the high watermark does not advance", async () => {
     await started([1, 2, 3], 3);
     await cluster.kill(3);
     const waiting = cluster.produce(1, "a");
@@ -92,7 +92,7 @@ describe("a leader and its followers", () => {
     expect(cluster.replica(1).highWatermark).toBe(2);
   });
 
-  test("a follower that falls behind for the lag time is proposed out, comes back and is proposed in", async () => {
+  test("a follower that lags too long is proposed for removal, and for addition once it catches up", async () => {
     await started([1, 2, 3], 2);
     cluster.log(3).isStalled = true;
     const produced = cluster.produce(1, "a");
@@ -114,7 +114,7 @@ describe("a leader and its followers", () => {
     ).toEqual([1, 2, 3]);
   });
 
-  test("a follower of a partition that was quiet for long has the whole lag time for the next record", async () => {
+  test("a follower of a partition that was idle for long has the full lag time for the next record", async () => {
     await started([1, 2, 3], 2);
     await cluster.clock.advance(60_000);
     cluster.log(3).isStalled = true;
@@ -125,7 +125,7 @@ describe("a leader and its followers", () => {
     expect(cluster.proposals()[0]?.isr.map((one) => one.broker)).toEqual([1, 2]);
   });
 
-  test("a proposal is sent again until it is answered, and refused only by its newest sending", async () => {
+  test("a proposal is resent until it gets a response, and only its newest attempt can be rejected", async () => {
     await started([1, 2], 1);
     await cluster.kill(2);
     await cluster.commit({ isr: [1] as BrokerId[] });
@@ -148,7 +148,7 @@ describe("a leader and its followers", () => {
     expect(leadership?.isr.kind).toBe("pendingExpand");
   });
 
-  test("records in the proposed member count before the controller has answered", async () => {
+  test("the proposed member must have the records even before the controller has responded", async () => {
     await started([1, 2], 1);
     await cluster.kill(2);
     await cluster.commit({ isr: [1] as BrokerId[] });
@@ -167,8 +167,8 @@ describe("a leader and its followers", () => {
   });
 });
 
-describe("a change of leaders", () => {
-  test("the new leader has what was acked, and the old one cuts what nobody else has", async () => {
+describe("a leader change", () => {
+  test("the new leader has all acked records, and the old leader truncates records that only it has", async () => {
     await started([1, 2, 3], 2);
     cluster.produce(1, "a");
     await settle();
@@ -210,7 +210,7 @@ describe("a change of leaders", () => {
     expect(cluster.replica(2).isReadyAsLeader).toBe(true);
   });
 
-  test("the same broker elected again goes on in a new epoch, and its produces wait on", async () => {
+  test("a re-elected broker continues in a new epoch, and its produce requests keep waiting", async () => {
     await started([1, 2], 2);
     cluster.log(2).isStalled = true;
     const produced = cluster.produce(1, "a");
@@ -225,7 +225,7 @@ describe("a change of leaders", () => {
     expect(cluster.log(2).content).toEqual(["0:a@1", "1:b@2"]);
   });
 
-  test("a leader that is deposed without a successor refuses, and comes back", async () => {
+  test("a leader that is deposed without a successor rejects requests, and leads again later", async () => {
     await started([1, 2], 1);
     await cluster.commit({ leader: -1 as BrokerId, isr: [] });
     expect(cluster.replica(1).role).toBe("offline");
@@ -270,7 +270,7 @@ describe("a change of leaders", () => {
   });
 });
 
-describe("a planned move", () => {
+describe("a planned leadership transfer", () => {
   const handOver = () => ({
     type: "handOver" as const,
     topicId: cluster.row.topicId,
@@ -282,7 +282,7 @@ describe("a planned move", () => {
   const ready = () =>
     cluster.said.flatMap(({ message }) => (message.type === "handOverReady" ? [message.isReady] : []));
 
-  test("holds appends until the target has everything, and loses none of them", async () => {
+  test("delays appends until the target has all records, and loses none of them", async () => {
     await started([1, 2], 1);
     cluster.log(2).isStalled = true;
     cluster.append(1, "a", 1);
@@ -303,7 +303,7 @@ describe("a planned move", () => {
     expect(cluster.log(2).content).toEqual(["0:a@1"]);
   });
 
-  test("is given up after half a second, and what was held is appended in its order", async () => {
+  test("is abandoned after half a second, and the delayed batches are appended in order", async () => {
     await started([1, 2], 1);
     cluster.log(2).isStalled = true;
     cluster.append(1, "a", 1);
@@ -317,9 +317,9 @@ describe("a planned move", () => {
   });
 });
 
-describe("a planned move of which nothing is heard after it was ready", () => {
+describe("a planned leadership transfer without a response after it was ready", () => {
   const name = () => ({ topicId: cluster.row.topicId, partition: cluster.row.partition, attempt: 7 });
-  /** The controller's commit takes longer than appends are held. */
+  /** The controller's commit takes longer than appends are delayed. */
   const undecided = async () => {
     await started([1, 2], 1);
     const { leaderEpoch } = cluster.row;
@@ -350,7 +350,7 @@ describe("a planned move of which nothing is heard after it was ready", () => {
     expect(errorCode()).toBe(0);
   });
 
-  test.each(["void", "session"] as const)("is over with a %s: the leader's word alone counts again", async (by) => {
+  test.each(["void", "session"] as const)("ends with a %s: the leader alone acknowledges acks=1 again", async (by) => {
     await undecided();
     if (by === "void") cluster.manager(1).onDirective({ type: "handOverVoid", ...name() });
     else cluster.manager(1).onSession();
@@ -364,7 +364,7 @@ describe("a planned move of which nothing is heard after it was ready", () => {
     expect(code).toBe(0);
   });
 
-  test("is not over with the refusal of an earlier question", async () => {
+  test("does not end with the rejection of an earlier request", async () => {
     const { errorCode } = await undecided();
     cluster.manager(1).onDirective({ type: "handOverVoid", ...name(), attempt: 6 });
     const held = cluster.append(1, "c", 1);
@@ -379,7 +379,7 @@ describe("a planned move of which nothing is heard after it was ready", () => {
 });
 
 describe("a leader whose disk is slow", () => {
-  test("holds appends beyond what may wait for it, and lets them go on in order", async () => {
+  test("delays appends beyond the limit of unwritten bytes, and resumes them in order", async () => {
     await started([1], 1);
     cluster.log(1).isStalled = true;
     const text = "x".repeat(1024 * 1024);
@@ -397,7 +397,7 @@ describe("a leader whose disk is slow", () => {
 });
 
 describe("a segment that cannot be read", () => {
-  test("is answered with an error, and the broker goes on", async () => {
+  test("causes an error response, and the broker keeps running", async () => {
     await started([1, 2], 1);
     cluster.produce(1, "a");
     await settle();
@@ -454,8 +454,8 @@ describe("a follower far behind", () => {
   });
 });
 
-describe("what a broker hosts", () => {
-  test("goes with its topic's deletion, which is confirmed, again in every session", async () => {
+describe("a hosted partition", () => {
+  test("is removed with its topic, and the deletion is confirmed again in every session", async () => {
     await started([1, 2], 1);
     await cluster.deleteTopic();
     expect(cluster.manager(1).get(cluster.row.topicId, 0)).toBeUndefined();
@@ -466,7 +466,7 @@ describe("what a broker hosts", () => {
     expect(confirmed()).toBe(4);
   });
 
-  test("is kept aside, never deleted, when the metadata does not mention it", async () => {
+  test("is set aside, never deleted, when the metadata does not list it", async () => {
     await started([1, 2], 1);
     cluster.forgetTopic();
     cluster.manager(1).onSession();
@@ -476,7 +476,7 @@ describe("what a broker hosts", () => {
     expect(cluster.manager(1).get(cluster.row.topicId, 0)).toBeUndefined();
   });
 
-  test("is what log ends are asked of, and nothing else has any", async () => {
+  test("reports its log end, and other partitions have none", async () => {
     await started([1, 2], 1);
     cluster.produce(1, "a");
     await settle();
@@ -496,7 +496,7 @@ describe("what a broker hosts", () => {
     });
   });
 
-  test("says nothing of a log end while a folder that may hold committed records cannot be opened", async () => {
+  test("reports no log end while a directory that may hold committed records cannot be opened", async () => {
     cluster = new TestCluster([1, 2], { minIsr: 1 });
     const store = cluster.stores.get(2)!;
     const open = store.open.bind(store);
@@ -516,7 +516,7 @@ describe("what a broker hosts", () => {
     expect(ask()).toMatchObject({ ends: [{ topicId, partition, logEnd: 0 }] });
   });
 
-  test("is tried again once in a while where its folder cannot be opened, however many rows come", async () => {
+  test("is retried periodically if its directory cannot be opened, however many rows arrive", async () => {
     cluster = new TestCluster([1, 2], { minIsr: 1 });
     let tries = 0;
     cluster.stores.get(2)!.open = async () => {

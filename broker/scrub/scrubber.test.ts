@@ -41,7 +41,7 @@ test("the scrub finds damage that no client reads, once per interval", async () 
   expect(log.damage.ranges).toEqual([{ from: 6, to: 7 }]);
 });
 
-test("the scrub keeps to its limit on the read rate, and a restart continues its pass", async () => {
+test("the scrub stays within its read rate limit, and a restart continues its pass", async () => {
   const { log, clock, start } = await scrubbed({ intervalMs: HOUR_MS, bytesPerSecondMax: 1024 });
   const first = start();
   await clock.advance(160_000);

@@ -9,7 +9,7 @@ import { VERIFIED_MS_MAX } from "./read/verified-range.ts";
 const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, index) => `v${from + index}`);
 
 describe("appending", () => {
-  test("offsets continue, readers in memory see a batch before it is written, acks only after", async () => {
+  test("offsets are consecutive; a batch is readable before its write, but acked only after", async () => {
     const fixture = new LogFixture();
     const log = await fixture.open();
     let ackable = 0;
@@ -22,7 +22,7 @@ describe("appending", () => {
     expect([log.writtenEnd, ackable, log.syncedEnd]).toEqual([3, 3, 0]);
   });
 
-  test("memory of a batch under 16 KiB is its caller's again: it may be a view on what a socket has read", async () => {
+  test("the caller may reuse the memory of a batch under 16 KiB, such as a socket's buffer", async () => {
     const fixture = new LogFixture();
     const log = await fixture.open();
     for (const length of [100, 5000, 12_000, 16_000]) {
@@ -34,7 +34,7 @@ describe("appending", () => {
     }
   });
 
-  test("with flush.messages=1 only what was synced may be acknowledged", async () => {
+  test("with flush.messages=1 only synced records may be acknowledged", async () => {
     const fixture = new LogFixture({ flushMessages: 1 });
     const log = await fixture.open();
     fixture.append(["a"]);
@@ -46,7 +46,7 @@ describe("appending", () => {
     expect(await fixture.values()).toEqual(["a"]);
   });
 
-  test("flush.ms syncs by itself", async () => {
+  test("flush.ms triggers a sync", async () => {
     const fixture = new LogFixture({ flushMs: 500 });
     const log = await fixture.open();
     fixture.append(["a"]);
@@ -57,7 +57,7 @@ describe("appending", () => {
     expect(log.syncedEnd).toBe(1);
   });
 
-  test("LogAppendTime is stamped and answered", async () => {
+  test("LogAppendTime is stamped and returned", async () => {
     const fixture = new LogFixture({ timestampType: "LogAppendTime" });
     const log = await fixture.open();
     const answer = log.appendAsLeader(batchOf(["a"]), { leaderEpoch: 0 as LeaderEpoch, nowMs: 77_000 });
@@ -69,7 +69,7 @@ describe("appending", () => {
     });
   });
 
-  test("segments roll by size and everything is read back through them", async () => {
+  test("segments roll by size, and all records are read back across them", async () => {
     const fixture = new LogFixture({ segmentBytes: 2000, indexIntervalBytes: 200 });
     const log = await fixture.open();
     log.setTailBytesMax(0);
@@ -103,7 +103,7 @@ describe("appending", () => {
     expect([Math.min(...agesMs) > 500, Math.max(...agesMs) <= 1010]).toEqual([true, true]);
   });
 
-  test("a full disk is told once and acknowledges nothing", async () => {
+  test("a full disk is reported once, and nothing is acknowledged", async () => {
     const fixture = new LogFixture();
     const log = await fixture.open();
     fixture.append(["a"]);
@@ -119,7 +119,7 @@ describe("appending", () => {
 });
 
 describe("following", () => {
-  test("batches of the leader are taken as they are, and bad ones refused whole", async () => {
+  test("the leader's batches are appended unchanged, and invalid ones are rejected entirely", async () => {
     const leader = new LogFixture();
     await leader.open();
     for (const [index, value] of numbered(10).entries()) leader.append([value], { epoch: index < 5 ? 1 : 3 });
@@ -160,7 +160,7 @@ describe("truncation", () => {
     expect(await fixture.values()).toEqual([...numbered(8), "w8"]);
   });
 
-  test("below a synced offset is remembered until that is synced again", async () => {
+  test("below a synced offset is remembered until the log is synced again", async () => {
     const fixture = new LogFixture();
     const log = await fixture.open();
     for (const value of numbered(5)) fixture.append([value]);
@@ -212,7 +212,7 @@ describe("restart", () => {
     expect(await fixture.values()).toEqual(numbered(51));
   });
 
-  test("a torn last write is cut, and the replica is possibly incomplete", async () => {
+  test("a torn last write is truncated, and the replica is possibly incomplete", async () => {
     const fixture = new LogFixture();
     const log = await fixture.open();
     fixture.append(["a"]);
@@ -233,7 +233,7 @@ describe("restart", () => {
     expect(log.ackableEnd).toBe(1);
   });
 
-  test("damage is told again by a start that follows one which died before it could tell", async () => {
+  test("damage is reported again if the previous process crashed before it could report it", async () => {
     const fixture = new LogFixture();
     await fixture.open();
     for (const value of numbered(5)) fixture.append([value]);
@@ -259,7 +259,7 @@ describe("restart", () => {
     expect([fixture.log.logEnd, fixture.recovery.isDamaged]).toEqual([0, true]);
   });
 
-  test("indexes that are missing or wrong are made anew", async () => {
+  test("missing or wrong indexes are rebuilt", async () => {
     const fixture = new LogFixture({ segmentBytes: 3000, indexIntervalBytes: 100 });
     const log = await fixture.open();
     for (const [index, value] of numbered(80).entries()) fixture.append([value], { timestamp: 1000 + index });
@@ -278,7 +278,7 @@ describe("restart", () => {
     }
   });
 
-  test("a folder of another topic is refused, not taken over", async () => {
+  test("a directory of another topic is rejected, not adopted", async () => {
     const fixture = new LogFixture();
     const log = await fixture.open();
     fixture.append(["a"]);
@@ -291,7 +291,7 @@ describe("restart", () => {
   });
 });
 
-describe("what is corrupt on disk", () => {
+describe("corrupt data on disk", () => {
   const path = `${FOLDER}/00000000000000000000.log`;
 
   test("is not served", async () => {
@@ -308,7 +308,7 @@ describe("what is corrupt on disk", () => {
     expect(valuesOf(await log.read(offset(15), { endOffset: log.logEnd, maxBytes: 1 }))).toEqual(["v15"]);
   });
 
-  test("is found by the first read ten minutes after it was written, or read", async () => {
+  test("is found by the first read ten minutes after it was written or last read", async () => {
     const fixture = new LogFixture();
     const log = await fixture.open();
     for (const value of numbered(3)) fixture.append([value]);
@@ -326,7 +326,7 @@ describe("what is corrupt on disk", () => {
   });
 });
 
-describe("a read of batches that are alike", () => {
+describe("a read of batches of equal size", () => {
   /** The sizes of the disk reads for `count` batches, and the size of one batch. */
   const readAll = async (
     count: number,
@@ -347,23 +347,23 @@ describe("a read of batches that are alike", () => {
   };
 
   // The header of the next batch is read too, except after the last batch of the file.
-  test("takes whole ones from the disk, and no part of the next", async () => {
+  test("reads complete batches from disk, and no part of the next batch", async () => {
     const { asked, batchBytes } = await readAll(12, { valueBytes: 100_000, maxBytes: 250_000 });
     expect(asked).toEqual([250_000, ...Array(4).fill(2 * batchBytes + BATCH_HEADER_BYTES), 2 * batchBytes]);
   });
 
-  test("does so also when more is wanted than one read gives", async () => {
+  test("does the same when the request needs more than one read", async () => {
     const { asked, batchBytes } = await readAll(22, { valueBytes: 100_000, maxBytes: 10_000_000 });
     expect(asked).toEqual([READ_BLOCK_BYTES, 10 * batchBytes + BATCH_HEADER_BYTES, 2 * batchBytes]);
   });
 
-  test("reads one that is larger than a block once, and only the first of them by its beginning before", async () => {
+  test("reads a batch larger than a block once, after a partial read of the first batch only", async () => {
     const { asked, batchBytes } = await readAll(2, { valueBytes: READ_BLOCK_BYTES, maxBytes: 1_000_000 });
     expect(asked).toEqual([1_000_000, batchBytes + BATCH_HEADER_BYTES, batchBytes]);
   });
 });
 
-test("a flush that is asked for while the log is cut flushes what is left", async () => {
+test("a flush that is requested during a truncation flushes the remaining records", async () => {
   const fixture = new LogFixture();
   const log = await fixture.open();
   for (const value of numbered(5)) fixture.append([value]);
@@ -379,7 +379,7 @@ test("a flush that is asked for while the log is cut flushes what is left", asyn
   await log.close();
 });
 
-test("what is appended at any moment of a write is written, too", async () => {
+test("a batch that is appended at any moment of a write is written too", async () => {
   const fixture = new LogFixture();
   await fixture.open();
   for (let turns = 0; turns < 60; turns++) {
@@ -391,7 +391,7 @@ test("what is appended at any moment of a write is written, too", async () => {
   expect(fixture.log.writtenEnd).toBe(120);
 });
 
-test("a batch whose length is damaged is reported, not looked for again and again", async () => {
+test("a batch whose length is damaged is reported, not searched for repeatedly", async () => {
   const fixture = new LogFixture();
   const log = await fixture.open();
   for (const value of numbered(2)) fixture.append([value]);

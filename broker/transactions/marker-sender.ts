@@ -19,29 +19,29 @@ export interface MarkerPorts {
   leaderOf(at: TopicPartition): Leader;
 }
 
-/** `written`: every partition has its marker. `fenced`: somebody newer decides. */
+/** `written`: every partition has its marker. `fenced`: there is a newer coordinator or producer epoch. */
 export type MarkerOutcome = "written" | "fenced";
 
 /**
- * The lanes to one broker, with one request under way on each. Markers that come when all are taken go together into
- * the next request. A partition without its followers keeps a request waiting, and the others must not wait behind it.
+ * The lanes to one broker, each with one request in flight. Markers that arrive while all lanes are busy share the next
+ * request. A partition without its followers delays its request, and other partitions must not wait behind it.
  */
 const LANES = ["markers", "markers 2", "markers 3", "markers 4"];
-/** For partitions that did not take their last marker. */
+/** For partitions whose last marker failed. */
 const RETRY_LANES = ["late markers"];
 const REST_MS = 100;
-/** A broker answers after 30 seconds at the latest. */
+/** A broker responds within 30 seconds. */
 const ANSWER_MS_MAX = 40_000;
 
 /**
- * Has the markers of ended transactions written by the leaders of their partitions. Those of many transactions go
- * together in one request to each broker. What is not written is asked for again until it is.
+ * Sends the markers of committed and aborted transactions to the leaders of their partitions. The markers of many
+ * transactions share one request to each broker. A marker is retried until it is written.
  */
 export class MarkerSender {
   readonly #ports: MarkerPorts;
   readonly #state = new MarkerState();
   readonly #waiting = new Map<TxnMarker, (outcome: MarkerOutcome) => void>();
-  /** Lanes with a request under way, by broker. */
+  /** Lanes with a request in flight, by broker. */
   readonly #taken = new Map<BrokerId, Set<string>>();
   #isDue = false;
   #rest: Deadline | null = null;
@@ -69,7 +69,7 @@ export class MarkerSender {
     return this.#state.partitionsOf(txnMarker);
   }
 
-  /** To be called when partitions may have other leaders. */
+  /** Call when partition leaders may have changed. */
   refresh(): void {
     if (this.#state.isResting) this.#wake();
   }
@@ -163,7 +163,7 @@ function requestOf(markers: readonly OwedMarker[]): WriteTxnMarkersRequest["mark
 
 const NO_CODES: ReadonlyMap<string, number> = new Map();
 
-/** Within one request a producer id stands for one transaction. */
+/** Within one request, a producer id identifies one transaction. */
 const nameOf = ({ topic, partition, txnMarker }: OwedMarker): string => `${txnMarker.producerId} ${topic} ${partition}`;
 
 function codesIn({ markers }: WriteTxnMarkersResponse): Map<string, number> {

@@ -47,7 +47,7 @@ const on = (
   { isChanging = false, newProducerId = FRESH as number | null } = {},
 ): Decision => decide({ transaction: state, isChanging }, event, { nowMs: NOW, newProducerId });
 
-/** A decision in a word: a code, or the state that follows with its producer, and the answer to the client. */
+/** A decision as a short string: an error code, or the next state with its producer and the response. */
 function said(decision: Decision): string {
   if (decision.kind === "takesProducerId") return "takes a producer id";
   const { errorCode, producerId, producerEpoch } = decision.answer;
@@ -64,7 +64,7 @@ describe("InitProducerId", () => {
     expected,
   });
 
-  test("gives a new id a new producer id with epoch 0, whoever the producer says that it was", () => {
+  test("gives a new id a new producer id with epoch 0, whatever previous producer the request names", () => {
     expect(said(on(null, init()))).toBe("Empty 900/0 → 900/0");
     expect(said(on(null, init({ producerId: 3, producerEpoch: 4 })))).toBe("Empty 900/0 → 900/0");
     expect(said(on(null, init(), { newProducerId: null }))).toBe("takes a producer id");
@@ -83,14 +83,14 @@ describe("InitProducerId", () => {
     expect(said(on(transaction(status), init(), { isChanging: true }))).toBe("51");
   });
 
-  test("takes over the producer's time-out and forgets its last transaction", () => {
+  test("adopts the producer's timeout and clears its last transaction", () => {
     const decision = on(transaction("CompleteCommit"), init());
     expect(decision).toMatchObject({
       next: { timeoutMs: 2000, startMs: -1, updateMs: NOW, partitions: NO_PARTITIONS },
     });
   });
 
-  test("gives the same answer to a request that is repeated, and refuses any other epoch", () => {
+  test("gives the same response to a retried request, and rejects any other epoch", () => {
     const bumped = on(transaction("CompleteAbort"), init({ producerId: 7, producerEpoch: 3 }));
     if (bumped.kind !== "change") throw new Error("the epoch is bumped");
     expect(said(on(bumped.next, init({ producerId: 7, producerEpoch: 3 })))).toBe("Empty 7/4 → 7/4");
@@ -109,7 +109,7 @@ describe("InitProducerId", () => {
     expect(said(on(transaction("Ongoing"), init({ producerId: 7, producerEpoch: 2 })))).toBe(String(FENCED));
   });
 
-  test("gives another producer id when the epochs are used up, again when it is repeated", () => {
+  test("allocates another producer id when the epochs are exhausted, and returns it to a retry", () => {
     const last = transaction("CompleteCommit", { producerEpoch: 32_766 });
     expect(said(on(last, init(), { newProducerId: null }))).toBe("takes a producer id");
     expect(said(on(last, init()))).toBe("Empty 900/0 → 900/0");
@@ -124,7 +124,7 @@ describe("InitProducerId", () => {
     expect(said(on(state, init({ producerId: 7, producerEpoch: 32_765 })))).toBe(String(FENCED));
   });
 
-  test("uses up one epoch however often a change that was not written is tried again", () => {
+  test("uses up one epoch however often an unwritten change is retried", () => {
     const open = transaction("Ongoing");
     expect([1, 2, 3].map(() => said(on(open, init())))).toEqual(Array(3).fill("PrepareAbort 7/4 → 51"));
   });
@@ -162,7 +162,7 @@ describe("adding partitions", () => {
     expect(said(on(transaction(status), add()))).toBe(expected);
   });
 
-  test("begins a transaction once, and writes only what is new", () => {
+  test("starts a transaction once, and writes only new partitions", () => {
     expect(on(transaction("Empty"), add())).toMatchObject({ next: { startMs: NOW, version: 2 } });
     const more = on(transaction("Ongoing"), add({ partition: 1 }));
     expect(more).toMatchObject({ next: { startMs: 100, updateMs: NOW } });
@@ -170,7 +170,7 @@ describe("adding partitions", () => {
     expect([...more.next.partitions]).toEqual([["t", new Set([0, 1])]]);
   });
 
-  test("looks at a pending change first, then at the producer id, the epoch and the state", () => {
+  test("checks for a pending change first, then the producer id, the epoch and the state", () => {
     const state = transaction("PrepareCommit");
     expect(said(on(state, add({ producerId: 8 }), { isChanging: true }))).toBe(String(CONCURRENT));
     expect(said(on(state, add({ producerId: 8, producerEpoch: 9 })))).toBe(String(MAPPING));
@@ -179,7 +179,7 @@ describe("adding partitions", () => {
     expect(said(on(null, add()))).toBe(String(MAPPING));
   });
 
-  test("is looked up without a look at pending changes", () => {
+  test("is verified regardless of pending changes", () => {
     const producer = { producerId: 7, producerEpoch: 3 };
     const asked = [AT, { topic: "t", partition: 1 }];
     const codesIn = (state: Transaction | null, who = producer) => verified(state, who, asked);
@@ -212,7 +212,7 @@ describe("EndTxn in version 1", () => {
     expect(said(on(transaction(status), end(false)))).toBe(abort);
   });
 
-  test("takes the current epoch only, and looks at a pending change last", () => {
+  test("accepts only the current epoch, and checks for a pending change last", () => {
     for (const status of STATUSES) {
       const state = transaction(status);
       expect(said(on(state, end(true, { producerId: 8, producerEpoch: 3 }), { isChanging: true }))).toBe("49");
@@ -223,7 +223,7 @@ describe("EndTxn in version 1", () => {
     expect(said(on(null, end(true)))).toBe(String(MAPPING));
   });
 
-  test("leaves the producer its epoch", () => {
+  test("keeps the producer's epoch", () => {
     const ended = on(transaction("Ongoing"), end(true));
     if (ended.kind !== "change") throw new Error("the transaction ends");
     const complete = on(ended.next, { kind: "complete" });
@@ -254,7 +254,7 @@ describe("EndTxn in version 2", () => {
     expect(asked.map((event) => said(on(state, event)))).toEqual(expected);
   });
 
-  test("looks at a pending change first, then at the producer id and the epoch", () => {
+  test("checks for a pending change first, then the producer id and the epoch", () => {
     for (const status of STATUSES) {
       const state = transaction(status);
       expect(said(on(state, end(true, 9, 8), { isChanging: true }))).toBe(String(CONCURRENT));
@@ -265,7 +265,7 @@ describe("EndTxn in version 2", () => {
     expect(said(on(null, end(true, CURRENT)))).toBe(String(MAPPING));
   });
 
-  test("goes on under another producer id when the epochs are used up, and answers a retry with it", () => {
+  test("continues with another producer id when the epochs are exhausted, and returns it to a retry", () => {
     const last = transaction("Ongoing", { producerEpoch: 32_766 });
     expect(said(on(last, end(true, 32_766), { newProducerId: null }))).toBe("takes a producer id");
     const ended = on(last, end(true, 32_766));
@@ -288,7 +288,7 @@ describe("EndTxn in version 2", () => {
     }
   });
 
-  test("tells a producer whose transaction took too long to abort, and lets it go on", () => {
+  test("tells a producer whose transaction timed out to abort, and lets it continue", () => {
     const timedOut = on(transaction("Ongoing"), { kind: "timeOut" });
     expect(said(timedOut)).toBe("PrepareAbort 7/4 → 7/4");
     if (timedOut.kind !== "change") throw new Error("the transaction is aborted");
@@ -299,7 +299,7 @@ describe("EndTxn in version 2", () => {
   });
 });
 
-test("only an open transaction takes too long, and only an unused id expires", () => {
+test("only an open transaction times out, and only an unused id expires", () => {
   const expirationMs = 1000;
   const seen = STATUSES.map((status) => {
     const state = transaction(status);
@@ -314,7 +314,7 @@ test("only an open transaction takes too long, and only an unused id expires", (
     ["CompleteAbort", false, true],
   ]);
   expect(isOverdue(transaction("Ongoing"), 1100)).toBe(false);
-  // A clock that was wrong has begun it.
+  // The transaction was started with a wrong clock.
   const [near, far] = [2100, 2101].map((startMs) => isOverdue(transaction("Ongoing", { startMs }), 1100));
   expect([near, far]).toEqual([false, true]);
   expect(isExpired(transaction("Empty"), { nowMs: 1199, expirationMs })).toBe(false);

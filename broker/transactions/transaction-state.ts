@@ -8,7 +8,7 @@ import {
   withPartitions,
 } from "./partition-set.ts";
 
-/** Kafka's names. A transaction that ends is first prepared, and complete once every partition has its marker. */
+/** Kafka's names. A transaction that commits or aborts is first prepared, and complete once all markers are written. */
 export const transactionStatuses = [
   "Empty",
   "Ongoing",
@@ -19,46 +19,46 @@ export const transactionStatuses = [
 ] as const;
 export type TransactionStatus = (typeof transactionStatuses)[number];
 
-/** A producer as its requests name it. */
+/** A producer as its requests identify it. */
 export interface Producer {
   readonly producerId: number;
   readonly producerEpoch: number;
 }
 
-/** What the coordinator knows of one transactional id. Each state is one record of `__transaction_state`. */
+/** The coordinator's state of one transactional id. Each state is one record of `__transaction_state`. */
 export interface Transaction extends Producer {
   readonly status: TransactionStatus;
   /** The producer id before the last change; −1: there was none. */
   readonly previousProducerId: number;
   /**
-   * The epoch before the last one that the producer was given, so that a repeated request gets the same answer again.
-   * −1 when another producer has taken the id over, and when the producer has used the new epoch.
+   * The epoch before the producer's current epoch, so that a retried request gets the same response. −1 when another
+   * producer has taken over the id, and when the producer has used the new epoch.
    */
   readonly previousEpoch: number;
-  /** The id under which the producer goes on after this transaction, because its epochs are used up; −1: the same. */
+  /** The producer id to use after this transaction, because the epochs are exhausted; −1 if the id stays. */
   readonly nextProducerId: number;
   readonly timeoutMs: number;
   readonly partitions: PartitionSet;
-  /** When the last transaction began; −1: none since the producer came. */
+  /** When the last transaction started; −1 if there was none since the producer initialized. */
   readonly startMs: number;
   readonly updateMs: number;
-  /** The version of the protocol in which the producer takes part: with 2 each end of a transaction bumps the epoch. */
+  /** The transaction version that the producer uses. With 2, every commit or abort bumps the epoch. */
   readonly version: number;
 }
 
 /** A transactional id at one moment. */
 export interface IdState {
-  /** Null: nobody has used the id, or it has expired. */
+  /** Null if the id was never used, or has expired. */
   readonly transaction: Transaction | null;
   /**
-   * A change is on its way to the log, or partitions wait for their markers. It may give the producer another id, which
-   * its next request has already. So nearly every request is first asked to come again.
+   * A change is being written to the log, or partitions are waiting for their markers. The change may give the producer
+   * another id, which its next request already uses. So nearly every request is first told to retry.
    */
   readonly isChanging: boolean;
 }
 
 export type TransactionEvent =
-  /** A producer comes, or comes back; `expected` is who it was before, null when it does not say. */
+  /** A producer initializes. `expected` is its previous id and epoch, or null if the request has none. */
   | { readonly kind: "init"; readonly timeoutMs: number; readonly expected: Producer | null }
   | {
       readonly kind: "add";
@@ -67,38 +67,38 @@ export type TransactionEvent =
       readonly version: number;
     }
   | { readonly kind: "end"; readonly producer: Producer; readonly isCommit: boolean; readonly version: number }
-  /** The transaction has taken longer than its producer allowed. */
+  /** The transaction has exceeded its producer's timeout. */
   | { readonly kind: "timeOut" }
   /** Every partition has its marker. */
   | { readonly kind: "complete" };
 
-/** What a decision takes besides state and event. */
+/** The inputs of a decision besides state and event. */
 export interface Given {
   readonly nowMs: number;
-  /** A producer id that was never used; null: none was taken yet. */
+  /** An unused producer id; null if none was allocated yet. */
   readonly newProducerId: number | null;
 }
 
-/** What a client is told. The producer is −1 where the answer names none. */
+/** The response to a client. The producer is −1 if the response has none. */
 export interface TransactionAnswer extends Producer {
   readonly errorCode: number;
 }
 
 export type Decision =
   | { readonly kind: "answer"; readonly answer: TransactionAnswer }
-  /** The answer is given once the record of `next` is committed. Until then the old state holds. */
+  /** The response is sent once the record of `next` is committed. Until then the old state is in effect. */
   | { readonly kind: "change"; readonly next: Transaction; readonly answer: TransactionAnswer }
-  /** To be decided again with a producer id that was never used. */
+  /** The event must be decided again with an unused producer id. */
   | { readonly kind: "takesProducerId" };
 
 const { CONCURRENT_TRANSACTIONS, INVALID_PRODUCER_ID_MAPPING, INVALID_TXN_STATE, PRODUCER_FENCED } = kafkaErrors;
 const NONE = -1;
-/** Producers get epochs up to this one, so that there is always another to fence them with. */
+/** Producers get epochs up to this one, so that a higher epoch is always left to fence them with. */
 const EPOCH_MAX = 32_766;
 
 /**
- * Decides on one event. Nothing is kept here: a change whose record is not written leaves the state as it is, so that a
- * producer that asks again uses up no second epoch.
+ * Decides one event. The function is stateless: a change whose record is not written leaves the state unchanged, so
+ * that a producer that retries does not use up a second epoch.
  */
 export function decide(state: IdState, event: TransactionEvent, given: Given): Decision {
   const { transaction, isChanging } = state;
@@ -131,7 +131,7 @@ const success = ({ producerId, producerEpoch }: Producer): TransactionAnswer => 
 });
 const changed = (next: Transaction): Decision => ({ kind: "change", next, answer: success(next) });
 
-/** The transaction has ended, and partitions may still wait for their markers. */
+/** The transaction's outcome is final, and partitions may still be waiting for their markers. */
 export const isPrepared = ({ status }: Transaction): boolean => status === "PrepareCommit" || status === "PrepareAbort";
 
 const isCurrent = (transaction: Transaction, { producerId, producerEpoch }: Producer): boolean =>
@@ -149,12 +149,12 @@ function initialized({ transaction, isChanging }: IdState, event: EventOf<"init"
   }
   if (isPrepared(transaction)) return respond(CONCURRENT_TRANSACTIONS);
   const isSame = expected === null || isCurrent(transaction, expected);
-  // Kafka lets an older epoch abort an open transaction. Here a request that comes late changes nothing.
+  // Kafka lets an older epoch abort an open transaction. In Tidemark a delayed request changes nothing.
   if (!isSame && !isRepeated(transaction, expected)) return respond(PRODUCER_FENCED);
   if (transaction.status === "Ongoing") {
     const aborted = prepared(transaction, ABORT, given);
     if (aborted.kind !== "change") return aborted;
-    // The epoch that fences the old producer is told to nobody: the new one asks again.
+    // The epoch that fences the old producer is not returned to any producer: the new producer retries.
     return { ...aborted, answer: { ...DONE, errorCode: CONCURRENT_TRANSACTIONS } };
   }
   const next = { ...transaction, ...begun(event, given), previousProducerId: transaction.producerId };
@@ -172,7 +172,7 @@ function initialized({ transaction, isChanging }: IdState, event: EventOf<"init"
 
 const TAKES_ID: Decision = { kind: "takesProducerId" };
 
-/** The producer repeats a request whose answer it did not get: it names the epoch before the one that it was given. */
+/** Whether the producer retries a request whose response it missed: it sends the epoch before its current one. */
 const isRepeated = (
   { producerId, previousProducerId, previousEpoch }: Transaction,
   { producerId: expectedId, producerEpoch }: Producer,
@@ -181,7 +181,7 @@ const isRepeated = (
   producerEpoch === previousEpoch &&
   (expectedId === producerId || (expectedId === previousProducerId && producerEpoch >= EPOCH_MAX));
 
-/** What every producer begins with. */
+/** The initial state of every producer. */
 const begun = ({ timeoutMs }: EventOf<"init">, { nowMs }: Given) =>
   ({
     status: "Empty",
@@ -192,10 +192,10 @@ const begun = ({ timeoutMs }: EventOf<"init">, { nowMs }: Given) =>
     nextProducerId: NONE,
   }) as const;
 
-/** What a new transactional id has besides. */
+/** The additional initial state of a new transactional id. */
 const UNUSED = { producerEpoch: 0, previousProducerId: NONE, previousEpoch: NONE, version: 0 };
 
-/** The error for a request that comes from another producer than the current one; 0: it is the current one. */
+/** The error for a request that is not from the current producer; 0 if it is. */
 function problemOf(transaction: Transaction | null, { producerId, producerEpoch }: Producer): number {
   if (transaction === null || transaction.producerId !== producerId) return INVALID_PRODUCER_ID_MAPPING;
   return transaction.producerEpoch === producerEpoch ? 0 : PRODUCER_FENCED;
@@ -217,16 +217,14 @@ function added({ transaction, isChanging }: IdState, event: EventOf<"add">, nowM
     startMs: isOpen ? transaction.startMs : nowMs,
     updateMs: nowMs,
     version,
-    // The producer uses its epoch, so it has got it.
+    // The producer uses its epoch, so it has received it.
     previousProducerId: transaction.producerId,
     previousEpoch: NONE,
   };
   return { kind: "change", next, answer: DONE };
 }
 
-/**
- * Kafka's code for each partition: 0 when the producer's open transaction has it. A change under way does not count.
- */
+/** Kafka's error code for each partition: 0 if it is in the producer's open transaction. Ignores pending changes. */
 export function verified(
   transaction: Transaction | null,
   producer: Producer,
@@ -238,7 +236,7 @@ export function verified(
   return partitions.map((one) => (hasPartition(transaction.partitions, one) ? 0 : kafkaErrors.TRANSACTION_ABORTABLE));
 }
 
-/** The end in version 1 of the protocol: the producer keeps its epoch. */
+/** EndTxn in transaction version 1: the producer keeps its epoch. */
 function ended({ transaction, isChanging }: IdState, event: EventOf<"end">, nowMs: number): Decision {
   const { producer, isCommit } = event;
   // Flink commits in version 2, and after a restart repeats that commit in version 1.
@@ -267,9 +265,9 @@ const isOutcome = ({ status }: Transaction, isCommit: boolean): boolean =>
   isCommit === (status === "PrepareCommit" || status === "CompleteCommit");
 
 /**
- * The end in version 2 of the protocol: it gives the producer another epoch, so that late requests of this transaction
- * cannot touch the next. So a producer with the epoch before repeats its request, and one with the current epoch means
- * the next transaction.
+ * EndTxn in transaction version 2: it bumps the producer's epoch, so that delayed requests of this transaction cannot
+ * affect the next. A request with the previous epoch is therefore a retry, and a request with the current epoch refers
+ * to the next transaction.
  */
 function endedWithNewEpoch({ transaction, isChanging }: IdState, event: EventOf<"end">, given: Given): Decision {
   const { producer, isCommit } = event;
@@ -297,8 +295,8 @@ function endedWithNewEpoch({ transaction, isChanging }: IdState, event: EventOf<
 }
 
 /**
- * The producer has the epoch before the current one, or the id whose epochs were used up by the last transaction. After
- * an end in version 1, which gives no epoch, that is a producer whose place another has taken.
+ * Whether the producer has the previous epoch, or the id whose epochs the last transaction exhausted. After an EndTxn
+ * in version 1, which does not bump the epoch, such a producer has been replaced by another.
  */
 function isBeforeLastEnd(transaction: Transaction, { producerId, producerEpoch }: Producer): boolean {
   if (transaction.version < 2) return false;
@@ -308,7 +306,7 @@ function isBeforeLastEnd(transaction: Transaction, { producerId, producerEpoch }
   );
 }
 
-/** Ends the transaction under the next epoch. The producer is told what it goes on with. */
+/** Ends the transaction with the next epoch. The response has the producer's next id and epoch. */
 function prepared(
   transaction: Transaction,
   { isCommit }: { readonly isCommit: boolean },
@@ -329,7 +327,7 @@ function prepared(
   return { kind: "change", next, answer: success(following(next)) };
 }
 
-/** The producer as it goes on after a transaction that was prepared. */
+/** The producer's id and epoch after a transaction that was prepared. */
 const following = ({ producerId, producerEpoch, nextProducerId }: Transaction): Producer =>
   nextProducerId === NONE ? { producerId, producerEpoch } : { producerId: nextProducerId, producerEpoch: 0 };
 
@@ -350,12 +348,12 @@ function abortedEmpty(transaction: Transaction, given: Given): Decision {
 }
 
 /**
- * Whether the coordinator has to abort the transaction: it is open for longer than its producer allowed. One that seems
- * to begin so much later was begun by a clock that was wrong, and would hold back its readers until then.
+ * Whether the coordinator must abort the transaction: it has exceeded its producer's timeout. A start time that is this
+ * far in the future came from a wrong clock, and the transaction would block its readers until then.
  */
 export const isOverdue = ({ status, startMs, timeoutMs }: Transaction, nowMs: number): boolean =>
   status === "Ongoing" && Math.abs(nowMs - startMs) > timeoutMs;
 
-/** Whether the id is to be forgotten: no transaction is open, and nothing has changed for `expirationMs`. */
+/** Whether the id has expired: no transaction is open, and nothing has changed for `expirationMs`. */
 export const isExpired = (transaction: Transaction, { nowMs, expirationMs }: { nowMs: number; expirationMs: number }) =>
   transaction.status !== "Ongoing" && !isPrepared(transaction) && nowMs - transaction.updateMs >= expirationMs;

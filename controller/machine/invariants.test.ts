@@ -26,7 +26,7 @@ function breakOf(changed: Partial<PartitionRow>): string | null {
 }
 
 describe("invariants before each commit", () => {
-  test("a sound step passes", () => {
+  test("a valid transition passes", () => {
     expect(breakOf({ isr: ids(1, 2) })).toBeNull();
     expect(breakOf({ leader: brokerId(2), leaderEpoch: leaderEpoch(1) })).toBeNull();
   });
@@ -71,7 +71,7 @@ describe("invariants before each commit", () => {
     expect(() => checkInvariants(state, [{ kind: "brokerRemoved", id: brokerId(1) }])).toThrow("hosts no replica");
   });
 
-  test("a broker may leave in the commit that took the last from it", () => {
+  test("a broker may leave in the commit that removes its last replica", () => {
     const { state, row } = ledByOne();
     const goes = { replicas: ids(1, 2), isr: ids(1, 2), removed: ids(3), leaderEpoch: leaderEpoch(1) };
     const moved = { ...row, ...goes, partitionEpoch: partitionEpoch(1) };
@@ -81,7 +81,7 @@ describe("invariants before each commit", () => {
     expect(() => checkInvariants(state, [{ kind: "topicDeleted", row: deletion }, leaves])).not.toThrow();
   });
 
-  test("two steps of one commit are both counted", () => {
+  test("two transitions in one commit are both taken into account", () => {
     const { state, row } = ledByOne();
     const first = { ...row, partitionEpoch: partitionEpoch(1), isr: ids(1, 2) };
     const second = { ...first, partitionEpoch: partitionEpoch(2), isr: ids(1) };
@@ -93,7 +93,7 @@ describe("invariants before each commit", () => {
     ).not.toThrow();
   });
 
-  test("a new process without a new epoch, and ids handed out twice, are not committed", () => {
+  test("a new process without a new epoch, and ids that are allocated twice, are not committed", () => {
     const { state } = ledByOne();
     const known = state.brokers.get(brokerId(1))!;
     const twin = { ...known, incarnation: "other" as typeof known.incarnation };

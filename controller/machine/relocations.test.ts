@@ -10,8 +10,8 @@ function scenarioOf(...lines: string[]): Scenario {
   return scenario;
 }
 
-describe("what a drain moves", () => {
-  test("keeps the racks apart, takes the emptiest, and leaves each replica its place in the order", () => {
+describe("a drain plan", () => {
+  test("keeps replicas in separate racks, picks the emptiest broker, and keeps the replica order", () => {
     const { state } = scenarioOf(
       ...["register 1 rack=a", "register 2 rack=b", "register 3 rack=b", "register 4 rack=a", "register 5 rack=a"],
       "create t on=1,2/2,1",
@@ -26,17 +26,17 @@ describe("what a drain moves", () => {
     expect(unplaced).toBe(0);
   });
 
-  test("waits for a broker that can take it, and counts what waits", () => {
+  test("waits for a broker that can accept a replica, and counts the waiting partitions", () => {
     const { state } = scenarioOf("register 1", "register 2", "create t on=1", "drain 1", "lost 2");
     expect(drainPlan(state)).toEqual({ relocations: [], unplaced: 1 });
   });
 
-  test("two brokers that are drained together do not count on each other", () => {
+  test("does not use another draining broker as a destination", () => {
     const scenario = scenarioOf("register 1", "register 2", "register 3", "create t on=1,2", "drain 1");
     expect(drainProblem(scenario.state, brokerId(3))).toContain("only 1 broker(s) are left");
   });
 
-  test("what was on its way to a broker that is drained now goes elsewhere", () => {
+  test("redirects a replica that was moving to a broker that is now drained", () => {
     const { state } = scenarioOf(
       ...["register 1", "register 2", "register 3", "create t on=1", "create u on=1", "reassign t-0=2", "drain 2"],
     );
@@ -44,13 +44,13 @@ describe("what a drain moves", () => {
   });
 });
 
-describe("levelling brokers", () => {
-  test("moves nothing when they differ by one at most", () => {
+describe("rebalancing brokers", () => {
+  test("moves nothing when brokers differ by at most one replica", () => {
     const { state } = scenarioOf("register 1", "register 2", "register 3", "create t on=1,2/2,3");
     expect(rebalancePlan(state).relocations).toEqual([]);
   });
 
-  test("moves each partition once, as few as it takes, and gives preferred leadership with them", () => {
+  test("moves as few partitions as possible, each once, and moves preferred leadership with them", () => {
     const twelve = Array.from({ length: 12 }, (_, index) => (index % 2 === 0 ? "1,2" : "2,1")).join("/");
     const { state } = scenarioOf("register 1", "register 2", `create t on=${twelve}`, "register 3");
     const { relocations } = rebalancePlan(state);
@@ -61,7 +61,7 @@ describe("levelling brokers", () => {
     expect(isFirst).toBeLessThanOrEqual(5);
   });
 
-  test("never puts two replicas of a partition on one rack that were on two", () => {
+  test("never moves two replicas of a partition from separate racks into one", () => {
     const { state } = scenarioOf(
       ...["register 1 rack=a", "register 2 rack=b", "create t on=1,2/1,2/1,2", "register 3 rack=b"],
     );
@@ -84,20 +84,20 @@ describe("several brokers on each node", () => {
     expect(rebalancePlan(state).relocations).toEqual([]);
   });
 
-  test("replicas on one node are taken apart, and the preferred leader stays", () => {
+  test("replicas on one node are separated, and the preferred leader stays", () => {
     expect(targetsOf(...inOneRack, "create t on=1,2,3")).toEqual([[1, 5, 3]]);
   });
 
-  test("three on one node are taken apart in one reassignment", () => {
+  test("three replicas on one node are separated in one reassignment", () => {
     expect(targetsOf(...inOneRack, "racks 3=a/x", "create t on=1,2,3")).toEqual([[1, 5, 4]]);
   });
 
-  test("replicas in one rack are taken apart too, but only where nodes are known", () => {
+  test("replicas in one rack are separated too, but only if nodes are known", () => {
     expect(targetsOf(...inOneRack, "racks 5=b/z 6=b/z", "create t on=1,3")).toEqual([[1, 5]]);
     expect(targetsOf(...inOneRack, "racks 1=a 2=a 3=a 4=a 5=b 6=b", "create t on=1,3")).toEqual([]);
   });
 
-  test("nothing moves while no other node has a broker that lives", () => {
+  test("nothing moves while no other node has a live broker", () => {
     expect(targetsOf(...inOneRack, "create t on=1,2,3", "lost 5", "lost 6")).toEqual([]);
   });
 

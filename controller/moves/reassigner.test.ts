@@ -37,7 +37,7 @@ function confirm(cluster: TestCluster, broker: number, row: PartitionRow): void 
 }
 
 describe("a reassignment", () => {
-  test("ends with a hand-over when the leader is to go, and is over once the data is said to be gone", async () => {
+  test("transfers leadership from a departing leader, and completes once the deletion is confirmed", async () => {
     const cluster = await startedWith(4, [[1, 2, 3]]);
     expect(await reassign(cluster, [4, 2, 3])).toMatchObject({ partitions: [{ errorCode: 0 }] });
     expect(cluster.row()).toMatchObject({ replicas: ids(4, 2, 3, 1), adding: ids(4), removing: ids(1), leader: 1 });
@@ -52,7 +52,7 @@ describe("a reassignment", () => {
     expect(cluster.row().removed).toEqual([]);
   });
 
-  test("waits while the leader cannot hand over, and tries again", async () => {
+  test("waits while the leader cannot transfer leadership, and retries", async () => {
     const cluster = await startedWith(3, [[1, 2]]);
     cluster.broker(1).isObliging = false;
     await reassign(cluster, [2, 3]);
@@ -64,7 +64,7 @@ describe("a reassignment", () => {
     expect(cluster.row()).toMatchObject({ leader: 2, removing: [], removed: ids(1) });
   });
 
-  test("goes on under the next controller", async () => {
+  test("continues under the next controller", async () => {
     const cluster = await startedWith(3, [[1, 2]]);
     await reassign(cluster, [2, 3]);
     const next = cluster.newController();
@@ -78,7 +78,7 @@ describe("a reassignment", () => {
     expect(cluster.row()).toMatchObject({ leader: 2, replicas: ids(2, 3), removed: ids(1) });
   });
 
-  test("is completed after the leader that was to hand over died", async () => {
+  test("is completed after the departing leader has died", async () => {
     const cluster = await startedWith(3, [[1, 2]]);
     cluster.broker(1).isObliging = false;
     await reassign(cluster, [2, 3]);
@@ -88,7 +88,7 @@ describe("a reassignment", () => {
     expect(cluster.row()).toMatchObject({ leader: 2, replicas: ids(2, 3), removed: ids(1), isr: ids(2, 3) });
   });
 
-  test("is cancelled by a hand-over back when one of those being added leads", async () => {
+  test("is cancelled by transferring leadership back when an added replica leads", async () => {
     const cluster = await startedWith(4, [[1, 2]]);
     await reassign(cluster, [3, 4]);
     await inSync(cluster, [1, 2, 3]);
@@ -104,7 +104,7 @@ describe("a reassignment", () => {
     expect(cluster.row()).toMatchObject({ leader: 2, replicas: ids(1, 2), adding: [], removed: ids(3, 4) });
   });
 
-  test("is told of with what its copies lack, as the leader of that epoch says", async () => {
+  test("is listed with the bytes that its new replicas lack, as reported by the current leader", async () => {
     const cluster = await startedWith(3, [[1, 2]]);
     await reassign(cluster, [1, 2, 3]);
     const list = async () => {
@@ -129,7 +129,7 @@ describe("a reassignment", () => {
 });
 
 describe("a broker that is drained", () => {
-  test("is emptied, ten partitions at a time, and can be forgotten once it is away", async () => {
+  test("is emptied, ten partitions at a time, and can be removed once it is down", async () => {
     const cluster = await startedWith(
       3,
       Array.from({ length: 12 }, () => [1, 2]),
@@ -160,7 +160,7 @@ describe("a broker that is drained", () => {
     expect(cluster.controller.status().brokers[1]).toMatchObject({ id: 2, isDraining: false });
   });
 
-  test("stays one over a restart of its process, and is refused when replicas would not fit elsewhere", async () => {
+  test("stays drained across a restart, and the drain is rejected when replicas would not fit elsewhere", async () => {
     const cluster = await startedWith(3, [[1, 2, 3]]);
     const drain = { kind: "drainBroker", broker: brokerId(3), isDraining: true } as const;
     expect(await cluster.admin(drain)).toMatchObject({
@@ -178,7 +178,7 @@ describe("a broker that is drained", () => {
   });
 });
 
-test("new brokers get their share when asked for, and no more is moved than that takes", async () => {
+test("new brokers get their share on request, and no more replicas move than necessary", async () => {
   const cluster = await startedWith(2, [
     [1, 2],
     [2, 1],
@@ -194,7 +194,7 @@ test("new brokers get their share when asked for, and no more is moved than that
   for (const id of ids(1, 2, 3, 4)) expect(targets.filter((broker) => broker === id).length).toBe(2);
 });
 
-test("a large cluster plans its levelling at each tick, however often it is asked", async () => {
+test("a large cluster plans its rebalance once per tick, however often it is requested", async () => {
   const cluster = new TestCluster();
   await cluster.start(3);
   await cluster.createTopic(

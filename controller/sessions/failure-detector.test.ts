@@ -4,7 +4,7 @@ import { TestCluster } from "../testing/cluster.ts";
 const fencedIn = ({ metadata }: TestCluster): number[] =>
   [...metadata.state.brokers.values()].filter(({ isFenced }) => isFenced).map(({ id }) => id);
 
-test("a controller that is busy for most of a session time-out blames nobody", async () => {
+test("a controller that is busy for most of a session timeout reports no broker as lost", async () => {
   const cluster = new TestCluster({ config: { "broker.session.timeout.ms": "1000" } });
   await cluster.start(3);
   await cluster.pass(500);
@@ -17,7 +17,7 @@ test("a controller that is busy for most of a session time-out blames nobody", a
   expect(fencedIn(cluster)).toEqual([]);
 });
 
-test("when no heartbeat gets through, only brokers that answer no probe are lost", async () => {
+test("when no heartbeat arrives, only brokers that respond to no probe are lost", async () => {
   const cluster = new TestCluster();
   await cluster.start(3);
   cluster.broker(3).process = "silent";

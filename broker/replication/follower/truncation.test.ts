@@ -61,26 +61,26 @@ function converge(leader: Model, leaderEpoch: number, follower: Model): number {
   throw new Error("the follower never agrees with its leader");
 }
 
-describe("a follower that opens", () => {
-  test("stays as it is when its log is a prefix of the leader's", () => {
+describe("a follower that opens a channel", () => {
+  test("keeps its log when it is a prefix of the leader's", () => {
     const follower = new Model([1, 1, 2]);
     expect(converge(new Model([1, 1, 2, 2, 3]), 3, follower)).toBe(1);
     expect(follower.epochs).toEqual([1, 1, 2]);
   });
 
-  test("cuts what an older leader left behind, also below its high watermark's usual place", () => {
+  test("truncates records that an older leader left, even below the usual position of its high watermark", () => {
     const follower = new Model([1, 1, 2, 2, 2]);
     converge(new Model([1, 1, 2, 4, 4]), 4, follower);
     expect(follower.epochs).toEqual([1, 1, 2]);
   });
 
-  test("cuts to its own lower epoch when it has none of the leader's", () => {
+  test("truncates to its own lower epoch when it has no record of the leader's epoch", () => {
     const follower = new Model([1, 1, 3, 3]);
     converge(new Model([1, 1, 1, 2, 2]), 5, follower);
     expect(follower.epochs).toEqual([1, 1]);
   });
 
-  test("is cut by a leader that has not written anything in its epoch yet", () => {
+  test("is truncated by a leader that has not written anything in its epoch yet", () => {
     const follower = new Model([1, 1, 1]);
     converge(new Model([1]), 2, follower);
     expect(follower.epochs).toEqual([1]);
@@ -95,26 +95,26 @@ describe("a follower that opens", () => {
     expect([other.start, other.epochs]).toEqual([10, []]);
   });
 
-  test("starts anew also where its log ends just at the leader's start, by records of its own", () => {
+  test("resets its log even when its own records end exactly at the leader's log start", () => {
     const follower = new Model(new Array(10).fill(1));
     converge(new Model([3, 3], 10), 3, follower);
     expect([follower.start, follower.epochs]).toEqual([10, []]);
   });
 
-  test("with an empty log beyond the leader's end starts anew", () => {
+  test("resets an empty log that lies beyond the leader's log end", () => {
     const follower = new Model([], 30);
     converge(new Model([3, 3], 10), 3, follower);
     expect(follower.start).toBe(10);
   });
 
-  test("says when a cut takes what was committed", () => {
+  test("reports when a truncation removes committed records", () => {
     const end = { epoch: 2 as LeaderEpoch, endOffset: 5 as Offset };
     const follower = { logStart: 0 as Offset, logEnd: 9 as Offset, ownEnd: { ...end, endOffset: 9 as Offset } };
     expect(truncationPoint({ ...follower, highWatermark: 6 as Offset }, end)).toEqual({ offset: 5, isLoss: true });
     expect(truncationPoint({ ...follower, highWatermark: 5 as Offset }, end)).toEqual({ offset: 5, isLoss: false });
   });
 
-  test("ends with a prefix of the leader's log, whatever both were, after at most one channel for each epoch", () => {
+  test("ends with a prefix of the leader's log, for any two logs, after at most one channel per epoch", () => {
     const random = lcg(11);
     for (let round = 0; round < 3000; round++) {
       const [leader, follower] = divergedLogs(random);

@@ -20,13 +20,13 @@ const expanding: IsrState = {
 const shrinking: IsrState = { ...expanding, kind: "pendingShrink", removed: ids(2) } as unknown as IsrState;
 
 describe("the ISR as its leader sees it", () => {
-  test("counts proposed additions already, and proposed removals still", () => {
+  test("includes proposed additions, and still includes proposed removals", () => {
     expect(maximalIsr(committedIsr(ids(1, 2)))).toEqual([1, 2]);
     expect(maximalIsr(expanding)).toEqual([1, 2, 3]);
     expect(maximalIsr(shrinking)).toEqual([1, 2]);
   });
 
-  test("keeps a proposal until the newest sending of it is refused", () => {
+  test("keeps a proposal until its newest attempt is rejected", () => {
     expect(afterRefusal(expanding, refusal(4))).toBe(expanding);
     expect(afterRefusal(expanding, refusal(5))).toEqual(committedIsr(ids(1, 2)));
     const again = resent(expanding as Exclude<IsrState, { kind: "committed" }>, { attempt: 6, nowMs: 10 });
@@ -34,11 +34,11 @@ describe("the ISR as its leader sees it", () => {
     expect(afterRefusal(again, refusal(6)).kind).toBe("committed");
   });
 
-  test("keeps a proposal that is not answered", () => {
+  test("keeps a proposal that gets no response", () => {
     expect(maximalIsr(afterTimeout(expanding))).toEqual([1, 2, 3]);
   });
 
-  test("bounds the high watermark with those about to join, each once", () => {
+  test("bounds the high watermark with the replicas that are about to join, each once", () => {
     expect(highWatermarkMembers(expanding, ids(3, 4))).toEqual([1, 2, 3, 4]);
     expect(highWatermarkMembers(committedIsr(ids(1, 2)), [])).toEqual([1, 2]);
   });
@@ -47,21 +47,21 @@ describe("the ISR as its leader sees it", () => {
 describe("the high watermark", () => {
   const input = { previous: at(10), leaderEnd: at(50), followerEnds: [at(40), at(30)], isrSize: 3, minIsr: 2 };
 
-  test("is the least log end", () => {
+  test("is the lowest log end", () => {
     expect(nextHighWatermark(input)).toBe(30);
     expect(nextHighWatermark({ ...input, leaderEnd: at(20) })).toBe(20);
     expect(nextHighWatermark({ ...input, followerEnds: [] })).toBe(50);
   });
 
-  test("never falls", () => {
+  test("never decreases", () => {
     expect(nextHighWatermark({ ...input, previous: at(35) })).toBe(35);
   });
 
-  test("waits for a member that gave no log end in this epoch", () => {
+  test("waits for a member that has sent no ack in this epoch", () => {
     expect(nextHighWatermark({ ...input, followerEnds: [at(40), null] })).toBe(10);
   });
 
-  test("stands still while the ISR is below minIsr", () => {
+  test("does not advance while the ISR is below minIsr", () => {
     expect(nextHighWatermark({ ...input, isrSize: 1 })).toBe(10);
   });
 });

@@ -31,8 +31,8 @@ function leader(electableReplicas: readonly number[]) {
   };
 }
 
-describe("the check of a leader", () => {
-  test("is over once every electable replica has answered a question that came after it", () => {
+describe("a leader check", () => {
+  test("completes once every electable replica has responded to a check that was sent later", () => {
     const { asked, wait, answer } = leader([1, 2, 3]);
     const first = wait();
     const second = wait();
@@ -47,7 +47,7 @@ describe("the check of a leader", () => {
     expect([second, third, asked]).toEqual([[0], [0], [1, 2]]);
   });
 
-  test("asks nobody where nobody else can lead", () => {
+  test("sends nothing when no other replica can lead", () => {
     const { asked, wait } = leader([1]);
     expect([wait(), asked]).toEqual([[0], []]);
   });
@@ -63,7 +63,7 @@ describe("the check of a leader", () => {
     expect(waiting).toEqual([0]);
   });
 
-  test("that was given up leaves nothing that the next one would wait for", async () => {
+  test("that was abandoned leaves nothing that the next check would wait for", async () => {
     const { clock, state, asked, wait, answer } = leader([1, 2]);
     const late = wait();
     await clock.advance(1100);
@@ -75,7 +75,7 @@ describe("the check of a leader", () => {
     expect(next).toEqual([0]);
   });
 
-  test("fails with the leadership", () => {
+  test("fails when the leadership ends", () => {
     const { check, wait } = leader([1, 2]);
     const [first, second] = [wait(), wait()];
     check.end();
@@ -105,7 +105,7 @@ describe("a leader with real followers", () => {
     expect(outcome).toEqual([0]);
   });
 
-  test("does not, when another has taken its place and it has not heard of that", async () => {
+  test("does not confirm its leadership when another broker has replaced it without its knowledge", async () => {
     const cluster = await started();
     await cluster.elect(2, [2, 3], { late: [1] });
     const outcome = ask(cluster);
@@ -116,7 +116,7 @@ describe("a leader with real followers", () => {
     expect([next, ask(cluster)]).toEqual([[6], [6]]);
   });
 
-  test("asks a follower again whose stream broke, and no longer one that left the ISR", async () => {
+  test("repeats the check for a follower whose stream broke, but not for one that left the ISR", async () => {
     const cluster = await started();
     cluster.separate(1, 2);
     const first = ask(cluster);
@@ -133,7 +133,7 @@ describe("a leader with real followers", () => {
     expect(second).toEqual([0]);
   });
 
-  test("asks nothing of followers of the first release, which would close the stream", async () => {
+  test("sends no check to followers of the first 0.1.0 build, which would close the stream", async () => {
     const cluster = await started();
     for (const { ends } of cluster.streams) for (const end of ends) (end.features as Set<string>).clear();
     const before = cluster.streams.length;

@@ -4,7 +4,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { buildBatch } from "../../wire/records/record-batch-builder.ts";
 import { GUARDS_MAX, Verification } from "./verification-state.ts";
 
-test("a leader keeps guards for the newest transactions that are about to begin, however many never do", () => {
+test("a leader keeps guards for the newest transactions that are about to start, however many never start", () => {
   const verification = new Verification();
   const attempts = Array.from({ length: GUARDS_MAX + 1 }, (_, id) => {
     const producer = { id, epoch: 0, baseSequence: 0 };

@@ -34,30 +34,30 @@ function throttled(of: {
   };
 }
 
-describe("copies to a replica that catches up wait", () => {
-  test("for the leader's rate: all, while no topic names replicas", () => {
+describe("pushes to a replica that is catching up wait", () => {
+  test("for the leader's rate, in all topics while no topic lists replicas", () => {
     expect(throttled({ leader: 1000 })("moved")).toBe(100);
     expect(throttled({ leader: 1000 })("other")).toBe(100);
   });
 
-  test.each(["0:1", "0:2,0:1", "*"])("where a topic names %s, of that topic only", (named) => {
+  test.each(["0:1", "0:2,0:1", "*"])("only in the topic that lists %s", (named) => {
     const waits = throttled({ leader: 1000, moved: { "leader.replication.throttled.replicas": named } });
     expect([waits("other"), waits("moved")]).toEqual([0, 100]);
   });
 
-  test("not where the replicas that are named are of other leaders or partitions", () => {
+  test("not if the listed replicas belong to other leaders or partitions", () => {
     const waits = throttled({ leader: 1000, moved: { "leader.replication.throttled.replicas": "0:11,10:1,1:1" } });
     expect([waits("other"), waits("moved")]).toEqual([0, 0]);
   });
 
-  test("for the follower's rate, which all who feed it share", () => {
+  test("for the follower's rate, which all its leaders share", () => {
     const moved = { "follower.replication.throttled.replicas": "0:3" };
     expect(throttled({ follower: 1000, moved })("moved")).toBe(100);
     expect(throttled({ follower: 1000, moved, otherLeaders: [2] })("moved")).toBe(200);
     expect(throttled({ follower: 1000, moved })("other")).toBe(0);
   });
 
-  test("for nothing where no rate is set", () => {
+  test("for nothing if no rate is set", () => {
     expect(throttled({ moved: { "leader.replication.throttled.replicas": "*" } })("moved")).toBe(0);
   });
 });

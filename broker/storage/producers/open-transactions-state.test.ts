@@ -35,7 +35,7 @@ test("the first unstable offset is that of the oldest transaction without a comm
   }
 });
 
-test("with one transaction open for ever, it alone decides", () => {
+test("a transaction that stays open forever determines the first unstable offset", () => {
   const state = new OpenTransactions();
   state.begin(offset(0));
   for (let at = 1; at < 10_000; at += 2) {

@@ -10,7 +10,7 @@ import { Fetches } from "./fetches.ts";
 
 const NOW = { acks: 1, nowMs: 1 } as const;
 
-test("readers get records of transactions once these are committed, and none of aborted ones", async () => {
+test("readers get the records of committed transactions, and none of aborted transactions", async () => {
   const alone = new Alone(new MemoryDisk(), { servesTransactions: true });
   await alone.start(1);
   const replica = alone.broker.context.replicas.get(idOf(1), 0)!;
