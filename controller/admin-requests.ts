@@ -3,7 +3,7 @@ import { partitionIndex, type TopicId, topicId } from "#base/ids.ts";
 import { below, type Random } from "#base/random.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
-import type { Answer, Move } from "./machine/decision.ts";
+import type { EventResult, Move } from "./machine/decision.ts";
 import type { Event, PartitionEnds } from "./machine/events.ts";
 import { preferredStanding } from "./machine/leader-moves.ts";
 import { partitionsWhere, type State, topicByName } from "./machine/state.ts";
@@ -18,7 +18,7 @@ export interface AdminLinks extends SkipLinks {
   readonly random: Random;
   readonly handOvers: HandOvers;
   readonly reassigner: Reassigner;
-  submit(event: Event, done: (answer: Answer | null) => void): void;
+  submit(event: Event, done: (answer: EventResult | null) => void): void;
   review(): void;
   knownEnds(): PartitionEnds[];
 }
@@ -38,7 +38,7 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
     return { kind: "rebalance", errorCode: kafkaErrors.NONE, errorMessage: null, remaining: answer.remaining };
   }
   if (request.kind === "alterReassignments") await links.reassigner.prepare(request);
-  const answer = await new Promise<Answer | null>((done) => links.submit(eventOf(request, links), done));
+  const answer = await new Promise<EventResult | null>((done) => links.submit(eventOf(request, links), done));
   if (answer === null || answer.kind !== "admin") return failedOf(answer);
   if (request.kind === "drainBroker") links.reassigner.wake();
   // Settings decide who may lead and what minIsr is.
@@ -47,7 +47,7 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
 }
 
 /** When nothing was decided: why. */
-function failedOf(answer: Answer | null): AdminResponse {
+function failedOf(answer: EventResult | null): AdminResponse {
   if (answer?.kind === "notStored") {
     const errorMessage = `Nothing was changed: the metadata store rejected the write (${answer.reason}).`;
     return { kind: "failed", errorCode: kafkaErrors.POLICY_VIOLATION, errorMessage };

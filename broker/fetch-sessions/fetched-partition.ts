@@ -55,8 +55,8 @@ export class FetchedPartition implements ReplicaListener {
   hasChanged = true;
   /** The partition is in the queue of its session. */
   isQueued = true;
-  #toldHighWatermark = NOTHING_TOLD;
-  #toldLogStart = NOTHING_TOLD;
+  #sentHighWatermark = NOTHING_TOLD;
+  #sentLogStart = NOTHING_TOLD;
   #watched: HostedReplica | null = null;
 
   constructor(topic: Pick<Topic, "topic" | "topicId">, requested: RequestedPartition, owner: PartitionOwner) {
@@ -103,16 +103,16 @@ export class FetchedPartition implements ReplicaListener {
    * an obstacle (`isObstacle`). Records the state that the client has from then on. After an obstacle, the high
    * watermark is sent again. The last stable offset changes only together with one of the others. Source: KIP-227.
    */
-  tell(answer: PartitionAnswer): boolean {
+  noteResponse(answer: PartitionAnswer): boolean {
     if (isObstacle(answer)) {
-      this.#toldHighWatermark = NOTHING_TOLD;
+      this.#sentHighWatermark = NOTHING_TOLD;
       return true;
     }
     const { highWatermark, logStartOffset, records } = answer;
-    const isNews = highWatermark !== this.#toldHighWatermark || logStartOffset !== this.#toldLogStart;
-    this.#toldHighWatermark = highWatermark;
-    this.#toldLogStart = logStartOffset;
-    return isNews || records.length > 0;
+    const hasNewBounds = highWatermark !== this.#sentHighWatermark || logStartOffset !== this.#sentLogStart;
+    this.#sentHighWatermark = highWatermark;
+    this.#sentLogStart = logStartOffset;
+    return hasNewBounds || records.length > 0;
   }
 
   /** Whether the client is up to date after this response, until the replica changes. */

@@ -31,7 +31,7 @@ export interface Call<Response> {
   /** The request's charge against the client's quotas, which sets the throttle time; null without quotas. */
   readonly quotaCharge: RequestQuotaCharge | null;
   /** Throttles the client: the response has this throttle time, and nothing is read meanwhile (KIP-219). */
-  holdBack(ms: number): void;
+  throttleFor(ms: number): void;
   /** Whether the client is authorized for the operation. A denial is logged. Always true without authorization. */
   may(operation: Operation, type: ResourceType, name: string): boolean;
   /** Whether the client is authorized for the operation on any resource of the type. A denial is logged. */

@@ -32,7 +32,7 @@ class LocalCall implements Call<unknown> {
     this.#onBug = onBug;
   }
 
-  holdBack(): void {}
+  throttleFor(): void {}
 
   expectResponse(): void {}
 

@@ -311,7 +311,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   onAckable(): void {
     const { log } = this;
     this.#writeWaiters?.passed(log.ackableEnd);
-    if (this.currentRole.kind === "follower") this.host.stateLogEnd(this.currentRole.following);
+    if (this.currentRole.kind === "follower") this.host.ackLogEnd(this.currentRole.following);
     this.leadership?.advance();
     if (log.unwrittenBytes < UNWRITTEN_BYTES_MAX / 2) this.#hold.open("unwritten");
     this.reportIfSynced();

@@ -11,9 +11,9 @@ export interface ReplicaHost<Replica> extends LeaderPorts {
   follow(following: Following): void;
   unfollow(following: Following): void;
   /** Tells the leader how much of a follower's log may be acknowledged. */
-  stateLogEnd(following: Following): void;
+  ackLogEnd(following: Following): void;
   /** Tells the leader that a follower has removed old records, so that it sends no consumer there for them. */
-  stateLogStart(following: Following): void;
+  reportLogStart(following: Following): void;
   /** Makes the replica's high watermark, which was just lowered, the one that a restart begins with. */
   checkpoint(replica: CheckpointSource): Promise<void>;
   /** Calls the replica's `tick` a few times a second, until that says "settled". */

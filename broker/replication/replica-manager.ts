@@ -135,7 +135,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   start(): void {
     this.#timers.push(
       every(this.clock, TICK_MS, () => this.#tick()),
-      every(this.clock, COPY_PROGRESS_MS, () => this.#sayCopyProgress()),
+      every(this.clock, COPY_PROGRESS_MS, () => this.#reportCopyProgress()),
     );
     this.#upkeep.start();
   }
@@ -250,12 +250,12 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     return this.#options.logs.checkpoint([replica]);
   }
 
-  stateLogEnd(following: Following): void {
-    this.#linksToLeaders.get(following.leader)?.stateLogEnd(following);
+  ackLogEnd(following: Following): void {
+    this.#linksToLeaders.get(following.leader)?.ackLogEnd(following);
   }
 
-  stateLogStart(following: Following): void {
-    this.#linksToLeaders.get(following.leader)?.stateLogStart(following);
+  reportLogStart(following: Following): void {
+    this.#linksToLeaders.get(following.leader)?.reportLogStart(following);
   }
 
   onDamage(replica: Replica): void {
@@ -469,17 +469,17 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     const replica = this.#table.get(topicId, partition);
     if (replica !== undefined) void this.#remove(replica);
     const topic = replica?.topic ?? this.cluster.topic(topicId)?.name;
-    if (topic === undefined) return this.#sayGone({ topicId, partition });
+    if (topic === undefined) return this.#confirmRemoval({ topicId, partition });
     // Runs after all other work on the partition's directory.
     const name = { topicId, partition, topic };
     this.#inFolder(name, async () => {
       await this.#options.logs.removeUnopened(name);
-      this.#sayGone(name);
+      this.#confirmRemoval(name);
     });
   }
 
   /** Confirms the deletion with the newest row, unless that row assigns the partition again or already reflects it. */
-  #sayGone({ topicId, partition }: PartitionName): void {
+  #confirmRemoval({ topicId, partition }: PartitionName): void {
     const key = partitionKey({ topicId, partition });
     const row = this.cluster.partition(topicId, partition);
     if (row?.removed.includes(this.me) !== true) {
@@ -495,7 +495,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   }
 
   /** Reports the progress of the replicas that are catching up with this broker's leaders. */
-  #sayCopyProgress(): void {
+  #reportCopyProgress(): void {
     const partitions: CopyProgress["partitions"][number][] = [];
     for (const { leadership, topicId, partition } of this.#active) {
       const missing = leadership?.missingBytes() ?? [];

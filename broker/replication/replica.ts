@@ -177,7 +177,7 @@ export class Replica
       this.reportIfSynced();
       isSettled = role.leadership.isSettled && this.row.synced === mustSync(this.currentConfig);
     } else if (role.kind === "follower") {
-      if (role.following.hasOtherSync) this.host.stateLogEnd(role.following);
+      if (role.following.hasOtherSync) this.host.ackLogEnd(role.following);
       isSettled = role.following.isSettled;
     }
     this.#isTicking = !isSettled;
@@ -195,7 +195,7 @@ export class Replica
   }
 
   onRetention(): void {
-    if (this.currentRole.kind === "follower") this.host.stateLogStart(this.currentRole.following);
+    if (this.currentRole.kind === "follower") this.host.reportLogStart(this.currentRole.following);
     this.notify();
   }
 

@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { writeAndGiveBack } from "#base/memory-pool.ts";
+import { writeAndRelease } from "#base/memory-pool.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { type Handler, NO_LISTENER } from "../handlers/handler.ts";
 import type { Deadline } from "../replication/deadlines.ts";
@@ -153,7 +153,7 @@ export class Connection implements RequestOwner {
   }
 
   /** Throttles the client: reads nothing from the connection for `ms`. */
-  holdBack(ms: number): void {
+  throttleFor(ms: number): void {
     if (ms <= 0 || this.#stage !== "open" || this.listener === NO_LISTENER) return;
     const { deadlines, quotas } = this.#shared.broker;
     this.#throttle ??= new ConnectionThrottle({ clock: this.#shared.clock, deadlines, quotas }, () => this.#work());
@@ -337,7 +337,7 @@ export class Connection implements RequestOwner {
     const { startedAtMs } = frame;
     const isLargeFrame = frame.reader.end > VIEW_BYTES_MAX;
     if (slices.isUsedUp && (isLargeFrame || !isQuick(key) || this.#wasLong)) return this.#waitForSlice();
-    const reader = limitRequest(frame.isOwn ? frame.reader : lasting(frame.reader, handler), handler.api.name);
+    const reader = limitRequest(frame.isOwn ? frame.reader : retained(frame.reader, handler), handler.api.name);
     const header = readRequestHeaderRest(reader, start, handler.api);
     const body = handler.api.readRequest(reader, version);
     const isLong = reader.entries > PART_ENTRIES || !isQuick(key) || this.#answers.length > QUICK_DEPTH_MAX;
@@ -427,7 +427,7 @@ export class Connection implements RequestOwner {
     }
     // The response may take a while, but no more requests are started meanwhile.
     if (quotaCharge !== null) this.onQuotaCharge(answer, quotaCharge);
-    if (answer.throttleMs !== 0) this.holdBack(answer.throttleMs);
+    if (answer.throttleMs !== 0) this.throttleFor(answer.throttleMs);
     return running;
   }
 
@@ -472,7 +472,7 @@ export class Connection implements RequestOwner {
 
   onQuotaCharge(answer: InFlightRequest, quotaCharge: RequestQuotaCharge): void {
     quotaCharge.took(this.#shared.clock.monotonic() - answer.startedAtMs);
-    answer.holdBack(quotaCharge.throttleMs);
+    answer.throttleFor(quotaCharge.throttleMs);
   }
 
   onFailed(answer: InFlightRequest, error: unknown): void {
@@ -504,7 +504,7 @@ export class Connection implements RequestOwner {
       if (answer === null) break;
       for (const chunk of answer.chunks) {
         this.#shared.metrics.bytesOut.add(chunk.length);
-        writeAndGiveBack(this.#stream, chunk);
+        writeAndRelease(this.#stream, chunk);
       }
       isLast = answer.state === "closing";
     }
@@ -566,7 +566,7 @@ export class Connection implements RequestOwner {
  * Copies a request that is a view on the socket's buffer into memory that its handler may keep. Produce needs no copy,
  * because it copies what it keeps before it returns. Other handlers may read their requests in a later turn.
  */
-const lasting = (reader: Reader, { api }: Handler): Reader =>
+const retained = (reader: Reader, { api }: Handler): Reader =>
   api.hasViewsInRequest && api.key !== PRODUCE_KEY ? new Reader(ownBytes(reader.bytes), reader.at) : reader;
 
 /** The address in "10.0.0.1:51324". */

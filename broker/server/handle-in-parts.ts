@@ -97,7 +97,7 @@ function callFor(
   const { header, listener, remoteHost, session, quotaCharge } = whole;
   return {
     ...{ header, listener, remoteHost, session, quotaCharge },
-    holdBack: (ms) => whole.holdBack(ms),
+    throttleFor: (ms) => whole.throttleFor(ms),
     may: (...what) => whole.may(...what),
     mayAny: (...what) => whole.mayAny(...what),
     holds: (...what) => whole.holds(...what),

@@ -21,7 +21,7 @@ export interface RequestOwner {
   /** The response to a request with a quota charge is about to be written. */
   onQuotaCharge(answer: InFlightRequest, quotaCharge: RequestQuotaCharge): void;
   /** Throttles the client: reads nothing from the connection for `ms`. */
-  holdBack(ms: number): void;
+  throttleFor(ms: number): void;
   expectResponse(answer: InFlightRequest, bytes: number): void;
   onReady(answer: InFlightRequest): void;
   onFailed(answer: InFlightRequest, error: unknown): void;
@@ -90,7 +90,7 @@ export class InFlightRequest implements Call<unknown> {
     return this.#owner.atDisconnect;
   }
 
-  holdBack(ms: number): void {
+  throttleFor(ms: number): void {
     this.throttleMs = Math.max(this.throttleMs, Math.ceil(ms));
   }
 
@@ -170,7 +170,7 @@ export class InFlightRequest implements Call<unknown> {
     if (this.quotaCharge !== null) this.#owner.onQuotaCharge(this, this.quotaCharge);
     const { throttleMs } = this;
     if (throttleMs === 0) return response;
-    this.#owner.holdBack(throttleMs);
+    this.#owner.throttleFor(throttleMs);
     return { ...(response as object), throttleTimeMs: throttleMs };
   }
 

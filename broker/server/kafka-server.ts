@@ -120,7 +120,7 @@ export class KafkaServer {
     if (admission.kind === "refused") return this.#refuse(stream, admission);
     const connection = new Connection(stream, { listener, session, principal }, this.#shared);
     this.#connections.add(connection);
-    connection.holdBack(admission.afterMs);
+    connection.throttleFor(admission.afterMs);
   }
 
   #refuse(stream: ByteStream, { why, afterMs }: { why: string; afterMs: number }): void {

@@ -25,7 +25,7 @@ export class SharedStorage {
   readonly tails: TailBudget;
   readonly indexes: IndexCache;
   readonly quarantine: Quarantine;
-  /** Blocks for reads from segments. The caller that sends the records gives the block back (`writeAndGiveBack`). */
+  /** Blocks for reads from segments. The caller that sends the records gives the block back (`writeAndRelease`). */
   readonly blocks = new MemoryPool(READ_BLOCK_BYTES, READ_BLOCKS_KEPT);
   /** For searches in large batches. */
   readonly slices: Pick<TimeSlices, "run">;

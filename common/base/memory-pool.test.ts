@@ -1,5 +1,5 @@
 import { describe, expect, test } from "@jest/globals";
-import { MemoryPool, writeAndGiveBack } from "./memory-pool.ts";
+import { MemoryPool, writeAndRelease } from "./memory-pool.ts";
 
 const BLOCK_BYTES = 256 * 1024;
 
@@ -16,7 +16,7 @@ describe("a pool of memory", () => {
   test("lends a block again once a stream has sent what was in it, not before", () => {
     const [pool, stream] = [new MemoryPool(BLOCK_BYTES, 2), new Stream()];
     const block = pool.take();
-    writeAndGiveBack(stream, block.subarray(10, 200_000));
+    writeAndRelease(stream, block.subarray(10, 200_000));
     expect(pool.take().buffer).not.toBe(block.buffer);
     stream.waiting[0]?.();
     expect(pool.take().buffer).toBe(block.buffer);
@@ -33,8 +33,8 @@ describe("a pool of memory", () => {
 
   test("has nothing to do with other memory", () => {
     const stream = new Stream();
-    writeAndGiveBack(stream, new Uint8Array(BLOCK_BYTES));
-    writeAndGiveBack(stream, new MemoryPool(BLOCK_BYTES, 1).take().subarray(0, 100));
+    writeAndRelease(stream, new Uint8Array(BLOCK_BYTES));
+    writeAndRelease(stream, new MemoryPool(BLOCK_BYTES, 1).take().subarray(0, 100));
     expect(stream.waiting).toEqual([undefined, undefined]);
   });
 });

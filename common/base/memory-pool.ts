@@ -40,7 +40,7 @@ export function releaseBlock(chunk: Uint8Array): void {
 }
 
 /** Writes `chunk` to a stream. When it was sent, gives its block back to the pool, if it comes from one. */
-export function writeAndGiveBack(
+export function writeAndRelease(
   stream: { write(chunk: Uint8Array, onSent?: () => void): void },
   chunk: Uint8Array,
 ): void {

@@ -6,7 +6,7 @@ import type { MetadataVersion } from "#contract/rows.ts";
 import { apply, applyAll, draftOf } from "../machine/apply.ts";
 import { type Change, SINGLE_KINDS } from "../machine/changes.ts";
 import { decide } from "../machine/decide.ts";
-import { type Answer, NO_ANSWER } from "../machine/decision.ts";
+import { type EventResult, NO_RESULT } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 import { checkInvariants } from "../machine/invariants.ts";
 import type { State } from "../machine/state.ts";
@@ -14,7 +14,7 @@ import type { Committer } from "./committer.ts";
 
 interface Task {
   readonly event: Event;
-  readonly done: (answer: Answer | null) => void;
+  readonly done: (answer: EventResult | null) => void;
 }
 
 export interface QueueHandlers {
@@ -126,7 +126,7 @@ export class DecisionQueue {
   }
 
   /** `done` gets the result once all changes that led to it are durable; null if this controller is inactive. */
-  submit(event: Event, done: (answer: Answer | null) => void = () => {}): void {
+  submit(event: Event, done: (answer: EventResult | null) => void = () => {}): void {
     if (this.#isClosed) {
       done(null);
       return;
@@ -166,7 +166,7 @@ export class DecisionQueue {
   async #step(): Promise<void> {
     const draft = draftOf(this.#state);
     const changes: Change[] = [];
-    const answered: { task: Task; answer: Answer }[] = [];
+    const answered: { task: Task; answer: EventResult }[] = [];
     const endMs = this.#clock.monotonic() + SLICE_MS;
     let isFull = false;
     while (!isFull && answered.length < this.#together) {
@@ -201,7 +201,7 @@ export class DecisionQueue {
 
   async #commitEach(
     commits: readonly (readonly Change[])[],
-    { task, answer }: { task: Task; answer: Answer },
+    { task, answer }: { task: Task; answer: EventResult },
   ): Promise<void> {
     let written: Written = "closed";
     try {
@@ -231,14 +231,14 @@ export class DecisionQueue {
   }
 
   #dropPostponed(key: string): void {
-    this.#postponed.get(key)?.done(NO_ANSWER);
+    this.#postponed.get(key)?.done(NO_RESULT);
     if (this.#postponed.delete(key) && this.#postponed.size === 0) this.#refusal = null;
   }
 
   #postpone(task: Task, reason: string): void {
     const key = subjectOf(task.event);
     const isReplaced = ({ event }: Task): boolean => event.kind === "damageReported" && subjectOf(event) === key;
-    if (this.#tasks.some(isReplaced)) return task.done(NO_ANSWER);
+    if (this.#tasks.some(isReplaced)) return task.done(NO_RESULT);
     const earlier = this.#postponed.get(key);
     this.#refusal = reason;
     this.#postponed.set(key, {

@@ -10,7 +10,7 @@ export interface Move extends PartitionName {
 }
 
 /** The answer to an event, sent once its commits are durable. */
-export type Answer =
+export type EventResult =
   | { readonly kind: "none" }
   | { readonly kind: "registered"; readonly brokerEpoch: BrokerEpoch }
   | { readonly kind: "registrationRefused"; readonly code: Refused["code"]; readonly reason: string }
@@ -31,13 +31,13 @@ export type Answer =
  */
 export interface Decision {
   readonly commits: readonly (readonly Change[])[];
-  readonly answer: Answer;
+  readonly answer: EventResult;
 }
 
-export const NO_ANSWER: Answer = { kind: "none" };
+export const NO_RESULT: EventResult = { kind: "none" };
 
 /** A decision of at most one commit. */
-export const decided = (changes: readonly Change[], answer: Answer = NO_ANSWER): Decision => ({
+export const decided = (changes: readonly Change[], answer: EventResult = NO_RESULT): Decision => ({
   commits: changes.length === 0 ? [] : [changes],
   answer,
 });

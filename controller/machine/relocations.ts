@@ -8,7 +8,7 @@ import { isReassigning, retargeted, targetOf } from "./reassignment.ts";
 import { allPartitions, partitionsWhere, type State } from "./state.ts";
 
 /** Maximum number of moves in one rebalance plan. The next plan is computed when these moves are complete. */
-const LEVELLED_MAX = 1000;
+const REBALANCE_MOVES_MAX = 1000;
 
 interface Partition {
   readonly topic: TopicRow;
@@ -93,12 +93,12 @@ export function rebalancePlan(state: State): RelocationPlan {
   if (!hasNodes && places.isLevel) return NO_PLAN;
   const movable = new Map([...state.brokers.keys()].map((broker) => [broker, [] as Partition[]]));
   for (const partition of partitionsWhere(state, (row) => !isReassigning(row))) {
-    if (relocations.length === LEVELLED_MAX) break;
+    if (relocations.length === REBALANCE_MOVES_MAX) break;
     const target = hasNodes ? places.separated(partition.row.replicas) : null;
     if (target !== null) relocations.push({ ...partition, target });
     else for (const broker of partition.row.replicas) movable.get(broker)?.push(partition);
   }
-  while (relocations.length < LEVELLED_MAX) {
+  while (relocations.length < REBALANCE_MOVES_MAX) {
     const next = places.levelling(movable);
     if (next === null) break;
     relocations.push(next);

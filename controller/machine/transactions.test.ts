@@ -5,7 +5,7 @@ import type { Registration } from "#contract/control.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { apply } from "./apply.ts";
 import { decide } from "./decide.ts";
-import type { Answer } from "./decision.ts";
+import type { EventResult } from "./decision.ts";
 import { EMPTY_STORED_STATE, FIRST_VERSION, snapshotRows, type State, stateOf } from "./state.ts";
 import { registrationOf } from "./testing/registration.ts";
 import { problemOfTransactions } from "./transactions.ts";
@@ -16,7 +16,7 @@ const NEW = { abilities: [TRANSACTIONS] };
 class Machine {
   state: State = stateOf(EMPTY_STORED_STATE, FIRST_VERSION, {});
 
-  register(id: number, different: Partial<Registration>): Answer {
+  register(id: number, different: Partial<Registration>): EventResult {
     const { commits, answer } = decide(this.state, {
       kind: "brokerRegistered",
       registration: registrationOf(id, different),

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "#base/clock.ts";
 import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { HandOver, HandOverReady, HandOverVoid, PartitionName } from "#contract/control.ts";
-import type { Answer, Move } from "../machine/decision.ts";
+import type { EventResult, Move } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 
 /** The old leader answers within 500 ms. The rest is for the network and the store. */
@@ -21,7 +21,7 @@ interface Pending {
 export interface HandOverLinks {
   /** @returns false when the broker has no session. */
   send(broker: BrokerId, message: HandOver | HandOverVoid): boolean;
-  submit(event: Event, done: (answer: Answer | null) => void): void;
+  submit(event: Event, done: (answer: EventResult | null) => void): void;
 }
 
 /**

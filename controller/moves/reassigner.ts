@@ -4,7 +4,7 @@ import type { Logger } from "#base/logging.ts";
 import type { AdminRequest, CopyProgress, PartitionName, Reassignment } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../machine/changes.ts";
-import type { Answer, Move } from "../machine/decision.ts";
+import type { EventResult, Move } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 import { isReassigning, isTargetInSync, originalOf, targetOf } from "../machine/reassignment.ts";
 import { partitionsWhere, isAvailable, partitionOf, type State, topicByName } from "../machine/state.ts";
@@ -23,7 +23,7 @@ export interface ReassignerLinks {
   readonly handOvers: HandOvers;
   state(): State;
   hasSession(broker: BrokerId): boolean;
-  submit(event: Event, done: (answer: Answer | null) => void): void;
+  submit(event: Event, done: (answer: EventResult | null) => void): void;
 }
 
 type Named = { readonly topic: string; readonly partition: number };
@@ -46,7 +46,7 @@ export class Reassigner {
   #isCalling = false;
   #isRebalancing = false;
   /** The result of the last plan of the running rebalance. */
-  #levelling: Answer | null = null;
+  #levelling: EventResult | null = null;
   #timer: Timer | null = null;
 
   constructor(ports: { clock: Clock; logger: Logger }, links: ReassignerLinks) {
@@ -102,7 +102,7 @@ export class Reassigner {
   }
 
   /** Starts to rebalance replicas over the brokers. The result says how much work remains. */
-  rebalance(): Promise<Answer | null> {
+  rebalance(): Promise<EventResult | null> {
     if (this.#levelling !== null && !this.#isEager()) return Promise.resolve(this.#levelling);
     this.#isRebalancing = true;
     return new Promise((done) => this.#submitCall(done));
@@ -197,7 +197,7 @@ export class Reassigner {
     });
   }
 
-  #submitCall(done: (answer: Answer | null) => void): void {
+  #submitCall(done: (answer: EventResult | null) => void): void {
     const isRebalancing = this.#isRebalancing;
     this.#links.submit({ kind: "copiesCalled", countMax: COPIES_MAX, isRebalancing }, (answer) => {
       if (answer?.kind === "copies") {

@@ -11,7 +11,7 @@ import type { SessionHolder } from "../sessions/session.ts";
 
 const TICK_MS = 250;
 /** A query without a response is retried after this time. */
-const ASK_AGAIN_MS = 2000;
+const RETRY_MS = 2000;
 
 /** Maximum number of comparisons that one tick visits. After a metadata recovery, every partition has one. */
 const TICK_COMPARISONS_MAX = 5000;
@@ -72,7 +72,7 @@ export class LogComparison {
     const { promise, resolve } = Promise.withResolvers<Offset | null>();
     const query = this.#query + 1;
     this.#askers.set(query, resolve);
-    const timer = this.#clock.after(ASK_AGAIN_MS, () => resolve(null));
+    const timer = this.#clock.after(RETRY_MS, () => resolve(null));
     this.#ask(broker, [partition]);
     const logEnd = await promise;
     timer.cancel();
@@ -148,7 +148,7 @@ export class LogComparison {
         continue;
       }
       const missing = this.#missing(state, row, comparison);
-      if (comparison.askedAtMs === null || nowMs - comparison.askedAtMs >= ASK_AGAIN_MS) {
+      if (comparison.askedAtMs === null || nowMs - comparison.askedAtMs >= RETRY_MS) {
         comparison.askedAtMs = nowMs;
         for (const broker of missing) questions.get(broker)?.push(comparison.name);
       }

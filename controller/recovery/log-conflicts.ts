@@ -2,7 +2,7 @@ import { type BrokerId, type LeaderEpoch, NO_EPOCH } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { CheckConflict, ConflictChecked, LogConflict, TruncateLog } from "#contract/log-conflict.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import type { Answer } from "../machine/decision.ts";
+import type { EventResult } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 import { partitionOf, type State } from "../machine/state.ts";
 import type { SessionHolder } from "../sessions/session.ts";
@@ -11,7 +11,7 @@ export interface ConflictLinks {
   readonly logger: Logger;
   state(): State;
   send(broker: BrokerId, message: CheckConflict | TruncateLog): void;
-  submit(event: Event, done: (answer: Answer | null) => void): void;
+  submit(event: Event, done: (answer: EventResult | null) => void): void;
 }
 
 /** Passes a follower's report on to the leader. */

@@ -16,9 +16,9 @@ import type { State } from "../machine/state.ts";
 import { Session } from "../sessions/session.ts";
 
 /** Brokers that are still missing are given up once no new one has reported for this long. */
-const PATIENCE_MS = 60_000;
+const MISSING_BROKER_WAIT_MS = 60_000;
 /** The same when neither the store nor a broker names any broker: the cluster seems to be new. */
-const PATIENCE_OF_NEW_MS = 5000;
+const NEW_CLUSTER_WAIT_MS = 5000;
 
 /** A broker that has not sent its metadata by then is disconnected, and the next one is asked. */
 const REPORT_MS = 10_000;
@@ -53,7 +53,7 @@ export class MetadataRecovery {
   #clusterId: string;
   #kept: KeptMetadata | null = null;
   #toldEpochMax = 0;
-  #patience: Timer | null = null;
+  #waitTimer: Timer | null = null;
   #isOver = false;
 
   constructor(
@@ -64,7 +64,7 @@ export class MetadataRecovery {
     this.#clusterId = options.clusterId;
     this.#state = options.state;
     this.#known = options.state.brokers.size > 0 ? [...options.state.brokers.keys()] : options.expected;
-    if (options.state.brokers.size > 0) this.#beginPatience();
+    if (options.state.brokers.size > 0) this.#restartWait();
   }
 
   /** Resolves once enough brokers were heard; to null when it was stopped before. */
@@ -101,7 +101,7 @@ export class MetadataRecovery {
       return session.break("the broker sent an unexpected message");
     this.#waiting.delete(session);
     const { version, rows } = message;
-    if (this.#isNews(version)) this.#kept = { version, rows };
+    if (this.#isNewReport(version)) this.#kept = { version, rows };
     this.#onHeard(registration);
     this.#goOn(session);
   }
@@ -119,7 +119,7 @@ export class MetadataRecovery {
     this.#goOn(null);
   }
 
-  #isNews(version: MetadataVersion | null): boolean {
+  #isNewReport(version: MetadataVersion | null): boolean {
     return version !== null && isForeign(version, this.#state) && isNewer(version, this.#kept?.version ?? null);
   }
 
@@ -131,7 +131,7 @@ export class MetadataRecovery {
     }
     for (const [session, registration] of this.#waiting) {
       if (this.#isOver) return;
-      if (!this.#isNews(keptVersionOf(registration))) {
+      if (!this.#isNewReport(keptVersionOf(registration))) {
         this.#waiting.delete(session);
         this.#onHeard(registration);
       } else if (this.#asked === null) {
@@ -156,18 +156,18 @@ export class MetadataRecovery {
   }
 
   #onHeard({ brokerId }: Registration): void {
-    const isNews = !this.#heard.has(brokerId);
+    const isNewReport = !this.#heard.has(brokerId);
     this.#heard.add(brokerId);
     const isNew = this.#kept === null && this.#known.length === 0;
     if (!isNew && this.#waiting.size === 0 && this.missing().length === 0) return this.#end(this.#found());
     // Waiting brokers reconnect again and again. Only a broker's first report restarts the wait.
-    if (isNews) this.#beginPatience();
+    if (isNewReport) this.#restartWait();
   }
 
-  #beginPatience(): void {
-    this.#patience?.cancel();
+  #restartWait(): void {
+    this.#waitTimer?.cancel();
     const isNew = this.#kept === null && this.#known.length === 0;
-    this.#patience = this.#ports.clock.after(isNew ? PATIENCE_OF_NEW_MS : PATIENCE_MS, () => {
+    this.#waitTimer = this.#ports.clock.after(isNew ? NEW_CLUSTER_WAIT_MS : MISSING_BROKER_WAIT_MS, () => {
       const missing = this.missing();
       if (missing.length > 0)
         this.#ports.logger.warn("recovering without the metadata copies of brokers that did not connect", { missing });
@@ -182,7 +182,7 @@ export class MetadataRecovery {
   #end(found: Recovery | null): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#patience?.cancel();
+    this.#waitTimer?.cancel();
     this.#asked?.timer.cancel();
     this.#over.resolve(found);
     // The brokers reconnect, and then register.

@@ -18,7 +18,7 @@ import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
 import type { Change } from "../machine/changes.ts";
-import type { Answer } from "../machine/decision.ts";
+import type { EventResult } from "../machine/decision.ts";
 import { judgeKeptVersion } from "../machine/kept-version.ts";
 import { isOlderCopy } from "../machine/restart.ts";
 import { movesAwayFrom } from "../machine/leader-moves.ts";
@@ -250,7 +250,7 @@ export class BrokerSessions {
     });
   }
 
-  #onRegistered(session: Session, registration: Registration, answer: Answer | null): void {
+  #onRegistered(session: Session, registration: Registration, answer: EventResult | null): void {
     if (!session.isOpen) return;
     if (answer === null) {
       return this.#refuse(session, { code: "NOT_CONTROLLER", reason: "this controller is no longer active" });
@@ -351,7 +351,9 @@ export class BrokerSessions {
     if (this.#leaving.has(session)) return;
     this.#leaving.add(session);
     const { queue, handOvers } = this.#options;
-    const answer = await new Promise<Answer | null>((done) => queue.submit({ kind: "shutdownStarted", broker }, done));
+    const answer = await new Promise<EventResult | null>((done) =>
+      queue.submit({ kind: "shutdownStarted", broker }, done),
+    );
     if (answer?.kind !== "moves" || !session.isOpen) return;
     const moved = await handOvers.run(answer.moves);
     // Once more for those that failed: the ISR may have changed under them.

@@ -19,7 +19,7 @@ type Entry = { -readonly [K in keyof Watched]: Watched[K] } & {
   excusedUntilMs: number;
   isProbing: boolean;
   /** The broker was reported as lost, and the commit is in progress. */
-  isCondemned: boolean;
+  isReportedLost: boolean;
 };
 
 export interface LostBroker {
@@ -32,7 +32,7 @@ const TICK_MS = 250;
 /** A tick that is later than this means that this process was busy or paused, and has unread messages from brokers. */
 const LATE_MS = 50;
 /** After a pause of this length, the results of probes that were in flight are ignored. */
-const STANDSTILL_MS = 1000;
+const LONG_PAUSE_MS = 1000;
 /** After a takeover, a broker that responds to probes has this many more session timeouts to register. */
 const EXCUSED_TIMEOUTS = 3;
 const PROBE_TIMEOUT_MS = 300;
@@ -172,7 +172,7 @@ export class FailureDetector {
       hasAnswered: false,
       excusedUntilMs: nowMs,
       isProbing: false,
-      isCondemned: false,
+      isReportedLost: false,
     };
     this.#entries.set(broker, entry);
     return entry;
@@ -184,7 +184,7 @@ export class FailureDetector {
   }
 
   #isBroken(entry: Entry): boolean {
-    return this.#entries.get(entry.broker) === entry && entry.brokenAtMs !== null && !entry.isCondemned;
+    return this.#entries.get(entry.broker) === entry && entry.brokenAtMs !== null && !entry.isReportedLost;
   }
 
   async #probeWhileBroken(entry: Entry): Promise<void> {
@@ -214,7 +214,7 @@ export class FailureDetector {
   }
 
   #condemn(entries: readonly Entry[], reason: string): void {
-    for (const entry of entries) entry.isCondemned = true;
+    for (const entry of entries) entry.isReportedLost = true;
     this.#onLost(entries.map(({ broker, incarnation }) => ({ broker, incarnation, reason })));
   }
 
@@ -222,7 +222,7 @@ export class FailureDetector {
     const nowMs = this.#clock.monotonic();
     const passedMs = nowMs - this.#tickedAtMs;
     this.#tickedAtMs = nowMs;
-    if (passedMs >= STANDSTILL_MS) {
+    if (passedMs >= LONG_PAUSE_MS) {
       this.#logger.warn("controller stalled; extending broker sessions", { forMs: passedMs });
     }
     if (passedMs > TICK_MS + LATE_MS) {
@@ -233,7 +233,7 @@ export class FailureDetector {
   }
 
   #expiry(): { expired: Entry[]; doubtful: Entry[] } {
-    const all = [...this.#entries.values()].filter((entry) => !entry.isCondemned);
+    const all = [...this.#entries.values()].filter((entry) => !entry.isReportedLost);
     // This process may have been paused since the last tick.
     const at = { nowMs: this.#tickedAtMs, sessionTimeoutMs: this.#sessionTimeoutMs };
     return expiryOf(all, at) as { expired: Entry[]; doubtful: Entry[] };
@@ -250,7 +250,7 @@ export class FailureDetector {
     );
     this.#isJudging = false;
     // This process was paused meanwhile, so responses may be waiting to be read.
-    if (this.#clock.monotonic() - this.#tickedAtMs >= STANDSTILL_MS) return;
+    if (this.#clock.monotonic() - this.#tickedAtMs >= LONG_PAUSE_MS) return;
     const alive = probed.filter((_, index) => verdicts[index] === "alive");
     if (!isTrusted) for (const entry of alive) this.heard(entry);
     const { expired, doubtful } = this.#expiry();

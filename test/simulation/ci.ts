@@ -1,8 +1,8 @@
 import { availableParallelism } from "node:os";
 import { type Counters, counterNames, noCounts } from "./oracle/facts.ts";
 import { inParallel, runChild } from "./pool.ts";
-import { findPlant } from "./plants.ts";
-import { plants } from "./plants/plants.ts";
+import { findInjectedBug } from "./plants.ts";
+import { injectedBugs } from "./plants/plants.ts";
 import { seeds } from "./seeds.ts";
 
 /*
@@ -122,7 +122,7 @@ async function main(): Promise<void> {
   tally.print();
   tally.checkTotals(wanted);
   const findings = await inParallel(
-    plants.map((plant) => () => findPlant(plant)),
+    injectedBugs.map((bug) => () => findInjectedBug(bug)),
     availableParallelism(),
   );
   for (const { name, found } of findings) {

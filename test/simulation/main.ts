@@ -48,10 +48,10 @@ function verdict({ seed, violation, bugs, misbehaviours }: RunResult): string | 
 
 async function main(): Promise<void> {
   replaceModule("broker/transactions/transaction-state.ts", new URL("./world/worn-ids.ts", import.meta.url));
-  const planted = values.plant === undefined ? null : (await import("./plants/hook.ts")).plant(values.plant);
-  const needs = values.with ?? [planted?.needs ?? []].flat();
+  const injected = values.plant === undefined ? null : (await import("./plants/hook.ts")).injectBug(values.plant);
+  const needs = values.with ?? [injected?.needs ?? []].flat();
   // A plant that does not need disk faults runs without them, so that nothing else can pass for the plant.
-  const damage = needs.includes("damage") ? "dense" : planted === null ? "some" : "none";
+  const damage = needs.includes("damage") ? "dense" : injected === null ? "some" : "none";
   const wanted = needs.filter((kind) => kind !== "damage");
   const { clientsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");

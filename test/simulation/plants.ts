@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { type Plant, plants } from "./plants/plants.ts";
+import { type InjectedBug, injectedBugs } from "./plants/plants.ts";
 import { inParallel, runChild } from "./pool.ts";
 
 /*
@@ -16,39 +16,39 @@ const FOUND_AT = new URL("./plants/found-at.json", import.meta.url);
 const foundAt = JSON.parse(readFileSync(FOUND_AT, "utf8")) as Record<string, number>;
 const BREAKS = /^seed (\d+) breaks invariant /;
 
-export interface Finding {
+export interface SearchResult {
   readonly name: string;
   /** Null when no invariant broke. */
   readonly found: string | null;
 }
 
-async function search({ name, program }: Plant, first: number, count: number): Promise<string | null> {
+async function search({ name, program }: InjectedBug, first: number, count: number): Promise<string | null> {
   const range = ["--seed", String(first), "--seeds", String(count)];
   const { lines } = await runChild(["--plant", name, ...range, "--quiet"], undefined, program);
   return lines.find((line) => BREAKS.test(line)) ?? null;
 }
 
-export async function findPlant(plant: Plant): Promise<Finding> {
-  const { name, rareFrom } = plant;
-  const again = foundAt[name] === undefined ? null : await search(plant, foundAt[name], 1);
-  return { name, found: again ?? (await search(plant, rareFrom ?? 1, rareFrom === undefined ? SEEDS : RARE_SEEDS)) };
+export async function findInjectedBug(bug: InjectedBug): Promise<SearchResult> {
+  const { name, rareFrom } = bug;
+  const again = foundAt[name] === undefined ? null : await search(bug, foundAt[name], 1);
+  return { name, found: again ?? (await search(bug, rareFrom ?? 1, rareFrom === undefined ? SEEDS : RARE_SEEDS)) };
 }
 
 async function main(names: readonly string[]): Promise<void> {
-  const wanted = plants.filter(({ name }) => names.length === 0 || names.includes(name));
-  const jobs = wanted.map((plant) => async () => {
-    const finding = await findPlant(plant);
-    process.stdout.write(`${plant.name} (${plant.story}): ${finding.found ?? "NOT FOUND"}\n`);
+  const wanted = injectedBugs.filter(({ name }) => names.length === 0 || names.includes(name));
+  const jobs = wanted.map((bug) => async () => {
+    const result = await findInjectedBug(bug);
+    process.stdout.write(`${bug.name} (${bug.story}): ${result.found ?? "NOT FOUND"}\n`);
     // Recorded at once: the search is long, and an interrupted one is then not repeated.
-    if (finding.found !== null) foundAt[plant.name] = Number(BREAKS.exec(finding.found)?.[1]);
-    const known = plants.map(({ name }) => name);
+    if (result.found !== null) foundAt[bug.name] = Number(BREAKS.exec(result.found)?.[1]);
+    const known = injectedBugs.map(({ name }) => name);
     writeFileSync(FOUND_AT, `${JSON.stringify(foundAt, known, 2)}\n`);
-    return finding;
+    return result;
   });
-  const findings = await inParallel(jobs, availableParallelism());
-  const missed = findings.filter(({ found }) => found === null);
-  process.stdout.write(`${findings.length - missed.length} of ${findings.length} planted bugs found\n`);
-  if (missed.length > 0 || findings.length === 0) process.exitCode = 1;
+  const results = await inParallel(jobs, availableParallelism());
+  const missed = results.filter(({ found }) => found === null);
+  process.stdout.write(`${results.length - missed.length} of ${results.length} planted bugs found\n`);
+  if (missed.length > 0 || results.length === 0) process.exitCode = 1;
 }
 
 if (import.meta.main) await main(process.argv.slice(2));

@@ -292,7 +292,7 @@ class ProduceOperation {
     const incoming = { topic, replica, batch, config, limits, answer };
     let verdict = validateBatch(batch, limits);
     if (verdict === UNCHECKED && !this.#broker.slices.isUsedUp) verdict = this.#validateInline(incoming);
-    if (verdict === UNCHECKED) this.#unchecked = { ...incoming, batch: lasting(batch) };
+    if (verdict === UNCHECKED) this.#unchecked = { ...incoming, batch: retained(batch) };
     else this.#appendChecked(incoming, verdict);
   }
 
@@ -303,7 +303,7 @@ class ProduceOperation {
     this.#open++;
     const compression = storedCompression(batch, config);
     if (compression === null) this.#appendFitting(incoming);
-    else this.#recompressed.push({ ...incoming, batch: lasting(batch), compression });
+    else this.#recompressed.push({ ...incoming, batch: retained(batch), compression });
   }
 
   /** False when there is no disk space for the batch. `answer` then names the broker. */
@@ -312,7 +312,7 @@ class ProduceOperation {
     const found = space.shortageOf(image.partition(topicId, answer.index)?.isr ?? []);
     if (found === null) return true;
     if (found.shortage === "slowed") {
-      this.#call.holdBack(space.charge(batch.length));
+      this.#call.throttleFor(space.charge(batch.length));
       return true;
     }
     answer.errorCode = kafkaErrors.KAFKA_STORAGE_ERROR;
@@ -420,12 +420,12 @@ class ProduceOperation {
     const result = replica.append(batch, { acks, nowMs: this.#nowMs, guard, transactionVersion });
     switch (result.kind) {
       case "held":
-        return this.#hold({ ...incoming, batch: lasting(batch) }, guard);
+        return this.#hold({ ...incoming, batch: retained(batch) }, guard);
       case "unverified":
         assert(this.#transactional !== null, "only transactional batches begin a transaction");
         return void this.#transactional.unverified.push({
           ...incoming,
-          batch: lasting(batch),
+          batch: retained(batch),
           guard: result.guard,
         });
       case "refused":
@@ -501,7 +501,7 @@ const NO_TRANSACTIONS = "transactions are not supported by this cluster";
 const isFailed = ({ errorCode }: PartitionAnswer): boolean => errorCode !== 0;
 
 /** The batch in memory that outlasts this turn. */
-const lasting = (batch: Uint8Array): Uint8Array => (batch.length > SHARED_BYTES_MAX ? batch : new Uint8Array(batch));
+const retained = (batch: Uint8Array): Uint8Array => (batch.length > SHARED_BYTES_MAX ? batch : new Uint8Array(batch));
 
 /** Moves the batches of a request whose frame may be small into memory that outlasts this turn. */
 function keepRecords({ topicData }: ProduceRequest): void {

@@ -392,7 +392,7 @@ class FetchOperation implements PartitionOwner, SessionUser {
     for (let at = 0; at < this.#answers.length; at++) {
       const answer = this.#answers[at]!;
       const partition = wanted[at]!;
-      if (session !== null && !partition.tell(answer) && isIncremental) continue;
+      if (session !== null && !partition.noteResponse(answer) && isIncremental) continue;
       const { topic, topicId } = partition;
       const last = responses.at(-1);
       if (last?.topic === topic && last.topicId === topicId) last.partitions.push(answer);

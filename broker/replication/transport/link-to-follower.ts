@@ -2,7 +2,7 @@ import type { Clock, Timer } from "#base/clock.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerId, type Offset, type PartitionIndex, type TopicId, NO_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
-import { writeAndGiveBack } from "#base/memory-pool.ts";
+import { writeAndRelease } from "#base/memory-pool.ts";
 import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { baseOffsetOf } from "../../wire/records/record-batch.ts";
@@ -485,7 +485,7 @@ export class LinkToFollower {
     const { highWatermark, start } = channel.replica;
     const { handle } = channel.frame;
     this.#write(encodeDataHeader({ handle, highWatermark, logStart: start.propagated }, bytes));
-    for (const chunk of chunks) writeAndGiveBack(this.#stream, chunk);
+    for (const chunk of chunks) writeAndRelease(this.#stream, chunk);
     channel.pushedEnd = offsetAfter(last);
     channel.sentMark = highWatermark;
     channel.unacked.push({ end: channel.pushedEnd, bytes });

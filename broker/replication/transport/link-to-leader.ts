@@ -116,7 +116,7 @@ export class LinkToLeader {
   }
 
   /** The follower can acknowledge more records. The ack is sent at the end of this event loop turn. */
-  stateLogEnd(following: Following): void {
+  ackLogEnd(following: Following): void {
     const channel = this.#copies.get(following)?.channel;
     if (channel?.state !== "aligned") return;
     this.#moved.add(channel);
@@ -126,7 +126,7 @@ export class LinkToLeader {
   }
 
   /** This follower has removed records that the leader still has, so it reports its log start to the leader. */
-  stateLogStart(following: Following): void {
+  reportLogStart(following: Following): void {
     const channel = this.#copies.get(following)?.channel;
     if (channel?.state !== "aligned") return;
     channel.wantedStart = higherOffset(channel.wantedStart ?? FIRST_OFFSET, following.partition.log.logStart);
@@ -317,8 +317,8 @@ export class LinkToLeader {
       const copy = this.#copies.get(following);
       if (copy !== undefined) copy.retryMs = RETRY_MS_MIN;
       if (following.isCopying) following.onAligned(frame);
-      this.stateLogEnd(following);
-      if (following.partition.log.logStart > frame.logStart) this.stateLogStart(following);
+      this.ackLogEnd(following);
+      if (following.partition.log.logStart > frame.logStart) this.reportLogStart(following);
       return;
     }
     this.#drop(channel);

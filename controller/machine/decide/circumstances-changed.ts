@@ -36,7 +36,7 @@ export function decideCircumstancesChanged(state: State): Decision {
     for (const row of rows) {
       const synced = row.synced && mayBeSynced;
       const minIsr = minIsrOf(minInsyncReplicas, row);
-      if (synced === row.synced && minIsr === row.minIsr && isAtRest(row, circumstances)) continue;
+      if (synced === row.synced && minIsr === row.minIsr && isSteady(row, circumstances)) continue;
       const next = fitted(state, { circumstances, minIsr, minInsyncReplicas, synced }, row);
       if (next !== row) changes.push({ kind: "partition", row: next });
     }
@@ -56,7 +56,7 @@ function repairedTopic(topic: TopicRow): TopicRow {
 }
 
 /** True for nearly every row, and much cheaper than finding out that `fitted` changes nothing. */
-function isAtRest(row: PartitionRow, circumstances: Circumstances): boolean {
+function isSteady(row: PartitionRow, circumstances: Circumstances): boolean {
   if (isReassigning(row) || row.removed.length > 0 || listsFormerReplicas(row)) return false;
   if (needsComparison(row)) return !circumstances.isUncleanAllowed;
   for (const broker of row.isr) if (!circumstances.isAlive(broker)) return false;

@@ -18,7 +18,7 @@ import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { apply } from "../apply.ts";
 import type { Change } from "../changes.ts";
 import { decide } from "../decide.ts";
-import type { Answer } from "../decision.ts";
+import type { EventResult } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { checkInvariants } from "../invariants.ts";
 import { movesFromDamaged, preferredStanding } from "../leader-moves.ts";
@@ -405,7 +405,7 @@ export class Scenario {
   }
 }
 
-function answered(answer: Answer): string[] {
+function answered(answer: EventResult): string[] {
   switch (answer.kind) {
     case "none":
       return [];

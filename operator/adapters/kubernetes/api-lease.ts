@@ -120,12 +120,12 @@ function isReleased(line: unknown): boolean {
 function leaseOf(body: LeaseBody): ReadLease {
   const { holderIdentity, leaseDurationSeconds, renewTime } = body.spec ?? {};
   const durationMs = (leaseDurationSeconds ?? DEFAULT_LEASE_TIMING.durationMs / 1000) * 1000;
-  const statedMs = Number(body.metadata.annotations?.[FAILOVER_ANNOTATION]) * 1000;
+  const annotatedMs = Number(body.metadata.annotations?.[FAILOVER_ANNOTATION]) * 1000;
   const record: LeaseRecord = {
     holder: holderIdentity ?? "",
     address: body.metadata.annotations?.[ADDRESS_ANNOTATION] ?? null,
     durationMs,
-    failoverMs: statedMs > 0 ? Math.min(statedMs, durationMs) : durationMs,
+    failoverMs: annotatedMs > 0 ? Math.min(annotatedMs, durationMs) : durationMs,
     renewed: renewTime ?? "",
   };
   return { record, token: body };

@@ -1,12 +1,12 @@
 import { replaceModule } from "../replace-module.ts";
-import { type Plant, plants } from "./plants.ts";
+import { type InjectedBug, injectedBugs } from "./plants.ts";
 
 /** Plants a bug: from now on one module of the product is replaced by one that differs from it in one function. */
-export function plant(name: string): Plant {
-  const planted = plants.find((one) => one.name === name);
-  if (planted === undefined) {
-    throw new Error(`no plant ${name}; there are ${plants.map((one) => one.name).join(", ")}`);
+export function injectBug(name: string): InjectedBug {
+  const injected = injectedBugs.find((one) => one.name === name);
+  if (injected === undefined) {
+    throw new Error(`no plant ${name}; there are ${injectedBugs.map((one) => one.name).join(", ")}`);
   }
-  replaceModule(planted.replaces, new URL(`./${planted.name}.ts`, import.meta.url));
-  return planted;
+  replaceModule(injected.replaces, new URL(`./${injected.name}.ts`, import.meta.url));
+  return injected;
 }

@@ -1,6 +1,6 @@
 import type { ClientKind } from "../plan.ts";
 
-export interface Plant {
+export interface InjectedBug {
   /** Also the name of the file beside this one. */
   readonly name: string;
   readonly replaces: string;
@@ -17,7 +17,7 @@ export interface Plant {
 const inStore = (file: string) => ({ replaces: `operator/adapters/kubernetes/${file}`, program: "./store/main.ts" });
 
 /** Bugs that the oracle must find, each by an invariant. */
-export const plants: readonly Plant[] = [
+export const injectedBugs: readonly InjectedBug[] = [
   { name: "shards-without-undo", ...inStore("shard-fencing.ts"), story: "a shard counts as it was written last" },
   {
     name: "deposed-overwrites",

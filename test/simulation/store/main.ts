@@ -2,7 +2,7 @@ import path from "node:path";
 import { parseArgs } from "node:util";
 import { releasedCheckout } from "../../compat/checkout.ts";
 import { OLDEST_RELEASE } from "../../compat/releases.ts";
-import { plant } from "../plants/hook.ts";
+import { injectBug } from "../plants/hook.ts";
 import type { StoreRunOptions } from "./run.ts";
 
 /*
@@ -35,7 +35,7 @@ async function releasedStore(commit: string): Promise<NonNullable<StoreRunOption
 }
 
 async function main(): Promise<number> {
-  if (values.plant !== undefined) plant(values.plant);
+  if (values.plant !== undefined) injectBug(values.plant);
   const { StoreRun, noStoreCounts } = await import("./run.ts");
   const options = {
     released: isFromOldest ? await releasedStore(from) : null,

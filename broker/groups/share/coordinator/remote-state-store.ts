@@ -40,19 +40,23 @@ export class RemoteStateStore implements ShareStateStore {
   constructor(ports: StateRequestPorts & { readonly ask: AskBroker }) {
     this.#ask = ports.ask;
     this.#initialize = new StateRequests<InitialState, Result>(ports, async (broker, { lane, ...body }) =>
-      resultsOf(await this.#ask(broker, { api: initializeShareGroupState, version: 0, body, lane, ...PATIENCE })),
+      resultsOf(
+        await this.#ask(broker, { api: initializeShareGroupState, version: 0, body, lane, ...REQUEST_OPTIONS }),
+      ),
     );
     this.#read = new StateRequests<OfLeader, ReadResult>(ports, async (broker, { lane, ...body }) =>
-      resultsOf(await this.#ask(broker, { api: readShareGroupState, version: 0, body, lane, ...PATIENCE })),
+      resultsOf(await this.#ask(broker, { api: readShareGroupState, version: 0, body, lane, ...REQUEST_OPTIONS })),
     );
     this.#write = new StateRequests<WrittenState, Result>(ports, async (broker, { lane, ...body }) =>
-      resultsOf(await this.#ask(broker, { api: writeShareGroupState, version: 1, body, lane, ...PATIENCE })),
+      resultsOf(await this.#ask(broker, { api: writeShareGroupState, version: 1, body, lane, ...REQUEST_OPTIONS })),
     );
     this.#delete = new StateRequests<OfPartition, Result>(ports, async (broker, { lane, ...body }) =>
-      resultsOf(await this.#ask(broker, { api: deleteShareGroupState, version: 0, body, lane, ...PATIENCE })),
+      resultsOf(await this.#ask(broker, { api: deleteShareGroupState, version: 0, body, lane, ...REQUEST_OPTIONS })),
     );
     this.#summarize = new StateRequests<OfLeader, SummaryResult>(ports, async (broker, { lane, ...body }) =>
-      resultsOf(await this.#ask(broker, { api: readShareGroupStateSummary, version: 1, body, lane, ...PATIENCE })),
+      resultsOf(
+        await this.#ask(broker, { api: readShareGroupStateSummary, version: 1, body, lane, ...REQUEST_OPTIONS }),
+      ),
     );
   }
 
@@ -129,7 +133,7 @@ interface SummaryResult extends Result {
   readonly deliveryCompleteCount?: number | undefined;
 }
 
-const PATIENCE = { timeoutMs: ANSWER_MS_MAX };
+const REQUEST_OPTIONS = { timeoutMs: ANSWER_MS_MAX };
 
 const indexOf = ({ partition }: ShareKey): PartitionIndex => partition as PartitionIndex;
 

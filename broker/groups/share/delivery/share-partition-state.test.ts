@@ -1,12 +1,12 @@
 import { describe, expect, test } from "@jest/globals";
 import type { Offset } from "#base/ids.ts";
-import type { HandOutLimits } from "./hand-out-state.ts";
+import type { AcquisitionLimits } from "./acquisition-state.ts";
 import type { RecordRun } from "./record-runs-state.ts";
 import { type Acknowledgement, type AcquiredRecords, SharePartitionState } from "./share-partition-state.ts";
 import type { StateBatch } from "./share-state-store.ts";
 import { Offered } from "../testing/offered.ts";
 
-const LIMITS: HandOutLimits = {
+const LIMITS: AcquisitionLimits = {
   recordsMax: 1000,
   isStrict: false,
   stretchRecords: 1000,
@@ -28,14 +28,14 @@ class Walk {
   }
 
   /** Offers batches of ten records from the next offset on, up to `end`. */
-  acquire(memberId: string, limits: Partial<HandOutLimits> = {}, end = 100): string {
+  acquire(memberId: string, limits: Partial<AcquisitionLimits> = {}, end = 100): string {
     const from = this.state.nextOffset;
     const batches: [number, number][] = [];
     for (let first = from - (from % 10); first < end; first += 10) batches.push([first, first + 9]);
     return this.offer(memberId, new Offered(from, batches), limits);
   }
 
-  offer(memberId: string, offered: Offered, limits: Partial<HandOutLimits> = {}): string {
+  offer(memberId: string, offered: Offered, limits: Partial<AcquisitionLimits> = {}): string {
     const all = { ...LIMITS, deliveriesMax: this.deliveriesMax, ...limits };
     return told(this.state.acquire({ memberId, dueMs: this.nowMs + LOCK_MS }, offered, all));
   }

@@ -1,6 +1,6 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { higherOffset, type Offset } from "#base/ids.ts";
-import { HandOut, type HandOutLimits, type OfferedBatches } from "./hand-out-state.ts";
+import { Acquisition, type AcquisitionLimits, type OfferedBatches } from "./acquisition-state.ts";
 import {
   hasEnded,
   type Lock,
@@ -100,9 +100,9 @@ export class SharePartitionState {
   }
 
   /** Acquires offered records under `lock`. Offsets that were not offered are gaps in the log, and are archived. */
-  acquire(lock: Lock, offered: OfferedBatches, limits: HandOutLimits): AcquiredRecords[] {
+  acquire(lock: Lock, offered: OfferedBatches, limits: AcquisitionLimits): AcquiredRecords[] {
     let at = offered.end;
-    const { stretches, cuts, end } = new HandOut(this.#runs, offered, limits);
+    const { stretches, cuts, end } = new Acquisition(this.#runs, offered, limits);
     if (end <= at) return [];
     this.#runs.extendTo((end - 1) as Offset);
     const given = new Given(cuts);

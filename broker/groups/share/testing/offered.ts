@@ -1,5 +1,5 @@
 import type { Offset } from "#base/ids.ts";
-import type { OfferedBatches } from "../delivery/hand-out-state.ts";
+import type { OfferedBatches } from "../delivery/acquisition-state.ts";
 
 /** Batches as a test names them: first and last offset of each. What lies between them is nothing for the group. */
 export class Offered implements OfferedBatches {

@@ -76,12 +76,12 @@ export class Producer {
       this.#sendInOrder({ topic, partition }, batches, outcomes),
     );
     await Promise.all(sends);
-    await this.#holdBack(topic, records.sizeBytes);
+    await this.#throttleFor(topic, records.sizeBytes);
     return outcomes;
   }
 
   /** Throttles the client while a disk is nearly full, by delaying its response. */
-  async #holdBack({ topicId }: TopicRow, bytes: number): Promise<void> {
+  async #throttleFor({ topicId }: TopicRow, bytes: number): Promise<void> {
     const { space, image } = this.#broker;
     if (space.isEnough) return;
     const replicas = image.partitions(topicId).flatMap(({ isr }) => isr);

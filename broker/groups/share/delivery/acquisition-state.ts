@@ -12,7 +12,7 @@ export interface OfferedBatches {
   readonly end: Offset;
 }
 
-export interface HandOutLimits {
+export interface AcquisitionLimits {
   /** The batch that reaches this number is given whole, unless `isStrict` or it is huge. */
   readonly recordsMax: number;
   readonly isStrict: boolean;
@@ -45,7 +45,7 @@ function togetherMax(runs: RecordRuns, { deliveryCount }: RecordRun, deliveriesM
 }
 
 /** Chooses which of the offered records one member gets. It changes nothing. */
-export class HandOut {
+export class Acquisition {
   /** The first and last offset of each offered stretch up to `end`, one after the other. */
   readonly stretches: Offset[] = [];
   /** Where batches begin at which the acquired records are cut. */
@@ -53,7 +53,7 @@ export class HandOut {
   /** The choice was made among everything below. */
   end: Offset;
   readonly #runs: RecordRuns;
-  readonly #limits: HandOutLimits;
+  readonly #limits: AcquisitionLimits;
   #room: number;
   #isStrict: boolean;
   #count = 0;
@@ -62,7 +62,7 @@ export class HandOut {
   #slow: RecordRun | null = null;
   #stretchFirst: Offset | null = null;
 
-  constructor(runs: RecordRuns, offered: OfferedBatches, limits: HandOutLimits) {
+  constructor(runs: RecordRuns, offered: OfferedBatches, limits: AcquisitionLimits) {
     this.#runs = runs;
     this.#limits = limits;
     this.#room = limits.recordsMax;
