@@ -45,13 +45,19 @@ test("a byte order mark is dropped", async () => {
   expect(await at("/marked")).toBe('{"keys":[]}');
 });
 
-test("keys are fetched through a configured proxy, whose password is in no error", async () => {
+test("keys are fetched through a configured proxy, whose password is in no error; no connection stays open", async () => {
   let tunnels = 0;
   const proxy = createHttpServer().on("connect", ({ headers }, client) => {
     client.on("error", () => {});
-    if (headers["proxy-authorization"] !== undefined) return void client.end("HTTP/1.1 407 Denied\r\n\r\n");
+    if (headers["proxy-authorization"] !== undefined) {
+      // Like a real proxy, this one keeps the connection open for another attempt until the client closes it.
+      client.on("end", () => client.end()).resume();
+      return void client.write("HTTP/1.1 407 Denied\r\n\r\n");
+    }
     tunnels++;
     const target = connect(Number(new URL(url).port), "127.0.0.1").on("error", () => {});
+    client.on("close", () => target.destroy());
+    target.on("close", () => client.destroy());
     client.write("HTTP/1.1 200 OK\r\n\r\n");
     client.pipe(target).pipe(client);
   });
@@ -69,7 +75,8 @@ test("keys are fetched through a configured proxy, whose password is in no error
     const denied = await readKeys(keys, { HTTPS_PROXY: `http://user:secret@${address}` }).catch(String);
     expect([denied.includes("407"), denied.includes("secret")]).toEqual([true, false]);
   } finally {
-    proxy.close();
+    // This completes only when the client has closed every connection.
+    await new Promise((resolve) => proxy.close(resolve));
   }
 });
 

@@ -1,4 +1,4 @@
-import type { RequestOptions } from "node:https";
+import type { Agent, RequestOptions } from "node:https";
 import { open } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { decodeText } from "../base/bom-decoder.ts";
@@ -44,6 +44,18 @@ async function readSmallFile(path: string): Promise<string> {
 /** Loaded only where keys come over the network: an import would cost every broker its memory. */
 const https = (): typeof import("node:https") => process.getBuiltinModule("node:https");
 
+/** An agent that closes its connection if `result` fails. Node keeps it open when a proxy denies the tunnel. */
+function agentFor(result: Promise<unknown>, proxyEnv: NodeJS.ProcessEnv): Agent {
+  const agent = new (https().Agent)({ proxyEnv, timeout: MS_MAX });
+  const createConnection = agent.createConnection.bind(agent);
+  agent.createConnection = (options, callback) => {
+    const socket = createConnection(options, callback);
+    result.catch(() => socket?.destroy());
+    return socket;
+  };
+  return agent;
+}
+
 /** Plain HTTP is allowed only to the broker's own machine, so it never uses a proxy. */
 function download(
   url: URL,
@@ -54,7 +66,7 @@ function download(
   const options: RequestOptions = {
     // Web application firewalls reject requests without a user agent.
     headers: { accept: "application/json, application/jwk-set+json", "user-agent": "tidemark" },
-    agent: isHttps && new (https().Agent)({ proxyEnv, timeout: MS_MAX }),
+    agent: isHttps && agentFor(promise, proxyEnv),
     ...(authorities === null ? {} : { ca: authorities }),
   };
   const call = (isHttps ? https() : nodeHttp).request(url, options, (response) => {
