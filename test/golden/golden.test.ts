@@ -1,16 +1,23 @@
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 import { describe, expect, test } from "@jest/globals";
+import { declaredApis } from "../protocol/declared-apis.ts";
 import { decodeLike, goldenFrames, reencode } from "./golden-frames.ts";
 
 const frames = await goldenFrames();
 
-test("every declared key has frames of a real client, and five unrelated clients have frames", () => {
-  const keys = [...new Set(frames.map(({ api }) => api.key))];
-  expect(keys).toEqual([
-    0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33,
-    34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 60, 61, 65, 66, 68, 69, 74, 75,
-  ]);
+/** No frames of these are recorded; `make protocol` compares their schemas with Kafka's. */
+const SHARE_GROUP_KEYS = [76, 77, 78, 79, 83, 84, 85, 86, 87, 90, 91, 92];
+/** Keys from here on are Tidemark's own, so no Kafka client sends them. */
+const FIRST_OWN_KEY = 32_000;
+
+test("every declared Kafka API except the share group APIs has recorded frames", async () => {
+  const recorded = new Set(frames.map(({ api }) => api.key));
+  const declared = (await declaredApis()).map(({ key }) => key).filter((key) => key < FIRST_OWN_KEY);
+  expect(declared.filter((key) => !recorded.has(key))).toEqual(SHARE_GROUP_KEYS);
+});
+
+test("six client libraries have recorded frames", () => {
   const clients = [...new Set(frames.map(({ client }) => client))].sort();
   expect(clients).toEqual(["franz-go", "java", "kafka-python", "kafkajs", "librdkafka", "platformatic"]);
 });

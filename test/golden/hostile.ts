@@ -32,6 +32,9 @@ const damages: readonly Buffer[] = [
   "ffffffffffffffffffff",
 ].map((hex) => Buffer.from(hex, "hex"));
 
+// Capturing the stack traces of the expected errors would take most of the time, and no failure prints one.
+Error.stackTraceLimit = 0;
+
 const tally = { frames: 0, tried: 0, refused: 0, decoded: 0 };
 const failures: string[] = [];
 
