@@ -1,8 +1,10 @@
 import { isDeepStrictEqual, parseArgs } from "node:util";
-import { type Admin, Kafka, logLevel } from "kafkajs";
+import type { Admin } from "kafkajs";
+import { Kafka, logLevel } from "../e2e/kafkajs.ts";
 import { Lane } from "../e2e/lane.ts";
 import { releasedCheckout } from "./checkout.ts";
 import { churn, CHURN_CONFIG } from "./churn.ts";
+import { commitAsMember } from "./classic-member.ts";
 import { GroupMember } from "./group-member.ts";
 import { IdleShareGroup } from "./idle-share-group.ts";
 import { refusalOfPodOptions } from "./pods.ts";
@@ -84,14 +86,16 @@ const NEW_CONFIG = {
   "segment.jitter.ms": "1000",
 };
 
-interface Admins {
+interface Clients {
+  readonly kafka: Kafka;
   readonly admin: Admin;
   /** The client asks the same broker for records' deletion again and again: this one soon gives up, and looks anew. */
   readonly deleter: Admin;
 }
 
 /** What needs every broker and the controller to understand each other. */
-async function use({ admin, deleter }: Admins, step: number, config: Readonly<Record<string, string>>): Promise<void> {
+async function use(clients: Clients, step: number, config: Readonly<Record<string, string>>): Promise<void> {
+  const { kafka, admin, deleter } = clients;
   const made = `made-${step}`;
   const configEntries = Object.entries(config).map(([name, value]) => ({ name, value }));
   await admin.createTopics({ waitForLeaders: true, topics: [{ topic: made, replicationFactor: 3, configEntries }] });
@@ -102,7 +106,8 @@ async function use({ admin, deleter }: Admins, step: number, config: Readonly<Re
     await deleter.fetchTopicOffsets(TOPIC);
     await deleter.deleteTopicRecords({ topic: TOPIC, partitions });
   });
-  await again(() => admin.setOffsets({ groupId: "shop", topic: TOPIC, partitions }));
+  await again(() => commitAsMember(kafka, { groupId: "shop", topic: TOPIC, partitions }));
+  await again(() => expectOffset(admin, "shop", step + 1));
 }
 
 /** Leaders move while brokers are replaced; the client's admin functions ask the old one some times, and give up. */
@@ -210,7 +215,7 @@ async function roll(released: string, { steps: order, speaksTls = false, churnsA
     const hasGroups = hasAllFeatures || isUpgraded;
     for (const feature of FEATURES) await expectFeature(cluster, feature, hasGroups);
     const config = hasAllFeatures || todays.has("controller") ? NEW_CONFIG : {};
-    await use({ admin, deleter }, step, { "retention.ms": "3600000", ...config });
+    await use({ kafka, admin, deleter }, step, { "retention.ms": "3600000", ...config });
     if (hasAllFeatures) await expectTransactions(kafka, cluster, step);
     if (hasGroups) {
       await expectShares(shares, groupOffset === null);
