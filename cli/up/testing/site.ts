@@ -6,6 +6,8 @@ import type { ClusterFile } from "../../local/cluster-file.ts";
 import { isAlive } from "../../local/process-table.ts";
 
 const MAIN = path.resolve("cli/main.ts");
+/** The launcher `cli/tidemark` sets the same. Without it, every run loads Node's type stripper for the entry point. */
+const NODE_COMPILE_CACHE = path.resolve("node_modules/.cache/tidemark");
 
 /** What a run of the command has said, and how it ended. */
 export interface Told {
@@ -24,7 +26,7 @@ export class Run {
   #wake: (() => void)[] = [];
 
   constructor(args: readonly string[], options: { env?: Readonly<Record<string, string>>; input?: string } = {}) {
-    const env = { ...process.env, ...options.env };
+    const env = { NODE_COMPILE_CACHE, ...process.env, ...options.env };
     this.process = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", MAIN, ...args], { env });
     if (options.input !== undefined) this.process.stdin?.end(options.input);
     this.process.stdout?.setEncoding("utf8").on("data", (out: string) => this.#take({ out }));
