@@ -11,6 +11,21 @@ GIVEN_SEED := $(if $(filter file,$(origin SEED)),,--seed $(SEED))
 IMAGE ?= docker.io/local/tidemark:$(shell sed -n 's/^  "version": "\(.*\)",/\1/p' package.json)
 FROM ?= $(shell $(NODE) -p 'require("./test/compat/releases.ts").NEWEST_RELEASE')
 OUT ?= .cache/tidemark-image.tar
+# Jest, its workers and the processes that tests start all use the compile cache that `make setup` fills.
+JEST := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/tidemark" \
+	$(NODE) --experimental-vm-modules --disable-warning=ExperimentalWarning node_modules/jest/bin/jest.js
+# The integration tests, as path prefixes: tests that start real clusters, build the image or the package, or take
+# more than 20 s. `make test` runs all other test files.
+INTEGRATION := \
+	broker/storage/compaction/compaction.test.ts \
+	broker/storage/compaction/transactions.test.ts \
+	charts/image/ \
+	cli/up/up.test.ts \
+	operator/chart-test.test.ts \
+	package/ \
+	test/compat/stored/ \
+	test/e2e/ \
+	test/simulation/simulation.test.ts
 
 .PHONY: help
 help: ## List all targets
@@ -21,8 +36,16 @@ setup: ## Install Node 26 and the dependencies, and the tidemark command for npx
 	@node .ci/setup.mjs
 
 .PHONY: test
-test: setup ## Run all tests (T=path or name selects tests)
-	@$(NODE) --experimental-vm-modules --disable-warning=ExperimentalWarning node_modules/jest/bin/jest.js $(T)
+test: setup ## Run the unit tests and a failover of a real cluster (T=path selects any tests, integration tests too)
+	@$(JEST) $(if $(T),$(T),$(INTEGRATION:%='--testPathIgnorePatterns=<rootDir>/%'))
+
+.PHONY: test-integration
+test-integration: setup ## Run the tests that `make test` omits: real clusters, the image, the package and slow tests
+	@$(JEST) $(INTEGRATION:%=./%)
+
+.PHONY: test-all
+test-all: setup ## Run the tests of both `make test` and `make test-integration`
+	@$(JEST)
 
 .PHONY: check
 check: setup ## Check formatting, lint, types and the repository's own rules

@@ -139,7 +139,7 @@ function metricSurface(): Surface {
 }
 
 /** What a Makefile has for itself, and nobody gives on the command line. */
-const OWN_VARIABLES = new Set(["BIN", "NODE", "SHELL", "MAKE", "CURDIR", "MAKEFILE_LIST"]);
+const OWN_VARIABLES = new Set(["BIN", "NODE", "JEST", "SHELL", "MAKE", "CURDIR", "MAKEFILE_LIST"]);
 
 /** Targets with the variables that they read. */
 function makeSurface(): Surface {

@@ -27,20 +27,6 @@ describe("a cluster on one machine", () => {
     expect(byKey(await site.consume("cities"))).toEqual(byKey(lines));
   });
 
-  test("the leader is killed while lines are written: each is there once, in order, and all heals", async () => {
-    await site.started("-f", "examples/quickstart.yaml");
-    const lines = linesOf(40_000);
-    await site.produce("cities", lines.slice(0, 10));
-    const writing = site.produce("cities", lines.slice(10));
-    const leader = await site.leaderOf("cities");
-    const pid = site.clusterFile().brokers[leader]?.pid;
-    site.killBroker(leader);
-    await writing;
-    expect(byKey(await site.consume("cities"))).toEqual(byKey(lines));
-    await until(() => site.isWhole());
-    expect(site.clusterFile().brokers[leader]?.pid).not.toBe(pid);
-  });
-
   test("the controller is killed: brokers serve on, and decisions go on when it is back", async () => {
     await site.started();
     await site.produce("before", linesOf(100));

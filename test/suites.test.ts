@@ -1,0 +1,38 @@
+import { execFileSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import path from "node:path";
+import { expect, test } from "@jest/globals";
+
+const root = path.resolve(import.meta.dirname, "..");
+
+/** The test files that a make target would run. */
+function filesOf(...args: string[]): string[] {
+  // An enclosing `make test T=…` passes its variables on in the environment.
+  const env = { ...process.env, MAKEFLAGS: "", T: "" };
+  const options = { cwd: root, env, encoding: "utf8" } as const;
+  const command = execFileSync("make", ["--dry-run", "--silent", "--old-file=setup", ...args], options);
+  const listed = execFileSync("sh", ["-c", `${command.trim()} --listTests`], options);
+  return listed
+    .trim()
+    .split("\n")
+    .map((file) => path.relative(root, file));
+}
+
+const integration = filesOf("test-integration");
+
+test("`make test` and `make test-integration` together run every test file exactly once", () => {
+  // `make package-check` runs the tests in examples/.
+  const all = globSync("**/*.test.ts", { cwd: root, exclude: ["**/node_modules", "examples", "dist"] });
+  expect([...filesOf("test"), ...integration].sort()).toEqual(all.sort());
+});
+
+test("every path in the Makefile's list of integration tests selects a test file", () => {
+  const [, list = ""] = /^INTEGRATION :=((?:.*\\\n)*.*)/m.exec(readFileSync(path.join(root, "Makefile"), "utf8")) ?? [];
+  const prefixes = list.match(/[^\s\\]+/g) ?? [];
+  expect(prefixes).toContain("test/e2e/");
+  expect(prefixes.filter((prefix) => !integration.some((file) => file.startsWith(prefix)))).toEqual([]);
+});
+
+test("`make test T=…` selects an integration test too", () => {
+  expect(filesOf("test", "T=test/e2e/local.test.ts")).toEqual(["test/e2e/local.test.ts"]);
+});
