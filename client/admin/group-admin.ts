@@ -116,7 +116,10 @@ export class GroupAdmin {
     const request = { groupIds: [id], includeAuthorizedOperations: false };
     const group = await this.#atCoordinator(id, async (to) => (await to.send(shareGroupDescribe, request)).groups[0]!);
     if (isGone(id, group.errorCode)) return null;
-    const members = group.members.map(memberViewOf);
+    // The JSON output of share groups has its keys in this order.
+    const members = group.members
+      .map(memberViewOf)
+      .map(({ instanceId, host, ...rest }) => ({ ...rest, instanceId, host }));
     return { kind: "share", state: group.groupState, protocol: group.assignorName, members };
   }
 
