@@ -21,7 +21,7 @@ const HELM_MODULE = "helm.sh/helm/v3/cmd/helm@v3.22.0";
 const KUBERNETES_VERSION = "1.34.0";
 
 const root = path.resolve(import.meta.dirname, "..");
-export const chartFolder = path.join(root, "charts", "tidemark");
+const chartFolder = path.join(root, "charts", "tidemark");
 
 const runs = (program: string): boolean => spawnSync(program, ["version", "--short"]).status === 0;
 

@@ -91,7 +91,7 @@ export interface ControllerTls {
 }
 
 /** Paths of POST requests from administrators and tools. */
-export const ADMIN_PATH = "/v1/admin";
+const ADMIN_PATH = "/v1/admin";
 
 /** Interval for re-announcing to brokers that have not connected since a takeover, and for checking the claim. */
 const WATCH_MS = 1000;

@@ -77,7 +77,7 @@ function searchByTime(name: string): Uint8Array[] {
 }
 
 /** A Produce request of exactly `socket.request.max.bytes`. */
-export function largestProduce(): Uint8Array[] {
+function largestProduce(): Uint8Array[] {
   const of = (zeros: number): Uint8Array[] => produceOf("large", [batchOf(oneRecord(zeros, "value"), "none")], 2);
   const sample = 4 * MEBIBYTE;
   const overhead = of(sample).reduce((sum, { length }) => sum + length, -4) - sample;

@@ -12,18 +12,14 @@ export interface Question<S extends Shape> {
 }
 
 /** Writes a request down. */
-export function question<Q extends Shape, S extends Shape>(
-  api: Api<Q, S>,
-  version: number,
-  body: Draft<Q>,
-): Question<S> {
+function question<Q extends Shape, S extends Shape>(api: Api<Q, S>, version: number, body: Draft<Q>): Question<S> {
   const writer = new Writer();
   api.writeRequest(writer, version, body);
   return { version, body: Buffer.concat(writer.chunks()), api: api as unknown as Api<Shape, S> };
 }
 
 /** Sends a request; answers what the broker said. */
-export async function put<S extends Shape>(connection: Connection, asked: Question<S>): Promise<Infer<S>> {
+async function put<S extends Shape>(connection: Connection, asked: Question<S>): Promise<Infer<S>> {
   const { api, version, body } = asked;
   const answer = await connection.request({ apiKey: api.key, version, hasTags: api.isFlexible(version), body });
   return api.readResponse(new Reader(answer), version);

@@ -2,7 +2,7 @@ import type { Summary } from "../measurement/statistics.ts";
 import type { WarmUp } from "../measurement/warm-up.ts";
 
 /** What the rows of the table are about, in its order. */
-export const groups = [
+const groups = [
   "Produce",
   "Consume",
   "Latency",

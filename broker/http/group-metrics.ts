@@ -2,7 +2,7 @@ import type { Metrics } from "#base/metrics.ts";
 import type { GroupLag } from "../groups/group-lag.ts";
 
 /** One broker has series for so many pairs of a group and a topic: those that are furthest behind. */
-export const LAG_SERIES_MAX = 1000;
+const LAG_SERIES_MAX = 1000;
 
 /**
  * How far consumer groups are behind.

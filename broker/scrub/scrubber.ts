@@ -33,7 +33,7 @@ export interface ScrubberOptions {
   onBug(error: unknown): void;
 }
 
-export class ScrubFigures {
+class ScrubFigures {
   bytesRead = 0;
   /** Unix time after which everything was verified or written; null while the scrub is disabled or not started. */
   verifiedAtMs: number | null = null;

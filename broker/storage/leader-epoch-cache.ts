@@ -9,7 +9,7 @@ export interface EpochEnd {
   readonly endOffset: Offset;
 }
 
-export const UNKNOWN_EPOCH_END: EpochEnd = { epoch: NO_EPOCH, endOffset: NO_OFFSET };
+const UNKNOWN_EPOCH_END: EpochEnd = { epoch: NO_EPOCH, endOffset: NO_OFFSET };
 
 const utf8 = new TextDecoder();
 const LINE = /^(\d{1,10}) (\d{1,16})$/;

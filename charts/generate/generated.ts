@@ -12,7 +12,7 @@ export interface Generated {
 }
 
 /** Folders that hold generated files only: what is there and not generated any more has to go. */
-export const generatedFolders = ["charts/tidemark/files/crds", "charts/tidemark/dashboards"];
+const generatedFolders = ["charts/tidemark/files/crds", "charts/tidemark/dashboards"];
 
 /** Everything in the chart that is written from elsewhere in the repository. */
 export function generatedFiles(root: string): Generated[] {

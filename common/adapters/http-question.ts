@@ -8,7 +8,7 @@ import type { Credentials } from "./tls/credentials.ts";
 import { dial } from "./tls/secure-dial.ts";
 
 /** Limit for a body that another process of the cluster sends. */
-export const BODY_BYTES_MAX = 64 * 1024 * 1024;
+const BODY_BYTES_MAX = 64 * 1024 * 1024;
 
 /** @throws TidemarkError PEER_MALFORMED for a body of more than `bytesMax`. */
 export async function readBody(message: IncomingMessage, bytesMax = BODY_BYTES_MAX): Promise<string> {

@@ -19,7 +19,7 @@ export type RequestGuard = (request: GuardedRequest) => string | null;
 const OPEN_PATHS: ReadonlySet<string> = new Set([INCARNATION_PATH, "/healthz", "/readyz", "/metrics"]);
 const LOG_MS = 10_000;
 
-export const REFUSAL = "the cluster's internal token is required: Authorization: Bearer …";
+const REFUSAL = "the cluster's internal token is required: Authorization: Bearer …";
 const CERTIFICATE_REFUSAL = "TLS with the cluster's internal certificate is required; plaintext is rejected";
 
 const tokenIn = (authorization: string | undefined): string | null =>

@@ -7,8 +7,3 @@ export class InvariantError extends Error {
 export function assert(condition: unknown, whatMustHold: string): asserts condition {
   if (!condition) throw new InvariantError(`invariant broken: ${whatMustHold}`);
 }
-
-/** For a branch that cannot be reached, by the types. */
-export function unreachable(value: never, what: string): never {
-  throw new InvariantError(`invariant broken: ${what} cannot be ${JSON.stringify(value)}`);
-}

@@ -3,7 +3,7 @@
  * them and answers with a value, tries again, or writes one line for people; docs/messages.md says what they can do.
  * Errors of the Kafka protocol are values (error-codes.ts), and bugs are found by `assert`.
  */
-export const errorCodes = {
+const errorCodes = {
   DISK_FULL: { isRetriable: false },
   DISK_FAILED: { isRetriable: false },
   FILE_REFUSED: { isRetriable: false },

@@ -42,7 +42,6 @@ export const controllerEpoch = (value: number): ControllerEpoch =>
   whole(value, 0, "controller epoch") as ControllerEpoch;
 export const brokerId = (value: number): BrokerId => whole(value, -1, "broker id") as BrokerId;
 export const partitionIndex = (value: number): PartitionIndex => whole(value, 0, "partition") as PartitionIndex;
-export const timestampMs = (value: number): TimestampMs => whole(value, -1, "timestamp") as TimestampMs;
 
 export function topicId(value: string): TopicId {
   assert(/^[0-9a-f]{32}$/.test(value), `topic id ${value} is 32 hexadecimal digits`);

@@ -50,7 +50,7 @@ export function rangesOnlyOn(row: Row, broker: BrokerId): OffsetRanges {
 }
 
 /** `waiting`: another replica may have the records, but the last repair attempt did not get them. */
-export const DAMAGE_STATES = ["repairing", "waiting", "noIntactCopy", "failed"] as const;
+const DAMAGE_STATES = ["repairing", "waiting", "noIntactCopy", "failed"] as const;
 export type DamageState = (typeof DAMAGE_STATES)[number];
 
 /** The damage of a partition, as `tidemark status` and `tidemark topics show` report it. */

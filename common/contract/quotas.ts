@@ -53,7 +53,7 @@ export const NO_QUOTAS: Quotas = new Map();
 export const quotaEntityKey = (entity: QuotaEntity): string =>
   JSON.stringify(Object.entries(entity).sort(([a], [b]) => (a < b ? -1 : 1)));
 
-export const hasQuotas = ({ values }: QuotaRow): boolean => Object.keys(values).length > 0;
+const hasQuotas = ({ values }: QuotaRow): boolean => Object.keys(values).length > 0;
 
 /** The quotas after one commit. */
 export function withQuotaRows(before: Quotas, rows: readonly QuotaRow[]): Quotas {

@@ -38,7 +38,7 @@ export const topicOwner = resourceOwner;
 
 export const diskShortage = oneOf("slowed", "refused");
 
-export const brokerRow = object({
+const brokerRow = object({
   id: whole(0),
   incarnation: text,
   epoch: whole(0),
@@ -93,9 +93,7 @@ const partitionFields = {
   synced: flag,
   ...partitionFaults,
 };
-export const partitionRow = object({ ...partitionFields, removed: brokerIds });
-/** Stores written before there was reassignment have no `removed`. */
-export const storedPartitionRow = object({ ...partitionFields, removed: optional(brokerIds) });
+const partitionRow = object({ ...partitionFields, removed: brokerIds });
 
 export const logConflict = {
   ...partitionName,
@@ -110,7 +108,7 @@ export const logConflict = {
 };
 export const reportedConflict = object({ ...logConflict, follower: whole(0), followerEpoch: whole(0) });
 
-export const deletionRow = object({ topicId, name: text, waitingFor: brokerIds });
+const deletionRow = object({ topicId, name: text, waitingFor: brokerIds });
 
 export const verifierFields = { salt: text, iterations: whole(0), storedKey: text, serverKey: text };
 const previous = object({ storedKey: text, serverKey: text, untilMs: whole(0) });

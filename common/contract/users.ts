@@ -16,7 +16,7 @@ export type ScramMechanism = keyof typeof scramMechanisms;
 export const scramMechanismNames = Object.keys(scramMechanisms) as readonly ScramMechanism[];
 
 /** Mechanisms by which users log in with their passwords. */
-export const passwordMechanisms: readonly PasswordMechanism[] = [...scramMechanismNames, "PLAIN"];
+const passwordMechanisms: readonly PasswordMechanism[] = [...scramMechanismNames, "PLAIN"];
 export type PasswordMechanism = ScramMechanism | "PLAIN";
 
 /** How clients may log in on a listener. */
@@ -28,7 +28,7 @@ export const isPasswordMechanism = (mechanism: SaslMechanism): mechanism is Pass
 
 /** Clients refuse fewer (RFC 7677); more cost the broker too much when a password comes as it is. */
 export const ITERATIONS_MIN = 4096;
-export const ITERATIONS_MAX = 16_384;
+const ITERATIONS_MAX = 16_384;
 
 /** What a broker needs to check a password by one mechanism; bytes in base64. */
 export interface Verifier {

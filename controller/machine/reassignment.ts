@@ -18,9 +18,6 @@ export const targetOf = ({ replicas, removing }: PartitionRow): BrokerId[] =>
 export const originalOf = ({ replicas, adding }: PartitionRow): BrokerId[] =>
   replicas.filter((broker) => !adding.includes(broker));
 
-export const isSameAssignment = (a: readonly BrokerId[], b: readonly BrokerId[]): boolean =>
-  a.length === b.length && a.every((broker, index) => broker === b[index]);
-
 /**
  * Removes replicas from the assignment. The partition gets a new leader epoch even when its leader stays: if a replica
  * is added again while it is still deleting its data, its earlier reports must be ignored.

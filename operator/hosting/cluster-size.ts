@@ -4,7 +4,7 @@ import type { ControllerView } from "../../controller/view.ts";
 /** Partitions, users and ACLs of a cluster in the shared thread. The chart's `tidemark.neededMebibytes` has it too. */
 export const SHARED_ROWS_MAX = 2000;
 /** Every commit is sent to each broker. */
-export const SHARED_BROKERS_MAX = 32;
+const SHARED_BROKERS_MAX = 32;
 /** Shards and journal that the shared thread reads before it takes the cluster for a large one. */
 export const SHARED_STORE_BYTES_MAX = 1536 * 1024;
 /** One message of a broker, which passes on whatever a client asks for. */

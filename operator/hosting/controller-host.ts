@@ -27,7 +27,7 @@ export interface ControllerHostOptions {
 /** A scrape waits at most this long for a busy controller, then uses its last values. */
 const SCRAPE_MS_MAX = 500;
 
-export const prefixOf = ({ namespace, name }: ClusterName): string => `/clusters/${namespace}/${name}`;
+const prefixOf = ({ namespace, name }: ClusterName): string => `/clusters/${namespace}/${name}`;
 
 /** Splits a path into its cluster and the remainder; null if the path names no cluster. */
 export function clusterInPath(path: string): { cluster: ClusterName; rest: string } | null {

@@ -68,7 +68,7 @@ export function referenceBlocker(
 }
 
 /** A resource that is not let in must not hold a name against those that are. */
-export const admitted = <Resource extends Referring>(
+const admitted = <Resource extends Referring>(
   conflicts: readonly Resource[],
   cluster: ClusterResource,
 ): readonly Resource[] => conflicts.filter(({ metadata }) => isAllowed(cluster, metadata.namespace ?? ""));

@@ -1,4 +1,4 @@
-import Type, { type Static } from "typebox";
+import Type from "typebox";
 import { conditionsSchema } from "./conditions.ts";
 import { securitySchema } from "./cluster-security.ts";
 import { closed, count, wholeNumber } from "./fields.ts";
@@ -58,4 +58,3 @@ export const clusterStatusSchema = closed(
   },
   { description: "Observed state of the cluster." },
 );
-export type ClusterStatus = Static<typeof clusterStatusSchema>;

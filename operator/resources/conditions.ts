@@ -6,7 +6,7 @@ export const SUMMARY_CONDITIONS = ["Reconciled", "Reconciling", "Stalled"] as co
 export type SummaryConditionType = (typeof SUMMARY_CONDITIONS)[number];
 
 /** Every condition of a Cluster; all of them are set from the first reconcile on. */
-export const CLUSTER_CONDITIONS = [
+const CLUSTER_CONDITIONS = [
   "Ready",
   "Progressing",
   "Degraded",
@@ -25,17 +25,11 @@ export const CLUSTER_CONDITIONS = [
 export type ClusterConditionType = (typeof CLUSTER_CONDITIONS)[number];
 
 /** Every condition of a Topic. */
-export const TOPIC_CONDITIONS = [
-  "Ready",
-  "FullyReplicated",
-  "ReplicasIntact",
-  "Reassigning",
-  ...SUMMARY_CONDITIONS,
-] as const;
+const TOPIC_CONDITIONS = ["Ready", "FullyReplicated", "ReplicasIntact", "Reassigning", ...SUMMARY_CONDITIONS] as const;
 export type TopicConditionType = (typeof TOPIC_CONDITIONS)[number];
 
 /** Every condition of a User. */
-export const USER_CONDITIONS = [
+const USER_CONDITIONS = [
   "Ready",
   "AclsEffective",
   "PrefixesExclusive",

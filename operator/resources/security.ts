@@ -7,7 +7,7 @@ import { type CertificatesSpec, certificatesSchema } from "./client-certificates
 import { type OauthSpec, oauthSchema } from "./oauth.ts";
 
 /** How clients of a listener log in where its author names no mechanism. */
-export const DEFAULT_MECHANISMS = scramMechanismNames;
+const DEFAULT_MECHANISMS = scramMechanismNames;
 
 interface Authentication {
   readonly mechanisms?: readonly SaslMechanism[];

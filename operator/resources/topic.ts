@@ -165,7 +165,6 @@ export const topicSchema = Type.Object(
 
 export type Topic = Static<typeof topicSchema>;
 export type TopicSpec = Static<typeof specSchema>;
-export type TopicStatus = Static<typeof statusSchema>;
 
 /** The topic's name in Kafka. */
 export const topicNameOf = (topic: Topic): string => topic.spec.topicName ?? topic.metadata.name;

@@ -20,7 +20,7 @@ import {
   ownerOf,
 } from "./naming.ts";
 
-export const OPERATOR_PORT = 8080;
+const OPERATOR_PORT = 8080;
 export const OPERATOR_SERVICE = "tidemark-operator";
 
 type Config = Readonly<Record<string, string>>;
@@ -51,7 +51,7 @@ export const dynamicConfig = (config: Config): Record<string, string> =>
  * what a topic is created with is decided by the controller, which learns of a new size at once, and of
  * `__consumer_offsets` by the broker that is first asked for a group, long before sizes change.
  */
-export function impliedConfig(config: Config, replicas: number): Record<string, string> {
+function impliedConfig(config: Config, replicas: number): Record<string, string> {
   const factor = Number(config["default.replication.factor"] ?? Math.min(3, replicas));
   return {
     "default.replication.factor": String(factor),

@@ -52,7 +52,7 @@ export const SECURITY_RECORD_ANNOTATION = "tidemark.dev/required-security";
 /** On pods: version of the listeners' certificates. The kubelet brings a changed Secret at once when a pod changes. */
 export const CERTIFICATES_ANNOTATION = "tidemark.dev/listener-certificates";
 
-export const MANAGER = "tidemark-operator";
+const MANAGER = "tidemark-operator";
 
 /** Names of everything that one Cluster has. */
 export const namesOf = (cluster: string) => ({

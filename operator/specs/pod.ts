@@ -32,12 +32,12 @@ export function hasCertificateVolume(template: Readonly<Record<string, unknown>>
 
 type Resources = NonNullable<ClusterSpec["resources"]>;
 
-export const DEFAULT_RESOURCES: Resources = {
+const DEFAULT_RESOURCES: Resources = {
   requests: { cpu: "100m", memory: "192Mi" },
   limits: { memory: "512Mi" },
 };
 
-export const resourcesOf = (cluster: ClusterResource): Resources => cluster.spec.resources ?? DEFAULT_RESOURCES;
+const resourcesOf = (cluster: ClusterResource): Resources => cluster.spec.resources ?? DEFAULT_RESOURCES;
 
 /** Without a memory limit Node's own bound holds. */
 export function heapFlags(resources: Resources): string[] {

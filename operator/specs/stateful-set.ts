@@ -11,9 +11,8 @@ import {
   STORAGE_CLASS_ANNOTATION,
   selectorOf,
 } from "./naming.ts";
-import { podTemplateOf } from "./pod.ts";
 
-export const DEFAULT_STORAGE_SIZE = "10Gi";
+const DEFAULT_STORAGE_SIZE = "10Gi";
 
 export const isEphemeral = (cluster: ClusterResource): boolean => cluster.spec.storage?.ephemeral ?? false;
 export const isDeletedWithCluster = (cluster: ClusterResource): boolean =>
@@ -87,6 +86,3 @@ export const claimFor = (cluster: ClusterResource, broker: number): KubernetesOb
   },
   spec: claimSpecOf(cluster),
 });
-
-/** The template that a Cluster asks for. */
-export const desiredTemplateOf = (context: SpecContext): Record<string, unknown> => podTemplateOf(context);

@@ -12,7 +12,7 @@ type Facts = Record<string, string>;
 const MAPS = new Set(["config", "headers"]);
 
 /** What stands in the place of `value`, field by field. Of a null only the field's name is known. */
-export function shapeOf(name: string, value: unknown): Facts {
+function shapeOf(name: string, value: unknown): Facts {
   if (value === null) return { [name]: "" };
   if (Array.isArray(value)) {
     const parts = value.map((one) => shapeOf(`${name}[]`, one));

@@ -21,7 +21,7 @@ export interface Answer {
 
 const JSON_RECORDS = "application/vnd.kafka.json.v2+json";
 
-export async function answerOf(response: Response): Promise<Answer> {
+async function answerOf(response: Response): Promise<Answer> {
   const text = await response.text();
   return {
     status: response.status,

@@ -4,7 +4,7 @@ import path from "node:path";
 import { unzip } from "./zip.ts";
 
 /** The release whose definitions are the measure. */
-export const KAFKA_VERSION = "4.4.0";
+const KAFKA_VERSION = "4.4.0";
 const cacheFolder = path.join(import.meta.dirname, "../../.cache/kafka-definitions");
 const inJar = /^common\/message\/.*\.json$/;
 

@@ -42,7 +42,7 @@ function struct(shape: Shape, version: number, style: Style): Record<string, unk
 }
 
 /** What a reader makes of a field that is not there. */
-export function fallback(field: AnyField): unknown {
+function fallback(field: AnyField): unknown {
   if (field.kind === "struct" && field.fallback === undefined) {
     return Object.fromEntries(Object.entries(field.shape ?? {}).map(([name, inner]) => [name, fallback(inner)]));
   }

@@ -20,7 +20,7 @@ export const SESSION_MS = 45_000;
 const ASSIGNORS = ["uniform", "range"];
 
 /** The topics of a cluster. */
-export class Topics {
+class Topics {
   readonly #topics = new Map<string, { topicId: TopicId; partitionCount: number }>();
 
   set(name: string, partitionCount: number): void {

@@ -227,7 +227,7 @@ export const encodeClose = (handle: number): Uint8Array => new FrameWriter(Frame
 export const encodeEnded = (handle: number): Uint8Array => new FrameWriter(FrameKind.ended, 4).int(handle).bytes;
 export const encodePing = (): Uint8Array => new FrameWriter(FrameKind.ping, 0).bytes;
 
-export const Outcome = { aligned: 0, diverged: 1, restart: 2, refused: 3 } as const;
+const Outcome = { aligned: 0, diverged: 1, restart: 2, refused: 3 } as const;
 
 /** Every outcome has two int64 fields: high watermark, epoch or 0; then log start, end offset or 0. A claim follows. */
 export function encodeOpened(frame: OpenedFrame): Uint8Array {

@@ -62,7 +62,7 @@ export const newState = (owner: Owner): DirectoryState => ({
 });
 
 /** Equal for two processes if the unsynced writes of the first are still there for the second. */
-export const pageCacheOf = ({ bootId, device, mountId, superblockId }: HostIdentity): string =>
+const pageCacheOf = ({ bootId, device, mountId, superblockId }: HostIdentity): string =>
   `${bootId} ${device} ${superblockId ?? mountId}`;
 
 export function withProcess(processes: readonly EarlierProcess[], next: EarlierProcess): readonly EarlierProcess[] {

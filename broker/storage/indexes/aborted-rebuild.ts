@@ -11,7 +11,7 @@ export interface ReplayedLog extends InspectedLog {
 }
 
 /** Derives the entries of `.txnindex` from batches, without I/O. */
-export class AbortedBuilder {
+class AbortedBuilder {
   /** In the order of their markers. */
   readonly aborted: AbortedTransaction[] = [];
   readonly #states: ProducerStates;

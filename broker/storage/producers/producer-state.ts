@@ -18,7 +18,7 @@ import {
 import { type OpenTransaction, OpenTransactions } from "./open-transactions-state.ts";
 
 /** How many batches a producer may have in flight, and so how many are remembered (KIP-98, KIP-679). */
-export const REMEMBERED_BATCHES = 5;
+const REMEMBERED_BATCHES = 5;
 
 const SEQUENCES = 0x8000_0000;
 const NO_SEQUENCE = -1;

@@ -6,7 +6,7 @@ import { zeroingUnreadable } from "../damage/segment-survey.ts";
 /** In the data directory. It does not end in `-<number>`, so no version takes it for a partition. */
 export const QUARANTINE_NAME = "quarantine";
 /** Per broker. */
-export const QUARANTINE_BYTES_MAX = 256 * 1024 * 1024;
+const QUARANTINE_BYTES_MAX = 256 * 1024 * 1024;
 const COPIES_MAX = 1024;
 /** The quarantine uses at most this fraction of the free disk space. */
 const FREE_SPACE_FRACTION = 0.1;

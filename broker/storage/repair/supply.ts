@@ -7,7 +7,7 @@ import { segmentHolding } from "../segment.ts";
 import { assertOpen, readIntact } from "./intact-read.ts";
 
 /** A response ends with the batch that reaches this size. */
-export const SUPPLY_BYTES = 2 * 1024 * 1024;
+const SUPPLY_BYTES = 2 * 1024 * 1024;
 
 export interface SupplyRequest extends OffsetRange {
   /** The response should say how the transactions in its batches ended. */

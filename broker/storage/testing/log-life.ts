@@ -18,7 +18,7 @@ interface Version {
  * A log's life on a disk that may die at any step, and all that was promised of it meanwhile. Every method may end with
  * the log dead: `isDead` then says so, and `crash` begins the next life.
  */
-export class LogLife extends MortalLog {
+class LogLife extends MortalLog {
   /** Every content there ever was; cuts and resets begin another. */
   readonly #versions: Version[] = [{ start: 0, values: [] }];
   /** No record below may be asked for: retention may have removed it. */

@@ -1,5 +1,5 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
+import type { Infer } from "../schema.ts";
 import { array, boolean, int8, int16, int32, string } from "../schema.ts";
 
 /*
@@ -26,7 +26,6 @@ const response = {
 };
 
 export type AlterConfigsRequest = Infer<typeof request>;
-export type AlterConfigsResponse = Draft<typeof response>;
 
 export const alterConfigs = defineApi({
   key: 33,

@@ -1,5 +1,4 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
 import { array, int16, int32, partitionIndex, string } from "../schema.ts";
 
 /*
@@ -20,9 +19,6 @@ const response = {
     partitions: array({ partitionIndex, errorCode: int16 }),
   }),
 };
-
-export type AlterReplicaLogDirsRequest = Infer<typeof request>;
-export type AlterReplicaLogDirsResponse = Draft<typeof response>;
 
 export const alterReplicaLogDirs = defineApi({
   key: 34,

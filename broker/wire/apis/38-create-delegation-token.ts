@@ -1,5 +1,4 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
 import { array, bytes, int16, int32, int64, string } from "../schema.ts";
 
 /*
@@ -26,9 +25,6 @@ const response = {
   hmac: bytes,
   throttleTimeMs: int32,
 };
-
-export type CreateDelegationTokenRequest = Infer<typeof request>;
-export type CreateDelegationTokenResponse = Draft<typeof response>;
 
 export const createDelegationToken = defineApi({
   key: 38,

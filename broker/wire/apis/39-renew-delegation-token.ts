@@ -1,5 +1,4 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
 import { bytes, int16, int32, int64 } from "../schema.ts";
 
 /*
@@ -16,9 +15,6 @@ const response = {
   expiryTimestampMs: int64,
   throttleTimeMs: int32,
 };
-
-export type RenewDelegationTokenRequest = Infer<typeof request>;
-export type RenewDelegationTokenResponse = Draft<typeof response>;
 
 export const renewDelegationToken = defineApi({
   key: 39,

@@ -1,5 +1,4 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
 import { bytes, int16, int32, int64 } from "../schema.ts";
 
 /*
@@ -16,9 +15,6 @@ const response = {
   expiryTimestampMs: int64,
   throttleTimeMs: int32,
 };
-
-export type ExpireDelegationTokenRequest = Infer<typeof request>;
-export type ExpireDelegationTokenResponse = Draft<typeof response>;
 
 export const expireDelegationToken = defineApi({
   key: 40,

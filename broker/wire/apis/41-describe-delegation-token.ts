@@ -1,5 +1,4 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
 import { array, bytes, int16, int32, int64, string } from "../schema.ts";
 
 /*
@@ -27,9 +26,6 @@ const response = {
   }),
   throttleTimeMs: int32,
 };
-
-export type DescribeDelegationTokenRequest = Infer<typeof request>;
-export type DescribeDelegationTokenResponse = Draft<typeof response>;
 
 export const describeDelegationToken = defineApi({
   key: 41,

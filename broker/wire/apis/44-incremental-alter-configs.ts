@@ -1,5 +1,5 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
+import type { Infer } from "../schema.ts";
 import { array, boolean, int8, int16, int32, string } from "../schema.ts";
 
 /*
@@ -31,7 +31,6 @@ const response = {
 };
 
 export type IncrementalAlterConfigsRequest = Infer<typeof request>;
-export type IncrementalAlterConfigsResponse = Draft<typeof response>;
 
 export const incrementalAlterConfigs = defineApi({
   key: 44,

@@ -1,5 +1,5 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
+import type { Infer } from "../schema.ts";
 import { array, boolean, float64, int8, int16, int32, string } from "../schema.ts";
 
 /*
@@ -28,7 +28,6 @@ const response = {
 };
 
 export type DescribeClientQuotasRequest = Infer<typeof request>;
-export type DescribeClientQuotasResponse = Draft<typeof response>;
 
 export const describeClientQuotas = defineApi({
   key: 48,

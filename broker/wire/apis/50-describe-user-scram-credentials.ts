@@ -1,5 +1,5 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
+import type { Draft } from "../schema.ts";
 import { array, int8, int16, int32, string } from "../schema.ts";
 
 /*
@@ -23,7 +23,6 @@ const response = {
   }),
 };
 
-export type DescribeUserScramCredentialsRequest = Infer<typeof request>;
 export type DescribeUserScramCredentialsResponse = Draft<typeof response>;
 
 export const describeUserScramCredentials = defineApi({

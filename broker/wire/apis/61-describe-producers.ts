@@ -1,5 +1,5 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
+import type { Draft } from "../schema.ts";
 import { array, int16, int32, int64, offset, partitionIndex, string, timestampMs } from "../schema.ts";
 
 /*
@@ -32,7 +32,6 @@ const response = {
   }),
 };
 
-export type DescribeProducersRequest = Infer<typeof request>;
 export type DescribeProducersResponse = Draft<typeof response>;
 
 export const describeProducers = defineApi({

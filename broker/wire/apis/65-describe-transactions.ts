@@ -1,5 +1,5 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
+import type { Draft } from "../schema.ts";
 import { array, int16, int32, int64, partitionIndex, string } from "../schema.ts";
 
 /*
@@ -23,7 +23,6 @@ const response = {
   }),
 };
 
-export type DescribeTransactionsRequest = Infer<typeof request>;
 export type DescribeTransactionsResponse = Draft<typeof response>;
 
 export const describeTransactions = defineApi({

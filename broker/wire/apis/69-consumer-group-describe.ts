@@ -1,5 +1,5 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
+import type { Draft } from "../schema.ts";
 import { array, boolean, int8, int16, int32, partitionIndex, string, struct, topicId } from "../schema.ts";
 
 /*
@@ -48,7 +48,6 @@ const response = {
   }),
 };
 
-export type ConsumerGroupDescribeRequest = Infer<typeof request>;
 export type ConsumerGroupDescribeResponse = Draft<typeof response>;
 
 export const consumerGroupDescribe = defineApi({

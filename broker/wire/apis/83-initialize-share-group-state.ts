@@ -1,5 +1,4 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
 import { array, int16, int32, nullableString, offset, partitionIndex, string, topicId } from "../schema.ts";
 
 /*
@@ -30,9 +29,6 @@ const response = {
     }),
   }),
 };
-
-export type InitializeShareGroupStateRequest = Infer<typeof request>;
-export type InitializeShareGroupStateResponse = Draft<typeof response>;
 
 export const initializeShareGroupState = defineApi({
   key: 83,

@@ -1,5 +1,4 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
 import {
   array,
   int16,
@@ -45,9 +44,6 @@ const response = {
     }),
   }),
 };
-
-export type ReadShareGroupStateRequest = Infer<typeof request>;
-export type ReadShareGroupStateResponse = Draft<typeof response>;
 
 export const readShareGroupState = defineApi({
   key: 84,

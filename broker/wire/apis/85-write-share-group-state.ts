@@ -1,5 +1,4 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
 import {
   array,
   int16,
@@ -44,9 +43,6 @@ const response = {
     }),
   }),
 };
-
-export type WriteShareGroupStateRequest = Infer<typeof request>;
-export type WriteShareGroupStateResponse = Draft<typeof response>;
 
 export const writeShareGroupState = defineApi({
   key: 85,

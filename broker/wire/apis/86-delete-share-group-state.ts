@@ -1,5 +1,4 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
 import { array, int16, nullableString, partitionIndex, string, topicId } from "../schema.ts";
 
 /*
@@ -22,9 +21,6 @@ const response = {
     }),
   }),
 };
-
-export type DeleteShareGroupStateRequest = Infer<typeof request>;
-export type DeleteShareGroupStateResponse = Draft<typeof response>;
 
 export const deleteShareGroupState = defineApi({
   key: 86,

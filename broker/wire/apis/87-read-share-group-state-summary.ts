@@ -1,5 +1,4 @@
 import { defineApi } from "../api.ts";
-import type { Draft, Infer } from "../schema.ts";
 import {
   array,
   int16,
@@ -36,9 +35,6 @@ const response = {
     }),
   }),
 };
-
-export type ReadShareGroupStateSummaryRequest = Infer<typeof request>;
-export type ReadShareGroupStateSummaryResponse = Draft<typeof response>;
 
 export const readShareGroupStateSummary = defineApi({
   key: 87,

@@ -16,7 +16,7 @@ import type { LeaderEpoch, Offset, TimestampMs } from "#base/ids.ts";
 /** Bytes before a batch's first record. */
 export const BATCH_HEADER_BYTES = 61;
 /** `batchLength` counts the bytes behind itself: these bytes come before. */
-export const BATCH_PREFIX_BYTES = 12;
+const BATCH_PREFIX_BYTES = 12;
 /** So many bytes from a batch's start hold its size and magic. */
 export const BATCH_MAGIC_END = 17;
 export const MAGIC_V2 = 2;

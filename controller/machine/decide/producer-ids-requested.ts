@@ -2,7 +2,7 @@ import { type Decision, decided } from "../decision.ts";
 import type { State } from "../state.ts";
 
 /** Producer ids are handed to brokers in blocks of this many. */
-export const PRODUCER_ID_BLOCK = 1000;
+const PRODUCER_ID_BLOCK = 1000;
 
 export function decideProducerIdsRequested(state: State): Decision {
   const first = state.nextProducerId;

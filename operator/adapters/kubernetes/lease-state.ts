@@ -37,7 +37,7 @@ export const DEFAULT_LEASE_TIMING: LeaseTiming = { durationMs: 15_000, failoverM
 /** Time between two renewals, and between two reads of a standby. */
 export const retryMsOf = ({ failoverMs }: LeaseTiming): number => failoverMs / 5;
 /** A holder that could not renew for this long suspends unfenced writes, before any standby may take over. */
-export const renewDeadlineMsOf = (timing: LeaseTiming): number => 3 * retryMsOf(timing);
+const renewDeadlineMsOf = (timing: LeaseTiming): number => 3 * retryMsOf(timing);
 
 export const firstView = (me: string): LeaseView => ({
   me,

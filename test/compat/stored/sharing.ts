@@ -12,7 +12,7 @@ import { until } from "../../../cli/up/testing/site.ts";
 
 /** What sharing.tar.gz has: five records. The group began at the second, and has finished that and the fourth. */
 export const TOPIC = "orders";
-export const GROUP = "packers";
+const GROUP = "packers";
 const MEMBER = "packer-1";
 const P0 = 0 as PartitionIndex;
 const ACCEPT = 1;

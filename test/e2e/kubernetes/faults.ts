@@ -13,7 +13,7 @@ const placeOf = (name: string): NodePlace => {
 };
 
 /** A container's process, as the machine sees it. */
-export function processOf(pod: V1Pod, container?: string): Promise<number> {
+function processOf(pod: V1Pod, container?: string): Promise<number> {
   const statuses = pod.status?.containerStatuses ?? [];
   const status = container === undefined ? statuses[0] : statuses.find(({ name }) => name === container);
   return containerPid(placeOf(nodeOf(pod)), status?.containerID ?? "");

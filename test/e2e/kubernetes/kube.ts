@@ -49,7 +49,7 @@ const isCode = (error: unknown, code: number): boolean =>
   Error.isError(error) && "code" in error && error.code === code;
 
 /** The value, or null where there is none. */
-export async function orNull<T>(reading: Promise<T>): Promise<T | null> {
+async function orNull<T>(reading: Promise<T>): Promise<T | null> {
   try {
     return await reading;
   } catch (error) {

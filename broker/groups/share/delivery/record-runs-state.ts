@@ -4,7 +4,6 @@ import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 /** What has become of a record in a group. The numbers are Kafka's: the share coordinator stores them. */
 export const recordStates = { available: 0, acquired: 1, acknowledged: 2, archived: 4 } as const;
 export type RecordState = (typeof recordStates)[keyof typeof recordStates];
-export type EndState = typeof recordStates.acknowledged | typeof recordStates.archived;
 
 /** Records that were handed out together. */
 export interface Lock {

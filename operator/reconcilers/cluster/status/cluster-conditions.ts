@@ -321,10 +321,7 @@ function configOf(observed: ClusterObserved, facts: ClusterFacts): ConditionStat
   return condition("True", "Applied", "Every broker runs with this configuration.");
 }
 
-export function clusterConditionStates(
-  observed: ClusterObserved,
-  facts: ClusterFacts,
-): ConditionStates<ClusterConditionType> {
+function clusterConditionStates(observed: ClusterObserved, facts: ClusterFacts): ConditionStates<ClusterConditionType> {
   const health = healthOf(activeControllerStatus(observed));
   const paused = isPaused(observed.cluster)
     ? condition(

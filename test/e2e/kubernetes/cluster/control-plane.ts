@@ -54,7 +54,7 @@ export function isApiReady(): Promise<boolean> {
   });
 }
 
-export function startEtcd(): void {
+function startEtcd(): void {
   const peerUrl = `http://127.0.0.1:${ETCD_PORT + 1}`;
   startDetached("etcd", "etcd", [
     `--data-dir=${inState("etcd")}`,
@@ -121,7 +121,7 @@ function startScheduler(binaries: Binaries): void {
   ]);
 }
 
-export function startProxy(binaries: Binaries): void {
+function startProxy(binaries: Binaries): void {
   const file = inState("proxy.json");
   writeFileSync(file, JSON.stringify(proxyConfig));
   startDetached("proxy", binaries.at("kube-proxy"), [`--config=${file}`]);

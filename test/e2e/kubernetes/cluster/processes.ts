@@ -100,7 +100,7 @@ export function removeCgroup(name: string): void {
   }
 }
 
-export const isRunning = (pid: number): boolean => {
+const isRunning = (pid: number): boolean => {
   try {
     // A zombie has ended; whoever should collect it is not our business.
     return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
