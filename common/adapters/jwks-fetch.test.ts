@@ -45,7 +45,7 @@ test("a byte order mark is dropped", async () => {
   expect(await at("/marked")).toBe('{"keys":[]}');
 });
 
-test("keys are fetched through a configured proxy, whose password is in no error; no connection stays open", async () => {
+test("keys are fetched through a configured proxy; no error has its password, no socket stays open", async () => {
   let tunnels = 0;
   const proxy = createHttpServer().on("connect", ({ headers }, client) => {
     client.on("error", () => {});
