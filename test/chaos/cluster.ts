@@ -7,7 +7,7 @@ import { freePorts } from "#adapters/free-port.ts";
 import type { Address } from "#ports/network.ts";
 import type { Islands } from "../../bench/systems/islands.ts";
 import { controllerStatus } from "../../cli/local/controller-client.ts";
-import { Run, type Told } from "../../cli/up/testing/site.ts";
+import { Run, type CommandResult } from "../../cli/up/testing/site.ts";
 import { BROKERS } from "../conformance/cluster.ts";
 import { root } from "../conformance/program.ts";
 import type { HistoryCluster } from "../histories/workload.ts";
@@ -140,4 +140,4 @@ export class ChaosCluster implements HistoryCluster {
 }
 
 /** `tidemark verify` on the directory of a stopped broker. */
-export const verify = (broker: Member): Promise<Told> => new Run(["verify", broker.options.directory]).told();
+export const verify = (broker: Member): Promise<CommandResult> => new Run(["verify", broker.options.directory]).told();

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
-import type { Told } from "../../cli/up/testing/site.ts";
+import type { CommandResult } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
 
 jest.setTimeout(120_000);
 
 describe("the commands that administer", () => {
   const site = new LiveSite();
-  const run = (...args: string[]): Promise<Told> => site.told(...args);
+  const run = (...args: string[]): Promise<CommandResult> => site.told(...args);
   const json = <T>(...args: string[]): Promise<T> => site.json<T>(...args);
   const refused = async (...args: string[]): Promise<string> => {
     const { code, out, err } = await run(...args);

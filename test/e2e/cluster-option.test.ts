@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, jest, test } from "@jest/globals";
 import { FakeApiServer } from "../../operator/adapters/kubernetes/testing/fake-api-server.ts";
-import { Run, type Told } from "../../cli/up/testing/site.ts";
+import { Run, type CommandResult } from "../../cli/up/testing/site.ts";
 import { linesOf, LiveSite } from "./live-site.ts";
 
 jest.setTimeout(120_000);
@@ -32,9 +32,9 @@ const alone = { KUBECONFIG: "", HOME: "/nowhere", KUBERNETES_SERVICE_HOST: undef
   string
 >;
 
-const told = (args: readonly string[], input?: string): Promise<Told> =>
+const told = (args: readonly string[], input?: string): Promise<CommandResult> =>
   new Run(args, { env: alone, ...(input === undefined ? {} : { input }) }).told();
-const ask = (...args: string[]): Promise<Told> => told([...args, "--kubeconfig", kubeconfig]);
+const ask = (...args: string[]): Promise<CommandResult> => told([...args, "--kubeconfig", kubeconfig]);
 const refused = async (...args: string[]): Promise<string> => {
   const { code, out, err } = await told(["topics", "list", ...args]);
   expect({ code, out }).toEqual({ code: 1, out: "" });

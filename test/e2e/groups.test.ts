@@ -3,7 +3,7 @@ import { Consumer, stringDeserializers } from "@platformatic/kafka";
 import { type Consumer as ClassicConsumer, Kafka, logLevel } from "./kafkajs.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
-import { type Told, until } from "../../cli/up/testing/site.ts";
+import { type CommandResult, until } from "../../cli/up/testing/site.ts";
 import { LiveSite } from "./live-site.ts";
 
 jest.setTimeout(180_000);
@@ -112,7 +112,7 @@ describe("a consumer group of a real client", () => {
     await until(async () => (await committed()) === written);
   });
 
-  const groups = (...args: string[]): Promise<Told> => site.told("groups", ...args);
+  const groups = (...args: string[]): Promise<CommandResult> => site.told("groups", ...args);
   const json = <T>(...args: string[]): Promise<T> => site.json<T>("groups", ...args);
 
   /**

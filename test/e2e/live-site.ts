@@ -1,7 +1,7 @@
 import { controllerOf } from "../../cli/client/running.ts";
 import { expect } from "@jest/globals";
 import { type ControllerStatus, controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
-import { type Run, Site, type Told } from "../../cli/up/testing/site.ts";
+import { type Run, Site, type CommandResult } from "../../cli/up/testing/site.ts";
 
 /** Keyed lines for `produce`: fifty keys in turn. */
 export const linesOf = (count: number, from = 0): string[] =>
@@ -23,7 +23,7 @@ export class LiveSite extends Site {
   }
 
   /** What a command says of this site. */
-  told(...args: string[]): Promise<Told> {
+  told(...args: string[]): Promise<CommandResult> {
     return this.run([...args, "--data", this.folder]).told();
   }
 

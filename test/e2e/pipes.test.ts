@@ -3,7 +3,7 @@ import path from "node:path";
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { partitionFor } from "../../broker/groups/coordinator.ts";
-import { type Run, type Told, until } from "../../cli/up/testing/site.ts";
+import { type Run, type CommandResult, until } from "../../cli/up/testing/site.ts";
 import { LiveSite } from "./live-site.ts";
 
 jest.setTimeout(180_000);
@@ -25,7 +25,7 @@ describe("records through files and pipes", () => {
   const site = new LiveSite();
 
   const start = (args: readonly string[], input?: string): Run => site.run([...args, "--data", site.folder], input);
-  const told = (args: readonly string[], input?: string): Promise<Told> => start(args, input).told();
+  const told = (args: readonly string[], input?: string): Promise<CommandResult> => start(args, input).told();
   const done = async (args: readonly string[], input?: string): Promise<string> => {
     const { code, out, err } = await told(args, input);
     expect({ code, err }).toEqual({ code: 0, err: "" });

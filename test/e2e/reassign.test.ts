@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { afterAll, beforeAll, describe, expect, jest, test } from "@jest/globals";
-import { type Told, until } from "../../cli/up/testing/site.ts";
+import { type CommandResult, until } from "../../cli/up/testing/site.ts";
 import { byKey, linesOf, LiveSite } from "./live-site.ts";
 
 jest.setTimeout(180_000);
@@ -32,7 +32,7 @@ describe("partitions move by command", () => {
   const lines = linesOf(4000).map((line) => `${line}${".".repeat(5000)}`);
   const file = path.join(site.folder, "plan.json");
 
-  const told = (...args: string[]): Promise<Told> => site.told("reassign", ...args);
+  const told = (...args: string[]): Promise<CommandResult> => site.told("reassign", ...args);
   const json = <T>(...args: string[]): Promise<T> => site.json<T>("reassign", ...args);
   const refused = async (...args: string[]): Promise<string> => {
     const { code, err } = await told(...args);

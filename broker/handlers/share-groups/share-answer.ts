@@ -8,7 +8,7 @@ import type { AcknowledgeOutcome } from "./share-calls.ts";
 
 type Responses = ShareFetchResponse["responses"];
 
-interface Told {
+interface CommandResult {
   errorCode: number;
   acknowledgeErrorCode: number;
   records: readonly Uint8Array[];
@@ -19,7 +19,7 @@ interface Told {
 export class ShareAnswer {
   /** The client has to know of an error at once. */
   hasNewError = false;
-  readonly #topics = new Map<TopicId, Map<PartitionIndex, Told>>();
+  readonly #topics = new Map<TopicId, Map<PartitionIndex, CommandResult>>();
 
   give(partition: SessionPartition, { records, acquired }: ShareDelivery): void {
     const told = this.#of(partition.topicId, partition.index);
@@ -38,7 +38,7 @@ export class ShareAnswer {
     for (const { topicId, index, errorCode } of outcomes) this.#of(topicId, index).acknowledgeErrorCode = errorCode;
   }
 
-  #of(topicId: TopicId, index: PartitionIndex): Told {
+  #of(topicId: TopicId, index: PartitionIndex): CommandResult {
     let partitions = this.#topics.get(topicId);
     if (partitions === undefined) {
       partitions = new Map();

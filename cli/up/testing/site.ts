@@ -9,8 +9,8 @@ const MAIN = path.resolve("cli/main.ts");
 /** The launcher `cli/tidemark` sets the same. Without it, every run loads Node's type stripper for the entry point. */
 const NODE_COMPILE_CACHE = path.resolve("node_modules/.cache/tidemark");
 
-/** What a run of the command has said, and how it ended. */
-export interface Told {
+/** The output and exit code of one run of the command. */
+export interface CommandResult {
   /** Null after a signal. */
   readonly code: number | null;
   readonly out: string;
@@ -59,7 +59,7 @@ export class Run {
   }
 
   /** All of it, once it has ended. */
-  async told(): Promise<Told> {
+  async told(): Promise<CommandResult> {
     const code = await this.exit();
     return { code, out: this.out, err: this.err };
   }
