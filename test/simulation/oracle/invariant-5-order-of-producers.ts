@@ -15,6 +15,13 @@ interface Progress {
 
 const nothingSeen = (): Progress => ({ nextOffset: 0, leaderEpoch: 0, hasJumped: false, next: new Map() });
 
+/** Whether the leader has the offset in another epoch. After a loss a reader can return above such an offset. */
+function isWrittenAgain(partition: PartitionFacts, gone: { offset: number; leaderEpoch: number }): boolean {
+  const leader = partition.mirrors.get(partition.row?.leader ?? -1);
+  const current = leader?.batches[leader.batchIndexOf(gone.offset)];
+  return current !== undefined && current.leaderEpoch !== gone.leaderEpoch;
+}
+
 /** Records of one producer session keep their order, each once, with none left out. */
 export function orderOfProducers(facts: Facts): Invariant {
   const progress = new Map<PartitionFacts, Progress>();
@@ -61,6 +68,7 @@ export function orderOfProducers(facts: Facts): Invariant {
       const leaderEpoch = to.leaderEpoch ?? partition.goneIn[nextOffset] ?? -1;
       // Epochs do not fall along a log: what was taken out there belonged to one that was lost since.
       const isLater = leaderEpoch >= state.leaderEpoch;
+      if (to.leaderEpoch === null && isWrittenAgain(partition, { offset: nextOffset, leaderEpoch })) return;
       const batch = isLater ? partition.written.holding(leaderEpoch, nextOffset) : undefined;
       if (batch?.baseOffset !== nextOffset) return;
       follow(partition, state, batch);
