@@ -36,17 +36,18 @@ export async function produce(topic: string, files: readonly string[], options: 
     await feed.run();
   } catch (error) {
     await sender.drained();
+    await producer.close();
     feed.end();
     warn(`${lineFor(error)}; ${ackedText(sender)}`);
     process.exit(FAILED);
   }
+  await producer.close();
   feed.end();
   if (sender.fault !== null) {
     const why = sender.fault.message;
     warn(`topic ${topic}: ${why}; ${sender.safe} records were acked, later ones may not be`);
     process.exit(FAILED);
   }
-  producer.close();
   process.exit(feed.wasInterrupted ? INTERRUPTED : 0);
 }
 

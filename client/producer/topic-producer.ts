@@ -1,9 +1,11 @@
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { metadata as metadataApi } from "../../broker/wire/apis/03-metadata.ts";
 import { initProducerId } from "../../broker/wire/apis/22-init-producer-id.ts";
 import type { CompressionName } from "../../broker/wire/records/record-batch.ts";
 import type { RecordBatchWriter } from "../../broker/wire/records/record-batch-writer.ts";
 import type { BrokerAccess } from "../access.ts";
 import { denialIn, denialText, kafkaErrorIn, reasonOf, throwIfPermanent } from "../errors.ts";
+import type { Connection } from "../network/connection.ts";
 import type { Address } from "../network/dial.ts";
 import { KafkaClient } from "../kafka-client.ts";
 import { RetryBudget } from "../retry-budget.ts";
@@ -58,6 +60,8 @@ export class TopicProducer {
   /** Of the next record, by partition. */
   readonly #sequences = new Map<number, number>();
   readonly #requests = new SharedRequests();
+  /** The connection that last carried a request with acks=0 to each leader, by its address. */
+  readonly #unacknowledged = new Map<string, Connection>();
   /** As they were looked up last. */
   #leaders: TopicMetadata | null = null;
   #refreshedAtMs = 0;
@@ -129,7 +133,14 @@ export class TopicProducer {
     this.#sequences.set(partition, (sequence + written.count) % SEQUENCES);
   }
 
-  close(): void {
+  /**
+   * With acks=0, first waits until the leaders have read every request, or time out. A port-forward relay runs in this
+   * process, and would lose what it has not forwarded yet. Never rejects.
+   */
+  async close(): Promise<void> {
+    // A broker reads the requests of a connection in order.
+    const probe = { topics: [], includeClusterAuthorizedOperations: false, includeTopicAuthorizedOperations: false };
+    await Promise.allSettled(this.#unacknowledged.values().map((connection) => connection.send(metadataApi, probe)));
     this.#client.close();
   }
 
@@ -159,7 +170,9 @@ export class TopicProducer {
 
   async #produce(leader: Address, parts: readonly Part[], acks: Acks): Promise<Map<number, Error>> {
     const { topic } = this.#options;
-    return sendProduce(await this.#client.connection(leader), { topic, acks, timeoutMs: ACKS_MS_MAX, parts });
+    const connection = await this.#client.connection(leader);
+    if (acks === 0) this.#unacknowledged.set(`${leader.host}:${leader.port}`, connection);
+    return sendProduce(connection, { topic, acks, timeoutMs: ACKS_MS_MAX, parts });
   }
 
   /** Tries again as long as that may help. @param unknownMs  how long the topic may be unknown */
