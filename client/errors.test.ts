@@ -1,5 +1,6 @@
 import { expect, test } from "@jest/globals";
-import { throwIfPermanent } from "./errors.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { KafkaError, throwIfPermanent } from "./errors.ts";
 
 test("a nested bug is thrown as it is; an unreachable broker is not a bug", () => {
   const bug = new TypeError("x is not a function");
@@ -9,4 +10,9 @@ test("a nested bug is thrown as it is; an unreachable broker is not a bug", () =
   expect(() =>
     throwIfPermanent(new AggregateError([away, new RangeError("port 99999")], "Cannot connect")),
   ).not.toThrow();
+});
+
+test("an error code with an empty message is reported by its name", () => {
+  const { message, description } = new KafkaError(kafkaErrors.COORDINATOR_NOT_AVAILABLE, "");
+  expect([message, description]).toEqual(["COORDINATOR_NOT_AVAILABLE", "COORDINATOR_NOT_AVAILABLE"]);
 });

@@ -28,11 +28,12 @@ export class KafkaError extends Error {
 
   constructor(errorCode: number, errorMessage: string | null = null) {
     const errorName = kafkaErrorName(errorCode);
-    super(errorMessage ?? errorName);
+    // Kafka sends an empty message where a handler sets none.
+    super(errorMessage || errorName);
     this.errorName = errorName;
     this.isRetriable = isRetriableCode(errorCode);
     const sentence = DESCRIPTIONS[errorName];
-    this.description = errorMessage ?? (sentence === undefined ? errorName : `${sentence} (${errorName})`);
+    this.description = errorMessage || (sentence === undefined ? errorName : `${sentence} (${errorName})`);
   }
 }
 
