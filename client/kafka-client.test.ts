@@ -117,3 +117,16 @@ test("the client re-authenticates with the current token before its session expi
   expect(messages).toEqual(["old", "new"].map((token) => `n,,\x01auth=Bearer ${token}\x01a=b\x01\x01`));
   expect(broker.requests.slice(3)).toEqual(["SaslHandshake v1", "SaslAuthenticate v2", "Metadata v12", "Metadata v12"]);
 });
+
+test("the client reconnects if a broker rejects its re-authentication", async () => {
+  // Brokers reject a second handshake within a second, which is when a token that is about to expire needs one.
+  const codes = [0, kafkaErrors.ILLEGAL_SASL_STATE];
+  const broker = (await saslBroker(() => "")).on(saslHandshake, () => ({
+    errorCode: codes.shift() ?? 0,
+    mechanisms: [],
+  }));
+  const client = clientOf([broker], { sasl: { mechanism: "PLAIN", username: "u", password: "p" } });
+  await client.metadata([]);
+  jest.spyOn(performance, "now").mockReturnValue(performance.now() + 3_000_000);
+  expect((await client.metadata([])).clusterId).toBe("c");
+});

@@ -118,7 +118,11 @@ export class Connection {
   #session(): Promise<void> {
     if (performance.now() >= this.#reauthenticateAtMs) {
       this.#reauthenticateAtMs = Number.POSITIVE_INFINITY;
-      this.#authenticated = this.#authenticate().catch((error: Error) => this.#fail(error));
+      // Not permanent: brokers reject a re-authentication that comes within a second or changes the principal, and
+      // accept the same credentials on a new connection.
+      this.#authenticated = this.#authenticate().catch((error: Error) =>
+        this.#fail(new Error(`re-authentication failed: ${error.message}`)),
+      );
     }
     return this.#authenticated;
   }
