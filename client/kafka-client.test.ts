@@ -1,11 +1,12 @@
 import { afterEach, expect, jest, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
+import { TidemarkError } from "#base/errors.ts";
 import { metadata } from "../broker/wire/apis/03-metadata.ts";
 import { findCoordinator } from "../broker/wire/apis/10-find-coordinator.ts";
 import { saslHandshake } from "../broker/wire/apis/17-sasl-handshake.ts";
 import { saslAuthenticate } from "../broker/wire/apis/36-sasl-authenticate.ts";
 import { deleteGroups } from "../broker/wire/apis/42-delete-groups.ts";
-import { directDial } from "./network/dial.ts";
+import { type Address, directDial } from "./network/dial.ts";
 import { KafkaClient } from "./kafka-client.ts";
 import type { ClientSecurity } from "./security.ts";
 import { ScriptedBroker } from "./testing/scripted-broker.ts";
@@ -129,4 +130,21 @@ test("the client reconnects if a broker rejects its re-authentication", async ()
   await client.metadata([]);
   jest.spyOn(performance, "now").mockReturnValue(performance.now() + 3_000_000);
   expect((await client.metadata([])).clusterId).toBe("c");
+});
+
+test("an unusable bootstrap broker is skipped, and is reported if no other broker responds", async () => {
+  const [unusable, good] = [await newBroker(), await newBroker("good")];
+  const find = async (address: Address): Promise<Address> => {
+    if (address.port === unusable.port) throw new TidemarkError("REFUSED", "the certificate has expired");
+    if (address.port === good.port) return address;
+    throw new Error("down");
+  };
+  const metadataFrom = (brokers: string[]) => {
+    const access = { brokers, dial: { ...directDial, find }, security: {} };
+    const client = new KafkaClient(access, { clientId: "test", requestTimeoutMs: 30_000, connectTimeoutMs: 30_000 });
+    opened.push(client);
+    return client.metadata([]);
+  };
+  expect((await metadataFrom([unusable.address, good.address])).clusterId).toBe("good");
+  await expect(metadataFrom([unusable.address, "127.0.0.1:0"])).rejects.toThrow("the certificate has expired");
 });

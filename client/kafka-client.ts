@@ -99,7 +99,7 @@ export class KafkaClient {
     if (this.#failure !== null) throw this.#failure;
   }
 
-  /** A connection to the first broker that accepts one. Rejects with the last broker's error if none does. */
+  /** A connection to the first broker that accepts one. If none does, rejects with a permanent error or the last. */
   async anyConnection(): Promise<Connection> {
     const [brokers, first] = [[...this.#bootstrap, ...this.#discovered], this.#preferred];
     const errors = new Map<string, unknown>();
@@ -113,10 +113,12 @@ export class KafkaClient {
         this.#preferred = index;
         return connection;
       } catch (error) {
-        throwIfPermanent(error);
+        // An expired certificate or a wrong port may affect this broker only; rejected credentials affect all.
+        this.#throwIfFailed();
         errors.set(name, error);
       }
     }
+    for (const error of errors.values()) throwIfPermanent(error);
     throw [...errors.values()].at(-1);
   }
 
