@@ -172,15 +172,18 @@ export class KafkaClient {
   }
 
   /** Current metadata of the named topics, or of all (null). The caller checks the error code of each topic. */
-  async metadata(names: readonly string[] | null, { createsTopics = false } = {}): Promise<ClusterMetadata> {
-    const response = await this.withRetries(() =>
-      this.sendToAny(metadata, {
-        topics: names?.map((name) => ({ name })) ?? null,
-        allowAutoTopicCreation: createsTopics,
-        includeClusterAuthorizedOperations: false,
-        includeTopicAuthorizedOperations: false,
-      }),
-    );
+  metadata(names: readonly string[] | null, options: { createsTopics?: boolean } = {}): Promise<ClusterMetadata> {
+    return this.withRetries(() => this.metadataOnce(names, options));
+  }
+
+  /** Like `metadata`, without retries: for use within `withRetries`. */
+  async metadataOnce(names: readonly string[] | null, { createsTopics = false } = {}): Promise<ClusterMetadata> {
+    const response = await this.sendToAny(metadata, {
+      topics: names?.map((name) => ({ name })) ?? null,
+      allowAutoTopicCreation: createsTopics,
+      includeClusterAuthorizedOperations: false,
+      includeTopicAuthorizedOperations: false,
+    });
     this.#discovered = response.brokers;
     return response;
   }

@@ -3,7 +3,7 @@ import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { Api } from "../../broker/wire/api.ts";
 import type { Infer, Shape } from "../../broker/wire/schema.ts";
 import type { BrokerAccess } from "../access.ts";
-import { denialIn, denialText, kafkaErrorIn, reasonOf, throwIfPermanent } from "../errors.ts";
+import { denialIn, denialText, kafkaErrorIn, reasonOf, throwIfError, throwIfPermanent } from "../errors.ts";
 import type { Address } from "../network/dial.ts";
 import { type ClusterMetadata, KafkaClient } from "../kafka-client.ts";
 import type { RequestBody } from "../messages.ts";
@@ -76,11 +76,13 @@ export class AdminClient {
     api: Api<Q, S>,
     body: RequestBody<Q>,
   ): Promise<Map<number, Infer<S>>> {
-    return this.call(async (kafka) => {
-      const { brokers } = await kafka.metadata([]);
-      const responses = brokers.map(async (broker) => [broker.nodeId, await kafka.request(api, body, broker)] as const);
+    // Each attempt looks the brokers up again, because one that has failed soon leaves the metadata.
+    const attempt = async (kafka: KafkaClient): Promise<Map<number, Infer<S>>> => {
+      const { brokers } = await kafka.metadataOnce([]);
+      const responses = brokers.map(async (to) => [to.nodeId, throwIfError(await kafka.send(to, api, body))] as const);
       return new Map(await Promise.all(responses));
-    });
+    };
+    return this.call((kafka) => kafka.withRetries(() => attempt(kafka)));
   }
 
   /** Runs `requests`, and translates their failure. */
