@@ -71,7 +71,8 @@ export function greatestEnd(row: PartitionRow, ends: readonly ReplicaEnd[]): Rep
     (committedEpochOf(end) > best.lastEpoch || isIncomplete(row, best.broker));
   // A member wins a tie: only members are known to have the log start of every confirmed deletion.
   const better = ends.filter((end) => continues(end, { prefix: best }) || hasLostCommits(end));
-  return greatestOf(row, better, compare) ?? best;
+  // Records were committed without these replicas, so an earlier epoch among them may be an uncommitted end.
+  return greatestOf(row, better, compareOthers) ?? best;
 }
 
 /** Between equal logs an intact replica wins, then the first in assignment order. */
