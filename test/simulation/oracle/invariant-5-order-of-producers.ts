@@ -17,6 +17,7 @@ const nothingSeen = (): Progress => ({ nextOffset: 0, leaderEpoch: 0, hasJumped:
 
 /** Whether the leader has the offset in another epoch. After a loss a reader can return above such an offset. */
 function isWrittenAgain(partition: PartitionFacts, gone: { offset: number; leaderEpoch: number }): boolean {
+  if (!partition.hasLost && partition.unclean === null) return false;
   const leader = partition.mirrors.get(partition.row?.leader ?? -1);
   const current = leader?.batches[leader.batchIndexOf(gone.offset)];
   return current !== undefined && current.leaderEpoch !== gone.leaderEpoch;
