@@ -3,10 +3,10 @@ import { expect, test } from "@jest/globals";
 
 // Jest handles unhandled rejections itself, so this takes a process.
 const program = `
-  import { endOnBugs } from "#adapters/process-end.ts";
+  import { exitOnUncaughtErrors } from "#adapters/process-end.ts";
   import { silent } from "#base/logging.ts";
   import { BugFence } from "./bug-fence.ts";
-  endOnBugs(silent, () => process.exit(7), (error) => BugFence.claims(error));
+  exitOnUncaughtErrors(silent, () => process.exit(7), (error) => BugFence.claims(error));
   const fail = async (words) => {
     await new Promise((resolve) => setImmediate(resolve));
     throw new Error(words);
