@@ -22,20 +22,20 @@ import { Departure } from "./departure.ts";
 import type { BrokerContext } from "./context/context.ts";
 import { RunningBroker } from "./running-broker.ts";
 
-/** Called once when the broker cannot go on. The process must then end. */
+/** Callbacks for fatal errors, called once. The process must then exit. */
 export interface BrokerEnds {
-  /** A disk failed, or an invariant broke: nothing more may be written. */
+  /** A disk failed, or an invariant was violated: the broker must not write any more. */
   onFailure(error: unknown): void;
-  /** The controller does not admit this broker to the cluster. */
+  /** The controller has rejected this broker's registration permanently. */
   onBanned(refused: Refused): void;
 }
 
-/** How long a process whose disk failed waits for that disk to take the mark that says so. */
+/** How long the broker waits for a failed disk to store the I/O error marker. */
 const MARK_MS_MAX = 1000;
 
 /**
- * One broker, composed from ports. `start` recovers the data folder and registers with the controller. Clients are
- * served from the first registration on.
+ * One broker, built on the interfaces in `BrokerPorts`. `start` recovers the data directory and registers with the
+ * controller. Clients are served from the first registration on.
  */
 export class Broker {
   readonly incarnation: Incarnation;
@@ -46,11 +46,14 @@ export class Broker {
   readonly #ends: BrokerEnds;
   readonly #metadata: MetadataFile;
   readonly #session: ControlSession;
-  /** Null until the data folder is recovered. */
+  /** Null until the data directory is recovered. */
   #running: RunningBroker | null = null;
-  /** Null until this broker is to stop. */
+  /** The controlled shutdown, which transfers this broker's leaderships. Null until it starts. */
   #departure: Departure | null = null;
-  /** Null unless the disk failed or an invariant broke. Resolves when the data folder has its mark, or refuses it. */
+  /**
+   * Null unless the disk failed or an invariant was violated. Resolves once the write of the I/O error marker has
+   * succeeded, failed or timed out.
+   */
   #failure: Promise<void> | null = null;
   #isServing = false;
   #isCaughtUp = false;
@@ -84,8 +87,8 @@ export class Broker {
   }
 
   /**
-   * At some moment since the start, the broker was in the ISR of every partition that it hosts. This stays true when it
-   * falls behind later: it still serves what it leads.
+   * Whether the broker has been in the ISR of all its partitions at least once since startup. This stays true if the
+   * broker falls behind later, because it still serves the partitions that it leads.
    */
   get isCaughtUp(): boolean {
     return this.#noteIfCaughtUp();
@@ -100,23 +103,23 @@ export class Broker {
     return this.#session.isRegistered;
   }
 
-  /** The processes of the cluster may talk to each other without TLS, as far as this broker knows. */
+  /** Whether inter-broker and controller connections may use plaintext, according to this broker's metadata. */
   get allowsPlaintext(): boolean {
     return this.#running?.allowsPlaintext ?? true;
   }
 
-  /** What the HTTP API works with; null before the start. */
+  /** The dependencies of the HTTP API; null until `start` has finished. */
   get gateway(): (Pick<RunningBroker, "peers" | "authentication"> & { readonly broker: BrokerContext }) | null {
     const running = this.#running;
     return running && { broker: running.context, peers: running.peers, authentication: running.authentication };
   }
 
-  /** Updates the metrics that take a request to other brokers. Never rejects. */
+  /** Refreshes the consumer lag metrics, which require requests to other brokers. Never rejects. */
   async prepareMetrics(): Promise<void> {
     await this.#running?.lag.look().catch((error: unknown) => this.onBug(error));
   }
 
-  /** Answers requests of the controller and of other brokers. */
+  /** Handles requests from the controller and from other brokers. */
   get exchangeServer(): ExchangeServer {
     return {
       incarnation: this.incarnation,
@@ -140,8 +143,8 @@ export class Broker {
   }
 
   /**
-   * Opens the data folder, recovers every log, and begins to dial the controller. Resolves when everything is
-   * recovered; `registered` tells when clients are served.
+   * Opens the data directory, recovers every log, and starts connecting to the controller. Resolves after recovery;
+   * await `registered` to know when clients are served.
    * @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER, LOG_CORRUPT, DISK_FULL, DISK_FAILED
    */
   async start(): Promise<void> {
@@ -175,7 +178,7 @@ export class Broker {
     else this.#running.server.accept(stream, listener, subject);
   }
 
-  /** Hands its leaders over, syncs everything, and marks the data folder as cleanly stopped. */
+  /** Controlled shutdown: transfers leaderships, syncs all logs, and writes the clean shutdown marker. */
   async stop(): Promise<void> {
     const running = this.#running;
     if (running === null) return this.#session.stop();
@@ -206,7 +209,8 @@ export class Broker {
     const { folder, damaged } = this.#running;
     const { brokerId, clusterId, endpoints, http, rack, host, heapLimitBytes } = this.#setup;
     const { version } = this.#metadata.newest;
-    // An older version drops fields of rows that it does not know. Without a writer, the controller sends a snapshot.
+    // An older version drops the row fields that it does not know. If it stored the metadata, the registration omits
+    // `metadataWriter`, which makes the controller send a full snapshot.
     const isOfOlderVersion = this.image.version === null && folder.predecessors.some((one) => !("hasPageCache" in one));
     const writer = isOfOlderVersion ? undefined : this.#metadata.newest.writer;
     return {
@@ -247,15 +251,15 @@ export class Broker {
       this.#running?.repair.onBrokers();
     }
     if (change.rows.brokerConfigs.length > 0) this.#running?.scrubber.refresh();
-    // At every change: the broker may be caught up for a moment only, between two questions of a readiness probe.
+    // Checked on every change, because the broker may be caught up only briefly, between two readiness probes.
     this.#noteIfCaughtUp();
     this.#metadata.save(update).catch((error: unknown) => this.#fail(error));
     this.#running?.folder.notePlaintextRefused(!this.allowsPlaintext).catch((error: unknown) => this.#fail(error));
   }
 
   /**
-   * This broker coordinates the groups and transactions whose partition it leads. Committed offsets, and what share
-   * groups have done, go when their topic is deleted.
+   * Loads and unloads coordinators as leadership of their partitions changes. Also deletes the committed offsets and
+   * the share group state of deleted topics.
    */
   #updateCoordinators({ rows: { topics, partitions, deletions }, unmentioned }: ImageChange): void {
     const context = this.#running?.context;
@@ -272,7 +276,7 @@ export class Broker {
     shareStates.forget();
     const deletedIds = new Set(deletions.map(({ topicId }) => topicId));
     const deletedNames = new Set(deletions.map(({ name }) => name));
-    // An offset that was committed without a topic id may belong to a newer topic of the same name: then it stays.
+    // An offset without a topic id is kept if a topic of that name exists again, because it may belong to that topic.
     const isNameGone = (name: string): boolean => deletedNames.has(name) && this.image.topicByName(name) === undefined;
     groups.forget((name, topicId) => (topicId === NO_TOPIC_ID ? isNameGone(name) : deletedIds.has(topicId)));
   }
@@ -298,14 +302,14 @@ export class Broker {
     else this.#running?.replicas.onDirective(directive);
   }
 
-  /** A request has failed by a bug. After a broken invariant the broker may do nothing more. */
+  /** Called when a request fails with an internal error. A violated invariant stops the broker. */
   onBug(error: unknown): void {
     if (Error.isError(error) && error.name === "InvariantError") this.#fail(error);
   }
 
   /**
-   * Stops serving at once, tells the controller, and marks the data folder. The process ends only after that: without
-   * the mark, the next process would take the folder for undamaged.
+   * Stops serving immediately, notifies the controller, and writes the I/O error marker. The process exits only
+   * afterwards: without the marker, the next process would assume that the data directory is intact.
    */
   #fail(error: unknown): void {
     if (this.#failure !== null) return;
@@ -317,7 +321,7 @@ export class Broker {
     this.#running?.server.stop();
     const { promise: isOver, resolve: giveUp } = Promise.withResolvers<void>();
     const timer = this.#ports.clock.after(MARK_MS_MAX, giveUp);
-    // The disk that failed may refuse the mark too.
+    // The write of the marker may fail too, on the same disk.
     const marked = this.#running?.folder.markIoError().catch(() => undefined);
     void Promise.race([marked, isOver]).then(() => {
       timer.cancel();

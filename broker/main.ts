@@ -1,8 +1,8 @@
 import { enableCompileCache, flushCompileCache } from "node:module";
 
-// This comes before any other module of ours is compiled: a broker that crashed must start again fast.
+// Enable the cache before any other Tidemark module is compiled, so that a crashed broker restarts quickly.
 enableCompileCache();
 const { runBroker } = await import("./process/local-process.ts");
 await runBroker(process.argv.slice(2));
-// Without this, Node writes the cache only when the process ends cleanly, and a killed broker starts slowly again.
+// Node writes the cache only on a clean exit. Without this flush, a killed broker would restart without a cache.
 flushCompileCache();

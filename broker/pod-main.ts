@@ -2,8 +2,8 @@ import { enableCompileCache, flushCompileCache } from "node:module";
 import { tmpdir } from "node:os";
 import path from "node:path";
 
-// The image is read-only, but /tmp is not. This comes before any other module of ours is compiled: a container that
-// crashed must start again fast.
+// The image is read-only, but /tmp is not. Enable the cache before any other Tidemark module is compiled, so that a
+// crashed container restarts quickly.
 enableCompileCache(path.join(tmpdir(), "node-compile-cache"));
 const { runPod } = await import("./process/pod-process.ts");
 await runPod(process.env, {

@@ -41,7 +41,7 @@ import { DataFolder } from "./storage/directory/data-folder.ts";
 
 const MINUTE_MS = 60_000;
 
-/** What a broker has before its data folder is recovered. */
+/** The components that exist before the data directory is recovered. */
 export interface BrokerBase {
   readonly ports: BrokerPorts;
   readonly setup: BrokerSetup;
@@ -53,28 +53,28 @@ export interface BrokerBase {
   /** For warnings that clients and other brokers can cause. */
   readonly peerLogger: Logger;
   onStorageFailure(error: unknown): void;
-  /** A request failed by a bug. */
+  /** Called when a request fails with an internal error. */
   onBug(error: unknown): void;
 }
 
-/** Everything that a broker consists of once its data folder is recovered, until it stops. */
+/** The components of a broker that exist from the recovery of its data directory until shutdown. */
 export class RunningBroker {
   readonly folder: DataFolder;
   /**
-   * Rows that an earlier process of this broker stored last, of partitions only its own. Null when none did, and once
-   * this one has registered.
+   * The metadata that the broker's previous process stored, with only this broker's partitions. Null if none was
+   * stored, and after the first registration.
    */
   earlierRows: MetadataRows | null;
   readonly replicas: ReplicaManager;
   readonly repair: RepairService;
   readonly context: BrokerContext;
-  /** Null when no listener asks who its clients are. */
+  /** Null if no listener authenticates clients. */
   readonly authentication: Authentication | null;
   readonly server: KafkaServer;
   readonly peers: Peers;
   readonly lag: GroupLagWatch;
   readonly scrubber: Scrubber;
-  /** Partitions that lack records, or whose folder is gone. The controller hears of them at every registration. */
+  /** Partitions that have lost records or their directory. Every registration reports them to the controller. */
   damaged: readonly PartitionName[] = [];
   readonly #base: BrokerBase;
   readonly #config: EffectiveConfig;
@@ -83,7 +83,7 @@ export class RunningBroker {
   #expiry: Timer | null = null;
 
   /**
-   * Opens the data folder and recovers every log.
+   * Opens the data directory and recovers every log.
    * @throws TidemarkError FOLDER_OF_ANOTHER_CLUSTER, LOG_CORRUPT, DISK_FULL, DISK_FAILED
    */
   static async recover(base: BrokerBase): Promise<RunningBroker> {
@@ -96,7 +96,7 @@ export class RunningBroker {
     const damaged = await undisturbed(disk, () => broker.replicas.recover());
     folder.noteIncomplete([...damaged, ...broker.#missingPartitions()]);
     broker.damaged = folder.unreported;
-    // Without the stored configuration, any topic may have `flush.messages=1`.
+    // The stored configuration is lost, so any topic may have `flush.messages=1`: sync every log.
     if (base.metadata.wasDamaged) for (const { log } of broker.replicas.replicas()) await log.flush();
     await broker.authentication?.issuers.load();
     await folder.begin(base.incarnation);
@@ -113,7 +113,7 @@ export class RunningBroker {
     this.#memory = new StateMemory(ports, setup.heapLimitBytes ?? Number.POSITIVE_INFINITY);
     this.#memory.addMetrics(metrics);
     const logs = new LogFolders(ports, folder, {
-      // The stored rows name the partitions that are then missing.
+      // Recovery may skip an unidentifiable directory only if the stored metadata reveals which partition is missing.
       mayLeaveOut: earlierRows !== null,
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
     });
@@ -163,8 +163,9 @@ export class RunningBroker {
   }
 
   /**
-   * The processes of the cluster may talk to each other without TLS (`security.inter.broker.protocol`). Before the
-   * controller has sent any metadata, what an earlier process stored says so. If that is damaged, they may not.
+   * Whether inter-broker and controller connections may use plaintext (`security.inter.broker.protocol`). Until the
+   * controller has sent metadata, the setting that the previous process stored applies. If the stored setting is
+   * damaged, plaintext is rejected.
    */
   get allowsPlaintext(): boolean {
     const { image, setup, metadata } = this.#base;
@@ -175,12 +176,12 @@ export class RunningBroker {
     return !effectiveBrokerConfig({ broker: {}, cluster, static: setup.config }).isPlaintextRefused;
   }
 
-  /** Starts everything that runs by timers. */
+  /** Starts all periodic work. */
   start(): void {
     const { context } = this;
     this.replicas.start();
     this.#cleaner.start();
-    // A disk that cannot tell is never looked at again.
+    // Free space is monitored only if the disk reports it.
     if (this.#base.ports.disk.space !== undefined) void context.space.start();
     this.authentication?.issuers.start();
     context.transactions.start();
@@ -189,7 +190,7 @@ export class RunningBroker {
     });
   }
 
-  /** Ends all connections and closes every log with everything synced. */
+  /** Closes all connections, then syncs and closes every log. */
   async stop(): Promise<void> {
     this.peers.stop();
     this.server.stop();
@@ -301,7 +302,7 @@ export class RunningBroker {
     });
   }
 
-  /** Partitions that the stored metadata or the checkpoints name, and that have no log here. */
+  /** Partitions that the stored metadata or the checkpoints list, but that have no log on this broker. */
   #missingPartitions(): PartitionName[] {
     const missing = [...(this.earlierRows?.partitions ?? []), ...this.folder.unreported]
       .filter(({ topicId, partition }) => this.replicas.get(topicId, partition) === undefined)

@@ -73,7 +73,10 @@ export interface ControllerOptions {
   readonly tls?: ControllerTls;
   /** Minimum time between two checks that this controller still owns the store. Default: one second. */
   readonly claimLookMs?: (() => number) | undefined;
-  /** How long clients may resolve a restarted broker to its old address; it leads again after that. Default: 0. */
+  /**
+   * How long clients may resolve a restarted broker to its old address. The broker regains its preferred leaderships
+   * only after this time. Default: 0.
+   */
   readonly clientDnsCacheMs?: number | undefined;
   readonly onEnd: (end: ControllerEnd) => void;
   /** Called after each commit with its rows, and with null when the controller becomes active or inactive. */
@@ -129,7 +132,7 @@ export class Controller {
   #blockedBy: MetadataProblem | null = null;
   /** Since when every process has used TLS; null while any process does not. */
   #tlsSinceMs: number | null = null;
-  /** Since this process took over. */
+  /** The number of unclean elections since this process took over. */
   #uncleanElections = 0;
 
   constructor(ports: ControllerPorts, options: ControllerOptions) {
@@ -350,7 +353,8 @@ export class Controller {
     this.#ports.logger.info("took over as controller", { clusterId: state.clusterId, controllerEpoch: epoch });
     const registered = [...state.brokers.values()].filter(({ isFenced }) => !isFenced);
     const elsewhere = registered.filter((broker) => !this.#hasClusterAddress(broker));
-    // In one decision and before any broker registers, so that their addresses are never published.
+    // These brokers are fenced in one decision, before any broker registers, so that their addresses are never
+    // published.
     if (elsewhere.length > 0) {
       const reason = "the broker's address no longer belongs to this cluster";
       this.#onLost(elsewhere.map(({ id: broker, incarnation }) => ({ broker, incarnation, reason })));
@@ -428,7 +432,7 @@ export class Controller {
     const active = this.#active;
     if (active === null) return;
     const { state } = active.queue;
-    // An announcement makes a broker of an earlier release restart its registration.
+    // Connected brokers get no announcement: it would make a broker of an earlier release restart its registration.
     const present = active.sessions.present();
     const absent = [...state.brokers.values()].filter((broker) => !broker.isFenced && !present.has(broker.id));
     this.#announce(absent.map((broker) => broker.id));

@@ -67,7 +67,8 @@ export class Takeover {
       if (state === "overtaken") continue;
       if (state === "stopped" || this.#isStopped) return null;
       const changes = new ChangeIndex();
-      // A recovery changes every row. Any other takeover changes none.
+      // A recovery changes every row, so brokers need a snapshot. After any other takeover, they can catch up from the
+      // recent commits.
       const { recent = [{ ...loaded, changes: [] }] } = loaded;
       if (recovery === null) for (const commit of recent) changes.note(commit);
       changes.note({ version: state.version, writer: committer.writer, changes: [] });

@@ -251,7 +251,8 @@ export class ControlSession {
   onAnnouncement(announcement: ControllerAnnouncement): boolean {
     if (announcement.controllerEpoch < this.#controllerEpoch) return false;
     if (this.#clusterId !== "" && announcement.clusterId !== this.#clusterId) return false;
-    // A Cluster restored into another namespace has the same metadata and token. Only the path tells the two apart.
+    // A Cluster restored into another namespace has the same metadata and token. Only the URL path, which contains the
+    // namespace, tells the two controllers apart.
     if ((announcement.http.path ?? "") !== (this.#configured.path ?? "")) return false;
     const isSame = announcement.http.host === this.#controller.host && announcement.http.port === this.#controller.port;
     this.#controller = announcement.http;
@@ -411,7 +412,7 @@ export class ControlSession {
     if (base.version === null || !isSameVersion(base.version, since)) return null;
     const update: ImageUpdate = { kind: "catchUp", version, writer, rows };
     if (base === this.#image) return update;
-    // Replicas must not see the old rows: these may name this broker as a leader.
+    // Update the stored metadata before replicas see it: its old rows may still name this broker as a leader.
     base.apply(update);
     return base.asUpdate();
   }

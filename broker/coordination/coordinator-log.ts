@@ -24,10 +24,11 @@ export interface StoredRecord {
 
 /** Callbacks on the progress of a coordinator's records, in addition to the response for its client. */
 export interface Progress {
-  /** The records are in the log, the first of them at `place`. The next coordinator may not have them. */
+  /** The records are appended from offset `place` on, but not committed: the next coordinator may not have them. */
   readonly onAppended?: (place: Offset) => void;
   /**
-   * The next coordinator will have the records. Called in log order, even after `done` has received an error.
+   * The records are committed, so the next coordinator will have them. Called in log order, even after `done` has
+   * received an error.
    */
   readonly onCommitted?: () => void;
 }
@@ -49,7 +50,7 @@ interface Write {
 /** The outcome of one append. */
 interface Outcome extends Progress {
   readonly done: (errorCode: number) => void;
-  /** For transactions. */
+  /** Called instead of `done` if the transaction must be verified first; see `appendInTransaction`. */
   readonly onUnverified?: (guard: VerificationGuard) => void;
 }
 

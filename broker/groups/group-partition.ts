@@ -65,7 +65,7 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
   /** The memory of all groups, excluding their offsets. */
   #entryBytes = 0;
   #store: GroupStore | null = null;
-  /** No other broker was the coordinator before this moment, in monotonic milliseconds. */
+  /** The latest time at which this broker is confirmed to have been the coordinator, in monotonic milliseconds. */
   #newestAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(ports: GroupPartitionPorts, term: CoordinatorTerm) {
@@ -122,8 +122,9 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
   }
 
   /**
-   * Like `whenNewest`, but the state need only have been current `ageMs` ago. The next coordinator waits for a session
-   * timeout before it reassigns the partitions of silent members, so a member may continue for part of that time.
+   * Like `whenNewest`, but a confirmation of leadership that is less than `ageMs` old is enough. The next coordinator
+   * waits for a session timeout before it reassigns the partitions of unresponsive members, so a member may continue
+   * for part of that time.
    */
   #whenNewestFor(ageMs: number, done: (errorCode: number) => void): void {
     const nowMs = this.#nowMs();
@@ -295,7 +296,8 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
     if (problem !== 0 || commits.length === 0) return done(problem);
     const growthBytes = this.#store.offsets.growthOf(id, commits);
     if (!this.#admits(id, growthBytes, "stored")) return done(kafkaErrors.INVALID_COMMIT_OFFSET_SIZE);
-    // The error above is fatal for a producer. This error is retried, and other transactions complete meanwhile.
+    // INVALID_COMMIT_OFFSET_SIZE is fatal for a producer. It retries after the error below, and other transactions free
+    // their memory meanwhile.
     if (!this.#admits(id, stagedCommitsBytes(id, commits), "temporary"))
       return done(kafkaErrors.COORDINATOR_NOT_AVAILABLE);
     this.#store.stage(id, {
@@ -499,7 +501,7 @@ export class GroupPartition extends CoordinatorPartition<GroupPartitionPorts> {
     entry.deadline = this.ports.deadlines.after(Math.max(0, dueMs - this.#nowMs()), () => {
       entry.deadline = null;
       if (entry.host.kind === "classic") return this.#advance(id, entry);
-      // Such a group changes only through its log. While the log accepts no records, no other deadline is set.
+      // Consumer and share groups change only through the log. Until it accepts appends, no further deadline is set.
       entry.dueMs = Number.NEGATIVE_INFINITY;
       this.#inTurn(() => this.#advance(id, entry));
     });

@@ -24,7 +24,7 @@ export interface ChangePorts<Change> {
    * @param nowMs  by the wall clock.
    */
   instead?(nowMs: number): readonly StoredRecord[] | null;
-  /** Calls `done` with 0 once a response from memory is safe, otherwise with an error code for the client. */
+  /** Calls `done` with 0 once this broker is confirmed as the coordinator, otherwise with an error for the client. */
   whenNewest?(done: (errorCode: number) => void): void;
 }
 
@@ -59,7 +59,8 @@ export class LoggedChanges<Change> {
 
   /**
    * Calls `act` to change the group. `done` gets 0 and the result of `act` when everything is committed, otherwise an
-   * error code for the client. Call it only in the group's turn (`GroupStore.inTurn`).
+   * error code for the client. Call it only inside `GroupStore.inTurn`, which runs its callback when all earlier writes
+   * are in the log and the log accepts appends.
    */
   change<T>(act: () => T, done: (errorCode: number, result: T) => void, before: WrittenBefore = NOTHING): void {
     const result = act();

@@ -9,14 +9,14 @@ import { HTTP_API_CERTIFICATE, listenerCertificates, whenCertified } from "./pod
 import { podOptions } from "./pod-options.ts";
 import { die, EXIT, serve } from "./serve.ts";
 
-/** Folders of the pod: mounted settings, mounted token, and the volume for data. */
+/** The pod's mounted directories: settings, token, certificates and the data volume. */
 export interface PodFolders {
   readonly settings: string;
   readonly token: string;
   readonly data: string;
-  /** There if the operator has given the brokers a certificate. */
+  /** The inter-broker certificate. The directory exists only if the operator has issued one. */
   readonly tls: string;
-  /** A folder for each listener that has TLS, and one for the HTTP API. */
+  /** Has one subdirectory for each TLS listener, and one for the HTTP API. */
   readonly listenerTls: string;
 }
 
@@ -42,7 +42,7 @@ export async function runPod(env: NodeJS.ProcessEnv, folders: PodFolders): Promi
     }));
     const at = { host: "", port: http.port };
     const apiAt = api && { ...api, host: "", certificates: shown.get(HTTP_API_CERTIFICATE) };
-    // The operator sees on which node the pod runs, and tells the controller the rack.
+    // The broker reports no rack: the operator derives it from the pod's node, and sends it to the controller.
     await serve(
       {
         ...options,

@@ -34,15 +34,15 @@ import type { HttpApi } from "../http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
 
-/** How long a broker that stops waits for open requests of the HTTP API. */
+/** How long a shutdown waits for HTTP API requests in flight. */
 const API_GRACE_MS = 5000;
 
-/** Exit codes of a broker process. The supervisor starts it again, except after `badStart` and `banned`. */
+/** Exit codes of a broker process. The supervisor restarts the broker, except after `badStart` and `banned`. */
 export const EXIT = { cleanStop: 0, failed: 1, badStart: 2, banned: 3 } as const;
 
 const COMPACTION_THREAD = new URL("../compaction-thread.ts", import.meta.url);
 
-/** Writes one line to standard error and ends the process. */
+/** Writes one line to standard error and exits. */
 export function die(code: number, what: string): never {
   process.stderr.write(`tidemark broker: ${what}\n`);
   process.exit(code);
@@ -50,14 +50,14 @@ export function die(code: number, what: string): never {
 
 export interface Listener {
   readonly name: string;
-  /** Where it listens; port 0 = any free one. */
+  /** The bind address. Port 0 selects a free port. */
   readonly at: Address;
   readonly advertisedHost: string;
-  /** Null: the port it listens on. */
+  /** If null, the bound port is advertised. */
   readonly advertisedPort: number | null;
   /** Undefined: clients connect without TLS. */
   readonly certificates?: Certificates | undefined;
-  /** How its clients log in; null: they need not. */
+  /** How the listener authenticates clients; null if it does not. */
   readonly logins: ListenerLogins | null;
 }
 
@@ -67,28 +67,28 @@ export interface ServeOptions {
   readonly clusterId: string;
   readonly controller: Address;
   readonly listeners: readonly Listener[];
-  /** Where the HTTP server for other processes listens, and the host by which they reach it. */
+  /** The bind address and the advertised host of the internal HTTP server, which brokers and the controller call. */
   readonly http: { readonly at: Address; readonly host: string };
-  /** Where the HTTP API listens, with `certificates` for HTTPS only; null: nowhere. */
+  /** The bind address of the HTTP API; null if the API is disabled. With `certificates`, it accepts only HTTPS. */
   readonly api:
     | (Address & { readonly certificates?: Certificates | undefined; readonly mustLogIn?: boolean | undefined })
     | null;
   readonly rack: string | null;
   readonly config: Readonly<Record<string, string>>;
-  /** Whose rights count; null: every client may do everything. */
+  /** The ACL authorization settings; null if authorization is disabled. */
   readonly authorization: AuthorizationRules | null;
-  /** See BrokerOptions; "" when left out. */
+  /** Set if the data directory is a copy of another one; see `BrokerOptions.copy`. Default: "". */
   readonly copy?: string;
 }
 
 export interface ServePorts {
   readonly logger: Logger;
   readonly tokens: Tokens;
-  /** For connections with other processes; null: no TLS. */
+  /** For inter-broker and controller connections; null if they do not use TLS. */
   readonly certificates: Certificates | null;
 }
 
-/** Ports for the work that a broker does beside its requests. */
+/** The dependencies of the broker's background work: compaction and garbage collection. */
 const backgroundPorts = (options: {
   readonly dataFolder: string;
 }): Pick<BrokerPorts, "compactor" | "relieveMemory"> => ({
@@ -96,7 +96,7 @@ const backgroundPorts = (options: {
   relieveMemory: collectUnderPressure(),
 });
 
-/** Runs a broker with real ports until a signal stops it. Resolves once it serves. */
+/** Runs a broker on the real clock, disk and network until a signal stops it. Resolves once it serves clients. */
 export async function serve(options: ServeOptions, { logger, tokens, certificates }: ServePorts) {
   const logAboutPeers = new LimitedLogger({ clock: nodeClock, logger });
   const files = new ProcessFiles(logAboutPeers);
@@ -108,8 +108,8 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
     secretFiles: METADATA_FILES,
     onShortage: files.onShortage,
   });
-  // The sockets are bound first, so that the broker registers the ports that it really has. Clients are refused until
-  // then.
+  // The sockets are bound first, so that the broker registers its actual port numbers. Client connections are closed
+  // until the broker has registered.
   let broker: Broker | null = null;
   let api: HttpApi | null = null;
   const kafka = await listenAll(options.listeners, { broker: () => broker, admit: files.admit, tls });
@@ -170,13 +170,13 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
   });
 }
 
-/** What it demands of clients. */
+/** The authentication settings of each listener, and the authorization settings. */
 const securityOf = ({ listeners, authorization }: ServeOptions): ClientSecurity => ({
   logins: new Map(listeners.flatMap(({ name, logins }) => (logins === null ? [] : [[name, logins]]))),
   authorization,
 });
 
-/** Every certificate that the broker shows, with what it is for. */
+/** Every certificate that the broker presents, with its use: a listener's name, "http" or "processes". */
 const certificatesOf = ({ listeners, api }: ServeOptions, own: Certificates | null): [string, Certificates][] =>
   [["processes", own] as const, ...listeners.map((one) => [one.name, one.certificates] as const)]
     .concat([["http", api?.certificates]])
@@ -207,7 +207,7 @@ function listenForProcesses(
   return serveHttp({ ...at, exchanges, guard, startTls: tls.startTls, fallback: lazyPages(broker, dataFolder) });
 }
 
-/** The HTTP API. Its modules are loaded only where it is served. */
+/** Creates the HTTP API. Its modules are loaded only if it is enabled. */
 async function apiOf(broker: Broker, { listeners, api }: ServeOptions, logger: Logger): Promise<HttpApi> {
   const { HttpApi } = await import("../http/api/http-api.ts");
   const { gateway } = broker;
@@ -277,7 +277,7 @@ function listenAll(
   );
 }
 
-/** Health, metrics and status pages. Express is loaded at the first request, not at every start. */
+/** The health, metrics and status endpoints. Express is loaded at the first request, to keep startup fast. */
 function lazyPages(
   broker: () => Broker | null,
   dataFolder: string,
@@ -297,7 +297,7 @@ function lazyPages(
   };
 }
 
-/** SIGTERM and SIGINT (ctrl-C) stop the broker cleanly. A second signal ends the process at once. */
+/** SIGTERM and SIGINT (ctrl-C) start a clean shutdown. After a second signal, the process exits immediately. */
 function stopOnSignals(
   broker: Broker,
   {

@@ -68,7 +68,7 @@ export class RepairService {
     this.#transport = new RepairTransport(ports, (fetch) => this.#supply(fetch));
   }
 
-  /** Another broker opened an exchange at REPAIR_PATH. */
+  /** Serves a stream that another broker has opened at REPAIR_PATH. */
   accept(stream: ByteStream): void {
     this.#transport.serve(stream).catch((error: unknown) => this.#onBug(error));
   }
@@ -102,7 +102,7 @@ export class RepairService {
     }
   }
 
-  /** The command applies to offsets that are damaged now, never to later damage. */
+  /** Handles `tidemark topics skip-damaged`. It applies to offsets that are damaged now, never to later damage. */
   onSkip({ topicId, partition, ranges }: SkipDamaged): void {
     const replica = this.#host.replicas.get(topicId, partition);
     const job = replica && this.#jobs.get(replica);
@@ -178,7 +178,7 @@ export class RepairService {
       const address = cluster.broker(id)?.http;
       const fetch = { ...request, clusterId: this.#host.replicas.clusterId(), topicId, partition };
       const supply = address === undefined ? null : await this.#transport.fetch(address, fetch);
-      // Otherwise a shutdown would look like replicas that are down, and a pending skip would proceed.
+      // Without this error, the aborted fetch would suggest that the source is down, and a pending skip would proceed.
       if (this.#state !== "running") throw new TidemarkError("REFUSED", "the broker is shutting down");
       return supply;
     });

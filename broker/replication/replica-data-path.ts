@@ -58,6 +58,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   readonly partition: PartitionIndex;
   readonly log: PartitionLog;
   readonly start: ReplicaStart;
+  /** From this leader epoch on, the replica is known to have every committed record; see completeness.ts. */
   completeFromEpoch = NO_EPOCH;
   protected acceptedRow: PartitionRow | null = null;
   protected currentRole: Role = { kind: "opening" };
@@ -109,7 +110,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     return this.#highWatermark;
   }
 
-  /** Every record below it is committed, and in no open transaction. It moves only with the high watermark. */
+  /** Every record below this offset is committed and in no open transaction. It moves only with the high watermark. */
   get lastStableOffset(): Offset {
     return this.log.lastStableOffset(this.#highWatermark);
   }
@@ -166,7 +167,8 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     const obstacle = this.#obstacle(options.acks);
     if (obstacle !== null) return obstacle;
     const result = checkProducer(this, batch, options);
-    // The producer's previous batch may be among records that this log has lost and a follower still has.
+    // A restarted leader may have lost its log's tail, with the producer's previous batch. Until the in-sync followers
+    // have compared their logs with this one, the producer gets a retriable error.
     const isGap = result?.kind === "refused" && result.errorCode === kafkaErrors.OUT_OF_ORDER_SEQUENCE_NUMBER;
     if (isGap && !leadership.isEndConfirmed) return NOT_LEADER;
     return result ?? this.#append(leadership, batch, options.nowMs);
@@ -228,9 +230,10 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   }
 
   /**
-   * For acks=1. Calls `done` with 0 once the leader's own log may acknowledge everything up to `lastOffset`, otherwise
-   * as `whenCommitted`. While another broker may already lead, or this leader may have to resign, the record could be
-   * lost with this log. In that case `done` gets 0 only once the record is committed.
+   * For acks=1. Calls `done` with 0 once the leader has written everything up to `lastOffset` (synced, with
+   * `flush.messages=1`); errors are as for `whenCommitted`. It waits for the commit instead while the record could be
+   * lost with this log: when a leadership transfer has an unknown outcome, or a follower may still report a longer log,
+   * which makes this leader resign.
    */
   whenWritten(lastOffset: Offset, options: { timeoutMs: number }, done: (errorCode: number) => void): void {
     if (this.handOver?.isUndecided || this.leadership?.mayResign) this.whenCommitted(lastOffset, options, done);
@@ -239,7 +242,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     else (this.#writeWaiters ??= new CommitWaiters(this.host.deadlines)).add(lastOffset, options, done);
   }
 
-  /** Calls `done` with 0 when no other broker led the partition before this call; see `LeaderCheck.wait`. */
+  /** Calls `done` with 0 once followers confirm that this broker still led at the call; see `LeaderCheck.wait`. */
   checkLeader(options: { timeoutMs: number }, done: (errorCode: number) => void): void {
     const { leadership } = this;
     if (leadership === null) done(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
@@ -318,8 +321,8 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   }
 
   /**
-   * The checkpoint is written before the log gets other records below the old high watermark: after a crash, the old
-   * checkpoint would mark them as committed.
+   * Called after a truncation. The checkpoint is written before new records reuse offsets below the old high watermark:
+   * after a crash, the old checkpoint would mark those records as committed.
    */
   async lowerHighWatermark(): Promise<void> {
     const before = this.#highWatermark;

@@ -192,8 +192,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   }
 
   /**
-   * The broker has a new session and its snapshot is applied. Resends messages that may have been lost, and sets aside
-   * partitions that are not in the metadata.
+   * The broker has a new controller session and its snapshot is applied. Resends messages that may have been lost, and
+   * moves aside the directories of stray partitions, which the metadata does not assign to this broker.
    */
   onSession(): void {
     if (this.#isStopped) return;
@@ -287,7 +287,10 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     else replica.onLogFailure(error);
   }
 
-  /** See FailedReplicas. The failed replica stays in the table until here, so that removals find its directory. */
+  /**
+   * Recovers the log of a failed replica; see `FailedReplicas`. The failed replica stays in the table until it is
+   * replaced, so that a deletion still finds its directory.
+   */
   reopen(failed: Replica): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     this.#inFolder(failed, async () => {
@@ -517,7 +520,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
 
   #remove(replica: Replica): Promise<void> {
     this.#drop(replica);
-    // Immediately, even while the directory is busy: the leader must get no acks for data that is about to be deleted.
+    // Close the replica now, even if its directory is busy: it must not ack data that is about to be deleted.
     const closed = replica.close({ isDoomed: true });
     return new Promise((resolve) => {
       this.#inFolder(replica, async () => {

@@ -86,7 +86,7 @@ export class ReplicaReads {
     return this.#records(isLeading ? chunks : copied(chunks), aborted);
   }
 
-  /** The log as a follower reads it for consumers. */
+  /** A follower's log for consumer reads. Records that are still in memory are copied; see `copied`. */
   get #copies(): Pick<PartitionLog, "read"> {
     const { log } = this.#replica;
     const read = async (from: Offset, bounds: Bounds): Promise<Uint8Array[]> => {
@@ -104,7 +104,7 @@ export class ReplicaReads {
       for (;;) {
         const { version } = aborted;
         const chunks = await readRecords(this.#replica.isLeading ? this.#replica.log : this.#copies, from, bounds);
-        // Other records do not depend on `.txnindex`, which may have to be rebuilt first.
+        // Only transactional batches need `.txnindex`, which may have to be rebuilt first.
         const last = isStable && hasTransactional(chunks) ? chunks.at(-1) : undefined;
         const found =
           last === undefined ? NONE : await aborted.between(from, lowerOffset(offsetAfter(last), endOffset));
@@ -116,7 +116,7 @@ export class ReplicaReads {
     } catch (error) {
       if (term !== this.#term) return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
       if (!isTidemarkError(error)) throw error;
-      // The log has reported its damage once, and clients retry many times.
+      // The log has already reported the damage. It is not logged again for each retry of a client.
       if (error.code !== "LOG_CORRUPT") this.#replica.reportUnreadable(error);
       return this.#refused(kafkaErrors.KAFKA_STORAGE_ERROR);
     }

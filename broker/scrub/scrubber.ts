@@ -15,7 +15,7 @@ const SEGMENT_COST_BYTES = 16 * 1024;
 const CHECK_MS = 60_000;
 /** A segment that keeps changing must not delay the other logs. */
 const SEGMENT_ATTEMPTS_MAX = 3;
-/** Shorter pauses are added up. */
+/** Shorter pauses are deferred until their sum reaches this length. */
 const PAUSE_MS_MIN = 2;
 
 export interface ScrubLimits {
@@ -35,7 +35,7 @@ export interface ScrubberOptions {
 
 class ScrubFigures {
   bytesRead = 0;
-  /** Unix time after which everything was verified or written; null while the scrub is disabled or not started. */
+  /** The Unix time since which all data has been verified or newly written; null while the scrub is not running. */
   verifiedAtMs: number | null = null;
 }
 
@@ -52,7 +52,7 @@ export class Scrubber {
   readonly #options: ScrubberOptions;
   #progress: ScrubProgress | null = null;
   #storedAtMs = 0;
-  /** The cost of the current pass. */
+  /** The bytes that the current pass must read, including `SEGMENT_COST_BYTES` for each segment. */
   #passBytes = 0;
   #owedMs = 0;
   #pause: { timer: Timer; end: () => void } | null = null;
@@ -104,7 +104,7 @@ export class Scrubber {
     }
   }
 
-  /** Without a record of an earlier pass, the first one starts at once. In a new directory it has nothing to read. */
+  /** Without stored progress, the first pass starts immediately. In a new data directory it has nothing to read. */
   #firstProgress(): ScrubProgress {
     const nowMs = this.#ports.clock.now();
     return { verifiedAtMs: nowMs, pass: { startedAtMs: nowMs, folder: "", offset: FIRST_OFFSET } };

@@ -40,9 +40,15 @@ interface ConnectionClient {
   readonly principal: string;
 }
 
-/** A connection's only request in flight is free up to this decoded size: heartbeats never wait for memory. */
+/**
+ * A connection's only request in flight is exempt from the memory budget up to this decoded size, so that heartbeats
+ * never wait for memory.
+ */
 const FREE_DECODED_BYTES = 8 * 1024;
-/** A request behind more pipelined requests than this needs a time slice: one read can deliver thousands. */
+/**
+ * With more requests than this in flight, even a cheap request counts as long work (see `TimeSlices`): one socket read
+ * can deliver thousands of them.
+ */
 const QUICK_DEPTH_MAX = 128;
 const USER_PREFIX = "User:";
 /** Kafka's `sasl.server.max.receive.size`: the request size limit of unauthenticated clients. */
@@ -88,7 +94,7 @@ export class Connection implements RequestOwner {
   /** A complete request that waits for memory or for a time slice. */
   #parked: Uint8Array | null = null;
   #waitsForSlice = false;
-  /** The last request was long work, so the next one needs a time slice even if its API is quick. */
+  /** The last request was expensive, so the next one may have to wait for a time slice even if its API is cheap. */
   #wasLong = false;
   /** Reading is paused: the client has too much in flight, or is not reading its responses. */
   #isPaused = false;
@@ -112,7 +118,7 @@ export class Connection implements RequestOwner {
     if (client.session !== null) {
       this.#loginLimit = shared.broker.deadlines.after(LOGIN_MS_MAX, () => this.#endLogin());
     }
-    // An arrow function here would keep a closed connection until the whole heap is collected (docs/adr/0009).
+    // Arrow functions here would keep a closed connection in memory until the next full GC (docs/adr/0009).
     stream.onData = this.#receive.bind(this);
     stream.onDrain = this.#drained.bind(this);
     stream.onClose = this.#gone.bind(this);
@@ -173,7 +179,7 @@ export class Connection implements RequestOwner {
     else if (++this.#idleSweeps === 3) this.#stream.destroy();
   }
 
-  /** Other brokers never wait for the budget. Unauthenticated clients have a limit of their own. */
+  /** Whether the request memory budget applies. Brokers are exempt; unauthenticated clients have a separate limit. */
   get #isBudgeted(): boolean {
     return this.listener !== NO_LISTENER && this.session?.principal !== null;
   }
@@ -190,7 +196,10 @@ export class Connection implements RequestOwner {
     if (this.#isBudgeted) answer.charge = this.#account.expectResponse(answer.charge, bytes);
   }
 
-  /** Called while connections wait for memory: ends long polls that hold it, and closes on a stalled transfer. */
+  /**
+   * Called while connections wait for memory. Completes the long polls that hold memory early, and closes this
+   * connection if its transfer has stalled.
+   */
   reclaimMemory(): void {
     const answers = this.#answers.all();
     const holdsResponses = this.#answers.readyBytes > 0 && this.#shared.memory.responses.waiterCount > 0;
@@ -351,7 +360,8 @@ export class Connection implements RequestOwner {
     slices.spendSince(startedAtMs);
     const cut = reader.entries > PART_ENTRIES && this.listener !== NO_LISTENER && cutFor(handler.api.name, body);
     if (cut) return this.#runInParts(body, answer, cut);
-    // Decoding has used up the slice. A small frame may be a view on the socket's buffer, and cannot wait.
+    // Decoding has used up the time slice, so a large request is handled later. A small request is handled now: it may
+    // be a view on the socket's buffer, which the next read overwrites.
     if (slices.isUsedUp && isLargeFrame) return this.#await(answer, this.#runLater(body, answer));
     const decodedAtMs = this.#shared.clock.monotonic();
     this.#run(handler, body, answer);
@@ -425,7 +435,7 @@ export class Connection implements RequestOwner {
     } catch (error) {
       return this.#handlerThrew(handler, error);
     }
-    // The response may take a while, but no more requests are started meanwhile.
+    // Throttling starts now rather than with the response, which may take a while.
     if (quotaCharge !== null) this.onQuotaCharge(answer, quotaCharge);
     if (answer.throttleMs !== 0) this.throttleFor(answer.throttleMs);
     return running;
@@ -564,7 +574,7 @@ export class Connection implements RequestOwner {
 
 /**
  * Copies a request that is a view on the socket's buffer into memory that its handler may keep. Produce needs no copy,
- * because it copies what it keeps before it returns. Other handlers may read their requests in a later turn.
+ * because it copies what it keeps before it returns. Other handlers may read their requests asynchronously.
  */
 const retained = (reader: Reader, { api }: Handler): Reader =>
   api.hasViewsInRequest && api.key !== PRODUCE_KEY ? new Reader(ownBytes(reader.bytes), reader.at) : reader;

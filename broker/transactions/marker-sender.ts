@@ -23,14 +23,15 @@ export interface MarkerPorts {
 export type MarkerOutcome = "written" | "fenced";
 
 /**
- * The lanes to one broker, each with one request in flight. Markers that arrive while all lanes are busy share the next
- * request. A partition without its followers delays its request, and other partitions must not wait behind it.
+ * The names of the connections (lanes) to one broker, each with one request in flight. Markers that arrive while all
+ * lanes are busy share the next request. There are several, because a partition with slow followers delays its request,
+ * and other partitions must not wait behind it.
  */
 const LANES = ["markers", "markers 2", "markers 3", "markers 4"];
-/** For partitions whose last marker failed. */
+/** A separate lane for retries: for partitions whose last marker failed. */
 const RETRY_LANES = ["late markers"];
 const REST_MS = 100;
-/** A broker responds within 30 seconds. */
+/** Longer than the 30 s after which the partition's leader responds with a timeout. */
 const ANSWER_MS_MAX = 40_000;
 
 /**
@@ -58,7 +59,7 @@ export class MarkerSender {
     this.#flushSoon();
   }
 
-  /** Another coordinator sends these markers. */
+  /** Stops sending this marker: a new coordinator has taken over its transaction. */
   drop(txnMarker: TxnMarker): void {
     this.#state.drop(txnMarker);
     this.#waiting.delete(txnMarker);

@@ -80,7 +80,10 @@ const LOAD_WAIT_MS_MAX = 1000;
 /** Kafka's clients retry after 20 to 100 ms. Most transactions are complete sooner. */
 const WAIT_MS_MAX = 100;
 const WRITE_RETRY_MS = 500;
-/** After this time, the broker knows of a newer coordinator. If there is none, the markers are sent again. */
+/**
+ * How long a coordinator waits after its marker was fenced. By then this broker has learned of any newer coordinator.
+ * If there is none, the markers are resent.
+ */
 const FENCED_MS = 30_000;
 
 /**
@@ -173,7 +176,10 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
     }
   }
 
-  /** Deletes ids that have been idle for `restMs`, if new ids need their slots or the memory of `part` of all ids. */
+  /**
+   * Deletes ids that have been idle for `restMs`, oldest first, when the id limit is nearly reached.
+   * @param part  the fraction of the ids to delete even below that limit, to free memory for new ids.
+   */
   makeRoom(restMs: number, part: number): void {
     const { clock, logger, exchange } = this.ports;
     const surplus = this.#idLimit.surplus(this.list(), { nowMs: clock.now(), restMs, part });
@@ -226,7 +232,7 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
         done: (errorCode) => this.#answer(request, errorCode === 0 ? answer : refusal(errorCode)),
       });
     }
-    // The client retries, so it does not matter whether this broker is still the coordinator.
+    // The client retries after this error, so the broker need not confirm that it is still the coordinator.
     if (answer.errorCode === kafkaErrors.CONCURRENT_TRANSACTIONS) return this.#answer(request, answer);
     if (answer.errorCode !== 0 || entry?.isInDoubt !== true) {
       return this.whenNewest((errorCode) => reply(errorCode === 0 ? answer : refusal(errorCode)));
@@ -372,7 +378,8 @@ export class TransactionPartition extends KeyedPartition<TransactionPartitionPor
 
   protected override *currentRecords(): Generator<StoredRecord> {
     for (const [transactionalId, { transaction, write }] of this.#entries) {
-      // A change that is being written is already in the log, so the old state must not follow it.
+      // A change that is being written is already in the log, so a record of the old state must not be appended after
+      // it.
       yield transactionRecord(transactionalId, write === null ? transaction : write.next);
     }
   }

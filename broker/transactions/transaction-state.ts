@@ -51,8 +51,9 @@ export interface IdState {
   /** Null if the id was never used, or has expired. */
   readonly transaction: Transaction | null;
   /**
-   * A change is being written to the log, or partitions are waiting for their markers. The change may give the producer
-   * another id, which its next request already uses. So nearly every request is first told to retry.
+   * A change is being written to the log, or partitions are waiting for their markers. Nearly every request then gets
+   * CONCURRENT_TRANSACTIONS before its producer id is checked: the change may assign a new producer id, which the
+   * producer's next request already uses.
    */
   readonly isChanging: boolean;
 }
@@ -181,7 +182,7 @@ const isRepeated = (
   producerEpoch === previousEpoch &&
   (expectedId === producerId || (expectedId === previousProducerId && producerEpoch >= EPOCH_MAX));
 
-/** The initial state of every producer. */
+/** The fields that every InitProducerId resets. */
 const begun = ({ timeoutMs }: EventOf<"init">, { nowMs }: Given) =>
   ({
     status: "Empty",
@@ -217,7 +218,7 @@ function added({ transaction, isChanging }: IdState, event: EventOf<"add">, nowM
     startMs: isOpen ? transaction.startMs : nowMs,
     updateMs: nowMs,
     version,
-    // The producer uses its epoch, so it has received it.
+    // The producer has used its current epoch, so a request with the previous epoch can no longer be a retry.
     previousProducerId: transaction.producerId,
     previousEpoch: NONE,
   };
@@ -295,8 +296,8 @@ function endedWithNewEpoch({ transaction, isChanging }: IdState, event: EventOf<
 }
 
 /**
- * Whether the producer has the previous epoch, or the id whose epochs the last transaction exhausted. After an EndTxn
- * in version 1, which does not bump the epoch, such a producer has been replaced by another.
+ * Whether the request has the producer id and epoch from before the last commit or abort, and so may be a retry. Always
+ * false after an EndTxn in version 1: that does not bump the epoch, so an older epoch belongs to a fenced producer.
  */
 function isBeforeLastEnd(transaction: Transaction, { producerId, producerEpoch }: Producer): boolean {
   if (transaction.version < 2) return false;

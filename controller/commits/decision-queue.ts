@@ -190,7 +190,7 @@ export class DecisionQueue {
     try {
       if (changes.length > 0) written = await this.#commit(changes);
     } finally {
-      // This includes a permanent failure of the store: the sender must not wait forever.
+      // Respond even if the commit throws, as on a permanent failure of the store: the sender must not wait forever.
       if (typeof written !== "object") {
         for (const { task, answer } of answered) task.done(written === "committed" ? answer : null);
       }

@@ -11,7 +11,10 @@ import { partitionOf, partitionsWhere, type State } from "../machine/state.ts";
 import type { HandOvers } from "./hand-overs.ts";
 
 const TICK_MS = 250;
-/** A broker that has been unresponsive for longer may be dead. A damaged leader serves more than a dead one. */
+/**
+ * Leadership is not moved to a broker that has been unresponsive for longer: that broker may be dead, and a damaged
+ * leader can still serve its intact records.
+ */
 const SILENCE_MS_MAX = 2 * HEARTBEAT_INTERVAL_MS;
 
 export interface DamagedLeadersLinks {

@@ -160,7 +160,7 @@ export class Reassigner {
     if (this.#isHandingOver) return;
     const ready = this.#ready();
     if (ready.some((row) => !row.removing.includes(row.leader))) {
-      // An election has made another replica the leader. Only the last step is missing.
+      // The target is in sync and includes the leader, as after an election. Only the removal of old replicas remains.
       this.#links.submit({ kind: "circumstancesChanged" }, () => {});
     }
     const moves = ready

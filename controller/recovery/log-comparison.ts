@@ -33,8 +33,8 @@ export interface ComparisonLinks {
 }
 
 /**
- * Finds a leader for partitions that have no replica known to be complete. It queries every live replica for its log
- * end, and passes the results to the state machine once all required replicas have responded.
+ * Finds a leader for partitions whose ISR and ELR are both empty. It queries every live replica for its log end, and
+ * passes the results to the state machine once all required replicas have responded.
  */
 export class LogComparison {
   readonly #clock: Clock;

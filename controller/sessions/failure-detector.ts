@@ -45,9 +45,9 @@ const QUICK_PROBES = 3;
 const FURTHER_PROBES_MS = 250;
 
 /**
- * Detects dead brokers. When a stream breaks, the detector probes the address of the broker's process. The broker is
- * dead immediately if the connection is refused twice, or if another process responds. Otherwise the session of an
- * unresponsive broker expires after its timeout.
+ * Detects dead brokers. When a control stream breaks, the detector probes the address of the broker's process. The
+ * broker is dead immediately if another process responds, or if the connection is refused twice, unless most streams
+ * broke at the same time. Otherwise the session of an unresponsive broker expires after its timeout.
  */
 export class FailureDetector {
   readonly #clock: Clock;
@@ -91,7 +91,10 @@ export class FailureDetector {
     entry.excusedUntilMs = nowMs + EXCUSED_TIMEOUTS * this.#sessionTimeoutMs;
   }
 
-  /** This controller was announced to the broker. Unless the same process responded, the broker is probed. */
+  /**
+   * Called after this controller has announced its takeover to a broker. The broker is probed, unless its registered
+   * process responded to the announcement.
+   */
   announced(told: { broker: BrokerId; incarnation: Incarnation; hasAnswered: boolean }): void {
     const entry = this.#entries.get(told.broker);
     if (entry?.incarnation !== told.incarnation || !this.#isBroken(entry)) return;
@@ -152,7 +155,7 @@ export class FailureDetector {
     timeout = new AdaptiveTimeout(this.#clock),
   ): Promise<ProbeVerdict> {
     this.#probeCount++;
-    // Probes that start in the same event loop turn are counted too.
+    // Yield, so that the timeout also allows for the other probes that start in this event loop turn.
     await Promise.resolve();
     const timeoutMs = PROBE_TIMEOUT_MS + HANDSHAKE_MS * (this.#probeCount - 1);
     const result = await timeout.attempt(timeoutMs, (limit) => this.#network.probe(process.http, limit));
@@ -205,7 +208,7 @@ export class FailureDetector {
       }
       probes++;
       const isSoon = refusals === 1 || (verdict !== "alive" && probes <= QUICK_PROBES);
-      // Probes of many live brokers must leave time for their registrations.
+      // Space out the probes of live brokers, so that the controller has time to handle their registrations.
       const spacedMs = Math.min(2 * HANDSHAKE_MS * this.#entries.size, this.#sessionTimeoutMs / 3);
       const restMs = Math.max(FURTHER_PROBES_MS, entry.hasAnswered ? spacedMs : 0);
       await sleep(this.#clock, isSoon ? SECOND_PROBE_MS : restMs);

@@ -160,7 +160,7 @@ export class ControllerHost implements ClusterControls {
     return { hosted, rest: named.rest };
   }
 
-  /** 421 with the holder's address, which brokers follow. */
+  /** The standby's response: status 421 with the address of the Lease holder, to which brokers then connect. */
   #elsewhere(cluster: ClusterName): { status: number; text: string } {
     const holder = this.#options.holder();
     const [, host, port] = /^(.+):(\d+)$/.exec(holder ?? "") ?? [];

@@ -26,10 +26,16 @@ export const ownerOf = ({ metadata, spec }: Owning, lineage: string): ResourceOw
   lineage,
 });
 
-/** Only a bound owner's absence is a deletion. An unbound owner may simply not have been restored yet. */
+/**
+ * An owner is bound if it was recorded in the current lineage. Only a missing bound owner counts as deleted: a missing
+ * unbound owner may not have been restored yet.
+ */
 export const isBound = (owner: ResourceOwner, lineage: string): boolean => owner.lineage === lineage;
 
-/** An unbound owner whose namespace has not been listed yet may exist, as after an upgrade. It must be kept. */
+/**
+ * Whether the owner is unbound and its namespace has not been listed yet, as after an upgrade. The resource may exist,
+ * so the stored owner must be kept.
+ */
 export const isOwnerUnread = (cache: Cache, owner: ResourceOwner | undefined, lineage: string): boolean =>
   owner !== undefined && !isBound(owner, lineage) && !cache.isSyncedIn(owner.namespace);
 
@@ -46,8 +52,8 @@ export function holderOf<Resource extends KubernetesObject>(
 }
 
 /**
- * Asks the API server whether this very object exists. After a restore of etcd a watch cache can hold objects that are
- * gone, and an owner bound from the cache would look deleted as soon as the cache is refreshed.
+ * Asks the API server whether the object with this uid exists. After a restore of etcd, a watch cache can hold objects
+ * that no longer exist. An owner that was bound to such an object would look deleted once the cache is refreshed.
  */
 export async function isLive(kubernetes: Kubernetes, object: KubernetesObject): Promise<boolean> {
   const outcome = await kubernetes.get({ kind: object.kind as Kind, ...objectNameOf(object) });

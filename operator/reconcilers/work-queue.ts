@@ -34,7 +34,10 @@ export interface WorkQueuePorts {
 
 export type Queue = Pick<WorkQueue, "depth" | "stop">;
 
-/** A slower reconcile is blocked, for example by a stalled store. It then no longer delays other groups. */
+/**
+ * A reconcile that takes longer is considered blocked, for example by a stalled store. It stops counting toward the
+ * concurrency limit, so that it does not delay other groups.
+ */
 const SLOW_MS = 500;
 const BACK_OFF_MS_FIRST = 250;
 const BACK_OFF_MS_MAX = 60_000;

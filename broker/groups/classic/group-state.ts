@@ -361,8 +361,8 @@ export class Group {
     this.#ports.persist(this.id, this.metadata(), (errorCode) => {
       if (errorCode !== 0) return reply(joinRefusal(errorCode, id));
       const welcome = this.#welcome(member);
-      // An old client that is the leader would reassign partitions, although no other member rejoins. So the response
-      // names the former leader as the leader.
+      // A restarted leader must not compute a new assignment, because no other member rejoins. A client without
+      // `skipAssignment` is therefore sent its own former member id as the leader's id, and acts as a follower.
       if (isLeader && request.canSkipAssignment) reply({ ...welcome, skipAssignment: true });
       else reply({ ...welcome, leader: formerLeader ?? "", members: [] });
     });

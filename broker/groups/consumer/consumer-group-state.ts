@@ -75,7 +75,7 @@ export class ConsumerGroup {
   readonly #waits = new CompactMap<string, Waits>();
   /** Deadlines that may have changed since `#firstEndMs` was computed. */
   readonly #changedWaits = new Set<Waits>();
-  /** No other deadline is earlier. */
+  /** A lower bound of all deadlines except those in `#changedWaits`. */
   #firstEndMs = NEVER;
   #changes: ConsumerGroupChange[] = [];
   /** The inverse of each of `#changes`. */
@@ -162,7 +162,7 @@ export class ConsumerGroup {
     if (former !== undefined && former !== memberId) this.replace(former, memberId);
     const before = this.tables.currents.get(memberId);
     const after = this.step(memberId, { metadata, owned, nowMs });
-    // A partition is not consumed between its revocation by one member and the next owner's heartbeat.
+    // A waiting member heartbeats sooner, because a revoked partition is not consumed until its next owner's heartbeat.
     const isWaiting = after.state === "UnreleasedPartitions" || !this.tables.targets.has(memberId);
     const heartbeatIntervalMs = Math.ceil(this.limits.heartbeatIntervalMs / (isWaiting ? HASTE : 1));
     // A member that is still in its previous epoch has missed a response, which may have had its assignment.

@@ -10,7 +10,7 @@ export type MemberState = "Stable" | "UnrevokedPartitions" | "UnreleasedPartitio
 /** A member's progress towards its target assignment. */
 export interface CurrentAssignment {
   readonly state: MemberState;
-  /** The assignment that the member has reached. */
+  /** The member epoch: the epoch of the target assignment that the member has reached. */
   readonly epoch: number;
   readonly previousEpoch: number;
   /** The partitions that the member may consume. */

@@ -66,7 +66,7 @@ export class StagedOffsets {
     partitions.set(nameOf(key), [...this.at(key.group, key), staged]);
   }
 
-  /** A record at `place` deletes an offset, including all earlier staged values of that offset. */
+  /** Applies a tombstone at log offset `place`: removes the values of that key that were staged before it. */
   deleteBefore(key: OffsetKey, place: Offset): void {
     for (const staged of this.at(key.group, key)) if (staged.value.place < place) this.#remove(staged);
   }

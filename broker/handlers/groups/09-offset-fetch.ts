@@ -12,17 +12,18 @@ import type { Purpose } from "../shared/leaders.ts";
 /*
  * OffsetFetch: 1–10, at the group's coordinator.
  *
- * Behaviour: −1 means that there is no committed offset. Groups and partitions that do not exist have none either, nor
- * has a topic that was created anew since the commit. Null topics (from v2 on) ask for all committed offsets.
+ * Behaviour: −1 means that there is no committed offset. That is also the result for groups and partitions that do not
+ * exist, and for a topic that was recreated since the commit. From v2, a null topic list requests all offsets.
  *
- * Clients that want stable offsets (from v7 on) get UNSTABLE_OFFSET_COMMIT for a partition while it is open whether the
- * offset of a transaction will count. Others get the last one that counts.
+ * From v7, a client that requires stable offsets gets UNSTABLE_OFFSET_COMMIT for a partition while a transactional
+ * offset commit is pending. Other clients get the last committed offset.
  *
- * A coordinator that was replaced and has not heard of it may know old offsets only. Whoever wants stable ones would
- * process records twice from there, so the followers are asked first whether this broker still leads. While they do not
- * say so, the client gets NOT_COORDINATOR and looks for the coordinator again.
+ * A coordinator that was replaced and does not know it yet may have stale offsets. A client that requires stable
+ * offsets would then process records twice, so the broker first confirms with its followers that it still leads.
+ * Without that confirmation, the client gets NOT_COORDINATOR and looks up the coordinator again.
  *
- * Members of a group of KIP-848 name themselves and their epoch (from v9 on), and get no offsets while these are wrong.
+ * From v9, members of a group with the `consumer` protocol send their id and epoch, and get no offsets if these are
+ * wrong.
  */
 
 type Group = OffsetFetchResponse["groups"][number];

@@ -102,7 +102,7 @@ const TOPIC_IDS_SINCE = 13;
 /** A request is checked in steps of this many bytes; each topic and partition counts as ENTRY_BYTES. */
 const STEP_BYTES = 4 * 1024 * 1024;
 const ENTRY_BYTES = 4096;
-/** A frame up to this size may lie in the socket's buffer, which the next read overwrites. */
+/** A request up to this size may be a view on the socket's buffer, which the next read overwrites. */
 const SHARED_BYTES_MAX = 16 * 1024;
 const NO_RECORD_ERRORS: PartitionAnswer["recordErrors"] = [];
 
@@ -133,12 +133,12 @@ interface Incoming {
 type Unverified = Incoming & { readonly guard: VerificationGuard };
 
 /**
- * The transaction of a request, and the batches that must wait before their append. The next request waits too.
+ * A request's transaction, and the batches that cannot be appended yet. The connection's next request waits for them.
  */
 interface Transactional {
   readonly transaction: ProduceTransaction;
   readonly unverified: Unverified[];
-  /** Appends that their logs are delaying. */
+  /** Appends that wait for a leadership transfer or for a slow disk; see `AppendHold`. */
   readonly held: Promise<void>[];
 }
 
@@ -306,7 +306,7 @@ class ProduceOperation {
     else this.#recompressed.push({ ...incoming, batch: retained(batch), compression });
   }
 
-  /** False when there is no disk space for the batch. `answer` then names the broker. */
+  /** False if an in-sync replica has no disk space for the batch. The error in `answer` then names that broker. */
   #fits({ topicId }: TopicRow, batch: Uint8Array, answer: PartitionAnswer): boolean {
     const { space, image } = this.#broker;
     const found = space.shortageOf(image.partition(topicId, answer.index)?.isr ?? []);
@@ -500,10 +500,10 @@ const NO_TRANSACTIONS = "transactions are not supported by this cluster";
 
 const isFailed = ({ errorCode }: PartitionAnswer): boolean => errorCode !== 0;
 
-/** The batch in memory that outlasts this turn. */
+/** Copies a batch that may be a view on the socket's buffer, so that it stays valid after the next read. */
 const retained = (batch: Uint8Array): Uint8Array => (batch.length > SHARED_BYTES_MAX ? batch : new Uint8Array(batch));
 
-/** Moves the batches of a request whose frame may be small into memory that outlasts this turn. */
+/** Copies the batches of a request that may be a view on the socket's buffer, so that they survive the next read. */
 function keepRecords({ topicData }: ProduceRequest): void {
   const filled = [];
   let bytes = 0;

@@ -119,7 +119,7 @@ export class ProduceTransaction {
   }
 }
 
-/** After this code every client resends its records, without refreshing its metadata first. */
+/** NOT_ENOUGH_REPLICAS is used because every client retries it without refreshing its metadata first. */
 const retriable = (code: number): { errorCode: number; errorMessage: string } => ({
   errorCode: kafkaErrors.NOT_ENOUGH_REPLICAS,
   errorMessage: `the transaction coordinator cannot verify the transaction yet: ${kafkaErrorName(code)}`,

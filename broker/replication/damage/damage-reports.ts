@@ -30,7 +30,7 @@ export class DamageReports {
   readonly #unconfirmed = new Set<ReportedReplica>();
   /** Replicas that were damaged or failed when they last reported. */
   readonly #damaged = new WeakSet<ReportedReplica>();
-  /** How often an intact replica was found damaged, or failed. */
+  /** How often a previously intact replica was found to be damaged or to have failed. */
   foundCount = 0;
   #timer: Timer | null = null;
   #isStopped = false;
@@ -42,7 +42,7 @@ export class DamageReports {
   /** The replica's damage changed, or a new session began. */
   report(replica: ReportedReplica): void {
     this.#count(replica);
-    // An earlier report may still be in flight, so the row proves nothing until this report has followed it.
+    // An earlier report in flight could still change the row, so this report is sent even if the row matches it now.
     if (this.#unconfirmed.has(replica) || !this.#isInRow(replica)) this.#send(replica);
   }
 
@@ -99,7 +99,7 @@ const isSameDamage = (one: ReplicaDamage, other: ReplicaDamage): boolean =>
 /** The report of an online replica. `unavailable` is from the last repair attempt, and may be out of date. */
 export function reportOf(ranges: OffsetRanges, unavailable: OffsetRanges): ReplicaDamage {
   if (ranges.length === 0) return INTACT;
-  // Never widened: an administrator may skip these offsets.
+  // Unlike `ranges`, these ranges are never merged to fit the limit: an administrator may skip exactly these offsets.
   const stillUnavailable = commonRanges(unavailable, ranges).slice(0, REPORTED_RANGES_MAX);
   return { ranges: bounded(ranges), ...(stillUnavailable.length > 0 && { unavailable: stillUnavailable }) };
 }

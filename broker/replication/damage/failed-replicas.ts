@@ -8,7 +8,7 @@ import type { ClusterView, ControllerLink } from "../cluster-view.ts";
 import type { LogStore } from "../log-store.ts";
 import type { Replica } from "../replica.ts";
 
-/** The broker stops if a failure is neither on its disk nor in the partition's row after this time. */
+/** The broker stops if a failure is recorded neither on its disk nor in the partition's row after this time. */
 const UNRECORDED_MS_MAX = 5000;
 const REOPEN_MS_MIN = 100;
 const REOPEN_MS_MAX = 60_000;
@@ -32,14 +32,14 @@ interface Failure {
   readonly error: unknown;
   /** Resolves when the log is closed and the attempt to store the failure has ended. */
   readonly settled: Promise<unknown>;
-  /** A restart will find the failure. */
+  /** The failure is recorded on disk, so that it survives a restart. */
   isStored: boolean;
   /** The controller has taken the replica out of the ISR. */
   isConfirmed: boolean;
   timer: Timer;
 }
 
-/** A full disk is not damage, and a bug is not limited to one partition. */
+/** Whether only the replica must go offline. A full disk or a bug affects all partitions, and stops the broker. */
 const concernsOneReplica = (error: unknown): boolean =>
   isTidemarkError(error) && ["DISK_FAILED", "FILE_REFUSED", "LOG_CORRUPT"].includes(error.code);
 
@@ -107,7 +107,7 @@ export class FailedReplicas {
     this.#failures.delete(replica);
   }
 
-  /** A stop is not clean while a failure is unrecorded. */
+  /** The shutdown is not clean if a failure is recorded neither on disk nor by the controller. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (const failure of this.#failures.values()) {

@@ -13,8 +13,8 @@ interface Waiter {
 }
 
 /**
- * Requests that wait until an offset of one partition is passed, in offset order. Each completes exactly once: its
- * offset is passed, it times out, or it fails together with all others.
+ * Requests that wait for one partition's high watermark (for acks=1, its ackable end) to pass their offset, like
+ * Kafka's produce purgatory. Each completes exactly once: it succeeds, times out, or fails together with all others.
  */
 export class CommitWaiters {
   readonly #deadlines: Deadlines;

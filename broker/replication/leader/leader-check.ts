@@ -9,7 +9,7 @@ interface CheckPorts {
 }
 
 interface CheckedPartition {
-  /** All replicas that may lead next: in sync, proposed for the ISR, or eligible after it. */
+  /** All replicas that may lead next: those in the ISR, proposed for it, or in the ELR. */
   electableReplicas(): readonly BrokerId[];
   /** Sends a check to all followers that have a channel. */
   ask(question: number): void;
@@ -22,7 +22,7 @@ interface Wait {
 }
 
 /**
- * Confirms that no other broker was the leader before a request arrived. Only an electable replica can lead next, and a
+ * Confirms that this broker was still the leader when a request arrived. Only an electable replica can lead next, and a
  * replica that responds to a check in this leader epoch did not know a later epoch at that time. So once all electable
  * replicas have responded to a check sent after the request arrived, nothing newer was committed before the request.
  * One check is in flight at a time, and requests that arrive meanwhile share the next check: docs/adr/0029.
@@ -42,7 +42,7 @@ export class LeaderCheck {
   }
 
   /**
-   * Calls `done`, possibly before this returns: with 0 if no other broker led before this call, otherwise with
+   * Calls `done`, possibly synchronously: with 0 if this broker was still the leader at this call, otherwise with
    * NOT_LEADER_OR_FOLLOWER, or with REQUEST_TIMED_OUT after `timeoutMs`.
    */
   wait(options: { timeoutMs: number }, done: (errorCode: number) => void): void {

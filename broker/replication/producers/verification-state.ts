@@ -15,16 +15,20 @@ interface Guard extends VerificationGuard {
 
 /** From this transaction version, a marker's epoch is one higher than its transaction's. */
 const EPOCH_PER_TRANSACTION = 2;
-/** A guard remains if the coordinator rejects. Above this limit the oldest are dropped, and their batches rejected. */
+/**
+ * Maximum number of guards in a partition. A failed verification leaves its guard behind. Above the limit the oldest
+ * guards are dropped, and their batches are rejected.
+ */
 export const GUARDS_MAX = 10_000;
-/** One for each epoch that a producer uses. Only its newest epoch can start a transaction. */
+/** A producer has one guard for each epoch that it uses. Only its newest epoch can start a transaction. */
 const GUARDS_OF_PRODUCER_MAX = 4;
 
 /**
  * The transactions that are about to start in one partition. A delayed batch must not open a transaction that no
  * coordinator knows: it would never be committed or aborted, and consumers would wait at it forever. So the leader
- * verifies it with the coordinator first, and the result is valid only while its guard exists. All guards are dropped
- * when the leadership ends. Source: KIP-890.
+ * verifies the transaction with the coordinator first. A guard (Kafka's VerificationGuard) is the token of one such
+ * verification, whose result is valid only while the guard exists. A marker drops its transaction's guard, and the end
+ * of the leadership drops all guards. Source: KIP-890.
  */
 export class Verification {
   readonly #guards = new Map<number, Guard[]>();

@@ -117,6 +117,6 @@ export class CopyThrottle {
 
 const isLimit = (rate: number): boolean => rate < Number.MAX_SAFE_INTEGER;
 
-/** The stored form of the list: without spaces, and "" if it has no replicas. */
+/** A topic's list of throttled replicas, as stored: without spaces, and "" if it is empty. */
 const namedIn = (topic: TopicRow | undefined, side: Side): string =>
   topic?.config[`${side}.replication.throttled.replicas`] ?? "";

@@ -76,6 +76,7 @@ class Channel implements PushTarget {
   readonly replica: Replica;
   /** The leadership in whose epoch the channel was opened. An old channel stays until the follower closes it. */
   leadership: Leadership | null = null;
+  /** The follower's log is a prefix of the leader's, so the leader may push records. */
   isAligned = false;
   isQueued = false;
   /** A disk read is in progress, or waits for its retry. */
@@ -136,7 +137,7 @@ export class LinkToFollower {
   /** Channels that may have records to push, served round-robin. */
   #queue: Channel[] = [];
   readonly #marks = new Set<Channel>();
-  /** Follower log ends that lie inside a batch. The follower has to restart from the start of this log. */
+  /** Follower log end offsets that fall inside a batch. Such a follower must replicate again from this log's start. */
   readonly #misaligned = new WeakMap<Replica, Offset>();
   #markTimer: Timer | null = null;
   /** Runs while a channel waits for the replication throttle. */
@@ -290,7 +291,7 @@ export class LinkToFollower {
     if (question !== null) this.sendCheck(channel, question);
   }
 
-  /** Ends the follower's earlier channel for the partition: its acks precede this channel. */
+  /** Drops the follower's previous channel for the partition. The stream is ordered, so all its acks have arrived. */
   #replace(channel: Channel): void {
     const before = this.#newest.get(channel.replica);
     if (before === undefined) return;
@@ -308,7 +309,7 @@ export class LinkToFollower {
     this.#release(channel, frame.logEnd);
     const { leaderEpoch, brokerEpoch } = channel.frame;
     const { lastEpoch, logEnd, isSynced } = frame;
-    // Even if the channel's leader epoch has ended: only `countsLogEnd` decides which acks are valid.
+    // The ack is passed on even if the channel's leader epoch has ended: only `countsLogEnd` validates acks.
     const leadership = channel.replica.leadership;
     leadership?.onAck(this.follower, { leaderEpoch, brokerEpoch, lastEpoch, logEnd, isSynced }, channel);
     if (channel.pushedEnd < channel.replica.log.logEnd) this.queue(channel);
@@ -373,7 +374,7 @@ export class LinkToFollower {
     });
   }
 
-  /** Pushes one frame per channel, round-robin, until nothing is left or the follower has to catch up. */
+  /** Pushes one frame per channel, round-robin, until nothing is left or the limits on bytes in flight are reached. */
   #flush(): void {
     if (this.#isClosed || this.#queue.length === 0) return;
     this.#stream.cork();
@@ -458,7 +459,7 @@ export class LinkToFollower {
   #sendRead(channel: Channel, chunks: readonly Uint8Array[]): void {
     const [first] = chunks;
     if (first === undefined || baseOffsetOf(first, 0) >= channel.pushedEnd) return this.#send(channel, chunks);
-    // The follower's empty log starts inside a batch: at the log start, where this log started until it was repaired.
+    // The follower's empty log starts inside a batch, at the offset where this log started before it was repaired.
     this.#misaligned.set(channel.replica, channel.pushedEnd);
     channel.end();
   }

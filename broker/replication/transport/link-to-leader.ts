@@ -50,9 +50,9 @@ interface Channel {
   readonly following: Following;
   /** `asked`: awaits the leader's response. `closing`: closed by this follower, awaits the leader's confirmation. */
   state: "asked" | "aligned" | "closing";
-  /** The leader waits for the log to start at this offset or later; null when it does not wait. */
+  /** The log start offset that the leader waits for this follower to reach; null if the leader is not waiting. */
   wantedStart: Offset | null;
-  /** Memory of records that are not written yet, in order. */
+  /** Buffers of the records that are not written to the log file yet, in offset order. */
   unwritten: { readonly end: Offset; readonly buffer: Uint8Array }[];
 }
 
@@ -79,7 +79,10 @@ export class LinkToLeader {
   #dialled: Address | null = null;
   /** The dial in progress. A dial to a newer address replaces it. */
   #dialling: object | null = null;
-  /** Without it, a follower that is short of CPU time never connects, and blocks acks=all until it leaves the ISR. */
+  /**
+   * Extends the connect timeout under load. With a fixed timeout, a follower that is short of CPU time would never
+   * connect, and would block acks=all until it leaves the ISR.
+   */
   readonly #timeout: AdaptiveTimeout;
   #isFlushQueued = false;
   #isStopped = false;
@@ -133,7 +136,7 @@ export class LinkToLeader {
     this.#confirmStart(channel);
   }
 
-  /** The rows of brokers changed: a leader that restarted may have a new address. */
+  /** Broker metadata has changed: a restarted leader may have a new address. */
   onBrokers(): void {
     const address = this.#host.addressOf(this.leader);
     if (address === null || this.#copies.size === 0) return;
@@ -302,7 +305,7 @@ export class LinkToLeader {
     }
   }
 
-  /** The leader has compared the logs. */
+  /** Handles the result of the leader's log comparison: replicate, truncate first, start over, or retry later. */
   #onOpened(frame: OpenedFrame): void {
     this.#redialMs = RETRY_MS_MIN;
     const channel = this.#channels.get(frame.handle);
@@ -358,7 +361,7 @@ export class LinkToLeader {
     this.#confirmStart(channel);
   }
 
-  /** Records were deleted. The client that requested it waits until no in-sync replica serves them. */
+  /** The leader has handled a DeleteRecords request, whose client waits until no in-sync replica serves the records. */
   #onStart({ handle, logStart }: StartFrame): void {
     const channel = this.#channels.get(handle);
     if (channel?.following.isCopying !== true) return;

@@ -61,7 +61,7 @@ const NO_TIMESTAMP = -1;
 export const NAMED_MAX = 10_000;
 const STEP_RECORDS = 4096;
 
-/** The batch's header is valid. Checking its records is long work, which the caller must schedule. */
+/** The batch's header is valid. Its records are expensive to check, so the caller must schedule that check. */
 export const UNCHECKED = Symbol("unchecked");
 type Verdict = BatchFault | undefined | typeof UNCHECKED;
 
@@ -144,7 +144,10 @@ function checkRecords(bytes: Uint8Array, limits: BatchLimits): Verdict {
   return checkAtOnce(bytes, new RecordWalk(bytes, BATCH_HEADER_BYTES, bytes.length), limits);
 }
 
-/** Checks UNCHECKED records in a few milliseconds. Larger ones stay UNCHECKED: see `validateInThread`. */
+/**
+ * Checks UNCHECKED records on the event loop, if that takes only a few milliseconds. Larger batches stay UNCHECKED: see
+ * `validateInThread`.
+ */
 export function validateInline(bytes: Uint8Array, limits: BatchLimits): Verdict {
   try {
     const body = decompressInline(compressionOf(bytes, 0), bytes.subarray(BATCH_HEADER_BYTES));

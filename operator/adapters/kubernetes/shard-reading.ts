@@ -53,7 +53,7 @@ export async function readShards(
   options: ReadOptions,
 ): Promise<Read & Found> {
   const name = rootName(options.cluster);
-  // An administrator may have restored a shard just before requesting recovery.
+  // A recovery bypasses the cache: an administrator may have restored a shard just before requesting it.
   const cached = options.isRecovering === true ? null : await listFromCache(objects, name);
   const { root, listed } = cached ?? (await listWithRoot(objects, name));
   const parts = listed.filter((object) => object !== root);
@@ -80,7 +80,10 @@ async function listFromCache(objects: ShardObjects, name: string): Promise<Liste
   return root === undefined ? null : { root, listed };
 }
 
-/** A root that has lost its label is not listed. It is added if it is unchanged before and after the list. */
+/**
+ * The list omits a root shard that has lost its label. Such a root is read separately, and is used only if it is the
+ * same before and after the list.
+ */
 async function listWithRoot(objects: ShardObjects, name: string): Promise<Listed> {
   let before: string | undefined;
   for (let attempt = 0; attempt < READS_MAX; attempt++) {
@@ -196,7 +199,7 @@ class Reader {
     try {
       return { journal: { index, pages, tail }, commits: [...commitsIn(entries.flat())] };
     } catch {
-      // Pages have checksums, so the fault is in the tail.
+      // Journal pages have checksums, so the corrupt entry must be in the journal's tail, which the root shard holds.
       throw unreadable(rootName(this.#cluster));
     }
   }
@@ -209,7 +212,7 @@ function stateIn(index: Index | null, table: ShardTable): State {
   return stateOf(stored, index === null ? FIRST_VERSION : versionOf(index.version), {});
 }
 
-/** The journal's first commits may be in the shards already. */
+/** Applies the journal's commits to `base`, except for the oldest ones, which the shards may already contain. */
 function replayed(base: State, commits: readonly Commit[]): State {
   const later = commits.filter(({ version }) => isNewer(version, base.version));
   const changes = later.flatMap((commit) => commit.changes);

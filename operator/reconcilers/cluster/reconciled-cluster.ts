@@ -235,9 +235,10 @@ function possible(actions: readonly Action[], unread: ReadonlySet<Kind>): readon
 function restOf(observed: ClusterObserved, { roll, scale, newAddresses }: ClusterFacts): number {
   const { unread, status, waitsFor, certificates, statefulSet, hold } = observed;
   if (hold.conditionState !== null && unread.size === 0 && status?.condition === "active") return RESYNC_MS;
-  // A watch reports when Kubernetes has observed a template, so polling before then would be wasted.
+  // A roll is polled only once the StatefulSet has an update revision. Until then, a watch event triggers the
+  // reconcile.
   const isRolling = roll.kind !== "upToDate" && updateRevisionOf(statefulSet) !== null;
-  // The watch of a kind that can be read again stays silent as long as no object of that kind exists.
+  // Unreadable kinds are polled: when such a kind becomes readable but has no objects, its watch reports nothing.
   const isWaiting = unread.size > 0 || isRolling || scale.conditionState !== null || status?.condition !== "active";
   if (isWaiting) return WAITING_MS;
   if (waitsFor !== null || newAddresses.length > 0) return TURN_MS;

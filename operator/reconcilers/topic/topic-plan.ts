@@ -108,8 +108,8 @@ export function planTopic(observed: TopicObserved): TopicPlan {
 }
 
 /**
- * The Topics that compete for the name. A Topic that is not allowed the name must not block the others. Which Topics
- * are allowed is known only while the controller is active.
+ * The Topics that compete for the topic name. A Topic that has no permission for the name must not block the others.
+ * Permissions are known only while the controller is active.
  */
 function contendersOf({ topic, conflicts, cluster, status }: TopicObserved): {
   conflicts: readonly TopicResource[];

@@ -28,7 +28,7 @@ export interface UserObserved {
   readonly namespacesInUse: () => readonly string[];
   /** How the User's clients connect; null where the Cluster has no such listener, or its address is not known yet. */
   readonly access: ListenerAccess | null;
-  /** The Cluster's spec has lost security settings that its brokers keep, so `access` is wrong. */
+  /** Security settings were removed from the Cluster's spec but still apply on its brokers, so `access` is wrong. */
   readonly isSecurityRemoved?: boolean;
 }
 
@@ -63,13 +63,16 @@ export interface UserPlan {
   readonly acls: readonly AclRow[];
   /** ACLs that the User requests but is not allowed. */
   readonly refused: readonly AclRow[];
-  /** The subset of `acls` that denies the names of other namespaces. */
+  /** The subset of `acls` that denies access to the names of other namespaces. */
   readonly excluded: readonly AclRow[];
 }
 
 /** Special principal names, as which no client can authenticate. */
 const UNNAMED = ["ANONYMOUS", "*"];
-/** Other names would be truncated or escaped, and could collide with another user's. Source: RFC 5280, appendix A. */
+/**
+ * Valid names for client certificates. Other names would be truncated or escaped, and could collide with another
+ * user's. Source: RFC 5280, appendix A.
+ */
 const CERTIFIED_NAME = /^CN=[\w.-]{1,64}$/;
 /** Limit per User, because every broker keeps all ACLs in memory. */
 const ACLS_MAX = 1000;
@@ -141,7 +144,7 @@ export function planUser(observed: UserObserved): UserPlan {
   return { blocker: hasSecret(user.spec) ? listenerBlocker(observed, cluster) : null, acls: all, refused, excluded };
 }
 
-/** The ACLs that the User gave its user earlier, and that the Cluster still grants. */
+/** The ACLs that were created for this User resource earlier, and that the Cluster still permits. */
 export function keptAcls({ user, cluster, current, isOwnTopic, namespacesInUse }: UserObserved): AclRow[] {
   assert(cluster !== null && current !== null, "a stored user has a Cluster and a controller");
   const principal = principalOf(kafkaNameOf(user));

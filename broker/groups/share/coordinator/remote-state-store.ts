@@ -19,7 +19,7 @@ import {
 export interface ShareSummary {
   readonly stateEpoch: number;
   readonly leaderEpoch: LeaderEpoch;
-  /** −1: not decided yet. */
+  /** −1 while the start offset has not been chosen. */
   readonly startOffset: Offset;
   /** Records from `startOffset` on that are acknowledged or archived. */
   readonly endedCount: number;
@@ -77,7 +77,7 @@ export class RemoteStateStore implements ShareStateStore {
       stateEpoch,
       leaderEpoch,
       startOffset,
-      // The coordinator counts them.
+      // The share coordinator computes this count itself.
       deliveryCompleteCount: -1,
       stateBatches: [...batches],
     });

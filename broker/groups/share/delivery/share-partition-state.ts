@@ -187,7 +187,7 @@ export class SharePartitionState {
     this.#forAll((run) => {
       const lock = run.lock === null ? null : over(run.lock);
       if (lock === null) return run;
-      // Should storing fail, the record must not go back to the member.
+      // The lock is marked as expired, so that the record does not return to the member if the write fails.
       return run.next === null
         ? ending({ ...run, lock }, { next: available, deliveriesMax, changes })
         : { ...run, lock };
@@ -207,7 +207,7 @@ export class SharePartitionState {
   }
 
   /**
-   * `changes` are stored, or the write failed: then acknowledged records return to members that still hold the lock.
+   * Completes the write of `changes`. If it failed, acknowledged records return to members that still hold the lock.
    */
   settle(
     changes: readonly StateBatch[],
@@ -261,7 +261,10 @@ function ending(
   return { ...run, next };
 }
 
-/** The records that a member acquires, in offset order. Equal adjacent runs are merged, up to the next cut. */
+/**
+ * The records that a member acquires, in offset order. Adjacent runs with the same delivery count are merged, except at
+ * `cuts`: the offsets at which the client starts a separate acknowledgement.
+ */
 class Given {
   readonly all: AcquiredRecords[] = [];
   readonly #cuts: readonly Offset[];

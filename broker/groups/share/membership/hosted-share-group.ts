@@ -35,7 +35,7 @@ export interface HostedSharePorts {
   readonly group: ShareGroupPorts;
   readonly states: ShareStates;
   readonly admits: AdmitsGrowth;
-  /** Calls `done` with 0 if no other broker was the coordinator `ageMs` ago, else with an error code for the client. */
+  /** Calls `done` with 0 if this broker was still the coordinator `ageMs` ago, else with an error for the client. */
   whenNewestFor(ageMs: number, done: (errorCode: number) => void): void;
   /** A change succeeded or failed, so the group's deadline may have changed. */
   settle(): void;
@@ -122,7 +122,7 @@ export class HostedShareGroup implements HostedGroup {
     return Math.min(Math.max(this.group.nextDeadlineMs, this.#changes.retryAtMs), this.#asksAgainAtMs);
   }
 
-  /** Handles due deadlines, in the group's turn. */
+  /** Handles due deadlines, once the log accepts appends. */
   advance(): void {
     if (this.#nowMs() >= this.#asksAgainAtMs) this.#asksAgainAtMs = NEVER;
     this.#inTurn(() => this.group.advance(this.#nowMs()));
@@ -144,7 +144,7 @@ export class HostedShareGroup implements HostedGroup {
     });
   }
 
-  /** Calls `reply` once all of the heartbeat's changes are committed. Call it only in the group's turn. */
+  /** Calls `reply` once all of the heartbeat's changes are committed. Call it only inside `GroupStore.inTurn`. */
   heartbeat(request: ShareHeartbeat, reply: (answer: ShareHeartbeatAnswer) => void): void {
     this.#change(
       () => this.group.heartbeat(request, this.#nowMs()),
@@ -162,8 +162,8 @@ export class HostedShareGroup implements HostedGroup {
   }
 
   /**
-   * Resets the start offsets, if the group has no members. Each offset has its own error code. Call it only in the
-   * group's turn.
+   * Resets the start offsets, if the group has no members. Each offset has its own error code. Call it only inside
+   * `GroupStore.inTurn`.
    */
   begin(starts: readonly ShareStart[], done: (errors: number | readonly number[]) => void): void {
     if (!this.isEmpty) return done(kafkaErrors.NON_EMPTY_GROUP);
@@ -227,8 +227,8 @@ export class HostedShareGroup implements HostedGroup {
   }
 
   /**
-   * Deletes the group's share state for the topics. `done` gets an error code for each topic. Call it only in the
-   * group's turn.
+   * Deletes the group's share state for the topics. `done` gets an error code for each topic. Call it only inside
+   * `GroupStore.inTurn`.
    */
   deleteStates(topics: ReadonlyMap<TopicId, string>, done: (errors: ReadonlyMap<TopicId, number>) => void): void {
     if (topics.size === 0) return done(new Map());
@@ -277,7 +277,7 @@ export class HostedShareGroup implements HostedGroup {
     const errorCode = await this.#ask(topicId, named.partitions, (key) =>
       this.#ports.states.initialize(key, { stateEpoch, startOffset }),
     );
-    // The state already exists, in an epoch that the group no longer knows.
+    // FENCED_STATE_EPOCH means that the state already exists, with an epoch that the group no longer knows.
     const isThere = errorCode === 0 || errorCode === kafkaErrors.FENCED_STATE_EPOCH;
     const isGone = errorCode === kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION && !this.#isTopic(named.name, topicId);
     // The topic was deleted while the group had no coordinator.

@@ -45,7 +45,7 @@ export class PartitionFeed {
     this.#of = of;
   }
 
-  /** Calls `notify` once, in a later turn, with the records from `offset` on, unless `cancel` is called before. */
+  /** Calls `notify` once, asynchronously, with the records from `offset` on, unless `cancel` is called first. */
   listen(offset: number, notify: FeedListener): void {
     const listeners = this.#waits.get(offset);
     if (listeners !== undefined) {

@@ -48,7 +48,7 @@ export interface ReaderParts {
 const STALL_MS_MAX = 60_000;
 const PULSE_MS = 15_000;
 const PAUSE_MS = 50;
-/** Quotas may change while a client is throttled. */
+/** A throttled reader rechecks its quota at this interval, because quotas may change. */
 const REST_MS = 1000;
 
 /**
@@ -93,7 +93,7 @@ export class Reader {
     const response = this.#response;
     response.on("close", () => this.#stop());
     response.on("drain", () => this.#drained());
-    // Without chunks a stream ends with its connection. For a client of HTTP/1.0 Node has switched chunks off already.
+    // Without chunked encoding, the response ends when the connection closes. Node disables it for HTTP/1.0 clients.
     if (!style.isChunked) response.useChunkedEncodingByDefault = false;
     response.writeHead(200, {
       "content-type": style.contentType,
@@ -161,7 +161,7 @@ export class Reader {
     const within = ends === null ? records.count : records.countBefore(ends[index]!);
     const count = Math.min(within, this.#left);
     const bytes = style.records(records, count, { place, index });
-    // The other records lie beyond the end.
+    // The remaining records are beyond the requested end offset, so this partition is finished.
     if (ends !== null && count === within && within < records.count) place.positions[index] = ends[index]!;
     this.#left -= count;
     this.#parts.metrics.recordsOut.add(count);
@@ -226,7 +226,7 @@ export class Reader {
   }
 
   /**
-   * Sends the written data and listens again. Other readers run in between, however fast this client is.
+   * Sends the buffered data and waits for the next records. Other readers run in between, however fast this client is.
    */
   flush(): void {
     this.#isGathering = false;

@@ -58,7 +58,8 @@ export class ActionRunner {
       if (done.kind === "failed") {
         hasFailed = true;
         this.#reportFailure(cluster, action, done);
-        // The budget may still admit an eviction. A refusal is permanent, and must not stop every roll.
+        // If the PodDisruptionBudget was not updated, it may still allow an eviction, so no pod is deleted. The
+        // exception is a rejected update: it would be rejected again, and would block every roll.
         isStale ||= action.kind === "apply" && action.ifVersion !== undefined && !done.isRefused;
         // Later actions may restart brokers, which then could not start.
         if (action.kind === "apply" && NEEDED.has(action.object.kind)) break;

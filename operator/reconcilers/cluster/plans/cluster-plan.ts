@@ -61,7 +61,7 @@ export interface ClusterFacts {
   readonly advertised: Advertised;
   /** Every desired listener has its certificate, if it needs one. */
   readonly isCertified: boolean;
-  /** The Cluster with the listeners that its brokers have. */
+  /** The Cluster, but with the listeners that its brokers currently serve instead of the desired ones. */
   readonly served: ClusterResource;
   readonly roll: RollPlan;
   /** The observed StatefulSet does not have the desired template yet: a roll is about to start. */
@@ -186,7 +186,7 @@ function budgetOf(observed: ClusterObserved, { roll, newAddresses }: ClusterFact
   const { others, statefulSet, pods, sharing, nowMs } = observed;
   const present = others.find(({ kind }) => kind === "PodDisruptionBudget") ?? null;
   const brokers = replicasOf(statefulSet) ?? 0;
-  // A roll that is on hold deletes no pod, and must not block drains meanwhile.
+  // While the spec is not applied (see hold-plan.ts), the roll deletes no pod, so it must not block node drains.
   const isRestarting =
     observed.hold.conditionState === null && roll.kind === "replace" && roll.pods.some(({ isReady }) => isReady);
   const status = activeControllerStatus(observed);

@@ -359,13 +359,14 @@ function openOf(states: Readonly<Record<string, ConditionState>>): (ConditionSta
   return [
     unless("Degraded", ({ status }) => status !== "True"),
     unless("ReplicasIntact", ({ status }) => status !== "False"),
-    // Clients may have hostname verification turned off.
+    // Missing names are not reported as a problem here, because clients may have hostname verification turned off.
     unless("CertificatesValid", ({ status, reason }) => status === "True" || reason === "NamesMissing"),
     unless("Progressing", ({ reason }) => reason === "UpToDate"),
     unless("ConfigApplied", ({ status }) => status === "True"),
     unless("StorageResized", ({ status }) => status === "True"),
     unless("RacksKnown", ({ status }) => status === "True"),
-    // A Cluster may ask for fewer nodes than its topics have replicas.
+    // Only moves in progress are reported here: a Cluster may deliberately have fewer nodes than replicas per
+    // partition.
     unless("ReplicasSpread", ({ reason }) => reason !== "MovingApart"),
   ];
 }
