@@ -27,7 +27,7 @@ export interface BrokerEnds {
   /** A disk failed, or an invariant was violated: the broker must not write any more. */
   onFailure(error: unknown): void;
   /** The controller has rejected this broker's registration permanently. */
-  onBanned(refused: Refused): void;
+  onRegistrationRejected(refused: Refused): void;
 }
 
 /** How long the broker waits for a failed disk to store the I/O error marker. */
@@ -76,7 +76,7 @@ export class Broker {
         onChange: (change, update) => this.#onChange(change, update),
         onRegistered: (registered) => this.#registered(registered.clusterId),
         onDirective: (directive) => this.#onDirective(directive),
-        onBanned: (refused) => ends.onBanned(refused),
+        onRegistrationRejected: (refused) => ends.onRegistrationRejected(refused),
       },
     });
   }

@@ -27,7 +27,7 @@ test("what brokers are started with may change under a running controller, and r
 });
 
 test("a host of many controllers has each look at its claim less often", async () => {
-  const cluster = new TestCluster({ claimLookMs: () => 10_000 });
+  const cluster = new TestCluster({ claimCheckMs: () => 10_000 });
   await cluster.start(1);
   await cluster.pass(1500);
   await cluster.newController().start();

@@ -43,7 +43,7 @@ describe("registration", () => {
     const original = new TestCluster();
     await original.start(2);
     const announced = original.brokers.map((broker) => broker.announced);
-    const copy = new TestCluster({ metadata: original.metadata, isPlaceOfOurs: ({ http }) => http.port >= 8900 });
+    const copy = new TestCluster({ metadata: original.metadata, hasClusterAddress: ({ http }) => http.port >= 8900 });
     copy.brokers.push(...original.brokers);
     await copy.controller.start();
     const elsewhere = { host: "h", port: 8901 };

@@ -68,11 +68,11 @@ export interface ControllerOptions {
    * Whether a broker's stored address can belong to this cluster. The store may be part of a copied directory, and list
    * the brokers of the original cluster. If omitted, every address can.
    */
-  readonly isPlaceOfOurs?: (broker: BrokerRecord) => boolean;
+  readonly hasClusterAddress?: (broker: BrokerRecord) => boolean;
   /** If undefined, this controller does not use TLS with brokers. */
   readonly tls?: ControllerTls;
   /** Minimum time between two checks that this controller still owns the store. Default: one second. */
-  readonly claimLookMs?: (() => number) | undefined;
+  readonly claimCheckMs?: (() => number) | undefined;
   /**
    * How long clients may resolve a restarted broker to its old address. The broker regains its preferred leaderships
    * only after this time. Default: 0.
@@ -88,7 +88,7 @@ export interface ControllerOptions {
 /** Decides when inter-broker and controller connections must reject plaintext. */
 export interface ControllerTls {
   /** Whether every process that may replace this controller uses TLS too. */
-  isSpokenByAll(): Promise<boolean>;
+  isUsedByAll(): Promise<boolean>;
   /** All processes must have used TLS for this long: until then an upgrade can be rolled back. */
   readonly settleMs: number;
 }
@@ -320,7 +320,7 @@ export class Controller {
         handOvers,
         comparison,
         sessionTimeoutMs,
-        isPlaceOfOurs: (broker) => this.#hasClusterAddress(broker),
+        hasClusterAddress: (broker) => this.#hasClusterAddress(broker),
         admin: (request) => this.admin(request),
         onCopyProgress: (broker, message) => reassigner.onProgress(broker, message),
         onAhead: (reason, reported) => void this.#onAhead(reason, reported),
@@ -439,7 +439,7 @@ export class Controller {
     void this.#endPlaintext(active);
     const nowMs = this.#ports.clock.monotonic();
     if (nowMs < this.#claimDueAtMs) return;
-    this.#claimDueAtMs = nowMs + (this.#options.claimLookMs?.() ?? 0);
+    this.#claimDueAtMs = nowMs + (this.#options.claimCheckMs?.() ?? 0);
     try {
       if (!(await this.#committer.isDeposed(state.version))) return;
     } catch (error) {
@@ -459,7 +459,7 @@ export class Controller {
     const nowMs = this.#ports.clock.monotonic();
     this.#tlsSinceMs ??= nowMs;
     if (nowMs < this.#tlsSinceMs + tls.settleMs) return;
-    if (!(await tls.isSpokenByAll())) {
+    if (!(await tls.isUsedByAll())) {
       this.#tlsSinceMs = nowMs;
       return;
     }
@@ -469,7 +469,7 @@ export class Controller {
   }
 
   #hasClusterAddress(broker: BrokerRecord): boolean {
-    return this.#options.isPlaceOfOurs?.(broker) ?? true;
+    return this.#options.hasClusterAddress?.(broker) ?? true;
   }
 
   #announce(brokers: readonly BrokerId[]): void {

@@ -11,8 +11,8 @@ const brokerWith = (id: number, incarnation: string, tls?: boolean): FakeBroker 
   });
 
 test("plaintext is refused when all processes have spoken TLS for a while, and after a takeover as well", async () => {
-  let isSpokenByAll = false;
-  const tls = { isSpokenByAll: async () => isSpokenByAll, settleMs: MINUTE_MS };
+  let isUsedByAll = false;
+  const tls = { isUsedByAll: async () => isUsedByAll, settleMs: MINUTE_MS };
   const cluster = new TestCluster({ tls });
   await cluster.start(0);
   await cluster.join(brokerWith(1, "1a", true));
@@ -26,7 +26,7 @@ test("plaintext is refused when all processes have spoken TLS for a while, and a
   // A standby of the earlier version could still take over.
   await cluster.pass(2 * MINUTE_MS);
   expect(cluster.controller.allowsPlaintext).toBe(true);
-  isSpokenByAll = true;
+  isUsedByAll = true;
   await cluster.pass(2 * MINUTE_MS);
   expect(cluster.controller.allowsPlaintext).toBe(false);
   await cluster.controller.stop();

@@ -74,10 +74,10 @@ async function serve(options: ControllerProcessOptions, logger: Logger): Promise
     config: options.config,
     isRecovering: options.recover,
     expectedBrokers: options.brokers?.map(({ id }) => brokerId(id)),
-    isPlaceOfOurs: (broker) => options.brokers === null || isAmong(options.brokers, broker),
+    hasClusterAddress: (broker) => options.brokers === null || isAmong(options.brokers, broker),
     address: () => address,
     // All processes of a cluster on one machine are started by one command.
-    ...(certificates === null ? {} : { tls: { isSpokenByAll: async () => true, settleMs: 0 } }),
+    ...(certificates === null ? {} : { tls: { isUsedByAll: async () => true, settleMs: 0 } }),
     onEnd,
   });
   const exchanges: ExchangeServer = {

@@ -1,7 +1,7 @@
 import type { BrokerId, PartitionIndex } from "#base/ids.ts";
 import { produce } from "../../broker/wire/apis/00-produce.ts";
 import { listOffsets } from "../../broker/wire/apis/02-list-offsets.ts";
-import { compress, MAX_OPENED_BYTES } from "../../broker/wire/records/compression.ts";
+import { compress, MAX_DECOMPRESSED_BYTES } from "../../broker/wire/records/compression.ts";
 import { encodeRequest } from "../../broker/wire/frame.ts";
 import { type CompressionName, compressionCodecs, withBody } from "../../broker/wire/records/record-batch.ts";
 import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
@@ -86,7 +86,7 @@ function largestProduce(): Uint8Array[] {
 
 /** Requests whose cost lies within their record batches, which no schema describes. Later ones read earlier ones. */
 export function batchRequests(): Generated[] {
-  const most = MAX_OPENED_BYTES - MEBIBYTE;
+  const most = MAX_DECOMPRESSED_BYTES - MEBIBYTE;
   const kafka = (name: string, bytes: () => Uint8Array[], isQuick = false): Generated => {
     return { name: `batches: ${name}`, isQuick, port: "kafka", bytes };
   };

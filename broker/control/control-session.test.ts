@@ -75,7 +75,7 @@ function open(options: { isStarted: boolean; controller?: Address } = { isStarte
         onChange() {},
         onRegistered: (message) => registered.push(message.controllerEpoch),
         onDirective() {},
-        onBanned() {},
+        onRegistrationRejected() {},
       },
     },
   );

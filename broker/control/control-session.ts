@@ -74,7 +74,7 @@ export interface ControlHandlers {
   onRegistered(registered: Registered): void;
   onDirective(directive: Directive): void;
   /** This broker must not join the cluster; `refused.reason` is a one-line message for the user. */
-  onBanned(refused: Refused): void;
+  onRegistrationRejected(refused: Refused): void;
 }
 
 const SNAPSHOT_BYTES_MAX = 256 * 1024 * 1024;
@@ -454,7 +454,7 @@ export class ControlSession {
   #onRefused(message: Refused): void {
     if (message.controller !== null) this.#controller = message.controller;
     if (message.code === "WRONG_CLUSTER" || message.code === "WRONG_VERSION" || message.code === "DUPLICATE_BROKER") {
-      this.#handlers.onBanned(message);
+      this.#handlers.onRegistrationRejected(message);
     }
     this.#logger.warn("registration rejected by the controller", { code: message.code, reason: message.reason });
     this.#breakAndRedial(message.reason);

@@ -150,7 +150,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
         logger.error("storage failed; exiting", { error: reasonOf(error) });
         die(EXIT.failed, reasonOf(error));
       },
-      onBanned: (refused) => die(EXIT.banned, refused.reason),
+      onRegistrationRejected: (refused) => die(EXIT.banned, refused.reason),
     },
   );
   broker = started;

@@ -65,7 +65,7 @@ export class PlayedController implements Network {
       },
       {
         onFailure: (error) => this.failures.push({ error, hasMark: this.disk.contentOf("io-error") !== null }),
-        onBanned() {},
+        onRegistrationRejected() {},
       },
     );
     await broker.start();

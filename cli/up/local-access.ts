@@ -1,6 +1,6 @@
 import { ADMIN_PRINCIPAL } from "#contract/users.ts";
 import type { ClusterSpec } from "../../operator/resources/cluster.ts";
-import { type SecurityLevel, writtenOut } from "../../operator/resources/cluster-security.ts";
+import { type SecurityLevel, withSecurityDefaults } from "../../operator/resources/cluster-security.ts";
 import { DEFAULT_LISTENERS } from "../../operator/resources/listeners.ts";
 import type { Resources } from "../../operator/resources/read.ts";
 import { loginsOf } from "../../operator/resources/security.ts";
@@ -14,7 +14,7 @@ import { LocalUsers } from "./local-users.ts";
 
 /** A Cluster's spec, with everything written out that `security` stands for. */
 const written = (spec: ClusterSpec, chosen: SecurityLevel): ClusterSpec =>
-  writtenOut(spec, { chosen, byDefault: [...DEFAULT_LISTENERS] });
+  withSecurityDefaults(spec, { chosen, byDefault: [...DEFAULT_LISTENERS] });
 
 /** What the Cluster's listener says; null: clients need not log in. */
 function securityOf(spec: ClusterSpec): LocalSecurity | null {

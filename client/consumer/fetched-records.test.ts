@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { MAX_OPENED_BYTES } from "../../broker/wire/records/compression.ts";
+import { MAX_DECOMPRESSED_BYTES } from "../../broker/wire/records/compression.ts";
 import { endMarker } from "../../broker/wire/records/end-marker.ts";
 import { attributeBits, BATCH_HEADER_BYTES } from "../../broker/wire/records/record-batch.ts";
 import { type BatchOptions, RecordBatchWriter } from "../../broker/wire/records/record-batch-writer.ts";
@@ -57,7 +57,7 @@ test.each(["gzip", "snappy", "lz4", "zstd"] as const)("batches of %s are decompr
 });
 
 test("a small batch that decompresses beyond the limit is named, not read", () => {
-  expect(() => offsetsOf(chunks([batch({ compression: "zstd" }, MAX_OPENED_BYTES)]))).toThrow(
+  expect(() => offsetsOf(chunks([batch({ compression: "zstd" }, MAX_DECOMPRESSED_BYTES)]))).toThrow(
     "offset 0 cannot be read",
   );
 });

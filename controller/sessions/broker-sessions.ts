@@ -38,7 +38,7 @@ export interface BrokerSessionsOptions {
   readonly comparison: LogComparison;
   readonly sessionTimeoutMs: number;
   /** Whether a process of this cluster can be where the registry says. */
-  isPlaceOfOurs(broker: BrokerRecord): boolean;
+  hasClusterAddress(broker: BrokerRecord): boolean;
   admin(request: AdminRequest): Promise<AdminResponse>;
   onCopyProgress(broker: BrokerId, message: CopyProgress): void;
   /** A broker was told more than the store knows. */
@@ -329,7 +329,7 @@ export class BrokerSessions {
     const known: BrokerRecord | undefined = this.#options.queue.state.brokers.get(registration.brokerId);
     if (known === undefined || known.isFenced || known.incarnation === registration.incarnation) return null;
     // That it is gone is decided already, and comes first.
-    if (!this.#options.isPlaceOfOurs(known)) return null;
+    if (!this.#options.hasClusterAddress(known)) return null;
     const verdict = await this.#options.detector.standing(known);
     const where = `${known.http.host}:${known.http.port}`;
     const isStillKnown = this.#options.queue.state.brokers.get(known.id)?.incarnation === known.incarnation;

@@ -202,9 +202,9 @@ export class FailureDetector {
       if (verdict === "alive") this.#onAnswer(entry);
       else entry.hasAnswered = false;
       refusals = verdict === "refused" ? refusals + 1 : 0;
-      if (verdict === "dead") return this.#condemn([entry], "another process responds at its address");
+      if (verdict === "dead") return this.#declareDead([entry], "another process responds at its address");
       if (refusals >= 2 && isRefusalTrusted(entry, [...this.#entries.values()])) {
-        return this.#condemn([entry], "its address refuses connections");
+        return this.#declareDead([entry], "its address refuses connections");
       }
       probes++;
       const isSoon = refusals === 1 || (verdict !== "alive" && probes <= QUICK_PROBES);
@@ -216,7 +216,7 @@ export class FailureDetector {
     entry.isProbing = false;
   }
 
-  #condemn(entries: readonly Entry[], reason: string): void {
+  #declareDead(entries: readonly Entry[], reason: string): void {
     for (const entry of entries) entry.isReportedLost = true;
     this.#onLost(entries.map(({ broker, incarnation }) => ({ broker, incarnation, reason })));
   }
@@ -259,6 +259,6 @@ export class FailureDetector {
     const { expired, doubtful } = this.#expiry();
     const unanswered = doubtful.filter((entry) => probed.includes(entry) && !alive.includes(entry));
     const lost = [...expired, ...unanswered];
-    if (expired.length > 0) this.#condemn(lost, "its session timed out");
+    if (expired.length > 0) this.#declareDead(lost, "its session timed out");
   }
 }

@@ -21,7 +21,7 @@ export interface ControllerHostOptions {
   readonly holder: () => string | null;
   readonly isMemoryShort: () => boolean;
   /** Every controller in this process has stalled despite a restart, so another process should take over. */
-  readonly onStandstill: () => void;
+  readonly onStalled: () => void;
 }
 
 /** A scrape waits at most this long for a busy controller, then uses its last values. */
@@ -147,7 +147,7 @@ export class ControllerHost implements ClusterControls {
   #onBreakdown(): void {
     const isStuck = ({ breakdown, condition }: SupervisedController): boolean =>
       breakdown?.kind === "standstill" && breakdown.isRepeated && condition !== "active";
-    if (this.clusters.every(isStuck)) this.#options.onStandstill();
+    if (this.clusters.every(isStuck)) this.#options.onStalled();
   }
 
   #find(path: string): { hosted: SupervisedController; rest: string } | { status: number; text: string } {

@@ -47,7 +47,7 @@ export interface StorePorts {
   setOwner(owner: MetadataOwner | null): Promise<boolean>;
 }
 
-export interface HostedPorts extends StorePorts, Pick<ControllerOptions, "claimLookMs"> {
+export interface HostedPorts extends StorePorts, Pick<ControllerOptions, "claimCheckMs"> {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -212,8 +212,8 @@ export class HostedController implements ControllerCalls {
         config: this.#options.config,
         address: () => this.#hosting.address,
         isRecovering,
-        tls: { isSpokenByAll: () => this.#ports.areAllOperatorsNew(), settleMs: TLS_SETTLE_MS },
-        claimLookMs: this.#ports.claimLookMs,
+        tls: { isUsedByAll: () => this.#ports.areAllOperatorsNew(), settleMs: TLS_SETTLE_MS },
+        claimCheckMs: this.#ports.claimCheckMs,
         clientDnsCacheMs: this.#options.clientDnsCacheMs,
         onEnd: (end) => this.#onEnd(controller, end),
         onChange: (rows) => {

@@ -56,15 +56,15 @@ export function startHosting(
         return new ThreadRun({ ...own, clock, access }, { ...setup, pod, program: THREAD_PROGRAM, heapLimitBytes });
       }
       const stores = storePorts({ client, logger: own.logger }, { cluster: setup.cluster, pod });
-      const claimLookMs = (): number => (1000 * host.clusters.length) / CLAIM_LOOKS_A_SECOND;
-      return new MainThreadController({ ...own, ...stores, clock, random, claimLookMs }, setup);
+      const claimCheckMs = (): number => (1000 * host.clusters.length) / CLAIM_LOOKS_A_SECOND;
+      return new MainThreadController({ ...own, ...stores, clock, random, claimCheckMs }, setup);
     },
   };
   const host = new ControllerHost(ports, {
     address: { host: podIp, port: httpPort },
     holder: () => election.holder,
     isMemoryShort: () => memory.isShort,
-    onStandstill: () => election.yieldLease(),
+    onStalled: () => election.yieldLease(),
   });
   memory.start();
   return { host, memory };

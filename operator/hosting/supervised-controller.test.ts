@@ -38,7 +38,7 @@ class Fixture {
         });
       },
     },
-    { onStandstill: () => this.standstills++ },
+    { onStalled: () => this.standstills++ },
   );
 
   async ensure(name: string, different: Partial<ClusterControlOptions> = {}) {

@@ -35,7 +35,7 @@ interface Authentication {
  * @param chosen  what counts if the spec itself does not say.
  * @param byDefault  the listeners of a Cluster that names none.
  */
-export function writtenOut<Spec extends SecuredSpec>(
+export function withSecurityDefaults<Spec extends SecuredSpec>(
   spec: Spec,
   { chosen, byDefault }: { chosen: SecurityLevel; byDefault: NonNullable<Spec["listeners"]> },
 ): Spec {

@@ -3,7 +3,7 @@ import { ADMIN_USER } from "#contract/users.ts";
 import { authenticationProblems } from "./authentication-problems.ts";
 import { type Breach, breaches, show } from "./check.ts";
 import { type Cluster, clusterSchema } from "./cluster.ts";
-import { type SecurityLevel, writtenOut } from "./cluster-security.ts";
+import { type SecurityLevel, withSecurityDefaults } from "./cluster-security.ts";
 import { API_GROUP, API_VERSION } from "./fields.ts";
 import { fieldsWithoutEffect } from "./local-effects.ts";
 import { DEFAULT_LISTENERS } from "./listeners.ts";
@@ -101,7 +101,7 @@ function usersIn(found: readonly Found[], inFiles: Cluster | null, chosen: Secur
     const name = usernameOf(resource);
     if (users.some((one) => usernameOf(one) === name)) refuse(where, `user ${name} is defined twice; remove one`);
     const { metadata, spec } = referredCluster(resource, where, inFiles);
-    const { listeners } = writtenOut(spec, { chosen, byDefault: [...DEFAULT_LISTENERS] });
+    const { listeners } = withSecurityDefaults(spec, { chosen, byDefault: [...DEFAULT_LISTENERS] });
     if (name === ADMIN_USER)
       refuse(where, `user ${ADMIN_USER} is reserved for the cluster's admin user; choose another username`);
     if (hasPassword(resource.spec) && listeners?.[0]?.authentication === undefined) {

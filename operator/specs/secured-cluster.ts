@@ -1,4 +1,4 @@
-import { isSecurityLevel, type SecurityLevel, writtenOut } from "../resources/cluster-security.ts";
+import { isSecurityLevel, type SecurityLevel, withSecurityDefaults } from "../resources/cluster-security.ts";
 import { DEFAULT_LISTENERS } from "../resources/listeners.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 
@@ -16,6 +16,6 @@ export const securedCluster = (
   cluster: ClusterResource,
   chosen: SecurityLevel = chosenSecurityOf(cluster) ?? "Open",
 ): ClusterResource => {
-  const spec = writtenOut(cluster.spec, { chosen, byDefault: [...DEFAULT_LISTENERS] });
+  const spec = withSecurityDefaults(cluster.spec, { chosen, byDefault: [...DEFAULT_LISTENERS] });
   return spec === cluster.spec ? cluster : { ...cluster, spec };
 };

@@ -51,7 +51,7 @@ const JOINS = 0;
 const LEAVES = -1;
 const LEAVES_TEMPORARILY = -2;
 /** A member that waits for partitions heartbeats more often by this factor. */
-const HASTE = 10;
+const WAITING_SPEEDUP = 10;
 const NO_MEMORY_RETRY_MS = 1000;
 const NEVER = Number.POSITIVE_INFINITY;
 const NEW_MEMBER: CurrentAssignment = {
@@ -164,7 +164,7 @@ export class ConsumerGroup {
     const after = this.step(memberId, { metadata, owned, nowMs });
     // A waiting member heartbeats sooner, because a revoked partition is not consumed until its next owner's heartbeat.
     const isWaiting = after.state === "UnreleasedPartitions" || !this.tables.targets.has(memberId);
-    const heartbeatIntervalMs = Math.ceil(this.limits.heartbeatIntervalMs / (isWaiting ? HASTE : 1));
+    const heartbeatIntervalMs = Math.ceil(this.limits.heartbeatIntervalMs / (isWaiting ? WAITING_SPEEDUP : 1));
     // A member that is still in its previous epoch has missed a response, which may have had its assignment.
     const isBehind = memberEpoch !== before?.epoch;
     const sendsAssignment =

@@ -7,7 +7,7 @@ import {
   checkSize,
   isOverLimit,
   lz4,
-  MAX_OPENED_BYTES,
+  MAX_DECOMPRESSED_BYTES,
   noCodec,
   snappy,
   snappyBlocks,
@@ -60,7 +60,7 @@ interface Compressed {
  * batch above 8 MiB is in memory at a time, and smaller ones do not wait for it. Rejects with MalformedError.
  */
 export async function withDecompressed<Result>(
-  { codec, body, slices, maxBytes = MAX_OPENED_BYTES }: Compressed,
+  { codec, body, slices, maxBytes = MAX_DECOMPRESSED_BYTES }: Compressed,
   use: (records: Uint8Array) => Result | Promise<Result>,
 ): Promise<Result> {
   const isPlain = codec === compressionCodecs.none;
@@ -93,7 +93,7 @@ const zlibLimit = (maxBytes: number): { maxOutputLength: number; chunkSize: numb
 export async function decompressInThread(
   codec: number,
   body: Uint8Array,
-  maxBytes = MAX_OPENED_BYTES,
+  maxBytes = MAX_DECOMPRESSED_BYTES,
 ): Promise<Uint8Array> {
   try {
     switch (codec) {

@@ -13,7 +13,7 @@ export const lz4 = (): typeof Lz4 => require("lz4-napi") as typeof Lz4;
 export const snappy = (): typeof Snappy => require("snappy") as typeof Snappy;
 
 /** A batch that decompresses to more is refused, so that a small request cannot fill the heap. */
-export const MAX_OPENED_BYTES = 128 * 1024 * 1024;
+export const MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024;
 /** The event loop decompresses or walks at most this much of a batch in one step: a few milliseconds. */
 export const INLINE_BYTES_MAX = 2 * 1024 * 1024;
 /** Writers of xerial's format use blocks of 1 KiB or more. Smaller blocks count as this size, as each costs a call. */
@@ -27,7 +27,7 @@ const XERIAL_VERSION = 1;
  * Decompresses the records of a batch. `codec` is a number of `compressionCodecs`; `none` returns `body` itself.
  * @throws MalformedError when the bytes are invalid, or decompress to more than `maxBytes`.
  */
-export function decompress(codec: number, body: Uint8Array, maxBytes = MAX_OPENED_BYTES): Uint8Array {
+export function decompress(codec: number, body: Uint8Array, maxBytes = MAX_DECOMPRESSED_BYTES): Uint8Array {
   try {
     switch (codec) {
       case compressionCodecs.none:

@@ -34,6 +34,6 @@ export function hostInOneThread(
   const address = { host: "10.0.0.1", port: 8080 };
   return new ControllerHost(
     { ...ports, runIn },
-    { address, holder: () => null, isMemoryShort: () => false, onStandstill: () => {}, ...options },
+    { address, holder: () => null, isMemoryShort: () => false, onStalled: () => {}, ...options },
   );
 }

@@ -120,7 +120,7 @@ export class ReconciledCluster {
     // Until its security level is known, a listener could admit every client, or none.
     if (cluster === null) return RETRY;
     const { control, isPreceded, security } = this.#link;
-    const memory = { refusals: this.#refusals, levellingLeft: this.#runner.levellingLeft, isPreceded, security };
+    const memory = { refusals: this.#refusals, rebalanceLeft: this.#runner.rebalanceLeft, isPreceded, security };
     const hasCertificate = isControlled && (await this.#certificates.ensure(cluster));
     await this.#accountKeys.ensure(cluster);
     const seen = await this.#observer.look(cluster, { unread, control, memory, hasCertificate });

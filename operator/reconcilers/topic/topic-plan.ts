@@ -78,7 +78,7 @@ export function planTopic(observed: TopicObserved): TopicPlan {
   });
   const referred = referenceBlocker(topic, { ...contendersOf(observed), name, cluster });
   if (referred !== null) return blocked(referred.reason, referred.message);
-  assert(cluster !== null, "what refers to no Cluster is barred");
+  assert(cluster !== null, "a resource without a Cluster has a blocker");
   if (isReservedTopic(name))
     return blocked("ReservedName", `A Topic cannot manage this topic: ${reservedTopicProblem(name)}.`);
   if (status === null) return blocked("ControllerNotReady", "The cluster's controller is not active.");

@@ -110,7 +110,7 @@ export function planUser(observed: UserObserved): UserPlan {
   const holder = holderOf(conflicts, current?.row?.owner, lineage);
   const referred = referenceBlocker(user, { conflicts, name, cluster, holder });
   if (referred !== null) return blocked(referred.reason, referred.message);
-  assert(cluster !== null, "what refers to no Cluster is barred");
+  assert(cluster !== null, "a resource without a Cluster has a blocker");
   if (name === ADMIN_USER) {
     const secret = `Secret ${cluster.metadata.name}-admin`;
     return blocked(

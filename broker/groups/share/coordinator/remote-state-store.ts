@@ -65,7 +65,7 @@ export class RemoteStateStore implements ShareStateStore {
     leaderEpoch: LeaderEpoch,
   ): Promise<{ readonly errorCode: number; readonly state: StoredShare | null }> {
     const { errorCode, result } = await this.#read.ask(key, { partition: indexOf(key), leaderEpoch });
-    if (result === null) return { errorCode: toldToLeader(errorCode), state: null };
+    if (result === null) return { errorCode: errorForLeader(errorCode), state: null };
     const { stateEpoch, startOffset, stateBatches: batches } = result;
     return { errorCode, state: { stateEpoch, startOffset, batches } };
   }
@@ -81,7 +81,7 @@ export class RemoteStateStore implements ShareStateStore {
       deliveryCompleteCount: -1,
       stateBatches: [...batches],
     });
-    return toldToLeader(errorCode);
+    return errorForLeader(errorCode);
   }
 
   /** Initializes a partition's state, or resets it to an offset. A lower state epoch than before is rejected. */
@@ -141,5 +141,5 @@ const resultsOf = <R extends Result>(asked: Asked<{ readonly results: ByTopic<R>
   asked.kind === "answered" ? asked.body.results : null;
 
 /** Kafka's coordinators return INVALID_REQUEST when a group has no state. Leaders must distinguish that case. */
-const toldToLeader = (errorCode: number): number =>
+const errorForLeader = (errorCode: number): number =>
   errorCode === kafkaErrors.INVALID_REQUEST ? kafkaErrors.GROUP_ID_NOT_FOUND : errorCode;

@@ -17,7 +17,7 @@ export class ActionRunner {
   readonly #caches: Caches;
   readonly #applied: ApplyMemory;
   readonly #refusals: Map<string, string>;
-  #levellingLeft: number | null = null;
+  #rebalanceLeft: number | null = null;
 
   /** The runner updates `refusals`, which holds the errors of rejected actions by action key. */
   constructor(
@@ -32,8 +32,8 @@ export class ActionRunner {
   }
 
   /** Partitions that remained to be moved at the controller's last response; null when none is moving. */
-  get levellingLeft(): number | null {
-    return this.#levellingLeft;
+  get rebalanceLeft(): number | null {
+    return this.#rebalanceLeft;
   }
 
   /** @returns whether an action failed. */
@@ -74,7 +74,7 @@ export class ActionRunner {
     if (changes.length > 0) {
       kubernetes.event(cluster, { type: "Normal", reason: "Applied", message: changes.join(" ") });
     }
-    this.#levellingLeft = remaining;
+    this.#rebalanceLeft = remaining;
     return hasFailed;
   }
 

@@ -30,7 +30,7 @@ export interface OperatorSettings {
 export interface ClusterMemory {
   /** What the API server or the controller refused, by what was asked; gone once it is taken. */
   readonly refusals: ReadonlyMap<string, string>;
-  readonly levellingLeft: number | null;
+  readonly rebalanceLeft: number | null;
   /** What a deleted Cluster of this name had is still being removed. */
   readonly isPreceded: boolean;
   /** What counts while `spec.security` is left out; null: not known yet. */

@@ -103,7 +103,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
   const storage = storageOf(observed, roll, failureOf(statefulSet, context) !== null);
   const desired = planStatefulSet(context, statefulSet, {
     isProven: observed.pods.some((pod) => pod.isReady && pod.revision === updateRevisionOf(statefulSet)),
-    putBack: roll.kind === "putBack" ? roll.message : null,
+    rollback: roll.kind === "rollback" ? roll.message : null,
     replaced: replace.kind === "note" ? replace.note : replacedOf(statefulSet),
   });
   const dynamic = planDynamicConfig(accepted.config, { configMap: observed.configMap, status });
@@ -115,7 +115,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     served,
     roll,
     hasOldTemplate: hasOldTemplate(statefulSet, context),
-    rollFailure: roll.kind === "putBack" ? roll.message : failureOf(statefulSet, context),
+    rollFailure: roll.kind === "rollback" ? roll.message : failureOf(statefulSet, context),
     scale,
     storage,
     replace,
@@ -214,7 +214,7 @@ function scaleOf(observed: ClusterObserved): ScalePlan {
     pods: new Set(pods.map(({ broker }) => broker)),
     status: activeControllerStatus(observed),
     wasLevelling: progressReasonOf(cluster) === "ScalingUp",
-    levellingLeft: memory.levellingLeft,
+    rebalanceLeft: memory.rebalanceLeft,
   });
 }
 

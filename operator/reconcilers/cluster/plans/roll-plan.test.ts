@@ -226,7 +226,7 @@ describe("a first broker that does not come back", () => {
 
   test("has the template put back", () => {
     expect(roll(pods(podWith(0), broken, podWith(2)))).toMatchObject({
-      kind: "putBack",
+      kind: "rollback",
       message: expect.stringContaining("ImagePullBackOff (image x)"),
     });
   });
@@ -235,7 +235,7 @@ describe("a first broker that does not come back", () => {
     const hopeless = (waitsFor: string, forMs: number, restarts = 0) => {
       const waitsSinceMs = NOW_MS - forMs;
       const pod = renewed(1, { isReady: false, isRunning: false, waitsFor, waitsSinceMs, restarts });
-      return roll(pods(podWith(0), pod, podWith(2))).kind === "putBack";
+      return roll(pods(podWith(0), pod, podWith(2))).kind === "rollback";
     };
     expect([hopeless("ImagePullBackOff", 59_000), hopeless("ImagePullBackOff", 60_000)]).toEqual([false, true]);
     expect([hopeless("Unschedulable", 60_000), hopeless("Unschedulable", 300_000)]).toEqual([false, true]);

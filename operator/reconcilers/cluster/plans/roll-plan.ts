@@ -46,7 +46,7 @@ export type RollPlan =
       readonly message: string;
     }
   /** The first broker does not come back with this template: the one before must be put in force again. */
-  | { readonly kind: "putBack"; readonly message: string };
+  | { readonly kind: "rollback"; readonly message: string };
 
 /** The last broker of a roll that is away for longer is lost, not restarting. */
 const RETURN_MS_MAX = 60_000;
@@ -71,7 +71,7 @@ export function planRoll(input: RollInput): RollPlan {
   const broken = renewed.find((pod) => isPermanentlyStuck(pod, input.nowMs));
   const isProven = renewed.some((pod) => pod.isReady);
   if (broken !== undefined && !isProven && old.length > 0 && input.hasPreviousTemplate) {
-    return { kind: "putBack", message: says(broken) };
+    return { kind: "rollback", message: says(broken) };
   }
   const outdated = input.pods.filter((pod) => old.includes(pod) || input.astray.has(pod.broker));
   if (outdated.length === 0) return planOfRest(input, broken);

@@ -16,7 +16,7 @@ export interface ScaleInput {
   /** New brokers were being given their share when this was last looked at. */
   readonly wasLevelling: boolean;
   /** Partitions that levelling had left to do, as the controller said last; null when it has not been asked. */
-  readonly levellingLeft: number | null;
+  readonly rebalanceLeft: number | null;
 }
 
 export interface ScalePlan {
@@ -108,7 +108,7 @@ function planDown(
 }
 
 function planLevelling(
-  { wanted, present, wasLevelling, levellingLeft }: ScaleInput,
+  { wanted, present, wasLevelling, rebalanceLeft }: ScaleInput,
   { status, requests }: { status: ClusterOverview; requests: MoveRequest[] },
 ): ScalePlan {
   const base = { replicas: wanted, requests, emptied: [] };
@@ -125,11 +125,11 @@ function planLevelling(
   const replicas = status.brokers.reduce((sum, { assigned }) => sum + assigned, 0);
   const isEmpty = (id: number): boolean => heldBy(status, id) === 0;
   const newcomers = replicas < 2 * wanted ? [] : registered.filter(({ id }) => isEmpty(id));
-  const isLevelling = newcomers.length > 0 || (wasLevelling && levellingLeft !== 0);
+  const isLevelling = newcomers.length > 0 || (wasLevelling && rebalanceLeft !== 0);
   if (!isLevelling) return { ...base, isLevelling: false, conditionState: null };
   requests.push({ kind: "rebalance" });
   const bytes = status.partitions.bytesLeft;
-  const left = levellingLeft === null ? "" : `; ${levellingLeft} partitions remain`;
+  const left = rebalanceLeft === null ? "" : `; ${rebalanceLeft} partitions remain`;
   const message = `Moving partitions to the new brokers${left}${bytes === null ? "" : `, ${bytes} bytes to copy`}.`;
   return { ...base, isLevelling, conditionState: condition("True", "ScalingUp", message) };
 }

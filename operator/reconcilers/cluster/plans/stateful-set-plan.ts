@@ -127,7 +127,7 @@ export interface StatefulSetOptions {
   /** The template in force has a broker that is ready. */
   readonly isProven: boolean;
   /** Why the template in force must go; null when it may stay. */
-  readonly putBack: string | null;
+  readonly rollback: string | null;
   /** Which disk was given up last; null when none was. */
   readonly replaced: string | null;
 }
@@ -139,7 +139,7 @@ export interface StatefulSetOptions {
 export function planStatefulSet(
   context: SpecContext,
   observed: KubernetesObject | null,
-  { isProven, putBack, replaced }: StatefulSetOptions,
+  { isProven, rollback, replaced }: StatefulSetOptions,
 ): KubernetesObject {
   const wanted = podTemplateOf(context);
   const hash = hashOf(wanted);
@@ -155,8 +155,8 @@ export function planStatefulSet(
   const previous = previousTemplateOf(observed);
   const failed = annotations[FAILED_TEMPLATE_ANNOTATION];
   const isFailed = failed?.split(" ")[0] === hash;
-  if (previous !== null && kept !== undefined && (isFailed || putBack !== null)) {
-    const failure = isFailed ? failed : `${hash} ${putBack}`;
+  if (previous !== null && kept !== undefined && (isFailed || rollback !== null)) {
+    const failure = isFailed ? failed : `${hash} ${rollback}`;
     return make(previous, { [PREVIOUS_TEMPLATE_ANNOTATION]: kept, [FAILED_TEMPLATE_ANNOTATION]: failure });
   }
   const isSame = annotations[TEMPLATE_HASH_ANNOTATION] === hash;
