@@ -43,7 +43,7 @@ export function settleMembership(row: PartitionRow, change: IsrChange): Membersh
   return { isr, elr, lost };
 }
 
-/** `row.incomplete` with these brokers. While there is a leader, `revised` drops those that are not in `lost`. */
+/** `row.incomplete` plus these brokers. While there is a leader, `revised` drops those that are not in `lost`. */
 export const withIncomplete = (row: PartitionRow, brokers: readonly BrokerId[]): readonly BrokerId[] =>
   row.replicas.filter((broker) => brokers.includes(broker) || isIncomplete(row, broker));
 

@@ -1,18 +1,18 @@
 import { type Clock, sleep } from "#base/clock.ts";
 
-/** Shorter pauses are not worth a timer: they add up, and are made good with the next. */
+/** Shorter pauses are not worth a timer: they accumulate, and extend the next pause. */
 const PAUSE_MS_MIN = 10;
-/** No timer runs longer. */
+/** The longest delay that a timer supports. */
 const PAUSE_MS_MAX = 2 ** 31 - 1;
 
-/** After so much work it rests: who wants the core meanwhile waits hardly longer. No timer rests for less. */
+/** Compaction pauses after this much work, so other work waits about this long. It is also a timer's resolution. */
 const TURN_MS = 1;
 const REST_MS_MAX = 100;
 
 /**
- * Holds one run of compaction to so many bytes a second, on average since it began, and to half of a core: it rests for
- * as long as it has worked. A priority is not enough for that: it counts within a process, and on a machine with few
- * cores other brokers, and clients, would wait behind the run for as long as the scheduler lets it go on.
+ * Throttles one compaction run to an average byte rate, and to half a core: it pauses for as long as it has worked.
+ * A thread priority is not enough, because it applies only within a process. On a machine with few cores, other
+ * brokers and clients would wait for the rest of the run's time slice.
  */
 export class CompactionPace {
   readonly #clock: Clock;
@@ -28,7 +28,7 @@ export class CompactionPace {
     this.#restedMs = this.#startedMs;
   }
 
-  /** Notes `bytes` as read or written. Resolves when the next may be. */
+  /** Counts `bytes` as read or written. Resolves when the run may continue. */
   async spend(bytes: number): Promise<void> {
     this.#bytes += bytes;
     const nowMs = this.#clock.monotonic();

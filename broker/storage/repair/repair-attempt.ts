@@ -223,7 +223,7 @@ export class RepairAttempt {
     await rewritePrefix({ log: this.#log, editor: this.editor, local: this.#local(), peers, gap, isFinal, beforeSwap });
   }
 
-  /** The records that justify another replica's removals must be durable here before those removals are. */
+  /** The newer records for which a source compacted older ones are synced before its compacted batches are written. */
   async #relyOnSources(): Promise<void> {
     const end = this.#peers.reduce((most, peer) => higherOffset(most, peer.supersededEnd), 0 as Offset);
     const { compaction } = this.#repair;
