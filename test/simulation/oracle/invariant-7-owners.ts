@@ -18,6 +18,7 @@ class PartitionOwners {
   /** The last one who was told so. */
   latest: string | null = null;
   latestEpoch = -1;
+  latestAtMs = -1;
   /** Least that whoever asks next must be told. */
   floor = -1;
   readonly open = new Set<OpenCommit>();
@@ -29,9 +30,10 @@ class PartitionOwners {
   }
 
   /** From now on no commit of another member counts; what is open may have counted until now. */
-  enter(member: string, epoch: number): void {
+  enter(member: string, { epoch, nowMs }: { epoch: number; nowMs: number }): void {
     this.latest = member;
     this.latestEpoch = epoch;
+    this.latestAtMs = nowMs;
     this.holders.add(member);
     const { least } = this;
     for (const commit of this.open) {
@@ -101,10 +103,12 @@ export class OwnerOracle implements GroupObserver {
       if (other !== undefined && isMember(member)) {
         this.#facts.fail(7, `group ${group}: ${member} is to read partition ${index} in epoch ${epoch}, ${other} does`);
       }
-      // An answer can wait for the log until its member is shut out, and then arrive after that of the next owner.
-      if (!isMember(member) && epoch < partition.latestEpoch) continue;
+      // A response can wait for the log until its member has expired, and then arrive after that of the next owner. A
+      // lower epoch alone does not prove that: epochs start again when an empty group changes its protocol.
+      const isRequestedEarlier = (facts.heardMs.get(member) ?? 0) <= partition.latestAtMs;
+      if (!isMember(member) && isRequestedEarlier && epoch < partition.latestEpoch) continue;
       if (partition.latest !== member) this.#facts.counters.newOwners++;
-      partition.enter(member, epoch);
+      partition.enter(member, { epoch, nowMs: this.#facts.nowMs });
     }
   }
 
