@@ -17,6 +17,7 @@ JEST := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/tidemark" \
 # The integration tests, as path prefixes: tests that start real clusters, build the image or the package, or take
 # more than 20 s. `make test` runs all other test files.
 INTEGRATION := \
+	broker/storage/compaction/compaction-crash.test.ts \
 	broker/storage/compaction/compaction.test.ts \
 	broker/storage/compaction/transactions.test.ts \
 	charts/image/ \
@@ -25,6 +26,7 @@ INTEGRATION := \
 	package/ \
 	test/compat/stored/ \
 	test/e2e/ \
+	test/golden/ \
 	test/simulation/simulation.test.ts
 
 .PHONY: help
@@ -150,7 +152,7 @@ bench: setup ## Measure all details of docs/benchmarks.md, which takes many hour
 	@$(NODE) bench/main.ts $(ARGS)
 
 .PHONY: bench-headlines
-bench-headlines: setup ## Measure the headline figures against Apache Kafka in 42 minutes (ARGS=--smoke tests the run)
+bench-headlines: setup ## Measure the headline figures against Apache Kafka within an hour (ARGS=--smoke tests the run)
 	@$(NODE) bench/headlines/main.ts $(ARGS)
 
 .PHONY: bench-limits

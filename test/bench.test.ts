@@ -4,6 +4,8 @@ import { type AddressInfo, createServer } from "node:net";
 import { describe, expect, test } from "@jest/globals";
 import { heartbeat } from "../broker/wire/apis/12-heartbeat.ts";
 import { decodeRequest, encodeResponse, SIZE_BYTES } from "../broker/wire/frame.ts";
+import { HEADLINE_CHART, HEADLINE_RESULT, headlineChartOf, withHeadlines } from "../bench/headlines/render.ts";
+import type { Result } from "../bench/headlines/result.ts";
 import { ask } from "../bench/protocol/ask.ts";
 import { Connection } from "../bench/protocol/connection.ts";
 import { regionOf } from "../bench/report/document.ts";
@@ -46,6 +48,12 @@ describe("a row of the table", () => {
 describe("docs/benchmarks.md", () => {
   const read = (name: string): string => readFileSync(new URL(`../docs/${name}`, import.meta.url), "utf8");
   const page = read("benchmarks.md");
+
+  test("has the headline table and chart of its result file", () => {
+    const result = JSON.parse(read(HEADLINE_RESULT)) as Result;
+    expect(withHeadlines(page, result)).toBe(page);
+    expect(headlineChartOf(result)).toBe(read(HEADLINE_CHART));
+  });
 
   test("has no two details of the same name", () => {
     const names = regionOf(page, "details").match(/^\| (?!\*\*|figure |warm-up )[^|]+/gm) ?? [];

@@ -19,7 +19,7 @@ import { RUN_SECONDS_MAX, STAGES } from "./stages.ts";
 
 const NAMES = STAGES.map(({ name }) => name);
 const HELP = `Usage: node bench/headlines/main.ts [--smoke] [--stages LIST] | --publish FILE
-Measure the headline figures of Tidemark and Apache Kafka, in at most 42 minutes.
+Measure the headline figures of Tidemark and Apache Kafka, in at most an hour.
   --smoke          test the benchmark with very short rounds; its figures are not results
   --stages LIST    run only these stages (default: ${NAMES.join()})
   --publish FILE   measure nothing; write the table and chart of a run's JSON file to docs/

@@ -84,7 +84,7 @@ async function produceWithLibrdkafka(context: StageContext, pairs: readonly Pair
 }
 
 /** The run is stopped at this time, whatever it has measured. */
-export const RUN_SECONDS_MAX = 2500;
+export const RUN_SECONDS_MAX = 3580;
 
 /** All stages with a workload share one cluster per system, so that Kafka's JVMs stay warm. */
 export const STAGES: readonly Stage[] = [
@@ -92,7 +92,7 @@ export const STAGES: readonly Stage[] = [
   {
     name: "java",
     workload: JAVA_WORKLOAD,
-    endsAtSeconds: 1100,
+    endsAtSeconds: 1250,
     measuredSeconds: 170,
     times: { clientWarmUpMs: 10_000, windowMs: 15_000 },
     run: produceWithJava,
@@ -100,7 +100,7 @@ export const STAGES: readonly Stage[] = [
   {
     name: "librdkafka",
     workload: LIBRDKAFKA_WORKLOAD,
-    endsAtSeconds: 1500,
+    endsAtSeconds: 1900,
     measuredSeconds: 125,
     // This client has no JIT compiler.
     times: { clientWarmUpMs: 2000, windowMs: 15_000 },
@@ -109,7 +109,7 @@ export const STAGES: readonly Stage[] = [
   {
     name: "latency",
     workload: END_TO_END_WORKLOAD,
-    endsAtSeconds: 1910,
+    endsAtSeconds: 2500,
     measuredSeconds: 140,
     times: { clientWarmUpMs: 10_000, windowMs: 10_000 },
     run: (context, pairs) => endToEndRuns(context, pairs, (pair, { p99 }) => context.record("latency", pair, p99)),
@@ -117,7 +117,7 @@ export const STAGES: readonly Stage[] = [
   {
     name: "backlog",
     workload: BACKLOG_WORKLOAD,
-    endsAtSeconds: 2210,
+    endsAtSeconds: 3000,
     measuredSeconds: 70,
     times: { clientWarmUpMs: 0, windowMs: 10_000 },
     run: (context, pairs) =>
@@ -128,7 +128,7 @@ export const STAGES: readonly Stage[] = [
   {
     name: "compaction",
     workload: COMPACTION_WORKLOAD,
-    endsAtSeconds: 2450,
+    endsAtSeconds: 3500,
     measuredSeconds: 100,
     times: { clientWarmUpMs: 500, windowMs: 500 },
     run: (context, pairs) =>
