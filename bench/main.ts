@@ -91,6 +91,9 @@ async function main(): Promise<number> {
       system: { type: "string" },
       out: { type: "string" },
       renew: { type: "boolean", default: false },
+      // Options of 0.1.0.
+      "warm-ups": { type: "string" },
+      "warm-up-seconds": { type: "string" },
       help: { type: "boolean", default: false },
     },
   });
@@ -102,6 +105,9 @@ async function main(): Promise<number> {
     return values.help ? 0 : 1;
   }
   if (values.quick && values.renew) throw new Error("--renew cannot publish the figures of --quick");
+  if ((values["warm-ups"] ?? values["warm-up-seconds"]) !== undefined) {
+    say("ignoring --warm-ups and --warm-up-seconds: each system is warmed up until it stops gaining");
+  }
   const warmUps: WarmUp[] = [];
   const jars = await kafkaJars();
   if (!jars.ok) say(`measuring Tidemark only, because Apache Kafka is unavailable: ${jars.reason}`);
