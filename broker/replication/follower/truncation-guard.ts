@@ -76,7 +76,9 @@ export class TruncationGuard {
     const [firstEpoch, lastEpoch] = [log.epochAt(first), epochBefore(log, log.logEnd)];
     const isCommitted = highWatermark > first;
     if (!isCommitted) {
-      const isDiscarded = (row.lossyEpoch ?? -1) > lastEpoch;
+      // An ISR or ELR member may hold records that survived the lossy election and were committed afterwards.
+      const isEligible = completeFromEpoch >= 0;
+      const isDiscarded = !isEligible && (row.lossyEpoch ?? -1) > lastEpoch;
       // A follower that is behind the leader's log start could not hide the deleted records if it were elected.
       if (isCompleteIn(firstEpoch, leader) || isDiscarded || highWatermark < leader.logStart) return true;
     }
