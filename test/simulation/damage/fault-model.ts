@@ -27,6 +27,12 @@ const TOPIC_ID_FILE_BYTES = 44;
 const sameBytes = (one: Uint8Array, other: Uint8Array, { at, sizeBytes }: MirroredBatch): boolean =>
   Buffer.compare(one.subarray(at, at + sizeBytes), other.subarray(at, at + sizeBytes)) === 0;
 
+/** See `headerOf`: the valid batches at any position of a file. */
+function headersIn(content: Uint8Array): Set<string> {
+  const batches = [...batchCandidates(content, 0)].flatMap((at) => validBatchAt(content, at) ?? []);
+  return new Set(batches.map(headerOf));
+}
+
 /** The intact batches that a fault would destroy. */
 function destroyedBy({ mirror, contentAfter }: ReplicaFault): MirroredBatch[] {
   return mirror.files.flatMap(({ file, batches }) => {
@@ -146,13 +152,13 @@ export class FaultModel {
       const positions = new Map(batches.map((batch) => [headerOf(batch), batch.at]));
       const after = contentAfter(file);
       if (after === null || Buffer.compare(after, file.content) === 0) continue;
+      // The mirror ends at a torn write or earlier damage, so it may not list a batch that this fault keeps or copies.
+      const heldBefore = headersIn(file.content);
       for (const at of batchCandidates(after, 0)) {
         const batch = validBatchAt(after, at);
         if (batch === null) continue;
         damage.hasMisplacedBatch ||= genuine.has(headerOf(batch)) && positions.get(headerOf(batch)) !== at;
-        // The mirror ends at earlier damage, so it may not list a genuine batch that this fault left unchanged.
-        const before = validBatchAt(file.content, at);
-        if (genuine.has(headerOf(batch)) || (before !== null && headerOf(before) === headerOf(batch))) continue;
+        if (genuine.has(headerOf(batch)) || heldBefore.has(headerOf(batch))) continue;
         damage.forged.add(headerOf(batch));
         if (destroyed.some(({ crc }) => crc === batch.crc)) partition.alteredHeaders.add(headerOf(batch));
       }
