@@ -1,3 +1,5 @@
+import type { BrokerId } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import { checkMember, checkMembers, commit, excuse, firstLacking } from "./committed-records.ts";
 import { checkGone, holds } from "./compacted-records.ts";
 import {
@@ -38,8 +40,11 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
     }
     if (offset === null) return;
     if (isUnclean) return lose(offset);
-    const keeper = keeperOf(partition, [...before.isr, ...before.elr, ...before.lost]);
+    const keeper = keeperOf(facts, partition, { before, elected, from: offset });
     if (keeper !== null) {
+      const isAwaited = [...after.elr, ...after.lost].includes(keeper.broker);
+      // The leader lost power after it had reported its log end. Nothing is excused: the next election is checked.
+      if (facts.unsettled.has(after.leader) && isAwaited) return;
       facts.fail(
         1,
         `${partition.name} elected ${after.leader}, which lacks offset ${keeper.offset}; ${keeper.broker} kept it`,
@@ -56,17 +61,6 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
     function lose(from: number): void {
       excuse(facts, partition, from);
       tellExcused?.(partition, from);
-    }
-
-    /** A last known member that has a committed record which the elected one lacks. */
-    function keeperOf(of: PartitionFacts, members: readonly number[]): { broker: number; offset: number } | null {
-      for (let at = offset as number; at < of.committed.length; at++) {
-        const id = of.committed[at];
-        if (id === undefined || holds(facts, of, { mirror: elected, offset: at, id })) continue;
-        const broker = members.find((member) => of.mirrors.get(member)?.idAt(at) === id && !of.isMissing(member, at));
-        if (broker !== undefined) return { broker, offset: at };
-      }
-      return null;
     }
   };
   return {
@@ -101,6 +95,24 @@ function endWhereRecovered(partition: PartitionFacts, broker: number): void {
   if (damage?.hasRecovered !== true) return;
   const reported = partition.row?.damaged?.find((one) => one.broker === broker)?.ranges.at(-1)?.to ?? 0;
   damage.endAt(Math.max(partition.mirrors.get(broker)?.end ?? 0, reported));
+}
+
+/** A last known member that has a committed record which the elected replica lacks. */
+function keeperOf(
+  facts: Facts,
+  partition: PartitionFacts,
+  { before, elected, from }: { before: PartitionRow; elected: ReplicaMirror | undefined; from: number },
+): { broker: BrokerId; offset: number } | null {
+  const members = [...before.isr, ...before.elr, ...before.lost];
+  for (let offset = from; offset < partition.committed.length; offset++) {
+    const id = partition.committed[offset];
+    if (id === undefined || holds(facts, partition, { mirror: elected, offset, id })) continue;
+    const broker = members.find(
+      (member) => partition.mirrors.get(member)?.idAt(offset) === id && !partition.isMissing(member, offset),
+    );
+    if (broker !== undefined) return { broker, offset };
+  }
+  return null;
 }
 
 function checkRemoved(
