@@ -3,7 +3,7 @@ import type { Dial } from "./network/dial.ts";
 
 /** How brokers are reached for the length of one command. */
 export interface BrokerAccess {
-  /** host:port of those that are asked first. */
+  /** host:port of the bootstrap brokers. */
   readonly brokers: readonly string[];
   /** For messages. */
   readonly name: string;

@@ -104,7 +104,7 @@ class Printer {
     return amountText(amount, "read", (performance.now() - this.#startedAtMs) / 1000);
   }
 
-  /** @param printsSummary  Whether to say how much it was where nobody watches, too. */
+  /** @param printsSummary  Whether to print the totals also where no progress line is shown. */
   end(printsSummary: boolean): void {
     if (!process.stdout.isTTY) this.#line.close(() => this.text());
     if (printsSummary && (process.stdout.isTTY || !process.stderr.isTTY)) process.stderr.write(`${this.text()}\n`);

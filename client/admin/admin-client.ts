@@ -14,7 +14,7 @@ import { byTopic, type TopicPartition, topicPartitionKey } from "../topic-partit
 /** A partition as brokers see it. */
 interface PartitionView {
   readonly partition: number;
-  /** −1 without one. */
+  /** −1 without a leader. */
   readonly leader: number;
   readonly isr: readonly number[];
   readonly replicas: readonly number[];
@@ -116,7 +116,7 @@ export class AdminClient {
     };
   }
 
-  /** By partition: the first offset of that time or later, −1 without one; or that of `EARLIEST` or `LATEST`. */
+  /** By partition: the first offset at or after the timestamp, or −1. Also takes `EARLIEST` and `LATEST`. */
   offsetsAt(places: readonly TopicPartition[], timestamp: bigint): Promise<Map<string, bigint>> {
     return new RetryBudget(LEADER_RETRY_BUDGET_MS).with(
       () => this.#offsetsAt(places, timestamp),
@@ -161,7 +161,7 @@ export class AdminClient {
   }
 }
 
-/** In the order of their numbers. */
+/** Sorted by partition number. */
 const partitionsOf = (partitions: ClusterMetadata["topics"][number]["partitions"]): PartitionView[] =>
   partitions
     .map(({ partitionIndex: partition, leaderId: leader, isrNodes: isr, replicaNodes: replicas }) => {
@@ -172,7 +172,7 @@ const partitionsOf = (partitions: ClusterMetadata["topics"][number]["partitions"
 const hasNoLeader = ({ topic, partition }: TopicPartition): TidemarkError =>
   new TidemarkError("PEER_UNREACHABLE", `${topic}-${partition} has no leader; see \`tidemark topics show ${topic}\``);
 
-/** Leaders move, and brokers come back. */
+/** Whether the error ends when leaders have moved or brokers have restarted. */
 function isTransient(error: unknown): boolean {
   if (!isTidemarkError(error)) return false;
   return error.isRetriable || LEADER_MOVED.includes(kafkaErrorIn(error)?.errorName ?? "");

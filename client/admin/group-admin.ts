@@ -22,7 +22,7 @@ interface Bounds {
   readonly end: bigint;
 }
 
-/** A member of a group, with what it was given. */
+/** A member of a group, with its assignment. */
 interface MemberView {
   readonly id: string;
   readonly instanceId: string | null;
@@ -57,7 +57,7 @@ const MOVING: ReadonlySet<number> = new Set([
   kafkaErrors.NOT_COORDINATOR,
 ]);
 
-/** What the group commands ask of brokers. */
+/** The requests of the group commands. */
 export class GroupAdmin {
   readonly #client: AdminClient;
 
@@ -94,7 +94,7 @@ export class GroupAdmin {
     return { kind: "classic", state: group.groupState, protocol: group.protocolData, members };
   }
 
-  /** A group of another kind, of which the request for classic groups knows nothing. */
+  /** Describes a group of a type that DescribeGroups does not cover. */
   async #describeNew(id: string): Promise<GroupView | null> {
     const kind = (await this.list()).find((one) => one.id === id)?.kind;
     if (kind === "consumer") return this.#describeConsumers(id);
@@ -146,7 +146,7 @@ export class GroupAdmin {
     });
   }
 
-  /** Where the members of a group go on. Of a share group: the first records that are not done with. */
+  /** A group's committed offsets. For a share group, the start offsets of its share partitions. */
   async committed(id: string, kind: GroupKind): Promise<Committed[]> {
     const offsets = kind === "share" ? await this.#shareOffsets(id) : await this.#consumerOffsets(id);
     return offsets.filter(({ offset }) => offset >= 0n).sort(byTopicAndNumber);
@@ -172,7 +172,7 @@ export class GroupAdmin {
     return this.#client.partitionCount(topic);
   }
 
-  /** Where each partition begins and ends now; of those that exist no more nothing. */
+  /** The start and end offset of each partition. Deleted partitions are omitted. */
   async bounds(places: readonly TopicPartition[]): Promise<Map<string, Bounds>> {
     const { topics } = await this.#client.cluster([...byTopic(places).keys()]);
     const known = places.filter(({ topic, partition }) => topics.get(topic)?.[partition] !== undefined);
@@ -182,7 +182,7 @@ export class GroupAdmin {
     return new Map(found);
   }
 
-  /** Offset of the first record of that time or later, by partition; where there is none, the end. */
+  /** By partition: the first offset at or after the timestamp, or else the end offset. */
   async at(places: readonly TopicPartition[], timestampMs: bigint): Promise<Map<string, bigint>> {
     const [found, ends] = [
       await this.#client.offsetsAt(places, timestampMs),

@@ -28,8 +28,8 @@ export const ownerOf = (open: OpenTransaction, known: readonly KnownTransaction[
   known.find((one) => isOf(one, open));
 
 /**
- * Transactions that nobody will end. A coordinator knows a transaction before its first record is written, and until
- * every partition has heard how it ended. So it hangs if it was open before the coordinators were asked, is still open
+ * Finds hanging transactions. A coordinator knows a transaction before its first record is written, and until
+ * every partition has its marker. So it hangs if it was open before the coordinators were asked, is still open
  * after that, and none of them knew it. The age of a transaction says nothing.
  */
 export function hangingOf({

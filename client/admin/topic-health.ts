@@ -1,13 +1,13 @@
 import type { PartitionDamage } from "#contract/partition-damage.ts";
 
 interface PartitionState {
-  /** −1 without one. */
+  /** −1 without a leader. */
   readonly leader: number;
   readonly isr: readonly number[];
   readonly replicas: readonly number[];
 }
 
-/** What of a topic's partitions is not as it should be, in a word or two. */
+/** Summarizes the problems of a topic's partitions in a word or two. */
 export function topicHealth(partitions: readonly PartitionState[], damaged: readonly PartitionDamage[]): string {
   const offline = partitions.filter(({ leader }) => leader < 0).length;
   if (offline > 0) return `${offline} offline`;

@@ -26,7 +26,7 @@ export interface TransactionView extends KnownTransaction {
 }
 
 const RETRY_BUDGET_MS = 10_000;
-/** So that a broker's answer comes soon, however many ids there are. */
+/** Bounds the time that a broker needs for one request. */
 const IDS_PER_REQUEST = 1000;
 
 type Described = Infer<typeof describeTransactions.response>["transactionStates"][number];
@@ -44,7 +44,7 @@ const viewOf = (one: Described, at: number): TransactionView => ({
     .sort(byTopicAndNumber),
 });
 
-/** What the commands for transactions ask of brokers. */
+/** The requests of the transaction commands. */
 export class TransactionAdmin {
   readonly #client: AdminClient;
 
@@ -52,7 +52,7 @@ export class TransactionAdmin {
     this.#client = client;
   }
 
-  /** Every transactional id that the user may see, by name. Complete: fails while coordinators move or are away. */
+  /** Every transactional id that the user may see, sorted. Fails if a coordinator is moving or unavailable. */
   list(): Promise<TransactionView[]> {
     return withRetries(async () => {
       const before = await this.#coordinators();
@@ -63,7 +63,7 @@ export class TransactionAdmin {
     });
   }
 
-  /** The leaders of the topic of transactions: each coordinates the ids of its partitions. */
+  /** The leaders of `__transaction_state`: each coordinates the ids of its partitions. */
   async #coordinators(): Promise<{ leaders: readonly number[]; brokers: ReadonlyMap<number, Address> }> {
     const view = await this.#client.cluster([TRANSACTIONS_TOPIC]);
     // Without the topic there has never been a transaction.
@@ -82,7 +82,7 @@ export class TransactionAdmin {
     return found;
   }
 
-  /** Those that expired meanwhile are left out. */
+  /** Ids that have expired in the meantime are omitted. */
   async #describeAt(id: number, broker: Address, ids: string[]): Promise<TransactionView[]> {
     const { transactionStates } = await this.#client.call((kafka) =>
       kafka.send(broker, describeTransactions, { transactionalIds: ids }),
@@ -98,7 +98,7 @@ export class TransactionAdmin {
   /** @throws TidemarkError BAD_INPUT when no coordinator knows the id. */
   async find(id: string): Promise<TransactionView> {
     const { leaders } = await this.#coordinators();
-    // Looking for a coordinator would make the topic.
+    // FindCoordinator would create the topic.
     if (leaders.length === 0) throw noSuchId(id);
     const [found] = await withRetries(async () => {
       const { nodeId, ...broker } = await this.#coordinatorOf(id);
@@ -113,8 +113,8 @@ export class TransactionAdmin {
   }
 
   /**
-   * Ends the open transaction of an id: its coordinator aborts it for whoever asks for a producer id under that name,
-   * and shuts the earlier producer out.
+   * Aborts the open transaction of an id with InitProducerId, on which the coordinator aborts the transaction
+   * and fences the earlier producer.
    */
   async abort({ transactionalId: id, timeoutMs }: TransactionView): Promise<void> {
     await withRetries(async () => {
@@ -160,7 +160,7 @@ export class TransactionAdmin {
     );
   }
 
-  /** Tells a partition that a transaction is aborted, in place of the coordinator that does not know it. */
+  /** Writes the abort marker for a transaction that no coordinator knows. */
   async abortHanging(open: OpenTransaction): Promise<void> {
     const marker = {
       producerId: Number(open.producerId),
@@ -186,7 +186,7 @@ export class TransactionAdmin {
   }
 }
 
-/** Again while leaders and coordinators move. */
+/** Retries while leaders and coordinators move. */
 const withRetries = <T>(attempt: () => Promise<T>): Promise<T> =>
   new RetryBudget(RETRY_BUDGET_MS).with(attempt, (error, isOver) => {
     const isTransient = isTidemarkError(error) && (error.isRetriable || kafkaErrorIn(error)?.isRetriable === true);

@@ -9,7 +9,7 @@ export interface Aborted {
  * records: each lasts from its first offset to the producer's next abort marker, or beyond the response's end.
  */
 export class AbortedTransactions {
-  /** The earliest last. */
+  /** Sorted by first offset, descending. */
   readonly #waiting: Aborted[];
   readonly #open = new Set<number>();
 

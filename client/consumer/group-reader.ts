@@ -11,15 +11,15 @@ import { type Cursor, RETRY_BUDGET_MS, type TopicReader } from "./topic-reader.t
 interface GroupOptions {
   readonly topic: string;
   readonly group: string;
-  /** Where nothing is committed, or what is committed is gone. */
+  /** Used if a partition has no committed offset, or that offset is out of range. */
   readonly start: Start;
-  /** Goes on beyond the ends as of the start. */
+  /** Continues past the end offsets seen at startup. */
   readonly follows: boolean;
 }
 
 interface GroupReadOptions {
   isOver(): boolean;
-  /** Takes records of one partition; says up to where, exclusively, they may be committed. */
+  /** Processes records of one partition, and returns the offset to commit. */
   onRecords(records: readonly ReadRecord[], next: bigint): Promise<bigint>;
 }
 
@@ -27,9 +27,9 @@ const HEARTBEAT_MS = 1000;
 const IDLE_POLL_MS = 100;
 /** If the coordinator does not confirm in time that the member left, its session expires instead. */
 const LEAVE_MS_MAX = 3000;
-/** Kafka's errors that mean that the group goes on without us, until we join again. */
+/** The errors after which the member must rejoin its group. */
 const FENCED = ["REBALANCE_IN_PROGRESS", "ILLEGAL_GENERATION", "UNKNOWN_MEMBER_ID"];
-/** Kafka's errors of groups that waiting does not mend, in words. */
+/** Descriptions of the group errors that are not retriable. */
 const refusals: Readonly<Record<string, string>> = {
   INCONSISTENT_GROUP_PROTOCOL: "its members use a protocol or assignor that this command does not support",
   INVALID_GROUP_ID: "the group id is not valid",
@@ -38,8 +38,8 @@ const refusals: Readonly<Record<string, string>> = {
 };
 
 /**
- * Reads as a member of a consumer group (the classic protocol). What `onRecords` took is committed before more of that
- * partition is given to it; when the group changes in between, the next owner of the partition may see it once more.
+ * Reads as a member of a classic consumer group. Records are committed before `onRecords` gets more of their
+ * partition. After a rebalance in between, the partition's next owner may receive them again.
  */
 export class GroupReader {
   readonly #member: GroupMember;
@@ -124,7 +124,7 @@ export class GroupReader {
     generation: Generation,
     options: GroupReadOptions,
   ): Promise<void> {
-    // Somebody else may have the partition by now.
+    // Another member may own the partition by now.
     if (this.#generation !== generation) return;
     const offset = await options.onRecords(records, next);
     const [first] = records;

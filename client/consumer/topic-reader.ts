@@ -13,13 +13,13 @@ import { type Start, startIn } from "./start-position.ts";
 
 interface ReaderOptions {
   readonly topic: string;
-  /** Whom it is read from, for messages. */
+  /** The cluster's name in messages. */
   readonly from: string;
-  /** Records of open and aborted transactions are left out. */
+  /** Records of open and aborted transactions are omitted. */
   readonly isCommittedOnly: boolean;
 }
 
-/** How far one partition is read. */
+/** The read position in one partition. */
 export interface Cursor {
   readonly partition: number;
   next: bigint;
@@ -28,7 +28,7 @@ export interface Cursor {
 }
 
 interface ReadOptions {
-  /** Looked at after each answer of a broker. */
+  /** Checked after each response. */
   isOver(): boolean;
   /** Records of one partition, in order; the next one's offset is `next`. One call at a time for each partition. */
   onRecords(records: readonly ReadRecord[], next: bigint): Promise<void>;
@@ -41,12 +41,12 @@ interface PartitionBounds {
   readonly end: bigint;
 }
 
-/** How long a leader may be missing before we give up. */
+/** The timeout for a partition without a leader. */
 export const RETRY_BUDGET_MS = 30_000;
 
 const isOpen = ({ end, next }: Cursor): boolean => end === null || next < end;
 
-/** Reads a topic from the leaders of its partitions, over their changes. */
+/** Reads a topic from the leaders of its partitions, and follows leader changes. */
 export class TopicReader {
   readonly #client: KafkaClient;
   readonly #options: ReaderOptions;
@@ -58,7 +58,7 @@ export class TopicReader {
   }
 
   /**
-   * Where every partition, or those named, begin and end.
+   * The start and end offsets of the named partitions, or of all.
    * @throws TidemarkError PEER_UNREACHABLE, BAD_INPUT (no such topic or partition).
    */
   bounds(wanted: readonly number[] | null): Promise<PartitionBounds[]> {
@@ -75,7 +75,7 @@ export class TopicReader {
     });
   }
 
-  /** Cursors for every partition or one of them: to the ends as they are now, or for ever. @throws as `bounds`. */
+  /** Cursors for one partition or all, up to the current end offsets or without an end. @throws as `bounds`. */
   async cursors(start: Start, to: { partition: number | null; follows: boolean }): Promise<Cursor[]> {
     const bounds = await this.bounds(to.partition === null ? null : [to.partition]);
     const partitions = bounds.map(({ partition }) => partition);
@@ -90,7 +90,7 @@ export class TopicReader {
     });
   }
 
-  /** Reads on from cursors, which it moves, until all are at their end. @throws as `bounds`, and no such offset. */
+  /** Advances the cursors until all are at their end. @throws as `bounds`, and for an offset out of range. */
   async read(cursors: readonly Cursor[], options: ReadOptions): Promise<void> {
     while (!options.isOver()) {
       const open = cursors.filter(isOpen);
@@ -125,7 +125,7 @@ export class TopicReader {
     return this.#retryBudget.with(attempt, (error, isOver) => this.#judge(error, isOver));
   }
 
-  /** Throws what will not get better by waiting. */
+  /** Throws the errors that are not retriable. */
   #judge(error: unknown, isOver: boolean): void {
     if (isTidemarkError(error)) throw error;
     throwIfPermanent(error);
@@ -200,7 +200,7 @@ export class TopicReader {
     for (const { records, next } of chunksOf(this.#options.topic, fetched, cursor)) {
       cursor.next = next;
       if (records.length > 0) await options.onRecords(records, next);
-      // Writes to a file never wait, and signals and heartbeats need a turn.
+      // Writes to a file are synchronous, so yield to the event loop for signals and heartbeats.
       await setImmediate();
       if (options.isOver()) return;
     }

@@ -11,9 +11,9 @@ export function addressOf(broker: string): Address {
 
 /** Where to connect to instead of the addresses that brokers advertise. */
 export interface Dial {
-  /** As far as is known already; the address itself where nothing is. */
+  /** The target that is already known for the address, or else the address itself. */
   known(address: Address): Address;
-  /** The same, after a look at who there is now if need be. @throws TidemarkError when no retry can connect. */
+  /** Like `known`, but looks the target up if needed. @throws TidemarkError when no retry can connect. */
   find(address: Address): Promise<Address>;
 }
 

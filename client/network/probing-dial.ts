@@ -3,9 +3,9 @@ import type { ClientSecurity } from "../security.ts";
 import type { Dial } from "./dial.ts";
 import { probeListener } from "./listener-probe.ts";
 
-/** Below the time that clients give a connection. */
+/** Shorter than the client's connect timeout. */
 const RESPONSE_TIMEOUT_MS = 2000;
-/** Nobody listens there: connecting fails at once, and the client asks another broker. */
+/** A closed port: connecting fails immediately, and the client tries another broker. */
 export const NOWHERE_PORT = 0;
 
 interface ProbingOptions {
@@ -16,8 +16,8 @@ interface ProbingOptions {
 }
 
 /**
- * Leaves out brokers that take connections and never answer. The kernel goes on accepting for a process that is frozen,
- * and clients would try it again and again. `find` rejects for a listener that these settings cannot use.
+ * Skips brokers that accept connections and never respond. The kernel still accepts connections for a stalled
+ * process, so clients would keep retrying it. `find` rejects for a listener that these settings cannot use.
  */
 export function probingDial(dial: Dial, { security, name, timeoutMs = RESPONSE_TIMEOUT_MS }: ProbingOptions): Dial {
   let isFirst = true;

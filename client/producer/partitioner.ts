@@ -1,24 +1,24 @@
 import { murmur2 } from "#base/murmur2.ts";
 import { type NewRecord, sentSizeOf } from "./new-record.ts";
 
-/** Kafka's clients fill as much by default before records without a key go to another partition. */
+/** The default batch size after which Kafka's clients switch partitions for records without a key. */
 const TURN_BYTES = 16 * 1024;
 
 /**
- * Decides the partition of each record, as Java's clients do: by its key, and without one by turns. A turn lasts for
- * a batch, because brokers pay for each batch, whatever its size.
+ * Chooses each record's partition as the Java client does: by key, and round-robin without a key. It switches
+ * partitions once per batch, because every batch has a fixed cost on the broker.
  */
 export class Partitioner {
   #turn: number;
 
-  /** @param firstTurn  Where records without a key begin; a whole number ≥ 0. */
+  /** @param firstTurn  Selects the first partition for records without a key; an integer ≥ 0. */
   constructor(firstTurn: number) {
     this.#turn = firstTurn;
   }
 
   /**
    * Records by partition, in their order. Those without a key begin with another partition each time.
-   * @param leaders  By partition; −1 without one: records without a key pass such a partition over, if others have one.
+   * @param leaders  By partition. Records without a key skip a partition with −1, if others have a leader.
    */
   split(records: readonly NewRecord[], leaders: readonly number[]): Map<number, NewRecord[]> {
     const all = leaders.map((_, partition) => partition);

@@ -6,7 +6,7 @@ import type { Connection } from "../network/connection.ts";
 import type { NewRecord } from "./new-record.ts";
 import type { Part } from "./shared-requests.ts";
 
-/** A record's time stands as its distance from the first of its batch. Some clients take only 32 bits of that. */
+/** A timestamp is stored as a delta to the batch's first timestamp. Some clients read only 32 bits of it. */
 const DISTANCE_MS_MAX = 2 ** 31 - 1;
 
 /** The records in their order: in one batch, unless their times lie far apart. Those without a time get `nowMs`. */

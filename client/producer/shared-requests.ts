@@ -1,4 +1,4 @@
-/** What a leader is asked to write for one partition. */
+/** The batch for one partition in a produce request. */
 export interface Part {
   readonly partition: number;
   readonly batch: Uint8Array;
@@ -17,12 +17,12 @@ interface Request {
   readonly waiting: Waiting[];
 }
 
-/** Puts what one leader is to write at the same time into one request, and tells each partition its own outcome. */
+/** Coalesces concurrent batches for one leader into one request, and reports each partition's outcome. */
 export class SharedRequests {
   readonly #requests = new Map<string, Request>();
 
   /**
-   * @param receiver  Parts with the same one travel together.
+   * @param receiver  Parts with the same receiver share a request.
    * @param send  Taken from the first part of a request.
    */
   write(receiver: string, part: Part, send: SendParts): Promise<void> {
@@ -30,7 +30,7 @@ export class SharedRequests {
     if (request === undefined) {
       request = { send, waiting: [] };
       this.#requests.set(receiver, request);
-      // Partitions look for their leaders side by side: all that know theirs by then are in.
+      // Partitions look up their leaders concurrently. All that have finished by then share the request.
       setImmediate(() => void this.#send(receiver));
     }
     const outcome = Promise.withResolvers<void>();

@@ -25,15 +25,15 @@ interface TopicProducerOptions {
 /** Kafka's numbers: −1 for all in-sync replicas. */
 export type Acks = -1 | 0 | 1;
 
-/** How long a leader may wait for its in-sync replicas before it says so. */
+/** The timeout of a produce request on the leader. */
 const ACKS_MS_MAX = 5000;
-/** A broker that has not answered by then may be frozen: the current leader is looked up and asked. */
+/** A broker that has not responded by then may have stalled, so the batch is retried at the current leader. */
 const RESPONSE_TIMEOUT_MS = ACKS_MS_MAX + 1000;
-/** Records are sent again for this long, over changes of leaders. Kafka's clients take the same time. */
+/** The delivery timeout, as in Kafka's clients: batches are retried for this long. */
 const DELIVERY_MS = 120_000;
-/** Leaders change in less, frozen ones too. After that the user is told what the command waits for. */
+/** A failover takes less, also that of a stalled leader. After this time the command reports why it waits. */
 const SILENT_MS = 10_000;
-/** How long a topic may be unknown that was just made, by us or by others. */
+/** How long brokers may report a newly created topic as unknown. */
 const UNKNOWN_MS = 5000;
 /** New partitions and leaders are noticed within this time. */
 const METADATA_AGE_MS_MAX = 5000;
@@ -46,23 +46,23 @@ interface Identity {
   readonly producerEpoch: number;
 }
 
-/** Sequences begin anew behind the largest number of 32 bits. */
+/** Sequence numbers wrap around after the largest int32. */
 const SEQUENCES = 2 ** 31;
 
 /**
- * Writes to one topic, also while leaders change or brokers are frozen. A batch without an answer is sent again to the
+ * Writes to one topic, also while leaders change or brokers stall. A batch without a response is retried at the
  * current leader under the same sequence, so that with acks=all each record is written once.
  */
 export class TopicProducer {
   readonly #client: KafkaClient;
   readonly #options: TopicProducerOptions;
   #identity: Promise<Identity> | null = null;
-  /** Of the next record, by partition. */
+  /** The next sequence number, by partition. */
   readonly #sequences = new Map<number, number>();
   readonly #requests = new SharedRequests();
   /** The connection that last carried a request with acks=0 to each leader, by its address. */
   readonly #unacknowledged = new Map<string, Connection>();
-  /** As they were looked up last. */
+  /** The result of the latest metadata request. */
   #leaders: TopicMetadata | null = null;
   #refreshedAtMs = 0;
   #refreshing: Promise<TopicMetadata> | null = null;
@@ -92,7 +92,7 @@ export class TopicProducer {
     return new TopicProducer(client, options);
   }
 
-  /** Leaders by partition, −1 without one. Has the topic made, if brokers do so. @throws TidemarkError */
+  /** Leaders by partition, or −1. Creates the topic if auto-creation is enabled. @throws TidemarkError */
   leaders(): Promise<readonly number[]> {
     const attempt = async (): Promise<readonly number[]> => {
       const isCached = this.#leaders !== null && performance.now() - this.#refreshedAtMs < METADATA_AGE_MS_MAX;
@@ -115,7 +115,7 @@ export class TopicProducer {
       baseSequence: sequence,
     };
     const batch = written.batch({ compression: this.#options.compression, ...(producer && { producer }) });
-    // The leader of a new topic may have yet to hear of it, and would drop what wants no answer.
+    // The leader of a new topic may not have its metadata yet, and would drop a request with acks=0.
     const isFirst = !this.#sequences.has(partition);
     const acks = this.#options.acks === 0 && isFirst ? 1 : this.#options.acks;
     let isFresh = false;
@@ -175,7 +175,7 @@ export class TopicProducer {
     return sendProduce(connection, { topic, acks, timeoutMs: ACKS_MS_MAX, parts });
   }
 
-  /** Tries again as long as that may help. @param unknownMs  how long the topic may be unknown */
+  /** Retries after retriable errors. @param unknownMs  how long the topic may be unknown */
   async #withRetries<T>(attempt: () => Promise<T>, { unknownMs }: { unknownMs: number }): Promise<T> {
     const startedAtMs = performance.now();
     const result = await new RetryBudget(DELIVERY_MS).with(attempt, (error, isOver) => {
@@ -189,7 +189,7 @@ export class TopicProducer {
     return result;
   }
 
-  /** Throws what will not get better by waiting. */
+  /** Throws the errors that are not retriable. */
   #judge(error: unknown, isOver: boolean): void {
     if (isTidemarkError(error)) throw error;
     throwIfPermanent(error);
