@@ -126,6 +126,12 @@ export interface IsrProposal extends PartitionName {
   readonly attempt: number;
 }
 
+/** A leader epoch, and the offset after its last record. */
+export interface EpochEnd {
+  readonly epoch: LeaderEpoch;
+  readonly endOffset: Offset;
+}
+
 /** The end of a replica's log. An empty log has `lastEpoch` −1 and `logEnd` 0. */
 export interface LogTail {
   readonly lastEpoch: LeaderEpoch;
@@ -133,7 +139,7 @@ export interface LogTail {
   /** Absent from brokers of version 0.1.0, and if the broker cannot list the leader epochs above it. */
   readonly highWatermark?: Offset | undefined;
   /** The leader epochs before `lastEpoch` that end at or above the high watermark, oldest first. Absent: none. */
-  readonly earlierEpochs?: readonly { readonly epoch: LeaderEpoch; readonly endOffset: Offset }[] | undefined;
+  readonly earlierEpochs?: readonly EpochEnd[] | undefined;
 }
 
 /** The response to `queryLogEnds`, after recovery. */

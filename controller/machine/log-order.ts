@@ -1,12 +1,7 @@
-import type { LeaderEpoch, Offset } from "#base/ids.ts";
-import type { LogTail } from "#contract/control.ts";
+import type { LeaderEpoch } from "#base/ids.ts";
+import type { EpochEnd, LogTail } from "#contract/control.ts";
 
 /* Compares the logs of two replicas (docs/adr/0043). A positive result means that `a` should lead, 0 that both may. */
-
-interface EpochEnd {
-  readonly epoch: LeaderEpoch;
-  readonly endOffset: Offset;
-}
 
 /** From the leader epoch of the last committed record to that of the last record. */
 const epochsOf = ({ earlierEpochs = [], lastEpoch, logEnd }: LogTail): EpochEnd[] => [
