@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 import { javaClient, nodeClient } from "./workloads/client.ts";
 import { BENCHMARKS_PAGE, detailsOf, regionOf, withRegion } from "./report/document.ts";
 import { allFigures, figureNames, type Measured } from "./figures/all.ts";
-import { type Context, type Extent, say } from "./figures/context.ts";
+import { type Context, type Extent, messagesOf, say } from "./figures/context.ts";
 import { kafkaJars, root } from "./systems/jars.ts";
 import { kafkaSystem } from "./systems/kafka-system.ts";
 import { describeMachine, nowMs } from "./measurement/machine.ts";
@@ -147,6 +147,6 @@ killStartedAtExit();
 try {
   process.exitCode = await main();
 } catch (error) {
-  for (let cause: unknown = error; Error.isError(cause); cause = cause.cause) console.error(`bench: ${cause.message}`);
+  for (const message of messagesOf(error)) console.error(`bench: ${message}`);
   process.exitCode = 1;
 }

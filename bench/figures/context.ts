@@ -56,6 +56,10 @@ export function say(text: string): void {
   console.log(`${new Date().toISOString().slice(11, 19)}  ${text}`);
 }
 
+/** The messages of an error and its causes, outermost first. */
+export const messagesOf = (error: unknown): string[] =>
+  Error.isError(error) ? [error.message, ...messagesOf(error.cause)] : [];
+
 /** Where a system keeps its data during the bench; removed when it stops. */
 export const folderOf = (system: System, { hasTls }: StartOptions = {}): string =>
   path.join(root, ".cache", "bench", system.name.toLowerCase().replaceAll(" ", "-") + (hasTls === true ? "-tls" : ""));

@@ -3,7 +3,7 @@ import path from "node:path";
 import { parseArgs } from "node:util";
 import { javaClient } from "../workloads/client.ts";
 import { BENCHMARKS_PAGE, describeSetup, today } from "../report/document.ts";
-import { say } from "../figures/context.ts";
+import { messagesOf, say } from "../figures/context.ts";
 import { kafkaJars, root, run } from "../systems/jars.ts";
 import { kafkaSystem } from "../systems/kafka-system.ts";
 import { librdkafkaBinding } from "../workloads/librdkafka-load.ts";
@@ -132,7 +132,7 @@ killStartedAtExit();
 try {
   process.exitCode = await main();
 } catch (error) {
-  for (let cause: unknown = error; Error.isError(cause); cause = cause.cause) console.error(`bench: ${cause.message}`);
+  for (const message of messagesOf(error)) console.error(`bench: ${message}`);
   process.exitCode = 1;
 }
 // A failed stage may have left timers and sockets behind.

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { compactionConfig } from "../figures/compaction.ts";
-import { type Context, folderOf, note, type Pair, say } from "../figures/context.ts";
+import { type Context, folderOf, messagesOf, note, type Pair, say } from "../figures/context.ts";
 import { promptDeletion } from "../figures/topics.ts";
 import { nowMs, sleep } from "../measurement/machine.ts";
 import { digits } from "../report/report.ts";
@@ -43,10 +43,9 @@ export class HeadlineRun {
   }
 
   #fail({ name }: Stage, error: unknown): void {
-    const messages: string[] = [];
-    for (let cause = error; Error.isError(cause); cause = cause.cause) messages.push(cause.message);
-    say(`stage ${name} failed: ${messages.join(": ")}`);
-    this.#result.failures.push({ stage: name, error: messages.join(": ") });
+    const message = messagesOf(error).join(": ");
+    say(`stage ${name} failed: ${message}`);
+    this.#result.failures.push({ stage: name, error: message });
     this.#save();
   }
 
