@@ -13,7 +13,7 @@ import {
 } from "./local/controller-client.ts";
 import { controllerLiveness } from "./local/process-liveness.ts";
 import { endWithReader } from "./terminal/exit.ts";
-import { recoveryAdvice } from "./terminal/shell-command.ts";
+import { recoveryAdvice } from "./terminal/recovery-advice.ts";
 import { idCell, jsonText, type Output, table } from "./terminal/table.ts";
 
 interface StatusOptions {

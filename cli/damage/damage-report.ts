@@ -2,7 +2,7 @@ import { describeRanges } from "#base/offset-ranges.ts";
 import { type DamageState, type PartitionDamage, skipArguments } from "#contract/partition-damage.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import type { TopicPartition } from "../../client/topic-partition.ts";
-import { shellCommand } from "../terminal/shell-command.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import { table } from "../terminal/table.ts";
 
 export type DamagedPartition = TopicPartition & PartitionDamage;

@@ -24,7 +24,7 @@ import { boundLog, makeFolder, readText, removeFile, writeJson, writeSecretFile 
 import { lockDataDirectory } from "../local/directory-lock.ts";
 import { isAlive, runsWith } from "../local/process-table.ts";
 import { credentialsIn } from "../local/tls-files.ts";
-import { recoveryAdvice } from "../terminal/shell-command.ts";
+import { recoveryAdvice } from "../terminal/recovery-advice.ts";
 import { applyNodes } from "./apply-nodes.ts";
 import { type Applied, applyTopics } from "./apply-topics.ts";
 import { clusterConfig } from "./cluster-config.ts";

@@ -12,7 +12,7 @@ import { readText } from "../local/files.ts";
 import { isDataDirectoryLocked } from "../local/directory-lock.ts";
 import { launchContextOf, watchParent } from "../local/launch-context.ts";
 import { FAILED, lineFor } from "../terminal/exit.ts";
-import { shellCommand } from "../terminal/shell-command.ts";
+import { shellCommand } from "#base/shell-command.ts";
 import { recoverRunning } from "./live-recovery.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
