@@ -1,0 +1,104 @@
+/* The cluster as one principal may see it. Times are milliseconds since the epoch; null means "not known". */
+
+export interface BrokerState {
+  readonly id: number;
+  /** False for a broker that is fenced, or is only known from the replica lists of partitions. */
+  readonly isAlive: boolean;
+  readonly address: string | null;
+  readonly rack: string | null;
+  /** When `isAlive` was seen to change. */
+  readonly sinceMs: number | null;
+}
+
+/**
+ * From best to worst. `reassigning`: every replica that is not being added is in sync. `under-replicated`: writes
+ * continue. `under-min-isr`: writes with acks=all are rejected. `offline`: there is no leader.
+ */
+export const HEALTHS = ["healthy", "reassigning", "under-replicated", "under-min-isr", "offline"] as const;
+export type Health = (typeof HEALTHS)[number];
+
+export interface PartitionState {
+  /** −1 without a leader. */
+  readonly leader: number;
+  readonly leaderEpoch: number;
+  readonly replicas: readonly number[];
+  readonly isr: readonly number[];
+  readonly health: Health;
+}
+
+/** A Kafka ACL operation, named as in common/contract/acls.ts: `READ`, `ALTER_CONFIGS`. */
+export type AllowedOperation = string;
+
+export interface TopicState {
+  readonly name: string;
+  readonly isInternal: boolean;
+  /** By partition number. */
+  readonly partitions: readonly PartitionState[];
+  /** The worst health of its partitions. */
+  readonly health: Health;
+  readonly minIsr: number | null;
+  /** About: the sum of end offsets minus start offsets. */
+  readonly records: number | null;
+  readonly recordsPerSecond: number | null;
+  /** Of one replica of each partition. */
+  readonly sizeBytes: number | null;
+  /** The Topic resource that manages the topic, and would undo an edit. */
+  readonly owner: string | null;
+  readonly operations: readonly AllowedOperation[] | null;
+}
+
+export interface GroupState {
+  readonly id: string;
+  readonly type: "classic" | "consumer" | "share";
+  /** As Kafka names it: Stable, Empty, PreparingRebalance. */
+  readonly state: string;
+  /** The visible topics for which the group has offsets. */
+  readonly topics: readonly string[] | null;
+  /** About: offsets of transaction markers and compacted records count too. */
+  readonly lagRecords: number | null;
+  /** The change of `lagRecords` per second, over the last half minute. */
+  readonly lagTrend: number | null;
+}
+
+/** Totals over the visible topics and groups. */
+export interface Sample {
+  readonly atMs: number;
+  readonly recordsPerSecond: number | null;
+  readonly sizeBytes: number | null;
+  readonly greatestLagRecords: number | null;
+}
+
+/** One cause, and what it did to the visible partitions. */
+export interface TimelineEntry {
+  readonly id: string;
+  readonly atMs: number;
+  readonly kind: "broker" | "election" | "isr" | "reassignment" | "repair" | "topic";
+  readonly severity: "info" | "warning" | "error";
+  /** "Broker 2 stopped responding". Null if the change was only observed, and its cause is not known. */
+  readonly cause: string | null;
+  /** "12 partitions elected a new leader; 36 partitions lost an in-sync replica". */
+  readonly effect: string;
+  /** The affected partitions by topic; a large entry lists only the first ones. */
+  readonly partitions: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
+}
+
+export interface ClusterState {
+  /** When brokers last responded. */
+  readonly updatedAtMs: number;
+  /** Why the latest poll failed; the rest is then as of `updatedAtMs`. */
+  readonly failure: string | null;
+  /** By id. */
+  readonly brokers: readonly BrokerState[];
+  /** By name. An unchanged topic keeps its identity from one state to the next. */
+  readonly topics: readonly TopicState[];
+  /** By id. */
+  readonly groups: readonly GroupState[];
+  /** What the principal may do with the cluster resource. */
+  readonly operations: readonly AllowedOperation[] | null;
+  /** The last hour, oldest first. Time without samples is a gap. */
+  readonly history: readonly Sample[];
+  /** Newest first. */
+  readonly timeline: readonly TimelineEntry[];
+  /** False with Apache Kafka and with older brokers. */
+  readonly hasCauses: boolean;
+}

@@ -1,0 +1,32 @@
+/** Why a request failed. It is the body of every error response of the API. */
+export interface Problem {
+  readonly kind:
+    | "invalid"
+    | "no-session"
+    | "denied"
+    | "read-only"
+    | "not-found"
+    | "limit"
+    /** Brokers or the schema registry do not respond. */
+    | "unavailable"
+    /** The browser cannot reach the console's server. */
+    | "disconnected"
+    | "internal";
+  /** One line that says what is wrong and what to do. */
+  readonly message: string;
+  /** A command that resolves the problem, such as the one that adds a missing ACL. */
+  readonly command?: string;
+}
+
+export class ProblemError extends Error {
+  override readonly name = "ProblemError";
+  readonly problem: Problem;
+
+  constructor(problem: Problem) {
+    super(problem.message);
+    this.problem = problem;
+  }
+}
+
+export const isProblemError = (value: unknown): value is ProblemError =>
+  (value as { name?: unknown } | null | undefined)?.name === "ProblemError";

@@ -1,0 +1,42 @@
+import type { SecureContextOptions } from "node:tls";
+import type { Logger } from "#base/logging.ts";
+import type { PasswordLogin } from "#contract/client-access.ts";
+import type { BrokerAccess } from "../../client/access.ts";
+import type { RegistrySettings } from "../../client/schemas/registry-settings.ts";
+import type { ClientSecurity } from "../../client/security.ts";
+
+export type Authentication =
+  /** Every session uses the credentials of `access`, and starts with a single-use token. Loopback only. */
+  | { readonly kind: "address"; readonly renewCommand: string }
+  /** Every session uses the Kafka credentials that were entered, over the TLS settings of `access`. */
+  | {
+      readonly kind: "credentials";
+      readonly passwordMechanism: PasswordLogin["mechanism"] | null;
+      readonly acceptsToken: boolean;
+    }
+  /** Everybody gets a session with the credentials of `access`. */
+  | { readonly kind: "anonymous" };
+
+export interface ConsoleOptions {
+  readonly clusterName: string;
+  readonly version: string;
+  /** With `registry` and the brokers' advertised addresses, the only addresses that the console connects to. */
+  readonly access: BrokerAccess;
+  readonly authentication: Authentication;
+  /** Returns the credentials that sample history while nobody looks. Null: history is sampled only for open pages. */
+  readonly sampler: (() => ClientSecurity) | null;
+  readonly registry: RegistrySettings | null;
+  readonly isReadOnly: boolean;
+  /** Port 0 selects a free port. */
+  readonly listen: { readonly host: string; readonly port: number };
+  /** Returns the current certificate and key. It is called again every few seconds, so that they can be renewed. */
+  readonly tls: (() => SecureContextOptions) | null;
+  /** The host names that the Host header may have, besides those of loopback. */
+  readonly hosts: readonly string[];
+  /** Starts and ends with a slash. */
+  readonly basePath: string;
+  readonly idleTimeoutMs: number;
+  /** The options with which a `tidemark` command selects this cluster. */
+  readonly commandOptions: readonly string[];
+  readonly logger: Logger;
+}

@@ -1,0 +1,17 @@
+import { accessRoutes } from "./access/routes.ts";
+import { brokersRoutes } from "./brokers/routes.ts";
+import { groupsRoutes } from "./groups/routes.ts";
+import { liveRoutes } from "./live/routes.ts";
+import { recordsRoutes } from "./records/routes.ts";
+import type { Route } from "./route.ts";
+import { topicsRoutes } from "./topics/routes.ts";
+
+/** Every route that needs a session. */
+export const routes: readonly Route[] = [
+  ...liveRoutes,
+  ...brokersRoutes,
+  ...topicsRoutes,
+  ...recordsRoutes,
+  ...groupsRoutes,
+  ...accessRoutes,
+];
