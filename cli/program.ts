@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { VERSION } from "#adapters/version.ts";
 import { adminCommands } from "./admin-commands.ts";
-import { encodings } from "./consume/record-format.ts";
+import { encodings } from "../client/consumer/json-line.ts";
 import {
   clientCommand,
   codecNames,

@@ -6,7 +6,8 @@ import { endWithReader, exitWith, FAILED, INTERRUPTED } from "../terminal/exit.t
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { GroupReader } from "../../client/consumer/group-reader.ts";
 import type { ReadRecord } from "../../client/consumer/read-record.ts";
-import { type Encoding, type Formatter, formatter } from "./record-format.ts";
+import type { Encoding } from "../../client/consumer/json-line.ts";
+import { type Formatter, formatter } from "./record-format.ts";
 import { offsetStart, timeStart } from "./start-offset.ts";
 import type { Start } from "../../client/consumer/start-position.ts";
 import { type Cursor, TopicReader } from "../../client/consumer/topic-reader.ts";

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { TidemarkError } from "#base/errors.ts";
-import { type Encoding, type Encodings, type Headers, headersIn } from "../consume/record-format.ts";
+import { type Encoding, type Encodings, type Headers, headersIn } from "../../client/consumer/json-line.ts";
 import type { NewRecord } from "../../client/producer/new-record.ts";
 
 const FIELDS = ["key", "value", "headers", "partition", "timestampMs"];

@@ -1,6 +1,6 @@
 import { TidemarkError } from "#base/errors.ts";
 import { NO_ITEMS } from "#base/empty.ts";
-import type { Encoding } from "../consume/record-format.ts";
+import type { Encoding } from "../../client/consumer/json-line.ts";
 import { assignment } from "../terminal/key-values.ts";
 import { recordOfJson } from "./json-record.ts";
 import type { NewRecord } from "../../client/producer/new-record.ts";
