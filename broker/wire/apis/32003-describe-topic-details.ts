@@ -1,0 +1,36 @@
+import { defineApi } from "../api.ts";
+import type { Draft, Infer } from "../schema.ts";
+import { array, int32, int64, string } from "../schema.ts";
+
+/*
+ * DescribeTopicDetails: returns the Topic resource that manages a topic, its damaged partitions, and the sizes of the
+ * partitions that the broker leads. Tidemark's own API; Kafka's DescribeLogDirs requires an ACL on the cluster.
+ */
+
+const request = {
+  /** Null asks for all topics. */
+  topic: string.nullable(),
+};
+
+const response = {
+  throttleTimeMs: int32,
+  topics: array({
+    name: string,
+    /** "namespace/name"; null if no resource manages the topic. */
+    owner: string.nullable(),
+    damagedPartitions: array(int32),
+    ledPartitions: array({ partition: int32, sizeBytes: int64 }),
+  }),
+};
+
+export type DescribeTopicDetailsRequest = Infer<typeof request>;
+export type DescribeTopicDetailsResponse = Draft<typeof response>;
+
+export const describeTopicDetails = defineApi({
+  key: 32_003,
+  name: "DescribeTopicDetails",
+  versions: { min: 0, max: 0 },
+  flexibleFrom: 0,
+  request,
+  response,
+});

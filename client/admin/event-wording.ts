@@ -1,0 +1,96 @@
+import type { EventCause, EventEffect } from "#contract/cluster-events.ts";
+
+export type Kind = "broker" | "election" | "isr" | "reassignment" | "repair" | "topic";
+export type Severity = "info" | "warning" | "error";
+
+interface CauseWording {
+  readonly kind: Kind;
+  /** An effect may raise it. */
+  readonly severity: Severity;
+  /** @param brokers  "broker 2" or "brokers 1 and 2". */
+  text(brokers: string): string;
+}
+
+const cause =
+  (severity: Severity) =>
+  (kind: Kind, text: CauseWording["text"]): CauseWording => ({ kind, severity, text });
+const [info, warning, error] = [cause("info"), cause("warning"), cause("error")] as const;
+
+export const CAUSES: Readonly<Record<EventCause, CauseWording>> = {
+  "controller-started": info("broker", () => "a controller became active"),
+  "broker-joined": info("broker", (who) => `${who} joined the cluster`),
+  "broker-reconnected": info("broker", (who) => `${who} reconnected to the controller`),
+  "broker-removed": info("broker", (who) => `${who} was removed from the cluster`),
+  "restart-after-shutdown": info("broker", (who) => `${who} restarted after a clean shutdown`),
+  "restart-after-crash": info("broker", (who) => `${who} restarted after a crash, with its page cache intact`),
+  "restart-after-power-loss": warning(
+    "broker",
+    (who) => `${who} restarted without its page cache, as after a power loss or a move to another machine`,
+  ),
+  "restart-after-disk-failure": warning("broker", (who) => `${who} restarted after a disk failure`),
+  "restart-with-empty-disk": warning("broker", (who) => `${who} restarted with a new data directory`),
+  "restart-with-outdated-disk": warning("broker", (who) => `${who} restarted with an outdated data directory`),
+  "connection-refused": warning("broker", (who) => `${who} went down: connection refused`),
+  "process-replaced": warning("broker", (who) => `${who} went down: another process responds at its address`),
+  "session-timeout": warning("broker", (who) => `${who} stopped responding: session timeout`),
+  "address-changed": warning("broker", (who) => `the address of ${who} no longer belongs to this cluster`),
+  "disk-failed": error("broker", (who) => `the disk of ${who} failed`),
+  shutdown: info("broker", (who) => `${who} began a clean shutdown`),
+  "disk-low": warning("broker", (who) => `the disk of ${who} is nearly full, so producers are throttled`),
+  "disk-full": error("broker", (who) => `the disk of ${who} is full, so writes are rejected`),
+  "disk-freed": info("broker", (who) => `the disk of ${who} has enough space again`),
+  "follower-lagging": warning("isr", (who) => `${who} fell behind the leader`),
+  "follower-caught-up": info("isr", (who) => `${who} caught up with the leader`),
+  "replica-available": info("election", (who) => `an eligible replica became available on ${who}`),
+  "preferred-election": info("election", (who) => `leadership returned to the preferred leader, ${who}`),
+  "preferred-election-requested": info("election", () => "an administrator requested a preferred leader election"),
+  "unclean-election": error("election", () => "no eligible replica was available, and unclean elections are enabled"),
+  "unclean-election-requested": warning("election", () => "an administrator requested an unclean leader election"),
+  "log-comparison": warning("election", () => "no replica was known to be complete, so their logs were compared"),
+  "log-comparison-timeout": warning("election", () => "log comparison timed out while replicas were still missing"),
+  "log-conflict": warning("repair", (who) => `the log on ${who} conflicted with the leader's log`),
+  "damage-found": warning("repair", (who) => `${who} found damaged records`),
+  "damage-cleared": info("repair", (who) => `${who} reported that damage is gone`),
+  "damaged-leader": warning("repair", (who) => `the leader's replica on ${who} was damaged`),
+  "replica-failed": warning("repair", (who) => `a write failed or a partition directory disappeared on ${who}`),
+  reassignment: info("reassignment", () => "a reassignment was ready to complete"),
+  "reassignment-requested": info("reassignment", () => "an administrator changed the replica assignment"),
+  "replication-factor-requested": info("reassignment", () => "the replication factor was changed"),
+  drain: info("reassignment", (who) => `a drain of ${who} was requested`),
+  "drain-cancelled": info("reassignment", (who) => `the drain of ${who} was cancelled`),
+  rebalance: info("reassignment", () => "a rebalance of replicas was requested"),
+  "topic-created": info("topic", () => "topic creation was requested"),
+  "topic-grown": info("topic", () => "more partitions were requested"),
+  "topic-deleted": info("topic", () => "topic deletion was requested"),
+  "config-changed": info("topic", () => "a configuration was changed"),
+  reconciliation: info("isr", () => "the controller applied the current settings and broker states"),
+};
+
+interface EffectWording {
+  readonly severity: Severity;
+  text(subject: { text: string; isPlural: boolean }): string;
+}
+
+const effect = (severity: Severity, singular: string, plural = singular): EffectWording => ({
+  severity,
+  text: ({ text, isPlural }) => `${text} ${isPlural ? plural : singular}`,
+});
+
+/** In the order in which a sentence lists them. */
+export const EFFECTS: Readonly<Record<EventEffect, EffectWording>> = {
+  offline: effect("error", "went offline"),
+  "possible-loss": effect("error", "may have lost acknowledged records"),
+  "under-min-isr": effect("error", "fell below min.insync.replicas"),
+  damaged: effect("warning", "has a damaged replica", "have a damaged replica"),
+  repaired: effect("info", "has an intact replica again", "have an intact replica again"),
+  elected: effect("info", "elected a new leader"),
+  "isr-shrank": effect("info", "lost an in-sync replica"),
+  "isr-grew": effect("info", "gained an in-sync replica"),
+  "min-isr-restored": effect("info", "reached min.insync.replicas again"),
+  "reassignment-started": effect("info", "started a reassignment"),
+  "reassignment-completed": effect("info", "completed a reassignment"),
+  "reassignment-cancelled": effect("info", "returned to the original replicas"),
+  created: effect("info", "was created", "were created"),
+  deleted: effect("info", "was deleted", "were deleted"),
+  configured: effect("info", "has new settings", "have new settings"),
+};
