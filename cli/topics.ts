@@ -1,14 +1,9 @@
-import type { TidemarkError } from "#base/errors.ts";
-import { NO_TOPIC_ID } from "#base/ids.ts";
 import { printable } from "#base/printable.ts";
 import { withAdmin } from "./client/with-admin.ts";
-import { createTopics } from "../broker/wire/apis/19-create-topics.ts";
-import { deleteTopics } from "../broker/wire/apis/20-delete-topics.ts";
-import { createPartitions } from "../broker/wire/apis/37-create-partitions.ts";
-import { ADMIN_TIMEOUT_MS, noSuchTopic } from "../client/admin/admin-client.ts";
+import { noSuchTopic } from "../client/admin/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
-import { kafkaErrorIn } from "../client/errors.ts";
 import { topicHealth } from "../client/admin/topic-health.ts";
+import { requestDeletion, requestPartitions, requestTopic } from "../client/admin/topic-requests.ts";
 import { EARLIEST, LATEST } from "../client/topic-metadata.ts";
 import { topicPartitionKey } from "../client/topic-partition.ts";
 import { damageLines } from "./damage/damage-report.ts";
@@ -93,25 +88,12 @@ export async function showTopics(named: string | undefined, options: TopicOption
   });
 }
 
-/** Whether `request` succeeded; false when it failed with the error of Kafka's that the user has asked to accept. */
-async function isDone(request: Promise<unknown>, accepted: string | null): Promise<boolean> {
-  try {
-    await request;
-    return true;
-  } catch (error) {
-    if (accepted !== null && kafkaErrorIn(error)?.errorName === accepted) return false;
-    throw error;
-  }
-}
-
-/** `tidemark topics create`. What is not said is as the brokers' defaults say. */
+/** `tidemark topics create`. Omitted options use the brokers' defaults. */
 export async function createTopic(topic: string, options: CreateOptions): Promise<void> {
-  const configs = Object.entries(assignments(options.config)).map(([name, value]) => ({ name, value }));
-  const { partitions: numPartitions = -1, replicationFactor = -1 } = options;
-  const topics = [{ name: topic, numPartitions, replicationFactor, assignments: [], configs }];
+  const { partitions = null, replicationFactor = null, ifNotExists = false } = options;
+  const wanted = { name: topic, partitions, replicationFactor, configs: assignments(options.config) };
   await withAdmin(options, async (client) => {
-    const accepted = options.ifNotExists === true ? "TOPIC_ALREADY_EXISTS" : null;
-    const isNew = await isDone(client.request(createTopics, { topics, timeoutMs: ADMIN_TIMEOUT_MS }), accepted);
+    const isNew = await requestTopic(client, wanted, { ifNotExists });
     const rows = await client.createdPartitions(topic);
     const created = { topic, partitions: rows.length, replicationFactor: rows[0]?.replicas.length ?? 0 };
     const state = isNew ? "created" : "exists";
@@ -124,15 +106,8 @@ export async function createTopic(topic: string, options: CreateOptions): Promis
 /** `tidemark topics grow`: more partitions. Fewer is refused, for records would be lost. */
 export async function growTopic(topic: string, options: TopicOptions & { readonly partitions: number }): Promise<void> {
   const { partitions: count } = options;
-  await withAdmin(options, async (client) => {
-    const topics = [{ name: topic, count, assignments: null }];
-    await client.request(
-      createPartitions,
-      { topics, timeoutMs: ADMIN_TIMEOUT_MS, validateOnly: false },
-      missing(topic),
-    );
-    print(options.output, { json: { topic, partitions: count }, rows: [[`topic ${topic}: has ${count} partitions`]] });
-  });
+  await withAdmin(options, (client) => requestPartitions(client, topic, count));
+  print(options.output, { json: { topic, partitions: count }, rows: [[`topic ${topic}: has ${count} partitions`]] });
 }
 
 /** `tidemark topics delete`: with all its records. */
@@ -140,23 +115,8 @@ export async function deleteTopic(
   topic: string,
   options: TopicOptions & { readonly ifExists?: boolean },
 ): Promise<void> {
-  await withAdmin(options, async (client) => {
-    const accepted = options.ifExists === true ? "UNKNOWN_TOPIC_OR_PARTITION" : null;
-    const request = (version: number) => ({
-      topics: version < 6 ? [] : [{ name: topic, topicId: NO_TOPIC_ID }],
-      topicNames: [topic],
-      timeoutMs: ADMIN_TIMEOUT_MS,
-    });
-    const existed = await client.call(
-      (kafka) => isDone(kafka.request(deleteTopics, request), accepted),
-      missing(topic),
-    );
-    const text = `topic ${topic} ${existed ? "is deleted" : "does not exist"}`;
-    print(options.output, { json: { deleted: existed ? topic : null }, rows: [[text]] });
-  });
+  const { ifExists = false } = options;
+  const existed = await withAdmin(options, (client) => requestDeletion(client, topic, { ifExists }));
+  const text = `topic ${topic} ${existed ? "is deleted" : "does not exist"}`;
+  print(options.output, { json: { deleted: existed ? topic : null }, rows: [[text]] });
 }
-
-export const missing =
-  (topic: string) =>
-  (error: string): TidemarkError | null =>
-    error === "UNKNOWN_TOPIC_OR_PARTITION" ? noSuchTopic(topic) : null;

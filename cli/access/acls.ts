@@ -1,23 +1,13 @@
 import { TidemarkError } from "#base/errors.ts";
-import {
-  type AclRow,
-  CLUSTER_NAME,
-  operations,
-  type PatternType,
-  patternTypes,
-  permissions,
-  type ResourceType,
-  resourceTypes,
-} from "#contract/acls.ts";
+import { type AclRow, CLUSTER_NAME, operations, type PatternType, type ResourceType } from "#contract/acls.ts";
+import { spelled, userNameOf } from "#contract/matchable.ts";
 import { ADMIN_PRINCIPAL } from "#contract/users.ts";
 import { withAdmin } from "../client/with-admin.ts";
-import { describeAcls } from "../../broker/wire/apis/29-describe-acls.ts";
-import { createAcls } from "../../broker/wire/apis/30-create-acls.ts";
-import { deleteAcls } from "../../broker/wire/apis/31-delete-acls.ts";
+import { aclsOf, deleteAcl, storeAcls } from "../../client/admin/acl-requests.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader, warn } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
-import { expectMatchable, spelled, userNameOf } from "./matchable.ts";
+import { expectMatchable } from "./matchable.ts";
 
 interface AclOptions extends ClientOptions {
   readonly output: Output;
@@ -30,11 +20,6 @@ interface AclOptions extends ClientOptions {
   readonly deny?: boolean;
   readonly literal?: boolean;
 }
-
-const ANY = 1;
-
-const wordOf = <W extends string>(words: Readonly<Record<W, number>>, number: number): W =>
-  (Object.keys(words) as W[]).find((word) => words[word] === number)!;
 
 /** The one resource that the options name. @throws TidemarkError BAD_INPUT */
 function resourceIn(options: AclOptions): { type: ResourceType; name: string; patternType: PatternType } {
@@ -97,59 +82,16 @@ const HEAD = ["PRINCIPAL", "RULE", "OPERATION", "ON", "NAME", "FROM"];
 /** `tidemark acls list`: every ACL. */
 export async function listAcls(options: ClientOptions & { readonly output: Output }): Promise<void> {
   endWithReader();
-  const filter = {
-    resourceTypeFilter: ANY,
-    resourceNameFilter: null,
-    patternTypeFilter: ANY,
-    principalFilter: null,
-    hostFilter: null,
-    operation: ANY,
-    permissionType: ANY,
-  };
-  const { resources } = await withAdmin(options, (client) => client.request(describeAcls, filter));
-  const acls = resources.flatMap(({ resourceType, resourceName, patternType, acls: entries }) =>
-    entries.map(
-      ({ principal, host, operation, permissionType }): AclRow => ({
-        resourceType: wordOf(resourceTypes, resourceType),
-        resourceName,
-        patternType: wordOf(patternTypes, patternType),
-        principal,
-        host,
-        operation: wordOf(operations, operation),
-        permission: wordOf(permissions, permissionType),
-      }),
-    ),
-  );
+  const acls = await withAdmin(options, aclsOf);
   print(options.output, { json: acls, rows: [HEAD, ...acls.map(shown)] });
 }
-
-const numbered = (row: AclRow) => ({
-  resourceType: resourceTypes[row.resourceType],
-  resourceName: row.resourceName,
-  resourcePatternType: patternTypes[row.patternType],
-  principal: row.principal,
-  host: row.host,
-  operation: operations[row.operation],
-  permissionType: permissions[row.permission],
-});
-
-/** Matches exactly this ACL. */
-const filterOf = (row: AclRow) => ({
-  resourceTypeFilter: resourceTypes[row.resourceType],
-  resourceNameFilter: row.resourceName,
-  patternTypeFilter: patternTypes[row.patternType],
-  principalFilter: row.principal,
-  hostFilter: row.host,
-  operation: operations[row.operation],
-  permissionType: permissions[row.permission],
-});
 
 /** `tidemark acls add`: allows a user something, or denies it. */
 export async function addAcl(user: string, operation: string, options: AclOptions): Promise<void> {
   const isLiteral = options.literal === true;
   const row = rowOf(isLiteral ? user : userNameOf(user), operation, options);
   if (!isLiteral) expectMatchable(row);
-  await withAdmin(options, (client) => client.request(createAcls, { creations: [numbered(row)] }));
+  await withAdmin(options, (client) => storeAcls(client, [row]));
   if (row.permission === "DENY" && row.principal === ADMIN_PRINCIPAL) {
     warn("warning: ACLs do not apply to superusers, such as admin in a Tidemark cluster");
   }
@@ -162,10 +104,7 @@ export async function removeAcl(user: string, operation: string, options: AclOpt
   const users = new Set(options.literal === true ? [user] : [userNameOf(user), user]);
   const rows = [...users].map((one) => rowOf(one, operation, options));
   const removed = await withAdmin(options, async (client) => {
-    for (const row of rows) {
-      const { filterResults } = await client.request(deleteAcls, { filters: [filterOf(row)] });
-      if (filterResults.some(({ matchingAcls }) => matchingAcls.length > 0)) return row;
-    }
+    for (const row of rows) if (await deleteAcl(client, row)) return row;
     throw new TidemarkError("BAD_INPUT", "no such ACL exists; see `tidemark acls list`");
   });
   print(options.output, { json: { removed }, rows: [["removed:", ...shown(removed)]] });

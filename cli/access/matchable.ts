@@ -1,58 +1,15 @@
 import { TidemarkError } from "#base/errors.ts";
-import { type AclRow, EVERY_HOST, EVERY_NAME, type Operation, type ResourceType } from "#contract/acls.ts";
-import { hostRange } from "#contract/host-range.ts";
-import { topicNameProblem } from "#contract/topic-name.ts";
+import { type AclRow, EVERY_NAME } from "#contract/acls.ts";
+import {
+  aclHostProblem,
+  operationProblem,
+  resourceProblem,
+  spelled,
+  userNameOf,
+  userProblem,
+} from "#contract/matchable.ts";
 
-/*
- * Brokers store any name, as Kafka's do, and compare it character by character. These checks reject the forms that
- * look like a pattern, a list or a principal, and would silently match no client.
- */
-
-const USER_PREFIX = "User:";
 const LITERAL_HINT = "--literal accepts the name as written";
-
-/** Operations that brokers check on a resource. Kafka's `AclEntry.supportedOperations`, and DELETE for DeleteTopics. */
-const CHECKED: { readonly [T in ResourceType]?: readonly Operation[] } = {
-  TOPIC: ["READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE", "DESCRIBE_CONFIGS", "ALTER_CONFIGS"],
-  GROUP: ["READ", "DELETE", "DESCRIBE", "DESCRIBE_CONFIGS", "ALTER_CONFIGS"],
-  TRANSACTIONAL_ID: ["WRITE", "DESCRIBE", "TWO_PHASE_COMMIT"],
-  CLUSTER: [
-    "CREATE",
-    "DELETE",
-    "ALTER",
-    "DESCRIBE",
-    "CLUSTER_ACTION",
-    "DESCRIBE_CONFIGS",
-    "ALTER_CONFIGS",
-    "IDEMPOTENT_WRITE",
-  ],
-};
-
-/** `DESCRIBE_CONFIGS` as the command line spells it: `describe-configs`. */
-export const spelled = (word: string): string => word.toLowerCase().replaceAll("_", "-");
-
-/** The user of `alice`, and of the principal `User:alice`. */
-export const userNameOf = (word: string): string =>
-  word.startsWith(USER_PREFIX) ? word.slice(USER_PREFIX.length) : word;
-
-/** Null, or why a client is unlikely to have this name. */
-export function nameProblem(name: string): string | null {
-  if (name === "") return "is empty";
-  if (name.trim() !== name) return "starts or ends with white space";
-  if (/\p{Cc}/u.test(name)) return "contains a control character";
-  if (name === "<default>") return "is not a name; * stands for the default";
-  // The subject of a wildcard certificate is a name like any other: CN=*.example.com.
-  return name.replaceAll("=*.", "").includes("*") ? "is not a pattern: * is a wildcard only on its own" : null;
-}
-
-/** The same for the name of a user, without `User:`. */
-export function userProblem(name: string): string | null {
-  if (/^(user|group|role):/i.test(name))
-    return "is not a user name; omit the prefix (brokers know only principals of type User)";
-  if (/^[a-z]+=.*(?<!\\), /i.test(name)) return "is not a subject as brokers see it: remove the spaces after commas";
-  if (name.includes(",") && !name.includes("=")) return "is a list; specify one user at a time";
-  return nameProblem(name);
-}
 
 /** @throws TidemarkError BAD_INPUT when there is a problem. */
 export function rejectName(problem: string | null, { what, name }: { what: string; name: string }): void {
@@ -60,35 +17,12 @@ export function rejectName(problem: string | null, { what, name }: { what: strin
   throw new TidemarkError("BAD_INPUT", `${what} ${JSON.stringify(name)} ${problem} (${LITERAL_HINT})`);
 }
 
-function resourceProblem({ resourceType, resourceName: name, patternType }: AclRow): string | null {
-  const isPrefix = patternType === "PREFIXED";
-  if (name === EVERY_NAME) return isPrefix ? "is not a prefix; omit --prefix to match every name" : null;
-  // `acls list` shows a prefix with an ellipsis.
-  const [, stem] = /^([^*]+?)(?:\*|…)$/.exec(name) ?? [];
-  if (stem !== undefined) return `is not a pattern; for a prefix, write ${JSON.stringify(stem)} and --prefix`;
-  const problem = nameProblem(name);
-  if (problem !== null || resourceType !== "TOPIC") return problem;
-  // "." is not a topic name, but some start with it.
-  const isValid = topicNameProblem(isPrefix ? name.replace(/^\./, "_") : name) === null;
-  return isValid ? null : "matches no topic: a topic name has up to 249 ASCII letters, digits, '.', '_' and '-'";
-}
-
-function hostProblem(host: string): string | null {
-  if (host === EVERY_HOST) return null;
-  if (hostRange(host) === null) return "matches no client: it must be an IP address, a range such as 10.0.0.0/8, or *";
-  if (host === "0.0.0.0" || host === "::") return "matches no client: * stands for every address";
-  return /^::ffff:/i.test(host) ? "matches no client: write the IPv4 address without ::ffff:" : null;
-}
-
 /** @throws TidemarkError BAD_INPUT for an ACL that no request would match. */
 export function expectMatchable(row: AclRow): void {
-  const { resourceType, operation, host } = row;
   const user = userNameOf(row.principal);
   if (user !== EVERY_NAME) rejectName(userProblem(user), { what: "user", name: user });
-  rejectName(resourceProblem(row), { what: `--${spelled(resourceType)}`, name: row.resourceName });
-  rejectName(hostProblem(host), { what: "--host", name: host });
-  const checked = CHECKED[resourceType] ?? [];
-  if (operation === "ALL" || checked.includes(operation)) return;
-  const says = `brokers never check ${spelled(operation)} on a ${spelled(resourceType)}`;
-  throw new TidemarkError("BAD_INPUT", `${says}; use ${checked.map(spelled).join(", ")} or all`);
+  rejectName(resourceProblem(row, "--prefix"), { what: `--${spelled(row.resourceType)}`, name: row.resourceName });
+  rejectName(aclHostProblem(row.host), { what: "--host", name: row.host });
+  const problem = operationProblem(row);
+  if (problem !== null) throw new TidemarkError("BAD_INPUT", problem);
 }

@@ -1,24 +1,22 @@
 import { TidemarkError } from "#base/errors.ts";
+import { nameProblem, userNameOf, userProblem } from "#contract/matchable.ts";
 import {
-  type QuotaChange,
   type QuotaEntity,
   quotaEntityKey,
   type QuotaKey,
   quotaKeys,
-  quotaProblem,
   type QuotaType,
   quotaTypes,
   type QuotaValues,
 } from "#contract/quotas.ts";
 import { withAdmin } from "../client/with-admin.ts";
-import { describeClientQuotas } from "../../broker/wire/apis/48-describe-client-quotas.ts";
-import { alterClientQuotas } from "../../broker/wire/apis/49-alter-client-quotas.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
+import { alterQuotas, quotasOf } from "../../client/admin/quota-requests.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { assignments } from "../terminal/key-values.ts";
 import { type Output, print } from "../terminal/table.ts";
-import { nameProblem, rejectName, userNameOf, userProblem } from "./matchable.ts";
+import { rejectName } from "./matchable.ts";
 
 interface QuotaOptions extends ClientOptions {
   readonly output: Output;
@@ -76,30 +74,15 @@ const wordsFor = (entity: QuotaEntity): string =>
 const rowsOf = ({ entity, quotas }: Quota): string[][] =>
   Object.entries(quotas).map(([key, value]) => [wordsFor(entity), key, String(value)]);
 
-async function quotasOf(client: AdminClient): Promise<Quota[]> {
-  const { entries } = await client.request(describeClientQuotas, { components: [], strict: false });
-  const quotas = (entries ?? []).map(
-    ({ entity, values }): Quota => ({
-      entity: Object.fromEntries(entity.map(({ entityType, entityName }) => [entityType, entityName])),
-      quotas: Object.fromEntries(values.map(({ key, value }) => [key, value])),
-    }),
-  );
+async function sortedQuotas(client: AdminClient): Promise<Quota[]> {
+  const quotas = (await quotasOf(client)).map(({ entity, values }): Quota => ({ entity, quotas: values }));
   return quotas.sort((a, b) => (wordsFor(a.entity) < wordsFor(b.entity) ? -1 : 1));
-}
-
-/** @throws TidemarkError BAD_INPUT for what no cluster would take */
-async function alter(client: AdminClient, change: QuotaChange): Promise<void> {
-  const problem = quotaProblem(change);
-  if (problem !== null) throw new TidemarkError("BAD_INPUT", problem);
-  const entity = Object.entries(change.entity).map(([entityType, entityName]) => ({ entityType, entityName }));
-  const ops = Object.entries(change.values).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }));
-  await client.request(alterClientQuotas, { entries: [{ entity, ops }], validateOnly: false });
 }
 
 /** `tidemark quotas list`: every quota. */
 export async function listQuotas(options: ClientOptions & { readonly output: Output }): Promise<void> {
   endWithReader();
-  const quotas = await withAdmin(options, quotasOf);
+  const quotas = await withAdmin(options, sortedQuotas);
   print(options.output, { json: quotas, rows: [HEAD, ...quotas.flatMap(rowsOf)] });
 }
 
@@ -107,7 +90,7 @@ export async function listQuotas(options: ClientOptions & { readonly output: Out
 export async function setQuotas(words: readonly string[], options: QuotaOptions): Promise<void> {
   const quota: Quota = { entity: meantEntityIn(options), quotas: valuesIn(words) };
   if (options.literal !== true) expectMatchable(quota.entity);
-  await withAdmin(options, (client) => alter(client, { entity: quota.entity, values: { ...quota.quotas } }));
+  await withAdmin(options, (client) => alterQuotas(client, { entity: quota.entity, values: { ...quota.quotas } }));
   print(options.output, { json: quota, rows: [HEAD, ...rowsOf(quota)] });
 }
 
@@ -120,7 +103,7 @@ export async function removeQuotas(named: readonly string[], options: QuotaOptio
     throw new TidemarkError("BAD_INPUT", `${unknown} is not a quota; use one of ${Object.keys(quotaKeys).join(", ")}`);
   }
   const removed = await withAdmin(options, async (client) => {
-    const stored = new Map((await quotasOf(client)).map(({ entity, quotas }) => [quotaEntityKey(entity), quotas]));
+    const stored = new Map((await quotasOf(client)).map(({ entity, values }) => [quotaEntityKey(entity), values]));
     const entity = entities.find((one) => stored.has(quotaEntityKey(one))) ?? entities[0]!;
     const held = stored.get(quotaEntityKey(entity)) ?? {};
     const keys = (Object.keys(held) as QuotaKey[]).filter((key) => named.length === 0 || named.includes(key));
@@ -128,7 +111,7 @@ export async function removeQuotas(named: readonly string[], options: QuotaOptio
       const says = `no such quota exists for ${wordsFor(entity)}; see \`tidemark quotas list\``;
       throw new TidemarkError("BAD_INPUT", says);
     }
-    await alter(client, { entity, values: Object.fromEntries(keys.map((key) => [key, null])) });
+    await alterQuotas(client, { entity, values: Object.fromEntries(keys.map((key) => [key, null])) });
     return { entity, quotas: Object.fromEntries(keys.map((key) => [key, held[key]])) } as Quota;
   });
   print(options.output, { json: { removed }, rows: rowsOf(removed).map((row) => ["removed:", ...row]) });

@@ -1,0 +1,65 @@
+import { type AclRow, operations, patternTypes, permissions, resourceTypes } from "#contract/acls.ts";
+import { describeAcls } from "../../broker/wire/apis/29-describe-acls.ts";
+import { createAcls } from "../../broker/wire/apis/30-create-acls.ts";
+import { deleteAcls } from "../../broker/wire/apis/31-delete-acls.ts";
+import type { AdminClient } from "./admin-client.ts";
+
+const ANY = 1;
+
+const wordOf = <W extends string>(words: Readonly<Record<W, number>>, number: number): W =>
+  (Object.keys(words) as W[]).find((word) => words[word] === number)!;
+
+/** Every ACL. Fails with SECURITY_DISABLED if the cluster has no authorizer. */
+export async function aclsOf(client: AdminClient): Promise<AclRow[]> {
+  const { resources } = await client.request(describeAcls, {
+    resourceTypeFilter: ANY,
+    resourceNameFilter: null,
+    patternTypeFilter: ANY,
+    principalFilter: null,
+    hostFilter: null,
+    operation: ANY,
+    permissionType: ANY,
+  });
+  return resources.flatMap(({ resourceType, resourceName, patternType, acls }) =>
+    acls.map(
+      ({ principal, host, operation, permissionType }): AclRow => ({
+        resourceType: wordOf(resourceTypes, resourceType),
+        resourceName,
+        patternType: wordOf(patternTypes, patternType),
+        principal,
+        host,
+        operation: wordOf(operations, operation),
+        permission: wordOf(permissions, permissionType),
+      }),
+    ),
+  );
+}
+
+/** An ACL that exists already is not an error. */
+export async function storeAcls(client: AdminClient, rows: readonly AclRow[]): Promise<void> {
+  const creations = rows.map((row) => ({
+    resourceType: resourceTypes[row.resourceType],
+    resourceName: row.resourceName,
+    resourcePatternType: patternTypes[row.patternType],
+    principal: row.principal,
+    host: row.host,
+    operation: operations[row.operation],
+    permissionType: permissions[row.permission],
+  }));
+  await client.request(createAcls, { creations });
+}
+
+/** Deletes exactly this ACL. Returns whether it existed. */
+export async function deleteAcl(client: AdminClient, row: AclRow): Promise<boolean> {
+  const filter = {
+    resourceTypeFilter: resourceTypes[row.resourceType],
+    resourceNameFilter: row.resourceName,
+    patternTypeFilter: patternTypes[row.patternType],
+    principalFilter: row.principal,
+    hostFilter: row.host,
+    operation: operations[row.operation],
+    permissionType: permissions[row.permission],
+  };
+  const { filterResults } = await client.request(deleteAcls, { filters: [filter] });
+  return filterResults.some(({ matchingAcls }) => matchingAcls.length > 0);
+}

@@ -1,0 +1,60 @@
+import { TidemarkError } from "#base/errors.ts";
+import { describeConfigs } from "../../broker/wire/apis/32-describe-configs.ts";
+import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-alter-configs.ts";
+import { resourceTypes } from "../../broker/wire/resource-types.ts";
+import type { Infer } from "../../broker/wire/schema.ts";
+import type { Address } from "../network/dial.ts";
+import type { AdminClient } from "./admin-client.ts";
+import { explainMissing } from "./topic-requests.ts";
+
+export interface ConfigResource {
+  readonly kind: "topic" | "broker" | "group";
+  /** A broker's name is its id, or "" for the defaults of all brokers. */
+  readonly name: string;
+}
+
+export type ConfigEntry = Infer<typeof describeConfigs.response>["results"][number]["configs"][number];
+
+const SET = 0;
+const DELETE = 1;
+
+const onWire = ({ kind, name }: ConfigResource) => ({ resourceType: resourceTypes[kind], resourceName: name });
+
+/** Only a broker itself knows its own configuration. Undefined if any broker can handle the resource. */
+async function brokerFor(client: AdminClient, { kind, name }: ConfigResource): Promise<Address | undefined> {
+  if (kind !== "broker" || name === "") return undefined;
+  const broker = (await client.cluster([])).brokers.get(Number(name));
+  if (broker !== undefined) return broker;
+  throw new TidemarkError("PEER_UNREACHABLE", `broker ${name} is down or does not exist`);
+}
+
+/** Every config of the resource, sorted by key. `isDetailed` adds documentation and synonyms. */
+export async function configsOf(
+  client: AdminClient,
+  resource: ConfigResource,
+  { isDetailed = false } = {},
+): Promise<ConfigEntry[]> {
+  const request = (version: number) => ({
+    resources: [{ ...onWire(resource), configurationKeys: null }],
+    includeSynonyms: isDetailed,
+    includeDocumentation: isDetailed && version >= 3,
+  });
+  const broker = await brokerFor(client, resource);
+  const { results } = await client.call(
+    (kafka) => kafka.request(describeConfigs, request, broker),
+    explainMissing(resource.name),
+  );
+  return (results[0]?.configs ?? []).toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Applies all changes or none. A null value resets its key. */
+export async function alterConfigs(
+  client: AdminClient,
+  resource: ConfigResource,
+  changes: readonly (readonly [key: string, value: string | null])[],
+): Promise<void> {
+  const configs = changes.map(([name, value]) => ({ name, configOperation: value === null ? DELETE : SET, value }));
+  const request = { resources: [{ ...onWire(resource), configs }], validateOnly: false };
+  const broker = await brokerFor(client, resource);
+  await client.call((kafka) => kafka.request(incrementalAlterConfigs, request, broker), explainMissing(resource.name));
+}
