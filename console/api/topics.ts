@@ -1,1 +1,47 @@
-export interface TopicsApi {}
+import type { GroupState } from "./cluster-state.ts";
+import type { Problem } from "./problem.ts";
+import type { SettingsApi } from "./settings.ts";
+
+export const PARTITIONS_MAX = 100_000;
+export const REPLICAS_MAX = 32_767;
+/** The number of groups whose lag one request returns. */
+export const LAG_GROUPS_MAX = 100;
+
+export interface NewTopic {
+  readonly name: string;
+  /** Null selects the brokers' default. */
+  readonly partitions: number | null;
+  readonly replicationFactor: number | null;
+  readonly configs: Readonly<Record<string, string>>;
+}
+
+/** A value is null if the partition has no leader, or the leader did not report it. */
+export interface PartitionDetail {
+  readonly startOffset: number | null;
+  readonly endOffset: number | null;
+  /** Of the leader's replica. */
+  readonly sizeBytes: number | null;
+}
+
+/** The position of one group on one topic. */
+export interface TopicLag {
+  readonly id: string;
+  /** Null if the group's offsets or a partition's end offset could not be read. */
+  readonly lagRecords: number | null;
+  /** The number of partitions for which the group has an offset. */
+  readonly partitions: number | null;
+  readonly problem: Problem | null;
+}
+
+export interface TopicsApi extends SettingsApi {
+  /** By partition number. Sizes need DESCRIBE on the cluster; a request without it is an entry in the audit log. */
+  "topics.partitions": { input: { name: string; withSizes: boolean }; output: readonly PartitionDetail[] };
+  "topics.lags": {
+    input: { name: string; groups: readonly Pick<GroupState, "id" | "type">[] };
+    output: readonly TopicLag[];
+  };
+  "topics.create": { input: NewTopic; output: null };
+  /** `partitions` is the new total. */
+  "topics.grow": { input: { name: string; partitions: number }; output: null };
+  "topics.delete": { input: { name: string }; output: null };
+}

@@ -1,3 +1,91 @@
-import type { Route } from "../route.ts";
+import { type Check, flag, isObject, nullable, object, oneOf } from "#base/shape.ts";
+import { operations, patternTypes, permissions, resourceTypes } from "#contract/acls.ts";
+import { quotaKeys, quotaTypes } from "#contract/quotas.ts";
+import { aclsOf, deleteAcl, storeAcls } from "../../../client/admin/acl-requests.ts";
+import { alterQuotas, quotasOf } from "../../../client/admin/quota-requests.ts";
+import { deleteCredentials, randomPassword, storePassword, usersOf } from "../../../client/admin/user-requests.ts";
+import { kafkaErrorIn } from "../../../client/errors.ts";
+import { PASSWORD_LENGTH_MAX } from "../../api/access.ts";
+import { ProblemError } from "../../api/problem.ts";
+import { needing } from "../authorization.ts";
+import { change, query, type Route, type Viewer } from "../route.ts";
+import { listUpTo, protocolText, textUpTo } from "../topics/bounds.ts";
 
-export const accessRoutes: readonly Route[] = [];
+const noInput = object({});
+const password: Check = (value) => value !== "" && textUpTo(PASSWORD_LENGTH_MAX)(value);
+
+const acl = object({
+  resourceType: oneOf(...Object.keys(resourceTypes)),
+  resourceName: protocolText,
+  patternType: oneOf(...Object.keys(patternTypes)),
+  principal: protocolText,
+  host: protocolText,
+  operation: oneOf(...Object.keys(operations)),
+  permission: oneOf(...Object.keys(permissions)),
+});
+
+/** An object that has some of `keys`, and no others. */
+const someOf =
+  (keys: readonly string[], element: Check): Check =>
+  (value) =>
+    isObject(value) && Object.entries(value).every(([key, one]) => keys.includes(key) && element(one));
+
+const quotaChange = object({
+  entity: someOf(quotaTypes, nullable(protocolText)),
+  values: someOf(Object.keys(quotaKeys), nullable(Number.isFinite)),
+});
+
+const onCluster = <T>(viewer: Viewer, operation: string, requests: () => Promise<T>): Promise<T> =>
+  needing(viewer, [{ operation, resource: "cluster" }], requests);
+
+export const accessRoutes: readonly Route[] = [
+  query("access.users", noInput, (_, { viewer }) => onCluster(viewer, "DESCRIBE", () => usersOf(viewer.admin))),
+
+  query("access.acls", noInput, async (_, { viewer }) => {
+    try {
+      return { acls: await onCluster(viewer, "DESCRIBE", () => aclsOf(viewer.admin)) };
+    } catch (error) {
+      if (kafkaErrorIn(error)?.errorName === "SECURITY_DISABLED") return { acls: null };
+      throw error;
+    }
+  }),
+
+  query("access.quotas", noInput, (_, { viewer }) =>
+    onCluster(viewer, "DESCRIBE_CONFIGS", () => quotasOf(viewer.admin)),
+  ),
+
+  change(
+    "access.setPassword",
+    object({ user: protocolText, password: nullable(password), isNew: flag }),
+    async ({ user, password: given, isNew }, { viewer }) => {
+      const stored = given ?? randomPassword();
+      // ALTER implies the DESCRIBE with which the user is looked up first.
+      await onCluster(viewer, "ALTER", () => storePassword(viewer.admin, { user, password: stored, isNew }));
+      return { generated: given === null ? stored : null };
+    },
+  ),
+
+  change("access.deleteUser", object({ user: protocolText }), async ({ user }, { viewer }) => {
+    await onCluster(viewer, "ALTER", () => deleteCredentials(viewer.admin, user));
+    return null;
+  }),
+
+  change(
+    "access.addAcls",
+    object({ acls: listUpTo(Object.keys(operations).length, acl) }),
+    async ({ acls }, { viewer }) => {
+      await onCluster(viewer, "ALTER", () => storeAcls(viewer.admin, acls));
+      return null;
+    },
+  ),
+
+  change("access.removeAcl", object({ acl }), async ({ acl: row }, { viewer }) => {
+    if (await onCluster(viewer, "ALTER", () => deleteAcl(viewer.admin, row))) return null;
+    throw new ProblemError({ kind: "not-found", message: "this ACL does not exist any more" });
+  }),
+
+  change("access.changeQuotas", quotaChange, async ({ entity, values }, { viewer }) => {
+    await onCluster(viewer, "ALTER_CONFIGS", () => alterQuotas(viewer.admin, { entity, values }));
+    return null;
+  }),
+];

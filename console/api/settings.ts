@@ -1,0 +1,35 @@
+/** A topic, or a broker by its id. The broker "" stands for the defaults of all brokers. */
+export interface SettingsResource {
+  readonly kind: "topic" | "broker";
+  readonly name: string;
+}
+
+/** From the most specific to the least. `static`: a broker's configuration at its start. */
+export type SettingSource = "topic" | "broker" | "all-brokers" | "static" | "default" | "unknown";
+
+export interface Setting {
+  readonly key: string;
+  /** Null if the key has no value, or is sensitive. */
+  readonly value: string | null;
+  readonly source: SettingSource;
+  readonly type: "boolean" | "number" | "list" | "text";
+  readonly isReadOnly: boolean;
+  readonly isSensitive: boolean;
+  /** Plain text. */
+  readonly documentation: string | null;
+  /** The valid values, if they are few and known. */
+  readonly choices: readonly string[] | null;
+  /** The setting that applies after a reset. Its key may be a broker's, in another unit. */
+  readonly fallback: { readonly key: string; readonly value: string | null; readonly source: SettingSource } | null;
+}
+
+export interface SettingsApi {
+  /** Sorted by key. */
+  "settings.describe": { input: { resource: SettingsResource }; output: readonly Setting[] };
+  /** A null value resets the key. */
+  "settings.change": { input: { resource: SettingsResource; key: string; value: string | null }; output: null };
+}
+
+/** The source of the values that are set on `resource` itself, and can therefore be reset there. */
+export const ownSourceOf = ({ kind, name }: SettingsResource): SettingSource =>
+  kind === "topic" ? "topic" : name === "" ? "all-brokers" : "broker";

@@ -1,0 +1,74 @@
+import { configSources, configTypeNumbers } from "#contract/config-description.ts";
+import { brokerConfigKeys, topicConfigKeys } from "#contract/config-keys.ts";
+import { alterConfigs, type ConfigEntry, configsOf } from "../../../client/admin/config-requests.ts";
+import type { NeededAcl } from "../../api/missing-acl.ts";
+import type { Setting, SettingSource, SettingsResource } from "../../api/settings.ts";
+import { needing } from "../authorization.ts";
+import type { Viewer } from "../route.ts";
+
+const SOURCES: Readonly<Record<number, SettingSource>> = {
+  [configSources.topic]: "topic",
+  [configSources.dynamicBroker]: "broker",
+  [configSources.dynamicDefaultBroker]: "all-brokers",
+  [configSources.staticBroker]: "static",
+  [configSources.default]: "default",
+};
+
+/** Apache Kafka has this type; Tidemark has no key of it. */
+const SHORT = 4;
+const TYPES: Readonly<Record<number, Setting["type"]>> = {
+  [configTypeNumbers.boolean]: "boolean",
+  [configTypeNumbers.int]: "number",
+  [SHORT]: "number",
+  [configTypeNumbers.long]: "number",
+  [configTypeNumbers.double]: "number",
+  [configTypeNumbers.list]: "list",
+};
+
+const ENTITIES: Readonly<Record<string, string>> = { lt: "<", gt: ">", amp: "&", quot: '"', nbsp: " " };
+
+/** Apache Kafka writes its documentation in HTML. */
+const plainText = (html: string): string =>
+  html
+    .replaceAll(/<\/?(?:p|br|ul|ol|li|pre)\b[^<>]*>/gi, " ")
+    .replaceAll(/<\/?(?:a|b|i|em|strong|code)\b[^<>]*>/gi, "")
+    .replaceAll(/&(lt|gt|amp|quot|nbsp);/g, (_, name: string) => ENTITIES[name]!)
+    .replaceAll(/\s+/g, " ")
+    .trim();
+
+export function settingOf(entry: ConfigEntry, kind: SettingsResource["kind"]): Setting {
+  const type = TYPES[entry.configType] ?? "text";
+  const known = (kind === "topic" ? topicConfigKeys : brokerConfigKeys).get(entry.name);
+  // The first synonym is the setting in effect.
+  const next = entry.synonyms[1];
+  return {
+    key: entry.name,
+    value: entry.isSensitive ? null : entry.value,
+    source: SOURCES[entry.configSource] ?? "unknown",
+    type,
+    isReadOnly: entry.readOnly,
+    isSensitive: entry.isSensitive,
+    documentation: plainText(entry.documentation ?? "") || null,
+    choices: type === "boolean" ? ["true", "false"] : (known?.oneOf ?? null),
+    fallback:
+      next === undefined || entry.isSensitive
+        ? null
+        : { key: next.name, value: next.value, source: SOURCES[next.source] ?? "unknown" },
+  };
+}
+
+const aclFor = ({ kind, name }: SettingsResource, operation: string): NeededAcl =>
+  kind === "topic" ? { operation, resource: "topic", name } : { operation, resource: "cluster" };
+
+export async function describeSettings(viewer: Viewer, resource: SettingsResource): Promise<Setting[]> {
+  const entries = await needing(viewer, [aclFor(resource, "DESCRIBE_CONFIGS")], () =>
+    configsOf(viewer.admin, resource, { isDetailed: true }),
+  );
+  return entries.map((entry) => settingOf(entry, resource.kind));
+}
+
+export const changeSetting = (
+  viewer: Viewer,
+  { resource, key, value }: { resource: SettingsResource; key: string; value: string | null },
+): Promise<void> =>
+  needing(viewer, [aclFor(resource, "ALTER_CONFIGS")], () => alterConfigs(viewer.admin, resource, [[key, value]]));
