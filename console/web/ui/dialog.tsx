@@ -1,0 +1,118 @@
+/* Dialogs and the side panel. Each is open for as long as it is rendered. */
+import "./dialog.css";
+import { X } from "lucide-preact";
+import type { ComponentChildren, RefObject, VNode } from "preact";
+import { useEffect, useId, useLayoutEffect, useRef } from "preact/hooks";
+import { printable } from "#base/printable.ts";
+import { useAction } from "../lib/use-call.ts";
+import { Button } from "./button.tsx";
+import { EquivalentCommand } from "./code.tsx";
+import { ProblemNotice } from "./states.tsx";
+
+interface DialogProps {
+  readonly title: string;
+  readonly onClose: () => void;
+  readonly isWide?: boolean;
+  readonly children: ComponentChildren;
+}
+
+/** Returns the focus to where it was when the component appeared, unless the user has moved it elsewhere. */
+function useFocusReturn(container: RefObject<HTMLElement | null>): void {
+  useLayoutEffect(() => {
+    const [opener, element] = [document.activeElement, container.current];
+    return () => {
+      const { activeElement, body } = document;
+      const hadFocus = activeElement === body || element?.contains(activeElement) === true;
+      // A modal dialog keeps the rest of the page inert until it has been removed.
+      if (hadFocus && opener instanceof HTMLElement) queueMicrotask(() => opener.focus());
+    };
+  }, []);
+}
+
+/** Opens the `dialog` element that gets the returned ref, and focuses its first field. */
+export function useModal(): RefObject<HTMLDialogElement | null> {
+  const dialog = useRef<HTMLDialogElement | null>(null);
+  useFocusReturn(dialog);
+  useLayoutEffect(() => {
+    dialog.current?.showModal();
+    dialog.current?.querySelector<HTMLElement>("input:not([type=radio]), input:checked, select, textarea")?.focus();
+  }, []);
+  return dialog;
+}
+
+function Heading({ id, title, onClose }: { id: string; title: string; onClose: () => void }): VNode {
+  return (
+    <div class="dialog-head">
+      <h2 id={id}>{printable(title)}</h2>
+      <Button kind="quiet" icon={X} label="Close" onClick={onClose} />
+    </div>
+  );
+}
+
+/** Put its buttons into a `<div class="dialog-actions">`. */
+export function Dialog({ title, onClose, isWide = false, children }: DialogProps): VNode {
+  const [dialog, id] = [useModal(), useId()];
+  return (
+    <dialog ref={dialog} class={isWide ? "dialog dialog-wide" : "dialog"} aria-labelledby={id} onClose={onClose}>
+      <Heading id={id} title={title} onClose={onClose} />
+      <div class="stack">{children}</div>
+    </dialog>
+  );
+}
+
+interface FormDialogProps extends DialogProps {
+  readonly submitLabel: string;
+  /** A failure is shown in the dialog, which keeps its input. On success, call `onClose` or show the next step. */
+  readonly onSubmit: () => Promise<unknown>;
+  /** The equivalent command; null while the input is incomplete. */
+  readonly command: string | null;
+  readonly isDestructive?: boolean;
+  readonly canSubmit?: boolean;
+  /** A button on the left, such as Back. */
+  readonly extraAction?: ComponentChildren;
+}
+
+export function FormDialog(props: FormDialogProps): VNode {
+  const { submitLabel, onSubmit, command, isDestructive = false, canSubmit = true, onClose } = props;
+  const { run, isBusy, problem } = useAction();
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (canSubmit) run(onSubmit);
+  };
+  return (
+    <Dialog title={props.title} onClose={onClose} isWide={props.isWide ?? false}>
+      <form class="stack" onSubmit={submit} aria-busy={isBusy}>
+        {props.children}
+        {command !== null && <EquivalentCommand command={command} />}
+        {problem !== null && <ProblemNotice problem={problem} />}
+        <div class="dialog-actions">
+          <div class="dialog-extra">{props.extraAction}</div>
+          <Button onClick={onClose}>Cancel</Button>
+          <Button type="submit" kind={isDestructive ? "danger" : "primary"} isDisabled={isBusy || !canSubmit}>
+            {submitLabel}
+          </Button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}
+
+/** Details on the right of the page, which stays usable. On a narrow screen it covers the page. Escape closes it. */
+export function SidePanel({ title, onClose, children }: Omit<DialogProps, "isWide">): VNode {
+  const [panel, id] = [useRef<HTMLElement | null>(null), useId()];
+  useFocusReturn(panel);
+  useLayoutEffect(() => panel.current?.focus(), []);
+  useEffect(() => {
+    const closeOnEscape = ({ key }: KeyboardEvent): void => {
+      if (key === "Escape" && document.querySelector("dialog[open]") === null) onClose();
+    };
+    addEventListener("keydown", closeOnEscape);
+    return () => removeEventListener("keydown", closeOnEscape);
+  }, [onClose]);
+  return (
+    <section ref={panel} class="side-panel" aria-labelledby={id} tabIndex={-1}>
+      <Heading id={id} title={title} onClose={onClose} />
+      <div class="stack">{children}</div>
+    </section>
+  );
+}
