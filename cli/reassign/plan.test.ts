@@ -1,5 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
-import { type Assigned, copyBytesOf, type Move, type PlanInput, plan, type Candidate } from "./plan.ts";
+import type { Assigned, Candidate } from "../../client/admin/reassign-admin.ts";
+import { copyBytesOf, type Move, type PlanInput, plan } from "./plan.ts";
 
 const candidates = (...racks: (string | null)[]): Candidate[] => racks.map((rack, id) => ({ id, rack }));
 const plain = (count: number): Candidate[] => candidates(...Array.from({ length: count }, () => null));

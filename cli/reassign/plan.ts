@@ -1,18 +1,5 @@
+import type { Assigned, Candidate } from "../../client/admin/reassign-admin.ts";
 import { type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
-
-/** A broker that may be given replicas. */
-export interface Candidate {
-  readonly id: number;
-  /** Brokers without one are each a rack of their own. */
-  readonly rack: string | null;
-}
-
-/** A partition, with the assignment that it has or is on its way to. The preferred leader comes first. */
-export interface Assigned extends TopicPartition {
-  readonly replicas: readonly number[];
-  /** What one copy of it takes; null when nobody could say. */
-  readonly sizeBytes: number | null;
-}
 
 export interface Move extends TopicPartition {
   readonly from: readonly number[];

@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import type { Progressing } from "./admin.ts";
+import type { Progressing } from "../../client/admin/reassign-admin.ts";
 import { ReassignProgress } from "./progress.ts";
 
 const moving = (partition: number, missingBytes: number | null, totalBytes: number | null = 1000): Progressing => ({

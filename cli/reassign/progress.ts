@@ -1,6 +1,6 @@
 import { topicPartitionKey } from "../../client/topic-partition.ts";
 import { barText, bytesText, spanText } from "../terminal/units.ts";
-import type { Progressing } from "./admin.ts";
+import type { Progressing } from "../../client/admin/reassign-admin.ts";
 
 interface Leg {
   totalBytes: number;

@@ -6,9 +6,16 @@ import { readText, writeNewText } from "../local/files.ts";
 import { endWithReader, FAILED, warn } from "../terminal/exit.ts";
 import { idCell, type Output, print } from "../terminal/table.ts";
 import { bytesText } from "../terminal/units.ts";
-import { type Outcome, ReassignAdmin, THROTTLE_KEY } from "./admin.ts";
+import {
+  type Assigned,
+  type Candidate,
+  type Outcome,
+  type ReassignAdmin,
+  THROTTLE_KEY,
+} from "../../client/admin/reassign-admin.ts";
 import { readReassignments, reassignmentJson, type Target } from "./file.ts";
-import { type Assigned, copyBytesOf, type Move, plan, type Candidate, without } from "./plan.ts";
+import { copyBytesOf, type Move, plan, without } from "./plan.ts";
+import { withReassignAdmin } from "./with-reassign-admin.ts";
 
 export interface ReassignOptions extends ClientOptions {
   readonly output: Output;
@@ -41,7 +48,7 @@ const bad = (message: string): TidemarkError => new TidemarkError("BAD_INPUT", m
 /** `tidemark reassign plan`: what would move so that all is even; changes nothing. */
 export async function planMoves(options: PlanOptions): Promise<void> {
   endWithReader();
-  const moves = await ReassignAdmin.with(options, async (admin) => {
+  const moves = await withReassignAdmin(options, async (admin) => {
     const { candidates, partitions } = await admin.layout();
     const wanted = options.topic.length === 0 ? partitions : ofTopics(partitions, options.topic);
     const others = without(partitions, wanted);
@@ -99,7 +106,7 @@ function printMoves(output: Output, moves: readonly Move[], json: unknown): void
 export async function startMoves(file: string | undefined, options: StartOptions): Promise<void> {
   endWithReader();
   const targets = targetsOf(file, options);
-  await ReassignAdmin.with(options, async (admin) => {
+  await withReassignAdmin(options, async (admin) => {
     if (options.throttle !== undefined) await throttle(admin, options.throttle);
     report(options.output, await admin.alter(targets), "is being reassigned");
   });
@@ -134,7 +141,7 @@ function readTargets(file: string): Target[] {
 export async function cancelMoves(file: string | undefined, options: CancelOptions): Promise<void> {
   endWithReader();
   const isChosen = chosenBy(file, options);
-  await ReassignAdmin.with(options, async (admin) => {
+  await withReassignAdmin(options, async (admin) => {
     const moving = (await admin.inProgress()).filter(isChosen);
     if (moving.length === 0) throw new TidemarkError("REFUSED", "no matching reassignment is in progress");
     report(
@@ -165,7 +172,7 @@ export async function electPreferredLeaders(options: ReassignOptions & OnePartit
   endWithReader();
   const { topic, partition } = options;
   if (partition !== undefined && topic === undefined) throw bad("--partition requires --topic");
-  await ReassignAdmin.with(options, async (admin) => {
+  await withReassignAdmin(options, async (admin) => {
     const outcomes = await admin.elect(topic === undefined ? null : await placesAt(admin, topic, partition));
     if (outcomes.length > 0 || options.output === "json")
       return report(options.output, outcomes, "is led by its preferred leader");

@@ -5,9 +5,10 @@ import { endWithReader, INTERRUPTED } from "../terminal/exit.ts";
 import { StatusLine } from "../terminal/progress-line.ts";
 import { idCell, print } from "../terminal/table.ts";
 import { barText, bytesText } from "../terminal/units.ts";
-import { type Progressing, ReassignAdmin } from "./admin.ts";
+import type { Progressing } from "../../client/admin/reassign-admin.ts";
 import { ReassignProgress } from "./progress.ts";
 import type { ReassignOptions } from "./reassign.ts";
+import { withReassignAdmin } from "./with-reassign-admin.ts";
 
 interface MovesOptions extends ReassignOptions {
   readonly topic?: string;
@@ -21,7 +22,7 @@ const RETRY_BUDGET_MS = 30_000;
 /** `tidemark reassign status`: what moves and how far it is; with `--watch` until nothing does. */
 export async function showMoves(options: MovesOptions): Promise<void> {
   endWithReader();
-  await ReassignAdmin.with(options, async (admin) => {
+  await withReassignAdmin(options, async (admin) => {
     const look = async (): Promise<Progressing[]> =>
       (await admin.progress()).filter(({ topic }) => options.topic === undefined || topic === options.topic);
     const first = await look();

@@ -1,16 +1,27 @@
 import { kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { withAdmin } from "../client/with-admin.ts";
 import { describeLogDirs } from "../../broker/wire/apis/35-describe-log-dirs.ts";
 import { electLeaders } from "../../broker/wire/apis/43-elect-leaders.ts";
 import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-alter-configs.ts";
 import { alterPartitionReassignments } from "../../broker/wire/apis/45-alter-partition-reassignments.ts";
 import { listPartitionReassignments } from "../../broker/wire/apis/46-list-partition-reassignments.ts";
-import type { AdminClient } from "../../client/admin/admin-client.ts";
-import type { ClientOptions } from "../client/broker-access.ts";
-import { denialText } from "../../client/errors.ts";
-import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../../client/topic-partition.ts";
-import type { Assigned, Candidate } from "./plan.ts";
+import type { AdminClient } from "./admin-client.ts";
+import { denialText } from "../errors.ts";
+import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../topic-partition.ts";
+
+/** A broker that may be given replicas. */
+export interface Candidate {
+  readonly id: number;
+  /** Brokers without one are each a rack of their own. */
+  readonly rack: string | null;
+}
+
+/** A partition with its current or target assignment. The preferred leader comes first. */
+export interface Assigned extends TopicPartition {
+  readonly replicas: readonly number[];
+  /** Of one replica; null if no broker reported it. */
+  readonly sizeBytes: number | null;
+}
 
 /** A partition reassignment in progress. */
 interface Reassignment extends TopicPartition {
@@ -49,16 +60,12 @@ const ALL_BROKERS = { resourceType: 4, resourceName: "" } as const;
 const SET = 0;
 const PREFERRED_ELECTION = 0;
 
-/** What the commands that move partitions ask of brokers. */
+/** The requests for reassignments and preferred leader elections. */
 export class ReassignAdmin {
   readonly #client: AdminClient;
 
   constructor(client: AdminClient) {
     this.#client = client;
-  }
-
-  static with<T>(options: ClientOptions, use: (admin: ReassignAdmin) => Promise<T>): Promise<T> {
-    return withAdmin(options, (client) => use(new ReassignAdmin(client)));
   }
 
   async layout(): Promise<ClusterLayout> {

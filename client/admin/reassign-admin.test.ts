@@ -1,7 +1,7 @@
 import { expect, test } from "@jest/globals";
 import { TidemarkError } from "#base/errors.ts";
-import type { AdminClient } from "../../client/admin/admin-client.ts";
-import { ReassignAdmin } from "./admin.ts";
+import type { AdminClient } from "./admin-client.ts";
+import { ReassignAdmin } from "./reassign-admin.ts";
 
 test("of a plan that brokers take a part of before they are gone, what they took is told", async () => {
   const targets = Array.from({ length: 1500 }, (_, partition) => ({ topic: "t", partition, replicas: [1] }));
