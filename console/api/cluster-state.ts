@@ -8,6 +8,8 @@ export interface BrokerState {
   readonly rack: string | null;
   /** When `isAlive` was seen to change. */
   readonly sinceMs: number | null;
+  /** Of its replicas of the visible topics. */
+  readonly sizeBytes: number | null;
 }
 
 /**
@@ -23,7 +25,14 @@ export interface PartitionState {
   readonly leaderEpoch: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
+  /** Never `under-min-isr` while the topic's `minIsr` is not known. */
   readonly health: Health;
+  /** The replicas that a reassignment adds, until they join the ISR. */
+  readonly adding?: readonly number[];
+  /** The replicas that are damaged or have failed. */
+  readonly damaged?: readonly number[];
+  /** Some records are damaged on every replica. */
+  readonly isUnreadable?: true;
 }
 
 /** A Kafka ACL operation, named as in common/contract/acls.ts: `READ`, `ALTER_CONFIGS`. */
@@ -63,6 +72,7 @@ export interface GroupState {
 /** Totals over the visible topics and groups. */
 export interface Sample {
   readonly atMs: number;
+  /** Without internal topics. */
   readonly recordsPerSecond: number | null;
   readonly sizeBytes: number | null;
   readonly greatestLagRecords: number | null;
@@ -93,9 +103,11 @@ export interface ClusterState {
   readonly topics: readonly TopicState[];
   /** By id. */
   readonly groups: readonly GroupState[];
+  /** False in the first states, which have only metadata: `groups` is empty then, and all figures are null. */
+  readonly isMeasured: boolean;
   /** What the principal may do with the cluster resource. */
   readonly operations: readonly AllowedOperation[] | null;
-  /** The last hour, oldest first. Time without samples is a gap. */
+  /** The last hour, oldest first, about one sample in five seconds. Time without samples is a gap. */
   readonly history: readonly Sample[];
   /** Newest first. */
   readonly timeline: readonly TimelineEntry[];
