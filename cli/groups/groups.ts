@@ -1,4 +1,3 @@
-import { TidemarkError } from "#base/errors.ts";
 import { withAdmin } from "../client/with-admin.ts";
 import type { Committed } from "../../client/group-offsets.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
@@ -6,6 +5,7 @@ import { byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../../
 import { endWithReader } from "../terminal/exit.ts";
 import { type Output, print, printLine } from "../terminal/table.ts";
 import { GroupAdmin, type GroupView, hasMembers, noSuchGroup } from "../../client/admin/group-admin.ts";
+import { partitionsToReset, planReset } from "../../client/admin/offset-reset.ts";
 import { partitionLag } from "../../client/admin/partition-lag.ts";
 import { resetTarget } from "./reset-target.ts";
 
@@ -96,30 +96,15 @@ export async function resetGroup(id: string, options: ResetOptions): Promise<voi
   await withGroupAdmin(options, async (admin) => {
     const group = await admin.describe(id);
     if (group !== null && group.members.length > 0) throw hasMembers(id);
-    const count = await admin.partitionCount(options.topic);
-    if (options.partition !== undefined && options.partition >= count) {
-      const says = `topic ${options.topic} has partitions 0 to ${count - 1}, not ${options.partition}`;
-      throw new TidemarkError("BAD_INPUT", says);
-    }
-    const all = Array.from({ length: count }, (_, partition) => ({ topic: options.topic, partition }));
-    const places = all.filter(({ partition }) => options.partition === undefined || partition === options.partition);
+    const only = options.partition === undefined ? null : [options.partition];
+    const places = await partitionsToReset(admin, options.topic, only);
     const kind = group?.kind ?? "classic";
-    const before = new Map((await admin.committed(id, kind)).map((one) => [topicPartitionKey(one), one.offset]));
-    const bounds = await admin.bounds(places);
-    const atTime = target.kind === "time" ? await admin.at(places, target.timestampMs) : new Map<string, bigint>();
-    const after = places.map((place) => {
-      const { beginning, end } = bounds.get(topicPartitionKey(place)) ?? { beginning: 0n, end: 0n };
-      const committed = before.get(topicPartitionKey(place)) ?? null;
-      return {
-        ...place,
-        offset: target.offset({ beginning, end, committed, atTime: atTime.get(topicPartitionKey(place)) ?? end }),
-      };
-    });
-    if (options.dryRun !== true) await admin.commit(id, kind, after);
-    const changes = after.map(({ topic, partition, offset }) => ({
+    const planned = await planReset(admin, { id, kind, places, target });
+    if (options.dryRun !== true) await admin.commit(id, kind, planned);
+    const changes = planned.map(({ topic, partition, committed, offset }) => ({
       topic,
       partition,
-      before: before.get(topicPartitionKey({ topic, partition }))?.toString() ?? null,
+      before: committed?.toString() ?? null,
       after: offset.toString(),
     }));
     const rows = changes.map((one) => [one.topic, String(one.partition), one.before ?? "-", one.after]);

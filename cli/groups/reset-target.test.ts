@@ -1,10 +1,11 @@
 import { describe, expect, test } from "@jest/globals";
+import { targetOffset } from "../../client/admin/offset-reset.ts";
 import { resetTarget } from "./reset-target.ts";
 
 const known = { beginning: 10n, end: 100n, committed: 40n, atTime: 70n };
 const NOW_MS = 1_800_000_000_000;
 const at = (text: string, of: Partial<typeof known> | { committed: null } = {}): bigint =>
-  resetTarget(text, NOW_MS).offset({ ...known, ...of });
+  targetOffset(resetTarget(text, NOW_MS), { ...known, ...of });
 
 describe("where a group's offsets are reset to", () => {
   test("is an end of the log, an offset, or so far from what is committed", () => {
@@ -27,7 +28,7 @@ describe("where a group's offsets are reset to", () => {
   test("is a time, in milliseconds", () => {
     const target = resetTarget("2026-11-28T12:00:00.5Z", NOW_MS);
     expect(target).toMatchObject({ kind: "time", timestampMs: 1_795_867_200_500n });
-    expect(target.offset(known)).toBe(70n);
+    expect(targetOffset(target, known)).toBe(70n);
   });
 
   test.each([
@@ -44,7 +45,7 @@ describe("where a group's offsets are reset to", () => {
 
   test("is no time in milliseconds, which would skip all that there is", () => {
     expect(() => at("1795867200000")).toThrow(
-      "--to 1795867200000: the partition's end offset is 100; " +
+      "offset 1795867200000: the partition's end offset is 100; " +
         "if you meant a time in milliseconds, write 2026-11-28T12:00:00.000Z",
     );
     expect(at("1795867200000", { end: 1_800_000_000_000n })).toBe(1_795_867_200_000n);

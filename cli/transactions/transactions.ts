@@ -4,8 +4,8 @@ import type { ClientOptions } from "../client/broker-access.ts";
 import { endWithReader } from "../terminal/exit.ts";
 import { type Output, print, printLine } from "../terminal/table.ts";
 import { spanText } from "../terminal/units.ts";
-import { hangingOf, type OpenTransaction, ownerOf } from "../../client/admin/hanging-transactions.ts";
-import { TransactionAdmin, type TransactionView } from "../../client/admin/transaction-admin.ts";
+import { type OpenTransaction, ownerOf } from "../../client/admin/hanging-transactions.ts";
+import { isOpen, TransactionAdmin, type TransactionView } from "../../client/admin/transaction-admin.ts";
 
 interface TransactionOptions extends ClientOptions {
   readonly output: Output;
@@ -15,11 +15,6 @@ interface AbortOptions extends TransactionOptions {
   readonly topic?: string;
   readonly partition?: number;
 }
-
-const ONGOING = "Ongoing";
-
-/** A transaction that has begun, and whose partitions have not all heard how it ended. */
-const isOpen = ({ state }: TransactionView): boolean => state === ONGOING || state.startsWith("Prepare");
 
 const ageOf = (sinceMs: number | null): string =>
   sinceMs === null ? "-" : spanText(Math.max(0, Date.now() - sinceMs) / 1000);
@@ -92,24 +87,8 @@ const shownHanging = (hanging: readonly OpenTransaction[]) => ({
 export async function listHanging(options: TransactionOptions & { readonly topic: string[] }): Promise<void> {
   endWithReader();
   const topics = options.topic.length === 0 ? null : options.topic;
-  const { hanging } = await withTransactionAdmin(options, (admin) => look(admin, topics));
+  const { hanging } = await withTransactionAdmin(options, (admin) => admin.findHanging(topics));
   print(options.output, shownHanging(hanging));
-}
-
-interface Found {
-  readonly hanging: readonly OpenTransaction[];
-  /** What is open in the partitions, and whose coordinator will end it. */
-  readonly known: readonly TransactionView[];
-  readonly after: readonly OpenTransaction[];
-}
-
-/** The order is what makes the finding sure. */
-async function look(admin: TransactionAdmin, topics: readonly string[] | null): Promise<Found> {
-  const before = await admin.openIn(topics);
-  if (before.length === 0) return { hanging: [], known: [], after: [] };
-  const known = (await admin.list()).filter(isOpen);
-  const after = await admin.openIn(topics);
-  return { hanging: hangingOf({ before, known, after }), known, after };
 }
 
 /** `tidemark transactions abort`: ends the open transaction of an id, or what hangs in a partition. */
@@ -128,14 +107,7 @@ export async function abortTransactions(id: string | undefined, options: AbortOp
 }
 
 async function abortOpen(admin: TransactionAdmin, id: string, output: Output): Promise<void> {
-  const one = await admin.find(id);
-  if (one.state !== ONGOING) {
-    const why = isOpen(one)
-      ? `is already committing or aborting (${one.state})`
-      : `has no open transaction (${one.state})`;
-    throw new TidemarkError("REFUSED", `${id} ${why}; nothing was changed`);
-  }
-  await admin.abort(one);
+  await admin.abort(await admin.find(id));
   const says = `the transaction of ${id} is aborted; its producer is fenced and must be recreated`;
   print(output, { json: { aborted: id }, rows: [[says]] });
 }
@@ -145,7 +117,7 @@ async function abortHanging(
   place: { readonly topic: string; readonly partition: number },
   output: Output,
 ): Promise<void> {
-  const { hanging, known, after } = await look(admin, [place.topic]);
+  const { hanging, known, after } = await admin.findHanging([place.topic]);
   const isHere = (one: OpenTransaction): boolean => one.partition === place.partition;
   const found = hanging.filter(isHere);
   if (found.length === 0) {

@@ -3,12 +3,14 @@ import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { describeGroups } from "../../broker/wire/apis/15-describe-groups.ts";
 import { listGroups } from "../../broker/wire/apis/16-list-groups.ts";
 import { deleteGroups } from "../../broker/wire/apis/42-delete-groups.ts";
+import { offsetDelete } from "../../broker/wire/apis/47-offset-delete.ts";
 import { consumerGroupDescribe } from "../../broker/wire/apis/69-consumer-group-describe.ts";
 import { shareGroupDescribe } from "../../broker/wire/apis/77-share-group-describe.ts";
 import { describeShareGroupOffsets } from "../../broker/wire/apis/90-describe-share-group-offsets.ts";
 import { alterShareGroupOffsets } from "../../broker/wire/apis/91-alter-share-group-offsets.ts";
+import { deleteShareGroupOffsets } from "../../broker/wire/apis/92-delete-share-group-offsets.ts";
 import type { AdminClient, Explain } from "./admin-client.ts";
-import { denialText, throwIfError } from "../errors.ts";
+import { denialText, KafkaError, throwIfError } from "../errors.ts";
 import type { Connection } from "../network/connection.ts";
 import { type Committed, commitOffsets, fetchOffsets } from "../group-offsets.ts";
 import { int64Of } from "../messages.ts";
@@ -32,7 +34,7 @@ interface MemberView {
 }
 
 /** "consumer": of KIP-848. */
-type GroupKind = (typeof KINDS)[number];
+export type GroupKind = (typeof KINDS)[number];
 
 const KINDS = ["classic", "consumer", "share"] as const;
 
@@ -46,8 +48,18 @@ interface ListedGroup {
 export interface GroupView {
   readonly kind: GroupKind;
   readonly state: string;
+  /** `consumer`, `share`, or that of another use of the group protocol, such as `connect`. May be empty. */
+  readonly protocolType: string;
+  /** The assignor. */
   readonly protocol: string;
   readonly members: readonly MemberView[];
+  /** One bit for each ACL operation that the user may perform (KIP-430); negative if the broker does not say. */
+  readonly authorizedOperations: number;
+}
+
+export interface GroupOffset extends Committed {
+  /** Only share groups report it, because they finish records out of order (KIP-1226). */
+  readonly lag?: number;
 }
 
 const RETRY_BUDGET_MS = 10_000;
@@ -57,7 +69,7 @@ const MOVING: ReadonlySet<number> = new Set([
   kafkaErrors.NOT_COORDINATOR,
 ]);
 
-/** The requests of the group commands. */
+/** The requests that describe and change groups. */
 export class GroupAdmin {
   readonly #client: AdminClient;
 
@@ -79,11 +91,20 @@ export class GroupAdmin {
     return [...groups.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
-  /** Null when there is no such group. */
-  async describe(id: string): Promise<GroupView | null> {
-    const request = { groups: [id], includeAuthorizedOperations: false };
+  /** Null when there is no such group. Each type has its own request; `expected` is tried first. */
+  async describe(id: string, expected: GroupKind = "classic"): Promise<GroupView | null> {
+    // Only a classic group can have the empty id.
+    for (const kind of id === "" ? (["classic"] as const) : new Set([expected, ...KINDS])) {
+      const group = await (kind === "classic" ? this.#describeClassic(id) : this.#describeNew(id, kind));
+      if (group !== null) return group;
+    }
+    return null;
+  }
+
+  async #describeClassic(id: string): Promise<GroupView | null> {
+    const request = (version: number) => ({ groups: [id], includeAuthorizedOperations: version >= 3 });
     const group = await this.#atCoordinator(id, async (to) => (await to.send(describeGroups, request)).groups[0]!);
-    if (isGone(id, group.errorCode) || group.groupState === "Dead") return this.#describeNew(id);
+    if (isGone(id, group.errorCode) || group.groupState === "Dead") return null;
     const members = group.members.map((member) => ({
       id: member.memberId,
       instanceId: member.groupInstanceId ?? null,
@@ -91,36 +112,25 @@ export class GroupAdmin {
       host: member.clientHost.replace(/^\//, ""),
       partitions: assignedPartitions(group.protocolType, member.memberAssignment),
     }));
-    return { kind: "classic", state: group.groupState, protocol: group.protocolData, members };
+    const { groupState: state, protocolType, protocolData: protocol, authorizedOperations } = group;
+    return { kind: "classic", state, protocolType, protocol, members, authorizedOperations };
   }
 
   /** Describes a group of a type that DescribeGroups does not cover. */
-  async #describeNew(id: string): Promise<GroupView | null> {
-    const kind = (await this.list()).find((one) => one.id === id)?.kind;
-    if (kind === "consumer") return this.#describeConsumers(id);
-    return kind === "share" ? this.#describeSharing(id) : null;
-  }
-
-  async #describeConsumers(id: string): Promise<GroupView | null> {
-    const request = { groupIds: [id], includeAuthorizedOperations: false };
-    const group = await this.#atCoordinator(
-      id,
-      async (to) => (await to.send(consumerGroupDescribe, request)).groups[0]!,
-    );
-    if (isGone(id, group.errorCode)) return null;
-    const members = group.members.map(memberViewOf);
-    return { kind: "consumer", state: group.groupState, protocol: group.assignorName, members };
-  }
-
-  async #describeSharing(id: string): Promise<GroupView | null> {
-    const request = { groupIds: [id], includeAuthorizedOperations: false };
-    const group = await this.#atCoordinator(id, async (to) => (await to.send(shareGroupDescribe, request)).groups[0]!);
-    if (isGone(id, group.errorCode)) return null;
+  async #describeNew(id: string, kind: "consumer" | "share"): Promise<GroupView | null> {
+    const request = { groupIds: [id], includeAuthorizedOperations: true };
+    const group = await this.#atCoordinator<DescribedGroup>(id, async (to) => {
+      if (!to.supports(kind === "share" ? shareGroupDescribe : consumerGroupDescribe)) return UNSUPPORTED;
+      if (kind === "share") return (await to.send(shareGroupDescribe, request)).groups[0]!;
+      return (await to.send(consumerGroupDescribe, request)).groups[0]!;
+    });
+    if (group.errorCode === kafkaErrors.UNSUPPORTED_VERSION || isGone(id, group.errorCode)) return null;
+    const described = group.members.map(memberViewOf);
     // The JSON output of share groups has its keys in this order.
-    const members = group.members
-      .map(memberViewOf)
-      .map(({ instanceId, host, ...rest }) => ({ ...rest, instanceId, host }));
-    return { kind: "share", state: group.groupState, protocol: group.assignorName, members };
+    const members =
+      kind === "share" ? described.map(({ instanceId, host, ...rest }) => ({ ...rest, instanceId, host })) : described;
+    const { groupState: state, assignorName: protocol, authorizedOperations } = group;
+    return { kind, state, protocolType: kind, protocol, members, authorizedOperations };
   }
 
   /** Sends requests to the group's coordinator. Retries connection failures and thrown retriable errors. */
@@ -147,12 +157,12 @@ export class GroupAdmin {
   }
 
   /** A group's committed offsets. For a share group, the start offsets of its share partitions. */
-  async committed(id: string, kind: GroupKind): Promise<Committed[]> {
+  async committed(id: string, kind: GroupKind): Promise<GroupOffset[]> {
     const offsets = kind === "share" ? await this.#shareOffsets(id) : await this.#consumerOffsets(id);
     return offsets.filter(({ offset }) => offset >= 0n).sort(byTopicAndNumber);
   }
 
-  async #shareOffsets(id: string): Promise<readonly Committed[]> {
+  async #shareOffsets(id: string): Promise<readonly GroupOffset[]> {
     const request = { groups: [{ groupId: id, topics: null }] };
     const group = await this.#atCoordinator(
       id,
@@ -160,7 +170,9 @@ export class GroupAdmin {
     );
     if (isGone(id, group.errorCode)) return [];
     return group.topics.flatMap(({ topicName: topic, partitions }) =>
-      partitions.map((one) => ({ topic, partition: one.partitionIndex, offset: BigInt(one.startOffset) })),
+      partitions.map(({ partitionIndex: partition, startOffset, lag }) => {
+        return { topic, partition, offset: BigInt(startOffset), ...(lag < 0 ? {} : { lag }) };
+      }),
     );
   }
 
@@ -210,6 +222,20 @@ export class GroupAdmin {
     if (errorCode !== 0) throw explained(id)(kafkaErrorName(errorCode)) ?? refused(id, errorCode);
   }
 
+  /** Deletes committed offsets. A share group loses those of every partition of these topics. */
+  async deleteOffsets(id: string, kind: GroupKind, places: readonly TopicPartition[]): Promise<void> {
+    const topics = [...byTopic(places)].map(([name, ofTopic]) => ({
+      name,
+      partitions: ofTopic.map(({ partition }) => ({ partitionIndex: partition })),
+    }));
+    const names = topics.map(({ name }) => ({ topicName: name }));
+    const send = async (to: Connection): Promise<void> => {
+      if (kind === "share") throwIfError(await to.send(deleteShareGroupOffsets, { groupId: id, topics: names }));
+      else throwIfError(await to.send(offsetDelete, { groupId: id, topics }));
+    };
+    await this.#withCoordinator(id, send, explained(id));
+  }
+
   async delete(id: string): Promise<void> {
     await this.#withCoordinator(
       id,
@@ -228,6 +254,22 @@ interface DescribedMember {
   readonly assignment: { readonly topicPartitions: readonly { topicName: string; partitions: readonly number[] }[] };
 }
 
+interface DescribedGroup {
+  readonly errorCode: number;
+  readonly groupState: string;
+  readonly assignorName: string;
+  readonly members: readonly DescribedMember[];
+  readonly authorizedOperations: number;
+}
+
+const UNSUPPORTED: DescribedGroup = {
+  errorCode: kafkaErrors.UNSUPPORTED_VERSION,
+  groupState: "",
+  assignorName: "",
+  members: [],
+  authorizedOperations: -1,
+};
+
 const memberViewOf = (member: DescribedMember): MemberView => ({
   id: member.memberId,
   instanceId: member.instanceId ?? null,
@@ -238,8 +280,10 @@ const memberViewOf = (member: DescribedMember): MemberView => ({
   ),
 });
 
-const refused = (group: string, errorCode: number): TidemarkError =>
-  new TidemarkError("REFUSED", `group ${group}: ${denialText(kafkaErrorName(errorCode)) ?? kafkaErrorName(errorCode)}`);
+function refused(group: string, errorCode: number): TidemarkError {
+  const cause = new KafkaError(errorCode);
+  return new TidemarkError("REFUSED", `group ${group}: ${denialText(cause.errorName) ?? cause.errorName}`, { cause });
+}
 
 /** @throws TidemarkError REFUSED for any other error. */
 function isGone(group: string, errorCode: number): boolean {
@@ -251,7 +295,8 @@ const explained =
   (group: string) =>
   (error: string): TidemarkError | null => {
     if (error === "GROUP_ID_NOT_FOUND") return noSuchGroup(group);
-    return error === "NON_EMPTY_GROUP" || error === "UNKNOWN_MEMBER_ID" ? hasMembers(group) : null;
+    const isActive = ["NON_EMPTY_GROUP", "UNKNOWN_MEMBER_ID", "GROUP_SUBSCRIBED_TO_TOPIC"].includes(error);
+    return isActive ? hasMembers(group) : null;
   };
 
 export const hasMembers = (group: string): TidemarkError =>

@@ -8,12 +8,12 @@ import { describeTransactions } from "../../broker/wire/apis/65-describe-transac
 import { listTransactions } from "../../broker/wire/apis/66-list-transactions.ts";
 import type { Infer } from "../../broker/wire/schema.ts";
 import type { AdminClient, ClusterView } from "./admin-client.ts";
-import { denialText, kafkaErrorIn, throwIfError } from "../errors.ts";
+import { denialText, KafkaError, kafkaErrorIn, throwIfError } from "../errors.ts";
 import type { Address } from "../network/dial.ts";
 import type { Broker } from "../kafka-client.ts";
 import { RetryBudget } from "../retry-budget.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition } from "../topic-partition.ts";
-import type { KnownTransaction, OpenTransaction } from "./hanging-transactions.ts";
+import { hangingOf, type KnownTransaction, type OpenTransaction } from "./hanging-transactions.ts";
 
 /** A transactional id, with its last transaction. */
 export interface TransactionView extends KnownTransaction {
@@ -24,6 +24,20 @@ export interface TransactionView extends KnownTransaction {
   /** Null while no transaction is open. */
   readonly startMs: number | null;
 }
+
+interface HangingSearch {
+  readonly hanging: readonly OpenTransaction[];
+  /** The open transactions that coordinators know. */
+  readonly known: readonly TransactionView[];
+  /** The transactions that are open in the partitions. */
+  readonly after: readonly OpenTransaction[];
+}
+
+const ONGOING = "Ongoing";
+const OPEN_STATES = [ONGOING, "PrepareCommit", "PrepareAbort", "PrepareEpochFence"];
+
+/** Whether a transaction has started, and some of its partitions have no marker yet. */
+export const isOpen = ({ state }: TransactionView): boolean => OPEN_STATES.includes(state);
 
 const RETRY_BUDGET_MS = 10_000;
 /** Bounds the time that a broker needs for one request. */
@@ -44,7 +58,7 @@ const viewOf = (one: Described, at: number): TransactionView => ({
     .sort(byTopicAndNumber),
 });
 
-/** The requests of the transaction commands. */
+/** The requests that describe and abort transactions. */
 export class TransactionAdmin {
   readonly #client: AdminClient;
 
@@ -63,6 +77,18 @@ export class TransactionAdmin {
     });
   }
 
+  /**
+   * The transactions that have not completed, of the transactional ids that the user may describe. Unlike `list` it
+   * needs no ACL on `__transaction_state`, and omits the ids of a coordinator that is down.
+   */
+  listOpen(): Promise<TransactionView[]> {
+    return withRetries(async () => {
+      const { brokers } = await this.#client.cluster([]);
+      const lists = await Promise.all([...brokers].map(([id, broker]) => this.#listAt(id, broker, OPEN_STATES)));
+      return lists.flat().filter(isOpen);
+    });
+  }
+
   /** The leaders of `__transaction_state`: each coordinates the ids of its partitions. */
   async #coordinators(): Promise<{ leaders: readonly number[]; brokers: ReadonlyMap<number, Address> }> {
     const view = await this.#client.cluster([TRANSACTIONS_TOPIC]);
@@ -72,9 +98,9 @@ export class TransactionAdmin {
     return { leaders, brokers };
   }
 
-  async #listAt(id: number, broker: Address): Promise<TransactionView[]> {
+  async #listAt(id: number, broker: Address, stateFilters: readonly string[] = []): Promise<TransactionView[]> {
     const { transactionStates } = await this.#client.call((kafka) =>
-      kafka.send(broker, listTransactions, { stateFilters: [], producerIdFilters: [] }).then(throwIfError),
+      kafka.send(broker, listTransactions, { stateFilters, producerIdFilters: [] }).then(throwIfError),
     );
     const ids = transactionStates.map(({ transactionalId }) => transactionalId);
     const found: TransactionView[] = [];
@@ -115,8 +141,14 @@ export class TransactionAdmin {
   /**
    * Aborts the open transaction of an id with InitProducerId, on which the coordinator aborts the transaction
    * and fences the earlier producer.
+   * @throws TidemarkError REFUSED unless the transaction is ongoing.
    */
-  async abort({ transactionalId: id, timeoutMs }: TransactionView): Promise<void> {
+  async abort(transaction: TransactionView): Promise<void> {
+    const { transactionalId: id, timeoutMs, state } = transaction;
+    if (state !== ONGOING) {
+      const why = isOpen(transaction) ? "is already committing or aborting" : "has no open transaction";
+      throw new TidemarkError("REFUSED", `${id} ${why} (${state}); nothing was changed`);
+    }
     await withRetries(async () => {
       const coordinator = await this.#coordinatorOf(id);
       const request = { transactionalId: id, transactionTimeoutMs: timeoutMs };
@@ -130,12 +162,13 @@ export class TransactionAdmin {
       const view = await this.#client.cluster(topics);
       const places = [...view.topics].flatMap(([topic, rows]) => rows.map((row) => ({ topic, ...row })));
       const byLeader = Map.groupBy(places, ({ leader }) => leader);
-      const found = await Promise.all([...byLeader].map(([id, led]) => this.#openAt(brokerOf(view, id), led)));
+      const found = await Promise.all([...byLeader].map(([id, led]) => this.openAt(brokerOf(view, id), led)));
       return found.flat().sort(byTopicAndNumber);
     });
   }
 
-  async #openAt(broker: Address, places: readonly TopicPartition[]): Promise<OpenTransaction[]> {
+  /** Transactions that are open in these partitions of one leader. */
+  async openAt(broker: Address, places: readonly TopicPartition[]): Promise<OpenTransaction[]> {
     const asked = [...byTopic(places)].map(([name, of]) => ({
       name,
       partitionIndexes: of.map(({ partition }) => partition),
@@ -160,6 +193,15 @@ export class TransactionAdmin {
     );
   }
 
+  /** Searches these topics, or all (null), for hanging transactions. `hangingOf` depends on the order of the steps. */
+  async findHanging(topics: readonly string[] | null): Promise<HangingSearch> {
+    const before = await this.openIn(topics);
+    if (before.length === 0) return { hanging: [], known: [], after: [] };
+    const known = (await this.list()).filter(isOpen);
+    const after = await this.openIn(topics);
+    return { hanging: hangingOf({ before, known, after }), known, after };
+  }
+
   /** Writes the abort marker for a transaction that no coordinator knows. */
   async abortHanging(open: OpenTransaction): Promise<void> {
     const marker = {
@@ -181,7 +223,7 @@ export class TransactionAdmin {
       if (errorCode === 0) return;
       const name = kafkaErrorName(errorCode);
       const says = `${open.topic}-${open.partition}: the leader rejected the abort: ${denialText(name) ?? name}`;
-      throw new TidemarkError("REFUSED", says);
+      throw new TidemarkError("REFUSED", says, { cause: new KafkaError(errorCode) });
     });
   }
 }
