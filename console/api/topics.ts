@@ -1,5 +1,4 @@
 import type { GroupState } from "./cluster-state.ts";
-import type { Problem } from "./problem.ts";
 import type { SettingsApi } from "./settings.ts";
 
 export const PARTITIONS_MAX = 100_000;
@@ -30,12 +29,16 @@ export interface TopicLag {
   readonly lagRecords: number | null;
   /** The number of partitions for which the group has an offset. */
   readonly partitions: number | null;
-  readonly problem: Problem | null;
+  /** Why the offsets could not be read. */
+  readonly failure: string | null;
 }
 
 export interface TopicsApi extends SettingsApi {
-  /** By partition number. Sizes need DESCRIBE on the cluster; a request without it is an entry in the audit log. */
-  "topics.partitions": { input: { name: string; withSizes: boolean }; output: readonly PartitionDetail[] };
+  /**
+   * By partition number. Apache Kafka reports sizes only with DESCRIBE on the cluster, and logs each denial, so it is
+   * asked only if `mayDescribeCluster`.
+   */
+  "topics.partitions": { input: { name: string; mayDescribeCluster: boolean }; output: readonly PartitionDetail[] };
   "topics.lags": {
     input: { name: string; groups: readonly Pick<GroupState, "id" | "type">[] };
     output: readonly TopicLag[];

@@ -1,3 +1,59 @@
-import type { Route } from "../route.ts";
+import { type Check, flag, isObject, nullable, object, oneOf } from "#base/shape.ts";
+import { requestDeletion, requestPartitions, requestTopic } from "../../../client/admin/topic-requests.ts";
+import { LAG_GROUPS_MAX, PARTITIONS_MAX, REPLICAS_MAX } from "../../api/topics.ts";
+import { needing } from "../authorization.ts";
+import { change, query, type Route } from "../route.ts";
+import { countUpTo, listUpTo, protocolText } from "./bounds.ts";
+import { topicLags } from "./lags.ts";
+import { partitionDetails } from "./partitions.ts";
+import { changeSetting, describeSettings } from "./settings.ts";
 
-export const topicsRoutes: readonly Route[] = [];
+const CONFIGS_MAX = 128;
+
+const name = protocolText;
+const configs: Check = (value) => isObject(value) && listUpTo(2 * CONFIGS_MAX, name)(Object.entries(value).flat());
+const brokerId: Check = (value) => typeof value === "string" && /^[0-9]{0,10}$/.test(value);
+const topicResource = object({ kind: oneOf("topic"), name });
+const brokerResource = object({ kind: oneOf("broker"), name: brokerId });
+const resource: Check = (value) => topicResource(value) || brokerResource(value);
+const groups = listUpTo(LAG_GROUPS_MAX, object({ id: name, type: oneOf("classic", "consumer", "share") }));
+const newTopic = object({
+  name,
+  partitions: nullable(countUpTo(PARTITIONS_MAX)),
+  replicationFactor: nullable(countUpTo(REPLICAS_MAX)),
+  configs,
+});
+
+const onTopic = (operation: string, topic: string) => [{ operation, resource: "topic", name: topic }] as const;
+
+export const topicsRoutes: readonly Route[] = [
+  query("topics.partitions", object({ name, mayDescribeCluster: flag }), (input, { viewer }) =>
+    partitionDetails(viewer, input.name, input.mayDescribeCluster ? "log-dirs" : "details"),
+  ),
+
+  query("topics.lags", object({ name, groups }), (input, { viewer }) => topicLags(viewer, input)),
+
+  change("topics.create", newTopic, async (topic, { viewer }) => {
+    await needing(viewer, onTopic("CREATE", topic.name), () => requestTopic(viewer.admin, topic));
+    return null;
+  }),
+
+  change("topics.grow", object({ name, partitions: countUpTo(PARTITIONS_MAX) }), async (input, { viewer }) => {
+    await needing(viewer, onTopic("ALTER", input.name), () =>
+      requestPartitions(viewer.admin, input.name, input.partitions),
+    );
+    return null;
+  }),
+
+  change("topics.delete", object({ name }), async (input, { viewer }) => {
+    await needing(viewer, onTopic("DELETE", input.name), () => requestDeletion(viewer.admin, input.name));
+    return null;
+  }),
+
+  query("settings.describe", object({ resource }), (input, { viewer }) => describeSettings(viewer, input.resource)),
+
+  change("settings.change", object({ resource, key: name, value: nullable(name) }), async (input, { viewer }) => {
+    await changeSetting(viewer, input);
+    return null;
+  }),
+];

@@ -1,0 +1,139 @@
+/* The commands that do what the forms for topics, settings and access do. Passwords never appear in them. */
+import { shellCommand } from "#base/shell-command.ts";
+import { type AclRow, EVERY_HOST, EVERY_NAME, type ResourceType } from "#contract/acls.ts";
+import {
+  aclHostProblem,
+  nameProblem,
+  operationProblem,
+  resourceProblem,
+  spelled,
+  userNameOf,
+  userProblem,
+} from "#contract/matchable.ts";
+import { type QuotaChange, type QuotaEntity, quotaTypes } from "#contract/quotas.ts";
+import type { SessionInfo } from "./session.ts";
+import type { SettingsResource } from "./settings.ts";
+import type { NewTopic } from "./topics.ts";
+
+type Target = Pick<SessionInfo, "commandOptions" | "bootstrap">;
+
+interface Words {
+  readonly args?: readonly string[];
+  readonly options?: readonly string[];
+}
+
+/** A name may start with a dash, and must then not be taken for an option. */
+const option = (flag: string, value: string): string[] =>
+  value.startsWith("-") ? [`${flag}=${value}`] : [flag, value];
+
+function command(name: string, { args = [], options = [] }: Words, { commandOptions }: Target): string {
+  const all = [...options, ...commandOptions];
+  const rest = args.some((one) => one.startsWith("-")) ? [...all, "--", ...args] : [...args, ...all];
+  return shellCommand([...name.split(" "), ...rest]);
+}
+
+export function createTopicCommand(topic: NewTopic, target: Target): string {
+  const options = [
+    ...(topic.partitions === null ? [] : ["--partitions", `${topic.partitions}`]),
+    ...(topic.replicationFactor === null ? [] : ["--replication-factor", `${topic.replicationFactor}`]),
+    ...Object.entries(topic.configs).flatMap(([key, value]) => option("--config", `${key}=${value}`)),
+  ];
+  return command("topics create", { args: [topic.name], options }, target);
+}
+
+export const growTopicCommand = (name: string, partitions: number, target: Target): string =>
+  command("topics grow", { args: [name], options: ["--partitions", `${partitions}`] }, target);
+
+export const deleteTopicCommand = (name: string, target: Target): string =>
+  command("topics delete", { args: [name] }, target);
+
+/** A null value resets the key. */
+export function settingCommand(
+  { resource, key, value }: { resource: SettingsResource; key: string; value: string | null },
+  target: Target,
+): string {
+  const options = option(`--${resource.kind}`, resource.name || "all");
+  return value === null
+    ? command("configs unset", { args: [key], options }, target)
+    : command("configs set", { args: [`${key}=${value}`], options }, target);
+}
+
+/** A chosen password is read from standard input. Without one, the command generates a password. */
+export function passwordCommand(
+  { user, isNew, isChosen }: { user: string; isNew: boolean; isChosen: boolean },
+  target: Target,
+): string {
+  const options = [
+    ...(isChosen ? ["--password-file", "-"] : []),
+    ...(isNew && userProblem(user) !== null ? ["--literal"] : []),
+  ];
+  return command(isNew ? "users create" : "users renew", { args: [user], options }, target);
+}
+
+export const deleteUserCommand = (user: string, target: Target): string =>
+  command("users delete", { args: [user] }, target);
+
+const isMatchable = (acl: AclRow): boolean =>
+  (userNameOf(acl.principal) === EVERY_NAME || userProblem(userNameOf(acl.principal)) === null) &&
+  (resourceProblem(acl, "") ?? aclHostProblem(acl.host) ?? operationProblem(acl)) === null;
+
+const KAFKA_RESOURCE_FLAGS: Readonly<Record<ResourceType, string>> = {
+  TOPIC: "--topic",
+  GROUP: "--group",
+  CLUSTER: "--cluster",
+  TRANSACTIONAL_ID: "--transactional-id",
+  DELEGATION_TOKEN: "--delegation-token",
+  USER: "--user-principal",
+};
+
+function kafkaAclCommand(action: "add" | "remove", acl: AclRow, { bootstrap }: Target): string {
+  const [flag, permission] = [KAFKA_RESOURCE_FLAGS[acl.resourceType], spelled(acl.permission)];
+  // Kafka's tool takes a principal where the ACL has a user name.
+  const name = acl.resourceType === "USER" ? `User:${userNameOf(acl.resourceName)}` : acl.resourceName;
+  const words = [
+    ...option("--bootstrap-server", bootstrap),
+    `--${action}`,
+    ...option(`--${permission}-principal`, acl.principal),
+    ...option(`--${permission}-host`, acl.host),
+    ...option("--operation", spelled(acl.operation).replaceAll("-", "")),
+    ...(acl.resourceType === "CLUSTER" ? [flag] : option(flag, name)),
+    ...option("--resource-pattern-type", spelled(acl.patternType)),
+  ];
+  return shellCommand(words).replace("tidemark", "kafka-acls.sh");
+}
+
+/** `tidemark acls` knows only principals of type User, and four types of resources. */
+export function aclCommand(action: "add" | "remove", acl: AclRow, target: Target): string {
+  const { resourceType: type } = acl;
+  if (!acl.principal.startsWith("User:") || type === "DELEGATION_TOKEN" || type === "USER") {
+    return kafkaAclCommand(action, acl, target);
+  }
+  const options = [
+    ...(type === "CLUSTER" ? ["--on-cluster"] : option(`--${spelled(type)}`, acl.resourceName)),
+    ...(acl.patternType === "PREFIXED" ? ["--prefix"] : []),
+    ...(acl.host === EVERY_HOST ? [] : option("--host", acl.host)),
+    ...(acl.permission === "DENY" ? ["--deny"] : []),
+    ...(isMatchable(acl) ? [] : ["--literal"]),
+  ];
+  return command(`acls ${action}`, { args: [userNameOf(acl.principal), spelled(acl.operation)], options }, target);
+}
+
+function entityOptions(entity: QuotaEntity): string[] {
+  const { user, "client-id": clientId } = entity;
+  const isLiteral =
+    (typeof user === "string" && userProblem(user) !== null) ||
+    (typeof clientId === "string" && nameProblem(clientId) !== null);
+  const named = quotaTypes.flatMap((type) => (entity[type] === undefined ? [] : option(`--${type}`, entity[type] ?? "*")));
+  return isLiteral ? [...named, "--literal"] : named;
+}
+
+/** One command for the quotas that are set, and one for the quotas that are removed. */
+export function quotaCommands({ entity, values }: Pick<QuotaChange, "entity" | "values">, target: Target): string[] {
+  const options = entityOptions(entity);
+  const set = Object.entries(values).flatMap(([key, value]) => (value === null ? [] : [`${key}=${value}`]));
+  const removed = Object.keys(values).filter((key) => values[key] === null);
+  return [
+    ...(set.length === 0 ? [] : [command("quotas set", { args: set, options }, target)]),
+    ...(removed.length === 0 ? [] : [command("quotas remove", { args: removed, options }, target)]),
+  ];
+}

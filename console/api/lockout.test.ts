@@ -1,0 +1,45 @@
+import { expect, test } from "@jest/globals";
+import type { AclRow } from "#contract/acls.ts";
+import { additionLocksOut, removalLocksOut } from "./lockout.ts";
+
+const principal = "User:ops";
+const ALTER: AclRow = {
+  resourceType: "CLUSTER",
+  resourceName: "kafka-cluster",
+  patternType: "LITERAL",
+  principal,
+  host: "*",
+  operation: "ALTER",
+  permission: "ALLOW",
+};
+const DENY: AclRow = { ...ALTER, permission: "DENY" };
+
+test.each<[string, Partial<AclRow>, boolean]>([
+  ["ALL for the viewer", { operation: "ALL" }, false],
+  ["ALTER for every user", { principal: "User:*" }, false],
+  ["ALTER for another user", { principal: "User:alice" }, true],
+  ["ALTER from one host", { host: "10.0.0.1" }, true],
+  ["DESCRIBE", { operation: "DESCRIBE" }, true],
+  ["ALTER on every topic", { resourceType: "TOPIC", resourceName: "*" }, true],
+])("removing the viewer's ALTER while %s remains", (_, other, locksOut) => {
+  expect(removalLocksOut(ALTER, { acls: [{ ...ALTER }, { ...ALTER, ...other }], principal })).toBe(locksOut);
+});
+
+test("removing another user's ALTER locks the viewer out of nothing", () => {
+  expect(removalLocksOut(ALTER, { acls: [ALTER], principal: "User:admin" })).toBe(false);
+});
+
+test.each<[Partial<AclRow>, boolean]>([
+  [{}, true],
+  [{ principal: "User:*", operation: "ALL" }, true],
+  [{ operation: "DESCRIBE" }, true],
+  [{ operation: "CREATE" }, false],
+  [{ principal: "User:alice" }, false],
+  [{ permission: "ALLOW" }, false],
+])("adding a denial with %j locks the viewer out: %s", (change, locksOut) => {
+  expect(additionLocksOut({ ...DENY, ...change }, { acls: [ALTER], principal })).toBe(locksOut);
+});
+
+test("a denial does not lock a superuser out", () => {
+  expect(additionLocksOut(DENY, { acls: [], principal })).toBe(false);
+});
