@@ -25,6 +25,7 @@ INTEGRATION := \
 	operator/chart-test.test.ts \
 	package/ \
 	test/compat/stored/ \
+	test/console/ \
 	test/e2e/ \
 	test/golden/ \
 	test/simulation/simulation.test.ts
@@ -53,7 +54,7 @@ test-all: setup ## Run the tests of both `make test` and `make test-integration`
 check: setup ## Check formatting, lint, types and the repository's own rules
 	@$(BIN)/biome check . && echo "format: clean"
 	@PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/oxlint --type-aware --deny-warnings && echo "lint: clean"
-	@$(BIN)/tsc -p . && echo "types: clean"
+	@$(BIN)/tsc -p . && $(BIN)/tsc -p console/web && echo "types: clean"
 	@$(NODE) test/compat/main.ts --code
 	@$(MAKE) --no-print-directory test T=test/tidy
 

@@ -10,7 +10,7 @@ import { wordingBreaks } from "./tidy/wording.ts";
 
 const root = path.resolve(import.meta.dirname, "..");
 const notOurs = new Set(["node_modules", ".git", ".cache", "coverage", "dist", "tidemark-data"]);
-const textual = /\.(?:ts|mjs|js|json|md|yaml|yml|sh|xml|properties|txt)$|(?:^|\/)(?:Makefile|tidemark|run|pre-commit)$/;
+const textual = /\.(?:tsx?|css|mjs|js|json|md|yaml|yml|sh|xml|properties|txt)$|(?:^|\/)(?:Makefile|tidemark|run|pre-commit)$/;
 
 const files: SourceFile[] = readdirSync(root, { recursive: true, withFileTypes: true })
   .filter((entry) => entry.isFile())
@@ -18,7 +18,7 @@ const files: SourceFile[] = readdirSync(root, { recursive: true, withFileTypes: 
   .filter((file) => !file.split("/").some((part) => notOurs.has(part)) && textual.test(file))
   .sort()
   .map((file) => ({ path: file, text: readFileSync(path.join(root, file), "utf8") }));
-const sources = files.filter((file) => file.path.endsWith(".ts"));
+const sources = files.filter((file) => /\.tsx?$/.test(file.path));
 const documents = files.filter((file) => file.path.endsWith(".md"));
 const exists = (file: string): boolean => existsSync(path.join(root, file));
 const file = (name: string, text: string): SourceFile[] => [{ path: name, text }];

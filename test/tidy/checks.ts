@@ -29,7 +29,7 @@ function importBreak(file: SourceFile, specifier: string): string | undefined {
   const target = targetOf(file.path, specifier);
   const from = layerOf(file.path);
   if (target === undefined || from === undefined) return undefined;
-  if (!/\.(c?ts|cjs|json)$/.test(target)) return `imports "${specifier}": write the path with its .ts`;
+  if (!/\.(c?ts|tsx|css|cjs|json)$/.test(target)) return `imports "${specifier}": write the path with its .ts`;
   const isTest = file.path.endsWith(".test.ts") || file.path.includes("/testing/");
   if (target.startsWith("test/") && !file.path.startsWith("test/") && !isTest) {
     return `imports ${target}: nothing imports test/; move shared code into a layer`;
