@@ -13,6 +13,8 @@ export type Authentication =
       readonly kind: "credentials";
       readonly passwordMechanism: PasswordLogin["mechanism"] | null;
       readonly acceptsToken: boolean;
+      /** The claim of a token that has the user name, as brokers are configured; `sub` by default. */
+      readonly usernameClaim?: string;
     }
   /** Everybody gets a session with the credentials of `access`. */
   | { readonly kind: "anonymous" };

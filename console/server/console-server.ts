@@ -1,0 +1,118 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { nodeClock } from "#adapters/node-clock.ts";
+import type { Clock } from "#base/clock.ts";
+import { TidemarkError } from "#base/errors.ts";
+import type { WebAssets } from "./assets/web-assets.ts";
+import { loadAssets } from "./assets/load-assets.ts";
+import { Site } from "./assets/site.ts";
+import { ApiHandler } from "./http/api-handler.ts";
+import { listen } from "./http/listener.ts";
+import { problemOf } from "./http/problems.ts";
+import { isLoopback, rejectForeignHost } from "./http/request-checks.ts";
+import { SECURITY_HEADERS, sendProblem, sendText } from "./http/responses.ts";
+import { startSampling } from "./live/sampling.ts";
+import type { ConsoleOptions } from "./options.ts";
+import type { ConsoleScope, Route } from "./route.ts";
+import { routes } from "./routes.ts";
+import { ClosableScope } from "./scope.ts";
+import { AddressTokens } from "./sessions/address-tokens.ts";
+import { Logins } from "./sessions/logins.ts";
+import { Sessions } from "./sessions/sessions.ts";
+
+export interface RunningConsole {
+  /** Ends with the base path. */
+  readonly url: string;
+  readonly port: number;
+  /** Authenticates `POST api/address.create` as a bearer token. That request returns a new single-use token. */
+  readonly addressSecret: string;
+  /** `url` with a new single-use token in its fragment. */
+  newAddress(): string;
+  close(): Promise<void>;
+}
+
+/** What tests replace. */
+export interface ConsoleParts {
+  readonly clock: Clock;
+  readonly routes: readonly Route[];
+  readonly loadAssets: () => Promise<WebAssets>;
+}
+
+class ProcessScope extends ClosableScope implements ConsoleScope {
+  readonly options: ConsoleOptions;
+
+  constructor(options: ConsoleOptions) {
+    super(options.logger);
+    this.options = options;
+  }
+}
+
+/** Resolves when the console listens. It connects to no broker until then. @throws TidemarkError */
+export async function startConsole(
+  options: ConsoleOptions,
+  parts: ConsoleParts = { clock: nodeClock, routes, loadAssets },
+): Promise<RunningConsole> {
+  validate(options);
+  const { clock } = parts;
+  const scope = new ProcessScope(options);
+  const tokens = new AddressTokens();
+  const sessions = new Sessions(scope, clock);
+  const logins = new Logins(options, { clock, tokens });
+  const api = new ApiHandler(options, { clock, routes: parts.routes, sessions, logins, tokens });
+  const site = new Site(options, parts.loadAssets());
+  const listener = await listen(options, clock, (request, response) => {
+    void respond(request, response, { options, api, site });
+  });
+  const close = async (): Promise<void> => {
+    sessions.close();
+    scope.close();
+    await listener.close();
+    await site.isAvailable();
+  };
+  try {
+    if (options.sampler !== null) startSampling(scope);
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  const url = `${listener.origin}${options.basePath}`;
+  const newAddress = (): string => `${url}#token=${tokens.create()}`;
+  return { url, port: listener.port, addressSecret: tokens.secret, newAddress, close };
+}
+
+function validate({ authentication, listen: { host }, basePath }: ConsoleOptions): void {
+  if (authentication.kind === "address" && !isLoopback(host)) {
+    const message = `a console with the command's credentials must listen on a loopback address, not on ${host}`;
+    throw new TidemarkError("BAD_INPUT", message);
+  }
+  if (!/^\/(?:[\w.~-]+\/)*$/.test(basePath) || /\/\.\.?\//.test(basePath)) {
+    const rule = "must start and end with a slash, and contain only letters, digits and - . _ ~";
+    throw new TidemarkError("BAD_INPUT", `the base path ${JSON.stringify(basePath)} ${rule}`);
+  }
+}
+
+/** Never rejects. */
+async function respond(
+  request: IncomingMessage,
+  response: ServerResponse,
+  { options, api, site }: { options: ConsoleOptions; api: ApiHandler; site: Site },
+): Promise<void> {
+  const [path = ""] = (request.url ?? "").split("?", 1);
+  const apiPath = `${options.basePath}api/`;
+  const isApi = path.startsWith(apiPath);
+  try {
+    response.setHeaders(SECURITY_HEADERS);
+    // The kubelet sends the pod's IP address as the Host.
+    if (path === "/healthz") {
+      const isAvailable = await site.isAvailable();
+      return sendText(response, isAvailable ? 200 : 503, isAvailable ? "ok" : "the console's assets are missing");
+    }
+    rejectForeignHost(request, options);
+    if (isApi) await api.respond(path.slice(apiPath.length), request, response);
+    else await site.respond(path, request, response);
+  } catch (error) {
+    const { status, problem } = problemOf(error, { logger: options.logger, request: path });
+    if (response.headersSent) response.destroy();
+    else if (isApi) sendProblem(response, status, problem);
+    else sendText(response, status, problem.message);
+  }
+}

@@ -1,0 +1,176 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { assert } from "#base/assert.ts";
+import type { Clock } from "#base/clock.ts";
+import { type Check, isObject } from "#base/shape.ts";
+import { type OutputOf, SESSION_HEADER } from "../../api/api.ts";
+import { ProblemError } from "../../api/problem.ts";
+import type { Credentials, SessionInfo } from "../../api/session.ts";
+import type { ConsoleOptions } from "../options.ts";
+import type { Route } from "../route.ts";
+import type { AddressTokens } from "../sessions/address-tokens.ts";
+import { isCredentials, type Logins } from "../sessions/logins.ts";
+import { sessionIdsIn, setSessionCookie } from "../sessions/session-cookie.ts";
+import type { Session, Sessions } from "../sessions/sessions.ts";
+import { EventStream } from "./event-stream.ts";
+import { isAuthenticationFailure, problemOf } from "./problems.ts";
+import { RequestBodies, SMALL_BODY_BYTES } from "./request-body.ts";
+import { rejectForeignRequest } from "./request-checks.ts";
+import { sendJson } from "./responses.ts";
+
+interface Parts {
+  readonly clock: Clock;
+  readonly routes: readonly Route[];
+  readonly sessions: Sessions;
+  readonly logins: Logins;
+  readonly tokens: AddressTokens;
+}
+
+interface Exchange {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+}
+
+/** A change may carry a record, which is a third larger as base64. */
+const BODY_BYTES_MAX = { query: 2 * 1024 * 1024, stream: 2 * 1024 * 1024, change: 16 * 1024 * 1024 };
+
+/** Responds to the requests of console/api/api.ts. */
+export class ApiHandler {
+  readonly #options: ConsoleOptions;
+  readonly #parts: Parts;
+  readonly #routes: ReadonlyMap<string, Route>;
+  readonly #bodies = new RequestBodies();
+
+  constructor(options: ConsoleOptions, parts: Parts) {
+    this.#options = options;
+    this.#parts = parts;
+    this.#routes = new Map(parts.routes.map((route) => [route.name, route]));
+    assert(this.#routes.size === parts.routes.length, "two routes have the same name");
+  }
+
+  /** If it rejects, nothing has been sent. */
+  async respond(name: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    rejectForeignRequest(request);
+    const exchange = { request, response };
+    const small = async (accepts: Check, handle: (input: unknown) => unknown): Promise<void> => {
+      const rules = { bytesMax: SMALL_BODY_BYTES, accepts };
+      sendJson(response, await this.#bodies.with(request, rules, async (input) => handle(input)));
+    };
+    switch (name) {
+      case "session.describe":
+        return small(isObject, () => this.#describe(request));
+      case "session.login":
+        return small(isCredentials, (input) => this.#login(input as Credentials, exchange));
+      case "session.logout":
+        return small(isObject, () => this.#logout(exchange));
+      case "session.touch":
+        return small(isObject, () => this.#requiredSession(request).touch());
+      case "address.create":
+        return small(isObject, () => this.#createAddress(request));
+      default:
+        return this.#route(name, exchange);
+    }
+  }
+
+  #session(request: IncomingMessage): Session | null {
+    const secret = request.headers[SESSION_HEADER];
+    return typeof secret === "string" ? this.#parts.sessions.find(sessionIdsIn(request), secret) : null;
+  }
+
+  #requiredSession(request: IncomingMessage): Session {
+    const session = this.#session(request);
+    if (session !== null) return session;
+    throw new ProblemError({ kind: "no-session", message: "the session has ended or is missing; log in" });
+  }
+
+  #infoOf({ viewer }: Session): SessionInfo {
+    const { clusterName, access, commandOptions, isReadOnly, registry, version } = this.#options;
+    const { principal } = viewer;
+    const bootstrap = access.brokers.join(",");
+    return { clusterName, principal, bootstrap, commandOptions, isReadOnly, hasRegistry: registry !== null, version };
+  }
+
+  #describe(request: IncomingMessage): OutputOf<"session.describe"> {
+    const session = this.#session(request);
+    return { session: session === null ? null : this.#infoOf(session), login: this.#parts.logins.method };
+  }
+
+  async #login(credentials: Credentials, { request, response }: Exchange): Promise<OutputOf<"session.login">> {
+    const address = request.socket.remoteAddress ?? "";
+    const session = this.#parts.sessions.open(await this.#parts.logins.verify(credentials, address));
+    this.#options.logger.info("session started", { principal: session.viewer.principal, address });
+    setSessionCookie(session.id, { request, response, options: this.#options });
+    return { session: this.#infoOf(session), secret: session.secret };
+  }
+
+  #logout({ request, response }: Exchange): void {
+    this.#requiredSession(request).end("you have logged out");
+    setSessionCookie(null, { request, response, options: this.#options });
+  }
+
+  #createAddress(request: IncomingMessage): { token: string } {
+    const { tokens } = this.#parts;
+    const secret = (request.headers.authorization ?? "").replace(/^Bearer /, "");
+    if (this.#options.authentication.kind === "address" && tokens.isSecret(secret)) return { token: tokens.create() };
+    throw new ProblemError({ kind: "denied", message: "the request does not have this console's secret" });
+  }
+
+  async #route(name: string, { request, response }: Exchange): Promise<void> {
+    const session = this.#requiredSession(request);
+    const route = this.#routes.get(name);
+    if (route === undefined) {
+      throw new ProblemError({ kind: "not-found", message: "the console does not know this request; reload the page" });
+    }
+    if (route.kind === "change" && this.#options.isReadOnly) {
+      throw new ProblemError({ kind: "read-only", message: "this console is read-only" });
+    }
+    const { controller, release } = session.admit(route.kind === "stream" ? "stream" : "call");
+    const { signal } = controller;
+    response.once("close", () => {
+      controller.abort(new ProblemError({ kind: "disconnected", message: "the request was closed" }));
+    });
+    try {
+      await this.#bodies.with(request, { bytesMax: BODY_BYTES_MAX[route.kind], accepts: route.accepts }, (input) => {
+        signal.throwIfAborted();
+        return this.#handle(route, input as never, { session, controller, response });
+      });
+    } finally {
+      release();
+    }
+  }
+
+  async #handle(
+    route: Route,
+    input: never,
+    { session, controller, response }: { session: Session; controller: AbortController; response: ServerResponse },
+  ): Promise<void> {
+    const { logger } = this.#options;
+    const { viewer } = session;
+    const { signal } = controller;
+    const failureOf = (error: unknown): unknown => {
+      if (isAuthenticationFailure(error)) {
+        this.#parts.sessions.endAllOf(viewer, "a broker has rejected the session's credentials; log in again");
+      }
+      // Closing a session's connections makes its handlers fail in arbitrary ways.
+      return signal.aborted ? signal.reason : error;
+    };
+    if (route.kind !== "stream") {
+      if (route.kind === "change") logger.info("change requested", { request: route.name, principal: viewer.principal });
+      try {
+        return sendJson(response, await route.handle(input, { viewer, signal }));
+      } catch (error) {
+        throw failureOf(error);
+      }
+    }
+    const stream = new EventStream(response, { signal, clock: this.#parts.clock });
+    // The stream ends with its session, even if the handler ignores the signal.
+    signal.addEventListener("abort", () => stream.finish({ problem: (signal.reason as ProblemError).problem }));
+    try {
+      await route.handle(input, { viewer, signal, send: (event) => stream.send(event) });
+      stream.finish({ end: true });
+    } catch (error) {
+      stream.finish({ problem: problemOf(failureOf(error), { logger, request: route.name }).problem });
+    } finally {
+      controller.abort(new ProblemError({ kind: "disconnected", message: "the stream has ended" }));
+    }
+  }
+}

@@ -1,0 +1,40 @@
+import { X509Certificate } from "node:crypto";
+import { subjectOf } from "#adapters/tls/distinguished-name.ts";
+import { isObject } from "#base/shape.ts";
+import { principalOf } from "#contract/users.ts";
+import type { ClientSecurity } from "../../../client/security.ts";
+
+/** The Kafka credentials of a session. */
+export interface Identity {
+  /** Equal for equal credentials, and reveals nothing about them. */
+  readonly key: string;
+  readonly principal: string;
+  readonly security: ClientSecurity;
+  /** Milliseconds since the epoch; null if the credentials do not say. */
+  readonly expiresAtMs: number | null;
+}
+
+/** The claims of a JWT, not verified; none for an opaque token. */
+export function claimsOf(token: string): Readonly<Record<string, unknown>> {
+  try {
+    const claims: unknown = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString());
+    return isObject(claims) ? claims : {};
+  } catch {
+    return {};
+  }
+}
+
+/**
+ * The principal that a broker with default settings derives. The Kafka protocol has no request for it, so a broker's
+ * principal mapping rules are not reflected. The result is only displayed: brokers authorize by their own principal.
+ */
+export function principalFor({ sasl, tls }: ClientSecurity, usernameClaim = "sub"): string {
+  if (sasl?.mechanism === "OAUTHBEARER") {
+    const user = claimsOf(sasl.token())[usernameClaim];
+    return principalOf(typeof user === "string" ? user : "UNKNOWN");
+  }
+  if (sasl !== undefined) return principalOf(sasl.username);
+  const [chain] = [tls?.cert].flat();
+  if (chain === undefined) return principalOf("ANONYMOUS");
+  return principalOf(subjectOf(new X509Certificate(chain)) ?? "UNKNOWN");
+}
