@@ -1,6 +1,44 @@
-import type { Decoding } from "./decoding.ts";
+import type { Clock } from "#base/clock.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import { printable } from "#base/printable.ts";
+import { compileAvro } from "./avro/avro-decoder.ts";
+import type { CompiledSchema, SchemaTexts } from "./compiled-schema.ts";
+import type { Decoding, SchemaFormat } from "./decoding.ts";
+import { FailureBudget } from "./failure-budget.ts";
+import { compileJsonSchema } from "./json-schema.ts";
+import { MEBIBYTE, RECORD_BYTES_MAX, reject } from "./limits.ts";
+import { compileProtobuf } from "./protobuf/protobuf-decoder.ts";
+import { fetchSchema, type RegisteredSchema } from "./registry-client.ts";
 import type { RegistrySettings } from "./registry-settings.ts";
-import { framingOf, type RecordBytes, type RecordPart } from "./wire-format.ts";
+import { type Framed, framingOf, type RecordBytes, type RecordPart } from "./wire-format.ts";
+
+/** Measured in the length of the schemas' texts. */
+const CACHE_WEIGHT_MAX = 8 * MEBIBYTE;
+const ENTRY_WEIGHT_MIN = 2048;
+const RETRY_AFTER_MS = 10_000;
+const ERROR_LENGTH_MAX = 400;
+const PLAIN: Decoding = { kind: "plain" };
+
+const COMPILERS: Readonly<Record<SchemaFormat, (texts: SchemaTexts) => CompiledSchema>> = {
+  Avro: compileAvro,
+  Protobuf: compileProtobuf,
+  "JSON Schema": compileJsonSchema,
+};
+
+const systemClock: TimeSource = {
+  monotonic: () => performance.now(),
+  after(delayMs, fn) {
+    const timer = setTimeout(fn, delayMs);
+    return { cancel: () => clearTimeout(timer) };
+  },
+};
+
+type TimeSource = Pick<Clock, "monotonic" | "after">;
+type SchemaId = Framed["id"];
+type Entry = { readonly weight: number } & (
+  | { readonly format: SchemaFormat; readonly decode: CompiledSchema }
+  | { readonly error: string; readonly retryAtMs: number }
+);
 
 /**
  * Decodes keys and values by their schemas in a registry. Neither method throws for bad input. In a loop, write
@@ -8,20 +46,96 @@ import { framingOf, type RecordBytes, type RecordPart } from "./wire-format.ts";
  */
 export class SchemaDecoder {
   readonly #settings: RegistrySettings;
+  readonly #clock: TimeSource;
+  /** The oldest entry is evicted first. */
+  readonly #cache = new Map<SchemaId, Entry>();
+  #cacheWeight = 0;
+  readonly #loading = new Map<SchemaId, Promise<Entry>>();
+  /** Separate, because binary keys often look like schema ids, and must not keep values from being decoded. */
+  readonly #budgets: Readonly<Record<RecordPart, FailureBudget>>;
 
-  constructor(settings: RegistrySettings) {
+  constructor(settings: RegistrySettings, clock: TimeSource = systemClock) {
     this.#settings = settings;
+    this.#clock = clock;
+    this.#budgets = { key: new FailureBudget(clock), value: new FailureBudget(clock) };
   }
 
   /** Null if the schema has to be loaded first. */
   decodeCached(record: RecordBytes, part: RecordPart): Decoding | null {
-    return framingOf(record, part) === null ? { kind: "plain" } : null;
+    const framed = framingOf(record, part);
+    if (framed === null) return PLAIN;
+    const entry = this.#cache.get(framed.id);
+    if (entry !== undefined && ("decode" in entry || this.#clock.monotonic() < entry.retryAtMs)) {
+      return decodeWith(entry, framed);
+    }
+    const lastError = this.#budgets[part].exhaustedBy;
+    if (lastError === null) return null;
+    if (entry !== undefined) return decodeWith(entry, framed);
+    return failed(framed, `schema ${framed.id} was not requested after repeated failures; the last one: ${lastError}`);
   }
 
   /** Loads the schema if necessary, which takes 5 s at most. */
   async decode(record: RecordBytes, part: RecordPart): Promise<Decoding> {
-    const framed = framingOf(record, part);
-    if (framed === null) return { kind: "plain" };
-    return { kind: "failed", error: `${this.#settings.url} was not asked`, schemaId: String(framed.id) };
+    const cached = this.decodeCached(record, part);
+    if (cached !== null) return cached;
+    const framed = framingOf(record, part)!;
+    const { id } = framed;
+    const loading = this.#loading.get(id) ?? this.#load(id, part).finally(() => this.#loading.delete(id));
+    this.#loading.set(id, loading);
+    return decodeWith(await loading, framed);
+  }
+
+  async #load(id: SchemaId, part: RecordPart): Promise<Entry> {
+    const startedAtMs = this.#clock.monotonic();
+    let entry: Entry;
+    try {
+      entry = compiled(id, await fetchSchema(id, { settings: this.#settings, clock: this.#clock }));
+    } catch (cause) {
+      const [error, nowMs] = [oneLine(messageOf(cause)), this.#clock.monotonic()];
+      this.#budgets[part].spend(nowMs - startedAtMs, error);
+      entry = { error, retryAtMs: nowMs + RETRY_AFTER_MS, weight: ENTRY_WEIGHT_MIN };
+    }
+    this.#evict(id);
+    this.#cache.set(id, entry);
+    this.#cacheWeight += entry.weight;
+    while (this.#cacheWeight > CACHE_WEIGHT_MAX) this.#evict(this.#cache.keys().next().value!);
+    return entry;
+  }
+
+  #evict(id: SchemaId): void {
+    this.#cacheWeight -= this.#cache.get(id)?.weight ?? 0;
+    this.#cache.delete(id);
   }
 }
+
+function compiled(id: SchemaId, { format, texts }: RegisteredSchema): Entry {
+  const weight = texts.reduce((sum, text) => sum + text.length, ENTRY_WEIGHT_MIN);
+  try {
+    return { format, decode: COMPILERS[format](texts), weight };
+  } catch (cause) {
+    return reject(`cannot use schema ${id} (${format}): ${messageOf(cause)}`);
+  }
+}
+
+function decodeWith(entry: Entry, framed: Framed): Decoding {
+  if ("error" in entry) return failed(framed, entry.error);
+  try {
+    const { length } = framed.payload ?? framed.afterId;
+    if (length > RECORD_BYTES_MAX) reject(`it is larger than ${RECORD_BYTES_MAX / MEBIBYTE} MiB`);
+    const { json, name } = entry.decode(framed);
+    return { kind: "decoded", json, schema: { id: String(framed.id), format: entry.format, name } };
+  } catch (cause) {
+    return failed(framed, oneLine(`cannot decode with schema ${framed.id} (${entry.format}): ${messageOf(cause)}`));
+  }
+}
+
+const failed = ({ id }: Framed, error: string): Decoding => ({ kind: "failed", error, schemaId: String(id) });
+
+/** Rethrows any error that is a bug. */
+function messageOf(error: unknown): string {
+  if (isTidemarkError(error)) return error.message;
+  throw error;
+}
+
+const oneLine = (message: string): string =>
+  printable(message.length > ERROR_LENGTH_MAX ? `${message.slice(0, ERROR_LENGTH_MAX)}…` : message);

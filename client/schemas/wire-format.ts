@@ -1,4 +1,5 @@
 import type { ReadRecord } from "../consumer/read-record.ts";
+import { uuidText } from "./json-values.ts";
 
 export type RecordPart = "key" | "value";
 export type RecordBytes = Pick<ReadRecord, "key" | "value" | "headers">;
@@ -33,6 +34,5 @@ function framed(bytes: Buffer, payload: Buffer | null): Framed | null {
     return id > 0 ? { id, afterId: bytes.subarray(5), payload } : null;
   }
   if (bytes[0] !== 1 || bytes.length < 17) return null;
-  const id = bytes.toString("hex", 1, 17).replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
-  return { id, afterId: bytes.subarray(17), payload };
+  return { id: uuidText(bytes.subarray(1, 17)), afterId: bytes.subarray(17), payload };
 }

@@ -1,0 +1,141 @@
+import { checkDepth } from "../limits.ts";
+import type { EnumDefinition, FieldDefinition, MessageDefinition, ProtoFile } from "./proto-file.ts";
+import { Tokens } from "./proto-tokens.ts";
+
+interface Scope {
+  readonly messages: MessageDefinition[];
+  readonly enums: EnumDefinition[];
+  readonly depth: number;
+}
+
+interface Body extends Scope {
+  readonly fields: FieldDefinition[];
+  readonly mapEntries: MessageDefinition[];
+}
+
+/**
+ * Parses proto2, proto3 and editions. Options, services and extensions are skipped. Imports are skipped too, because
+ * the registry lists them as references.
+ */
+export const parseProtoText = (text: string): ProtoFile => new Parser(text).file();
+
+class Parser {
+  readonly #tokens: Tokens;
+  #isProto3 = false;
+
+  constructor(text: string) {
+    this.#tokens = new Tokens(text);
+  }
+
+  file(): ProtoFile {
+    const tokens = this.#tokens;
+    const scope: Scope = { messages: [], enums: [], depth: 0 };
+    let packageName = "";
+    while (tokens.next !== "") {
+      if (tokens.accept("syntax")) {
+        tokens.expect("=");
+        this.#isProto3 = tokens.take().slice(1, -1) === "proto3";
+      } else if (tokens.accept("package")) packageName = tokens.dottedName();
+      else if ([";", "edition", "import", "option", "service", "extend"].includes(tokens.next)) tokens.skipStatement();
+      else if (!this.#definition(scope)) tokens.fail("expected a message or an enum");
+    }
+    return { packageName, messages: scope.messages, enums: scope.enums };
+  }
+
+  /** Parses a message or an enum, if one is next. */
+  #definition(scope: Scope): boolean {
+    const tokens = this.#tokens;
+    if (tokens.next === "export" || tokens.next === "local") {
+      // Edition 2024 has these modifiers. Before it, they are ordinary names of packages.
+      if (tokens.isFollowedBy(/\s+(?:message|enum)\s/y)) tokens.take();
+    }
+    if (tokens.accept("message")) scope.messages.push(this.#message(tokens.word(), scope.depth + 1));
+    else if (tokens.accept("enum")) scope.enums.push(this.#enum(tokens.word()));
+    else return false;
+    return true;
+  }
+
+  #message(name: string, depth: number): MessageDefinition {
+    checkDepth(depth);
+    const tokens = this.#tokens;
+    const body: Body = { messages: [], enums: [], fields: [], mapEntries: [], depth };
+    let isMapEntry = false;
+    tokens.expect("{");
+    while (!tokens.accept("}")) {
+      if (tokens.accept("option")) {
+        if (tokens.accept("map_entry") && tokens.accept("=")) isMapEntry = tokens.accept("true");
+        tokens.skipStatement();
+      } else if ([";", "reserved", "extensions", "extend"].includes(tokens.next)) tokens.skipStatement();
+      else if (tokens.accept("oneof")) this.#oneof(body);
+      else if (!this.#definition(body)) this.#field(body, null);
+    }
+    // Confluent's message indexes count only the messages that the text declares.
+    const messages = [...body.messages, ...body.mapEntries];
+    return { name, fields: body.fields, messages, enums: body.enums, isMapEntry };
+  }
+
+  #oneof(body: Body): void {
+    const tokens = this.#tokens;
+    const name = tokens.word();
+    tokens.expect("{");
+    while (!tokens.accept("}")) {
+      if (tokens.next === ";" || tokens.next === "option") tokens.skipStatement();
+      else this.#field(body, name);
+    }
+  }
+
+  #field(body: Body, oneof: string | null): void {
+    const tokens = this.#tokens;
+    let label: FieldDefinition["label"] = this.#isProto3 && oneof === null ? "implicit" : "optional";
+    if (tokens.accept("repeated")) label = "repeated";
+    else if (tokens.accept("optional") || tokens.accept("required")) label = "optional";
+    const type = tokens.dottedName();
+    if (type === "map" && tokens.accept("<")) return this.#mapField(body);
+    const { name, number } = this.#numberedName();
+    if (type === "group" && tokens.next === "{") {
+      body.messages.push(this.#message(name, body.depth + 1));
+      body.fields.push({ name: name.toLowerCase(), number, type: name, label, oneof });
+    } else {
+      tokens.expect(";");
+      body.fields.push({ name, number, type, label, oneof });
+    }
+  }
+
+  /** A map is encoded as a repeated message with the fields `key` and `value`. */
+  #mapField(body: Body): void {
+    const tokens = this.#tokens;
+    const key: FieldDefinition = { name: "key", number: 1, type: tokens.word(), label: "implicit", oneof: null };
+    tokens.expect(",");
+    const value = { ...key, name: "value", number: 2, type: tokens.dottedName() };
+    tokens.expect(">");
+    const { name, number } = this.#numberedName();
+    tokens.expect(";");
+    // No declared message can have this name.
+    const type = `${name}<entry>`;
+    body.mapEntries.push({ name: type, fields: [key, value], messages: [], enums: [], isMapEntry: true });
+    body.fields.push({ name, number, type, label: "repeated", oneof: null });
+  }
+
+  #enum(name: string): EnumDefinition {
+    const tokens = this.#tokens;
+    const values: [number, string][] = [];
+    tokens.expect("{");
+    while (!tokens.accept("}")) {
+      if ([";", "option", "reserved"].includes(tokens.next)) tokens.skipStatement();
+      else {
+        const value = this.#numberedName();
+        values.push([value.number, value.name]);
+      }
+    }
+    return { name, values };
+  }
+
+  /** `name = number [options]` */
+  #numberedName(): { readonly name: string; readonly number: number } {
+    const name = this.#tokens.word();
+    this.#tokens.expect("=");
+    const number = this.#tokens.integer();
+    this.#tokens.skipOptions();
+    return { name, number };
+  }
+}
