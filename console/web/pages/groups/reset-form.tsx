@@ -1,0 +1,169 @@
+/* The first step of an offset reset: the target and the partitions. */
+import type { VNode } from "preact";
+import type { GroupDetail, GroupPartition, OffsetTarget, TopicSelection } from "../../../api/groups.ts";
+import { partitionsIn } from "../../../api/offset-reset.ts";
+import { cluster } from "../../lib/cluster.ts";
+import { timeInputValue, timeOfInput, zoneName } from "../../lib/time.ts";
+import { Checkbox, Field, Segmented, SelectField, TextField } from "../../ui/fields.tsx";
+
+interface TopicChoice {
+  readonly topic: string;
+  readonly isChosen: boolean;
+  readonly partitions: string;
+}
+
+export interface ResetInput {
+  readonly kind: OffsetTarget["kind"];
+  readonly time: string;
+  readonly offset: string;
+  readonly shift: string;
+  readonly topics: readonly TopicChoice[];
+}
+
+const KINDS = [
+  ["earliest", "Earliest"],
+  ["latest", "Latest"],
+  ["time", "Time"],
+  ["offset", "Offset"],
+  ["shift", "Shift"],
+] as const;
+
+const HOUR_MS = 3_600_000;
+
+/** All topics of the group or, to skip the next record of `skipped`, only that partition. */
+export function initialInput(group: GroupDetail, skipped: GroupPartition | null): ResetInput {
+  const topics = [...new Set(group.partitions.map(({ topic }) => topic))].map((topic) =>
+    topic === skipped?.topic
+      ? { topic, isChosen: true, partitions: String(skipped.partition) }
+      : { topic, isChosen: skipped === null, partitions: "" },
+  );
+  const offset = skipped?.next ? String(BigInt(skipped.next.offset) + 1n) : "";
+  const time = timeInputValue(Date.now() - HOUR_MS);
+  return { kind: skipped === null ? "earliest" : "offset", time, offset, shift: "", topics };
+}
+
+/** Null while the input is incomplete. */
+export function targetOf({ kind, time, offset, shift }: ResetInput): OffsetTarget | null {
+  if (kind === "offset") return /^\d{1,18}$/.test(offset.trim()) ? { kind, offset: offset.trim() } : null;
+  if (kind === "shift") {
+    const by = shift.trim().replace("−", "-");
+    return /^[+-]?\d{1,18}$/.test(by) ? { kind, by: by.replace("+", "") } : null;
+  }
+  if (kind !== "time") return { kind };
+  const timestampMs = timeOfInput(time);
+  return timestampMs === null ? null : { kind, timestampMs: Math.max(0, timestampMs) };
+}
+
+/** Null if no topic is chosen, or a list of partitions is invalid. */
+export function selectionOf({ topics }: ResetInput): TopicSelection[] | null {
+  const selection: TopicSelection[] = [];
+  for (const { topic, partitions: text } of topics.filter(({ isChosen }) => isChosen)) {
+    const partitions = partitionsIn(text);
+    if (partitions === undefined) return null;
+    selection.push({ topic, partitions });
+  }
+  return selection.length === 0 ? null : selection;
+}
+
+interface FormProps {
+  readonly input: ResetInput;
+  readonly onChange: (input: ResetInput) => void;
+}
+
+function TargetValue({ input, onChange }: FormProps): VNode {
+  const hint = (typed: string, text: string, rule: string): VNode =>
+    typed.trim() !== "" && targetOf(input) === null ? <span class="bad">{rule}</span> : <span>{text}</span>;
+  switch (input.kind) {
+    case "earliest":
+      return <p class="muted">The group consumes every stored record again.</p>;
+    case "latest":
+      return <p class="muted">The group skips every stored record, and consumes only new ones.</p>;
+    case "time":
+      return (
+        <Field label={`Time (${zoneName()})`} hint="The group continues at the first record of this time or later.">
+          {(control) => (
+            <input
+              {...control}
+              type="datetime-local"
+              step="1"
+              value={input.time}
+              onInput={(event) => onChange({ ...input, time: event.currentTarget.value })}
+            />
+          )}
+        </Field>
+      );
+    case "offset":
+      return (
+        <TextField
+          label="New offset"
+          hint={hint(input.offset, "The offset of the next record to consume.", "The offset must be an integer of 0 or more.")}
+          value={input.offset}
+          onChange={(offset) => onChange({ ...input, offset })}
+          isNumeric
+        />
+      );
+    case "shift":
+      return (
+        <TextField
+          label="Shift by"
+          hint={hint(input.shift, "In each partition, -100 repeats 100 records and 1 skips one.", "The shift must be an integer.")}
+          value={input.shift}
+          onChange={(shift) => onChange({ ...input, shift })}
+        />
+      );
+  }
+}
+
+function Topics({ input, onChange }: FormProps): VNode {
+  const { topics } = input;
+  const update = (choice: TopicChoice): void =>
+    onChange({ ...input, topics: topics.map((one) => (one.topic === choice.topic ? choice : one)) });
+  const isInvalid = (one: TopicChoice): boolean => one.isChosen && partitionsIn(one.partitions) === undefined;
+  return (
+    <fieldset class="reset-topics">
+      <legend>Topics and partitions</legend>
+      {topics.map((one) => (
+        <div key={one.topic} class="reset-topic">
+          <Checkbox label={one.topic} isChecked={one.isChosen} onChange={(isChosen) => update({ ...one, isChosen })} />
+          <input
+            type="text"
+            aria-label={`Partitions of ${one.topic}`}
+            aria-invalid={isInvalid(one)}
+            placeholder="All, or such as 0-3, 7"
+            value={one.partitions}
+            disabled={!one.isChosen}
+            autocomplete="off"
+            onInput={(event) => update({ ...one, partitions: event.currentTarget.value })}
+          />
+        </div>
+      ))}
+      {topics.some(isInvalid) && <p class="bad">Partitions must be a list of numbers and ranges, such as 0-3, 7.</p>}
+      {!topics.some(({ isChosen }) => isChosen) && <p class="muted">Choose at least one topic.</p>}
+    </fieldset>
+  );
+}
+
+export function ResetForm({ input, onChange }: FormProps): VNode {
+  const listed = new Set(input.topics.map(({ topic }) => topic));
+  const others = (cluster.value?.topics ?? []).filter(({ name, isInternal }) => !isInternal && !listed.has(name));
+  const add = (topic: string): void =>
+    onChange({ ...input, topics: [...input.topics, { topic, isChosen: true, partitions: "" }] });
+  return (
+    <>
+      <div>
+        <div class="reset-label">Reset to</div>
+        <Segmented label="Reset to" value={input.kind} options={KINDS} onChange={(kind) => onChange({ ...input, kind })} />
+      </div>
+      <TargetValue input={input} onChange={onChange} />
+      <Topics input={input} onChange={onChange} />
+      {others.length > 0 && (
+        <SelectField
+          label="Add a topic that the group has not consumed"
+          value=""
+          options={[["", "Choose a topic"], ...others.map(({ name }) => [name, name] as const)]}
+          onChange={add}
+        />
+      )}
+    </>
+  );
+}
