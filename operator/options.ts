@@ -19,6 +19,8 @@ export interface OperatorOptions {
   readonly httpPort: number;
   /** Empty: all of them. */
   readonly watchNamespaces: readonly string[];
+  /** Its own image, which consoles run too. */
+  readonly image: string;
   /** For Clusters that name none. */
   readonly brokerImage: string;
   /** Who brokers run as where their Cluster does not say. */
@@ -71,6 +73,8 @@ export function operatorOptions(env: NodeJS.ProcessEnv): OperatorOptions {
     watchNamespaces: (env["WATCH_NAMESPACES"] ?? "")
       .split(",")
       .flatMap((name) => (name.trim() === "" ? [] : [name.trim()])),
+    // Manifests that were written for 0.1.0 do not set it.
+    image: env["OPERATOR_IMAGE"] || need("BROKER_IMAGE"),
     brokerImage: need("BROKER_IMAGE"),
     brokerUser,
     clusterSecurity,

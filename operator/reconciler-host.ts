@@ -26,6 +26,7 @@ export interface Composition {
   readonly options: {
     readonly podNamespace: string;
     readonly watchNamespaces: readonly string[];
+    readonly image: string;
     readonly brokerImage: string;
     readonly brokerUser: "fixed" | "platform";
     readonly clusterSecurity: SecurityLevel;
@@ -63,6 +64,7 @@ export class ReconcilerHost {
         caches: this.caches,
         namespaces: options.watchNamespaces,
         settings: {
+          image: options.image,
           brokerImage: options.brokerImage,
           brokerUser: options.brokerUser,
           namespace: options.podNamespace,

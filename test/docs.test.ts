@@ -46,6 +46,8 @@ const noReasons = new Set([
   "Enforce",
   "None",
   "Unschedulable",
+  "ReplicaFailure",
+  "NewReplicaSetAvailable",
 ]);
 
 test("docs/conditions.md explains every reason of a condition or an Event that reconcilers can give", () => {

@@ -207,6 +207,7 @@ const rbacChecks: readonly Check[] = [
       ...missing(["get", "list", "watch"], verbsOn(objects, "users"), "users"),
       ...missing(["get", "list", "create", "update", "patch"], verbsOn(objects, "metadatashards"), "metadata"),
       ...missing(["get", "list", "watch", "create", "patch"], verbsOn(objects, "secrets"), "secrets"),
+      ...missing(["get", "create", "patch"], verbsOn(objects, "deployments"), "deployments"),
     ],
   },
   {
@@ -289,8 +290,9 @@ const podChecks: readonly Check[] = [
     breaks: ({ objects, render }) => {
       const imageOf = (all: readonly Rendered[]) => {
         const [{ image, env }] = podsOf(all).find(({ name }) => name.startsWith("Deployment"))?.spec.containers ?? [{}];
-        const brokers = env.find((one: { name: string }) => one.name === "BROKER_IMAGE").value;
-        return `${image} ${brokers}`;
+        const valueOf = (name: string): string => env.find((one: { name: string }) => one.name === name).value;
+        const own = valueOf("OPERATOR_IMAGE");
+        return `${own === image ? image : `${image}, but OPERATOR_IMAGE ${own}`} ${valueOf("BROKER_IMAGE")}`;
       };
       const digest = `sha256:${"a".repeat(64)}`;
       const withDigest = imageOf(render([`image.digest=${digest}`, "brokerImage=b:1", "image.repository=r"]));

@@ -35,6 +35,7 @@ export const kinds = {
   User: { apiVersion: "tidemark.dev/v1alpha1", plural: "users" },
   MetadataShard: { apiVersion: "tidemark.dev/v1alpha1", plural: "metadatashards" },
   StatefulSet: { apiVersion: "apps/v1", plural: "statefulsets" },
+  Deployment: { apiVersion: "apps/v1", plural: "deployments" },
   Pod: { apiVersion: "v1", plural: "pods" },
   Service: { apiVersion: "v1", plural: "services" },
   ServiceAccount: { apiVersion: "v1", plural: "serviceaccounts" },

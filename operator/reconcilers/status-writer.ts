@@ -10,7 +10,7 @@ import { isStuck } from "./summary.ts";
 export type Status = Readonly<Record<string, unknown>> & { readonly conditions: readonly Condition[] };
 
 /** Fields that a status has at times only: a new status without them must take them away. */
-const PASSING_FIELDS = ["progress", "reassigningPartitions", "bytesLeft", "binding", "otherAcls"];
+const PASSING_FIELDS = ["progress", "console", "reassigningPartitions", "bytesLeft", "binding", "otherAcls"];
 
 /** Reasons that every new Cluster, every resize and every roll go through: no cause for a Warning. */
 const USUAL: ReadonlySet<string> = new Set(["BrokersStarting", "Resizing", "BrokerRestarting", "UnderReplicated"]);

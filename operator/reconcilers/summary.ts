@@ -5,6 +5,8 @@ import { type ConditionState, type ConditionStates, condition } from "./conditio
 const STUCK: ReadonlySet<string> = new Set([
   "AccessNotAllowed",
   "AdoptionNotAllowed",
+  "AnonymousNotAccepted",
+  "AuthenticationRequired",
   "CertManagerMissing",
   "CertificateUnusable",
   "CertificatesNotSigned",
@@ -21,6 +23,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "MadeByTool",
   "MetadataLost",
   "MetadataRolledBack",
+  "NameConflict",
   "NameNotAllowed",
   "NamespaceNotAllowed",
   "NoIntactCopy",

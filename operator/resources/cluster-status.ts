@@ -35,6 +35,12 @@ export const clusterStatusSchema = closed(
         },
       ),
     ),
+    console: Type.Optional(
+      closed(
+        { url: text(512, "Address of the console inside Kubernetes.") },
+        { description: "The web console. Absent while there is none; the condition ConsoleReady says why." },
+      ),
+    ),
     storage: Type.Optional(
       closed(
         { volumes: count("Number of volumes."), size: text(40, "Size of the largest volume.") },

@@ -3,6 +3,7 @@ import { brokerConfigKeys } from "#contract/config-keys.ts";
 import { rules } from "./cel.ts";
 import { secretsAreEncrypted, securitySchema, requiresAuthenticatingListener } from "./cluster-security.ts";
 import { clusterStatusSchema } from "./cluster-status.ts";
+import { consoleSchema } from "./console.ts";
 import {
   API_VERSION,
   CLUSTER_NAME_LENGTH_MAX,
@@ -137,6 +138,7 @@ const specSchema = closed(
     ),
     listeners: Type.Optional(listenersSchema),
     http: Type.Optional(httpSchema),
+    console: Type.Optional(consoleSchema),
     authorization: Type.Optional(authorizationSchema),
     config: Type.Optional(configSchema("Broker configuration, with Kafka's keys.", brokerConfigKeys)),
     rack: Type.Optional(

@@ -5,7 +5,7 @@ import { closed, wholeNumber } from "./fields.ts";
 export const SUMMARY_CONDITIONS = ["Reconciled", "Reconciling", "Stalled"] as const;
 export type SummaryConditionType = (typeof SUMMARY_CONDITIONS)[number];
 
-/** Every condition of a Cluster; all of them are set from the first reconcile on. */
+/** The conditions that every Cluster has from the first reconcile on. With a console it also has `ConsoleReady`. */
 const CLUSTER_CONDITIONS = [
   "Ready",
   "Progressing",

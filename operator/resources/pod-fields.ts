@@ -41,14 +41,11 @@ function requestsWithin(name: (typeof RESOURCES)[number]) {
   };
 }
 
-const resourcesSchema = closed(
+/** A container's resources. `texts` has the descriptions of the field and of its two parts. */
+export const resourcesSchema = (texts: { description: string; requests: string; limits: string }) => closed(
+  { requests: Type.Optional(amounts(texts.requests)), limits: Type.Optional(amounts(texts.limits)) },
   {
-    requests: Type.Optional(amounts("Resources reserved for a broker.")),
-    limits: Type.Optional(amounts("Resource limits of a broker; half of the memory is used for its heap.")),
-  },
-  {
-    description:
-      "Resources of a broker's container. Defaults to requests of 100m CPU and 192Mi of memory, and a limit of 512Mi.",
+    description: texts.description,
     ...onKubernetes,
     ...rules(...RESOURCES.map(requestsWithin), {
       rule:
@@ -111,7 +108,15 @@ export const podFields = {
       ...onKubernetes,
     }),
   ),
-  resources: Type.Optional(resourcesSchema),
+  resources: Type.Optional(
+    resourcesSchema({
+      description:
+        "Resources of a broker's container. Defaults to requests of 100m CPU and 192Mi of memory, and a limit of " +
+        "512Mi.",
+      requests: "Resources reserved for a broker.",
+      limits: "Resource limits of a broker; half of the memory is used for its heap.",
+    }),
+  ),
   affinity: Type.Optional({ ...affinitySchema, ...onKubernetes }),
   tolerations: Type.Optional({ ...tolerationsSchema, ...onKubernetes }),
   topologySpreadConstraints: Type.Optional({ ...topologySpreadConstraintsSchema, ...onKubernetes }),

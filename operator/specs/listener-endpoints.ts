@@ -14,7 +14,7 @@ export const HTTP_ENDPOINT = BROKER_HTTP_PORT_NAME;
 export interface Endpoint {
   readonly name: string;
   readonly tls: NonNullable<Listener["tls"]>;
-  /** Null: the HTTP API. */
+  /** Null: the HTTP API, or the console. */
   readonly listener: Listener | null;
 }
 

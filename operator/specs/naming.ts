@@ -60,6 +60,8 @@ export const namesOf = (cluster: string) => ({
   headless: `${cluster}-brokers`,
   bootstrap: `${cluster}-bootstrap`,
   http: `${cluster}-http`,
+  /** Every object of the web console. */
+  console: `${cluster}-console`,
   configMap: `${cluster}-config`,
   secret: `${cluster}-internal-token`,
   certificate: `${cluster}-internal-tls`,
@@ -84,6 +86,14 @@ export const namesOf = (cluster: string) => ({
   listener: (listener: string) => `${cluster}-bootstrap-${listener}`,
   brokerListener: (listener: string, ordinal: number) => `${cluster}-broker-${ordinal}-${listener}`,
 });
+
+/** All DNS names of a Service, or with "*." in front, of all pods behind a headless Service. */
+export const serviceHostsOf = (name: string, { namespace, domain }: { namespace: string; domain: string }) => [
+  ...(name.startsWith("*.") ? [] : [name]),
+  `${name}.${namespace}`,
+  `${name}.${namespace}.svc`,
+  `${name}.${namespace}.svc.${domain}`,
+];
 
 /** What selects this cluster's broker pods. Never changes: selectors cannot. */
 export const selectorOf = (cluster: string): Record<string, string> => ({

@@ -13,7 +13,13 @@ import { CONFIG_HASH_ANNOTATION, KUBECTL_RESTART_ANNOTATION, labelsOf, namesOf, 
 
 const MEBIBYTE = 2 ** 20;
 export const USER_ID = 65532;
-const FIXED_USER = { runAsUser: USER_ID, runAsGroup: USER_ID, fsGroup: USER_ID };
+export const FIXED_USER = { runAsUser: USER_ID, runAsGroup: USER_ID, fsGroup: USER_ID };
+/** A container's security context for the `restricted` Pod Security profile. */
+export const RESTRICTED_CONTAINER = {
+  allowPrivilegeEscalation: false,
+  readOnlyRootFilesystem: true,
+  capabilities: { drop: ["ALL"] },
+};
 /** A controlled shutdown moves every leader away and syncs the logs. */
 const GRACE_SECONDS = 60;
 /** Of the memory limit: the rest is for buffers of sockets and files, and for Node itself. */
@@ -109,11 +115,7 @@ function container(context: SpecContext): Record<string, unknown> {
       ...(apiPort === null ? [] : [{ name: HTTP_API_PORT_NAME, containerPort: apiPort, protocol: "TCP" }]),
     ],
     resources,
-    securityContext: {
-      allowPrivilegeEscalation: false,
-      readOnlyRootFilesystem: true,
-      capabilities: { drop: ["ALL"] },
-    },
+    securityContext: RESTRICTED_CONTAINER,
     // Alive = the event loop answers. Neither recovery nor the ISR count: a restart would mend neither.
     livenessProbe: probe("/healthz", { periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }),
     readinessProbe: probe("/readyz", { periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 3 }),

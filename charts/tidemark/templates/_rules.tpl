@@ -21,6 +21,10 @@
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list, watch, create, patch, delete]
+# A Cluster with spec.console has a Deployment. It is garbage-collected with the console's Service.
+- apiGroups: [apps]
+  resources: [deployments]
+  verbs: [get, create, patch]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch, delete]

@@ -104,6 +104,8 @@ spec:
                   divisor: "1"
             - name: WATCH_NAMESPACES
               value: {{ include "tidemark.watchNamespaces" . | fromJsonArray | join "," | quote }}
+            - name: OPERATOR_IMAGE
+              value: {{ include "tidemark.image" . | quote }}
             - name: BROKER_IMAGE
               value: {{ .Values.brokerImage | default (include "tidemark.image" .) | quote }}
             {{- if eq (include "tidemark.user" .) "platform" }}

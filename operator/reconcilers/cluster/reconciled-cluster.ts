@@ -19,6 +19,8 @@ import { AccountKeys } from "./security/account-keys.ts";
 import { ensureAdminUser, type VerifiedPassword } from "./security/admin-user.ts";
 import { ClusterCertificates } from "./certificates/certificates.ts";
 import { ClientCa } from "./certificates/client-ca.ts";
+import type { ConsoleStatus } from "./console/console-status.ts";
+import { ReconciledConsole } from "./console/reconciled-console.ts";
 import { clusterStatus } from "./status/cluster-conditions.ts";
 import type { ClusterObserved, OperatorSettings } from "./observation/cluster-observed.ts";
 import { ClusterObserver } from "./observation/cluster-observer.ts";
@@ -68,6 +70,7 @@ export class ReconciledCluster {
   readonly #listenerCertificates: ListenerCertificates;
   readonly #clientAuthority: ClientCa;
   readonly #accountKeys: AccountKeys;
+  readonly #console: ReconciledConsole;
   readonly #observer: ClusterObserver;
   readonly #runner: ActionRunner;
   readonly #status: StatusWriter;
@@ -95,6 +98,7 @@ export class ReconciledCluster {
     this.#listenerCertificates = new ListenerCertificates(ports, caches, writer);
     this.#clientAuthority = new ClientCa(ports, caches, writer);
     this.#accountKeys = new AccountKeys(ports, caches, this.#refusals);
+    this.#console = new ReconciledConsole(ports, caches, writer);
     this.#observer = new ClusterObserver(ports, caches, { nodeRacks, settings });
     this.#runner = new ActionRunner(ports, caches, { applied: new ApplyMemory(), refusals: this.#refusals });
     this.#status = new StatusWriter(ports);
@@ -136,9 +140,10 @@ export class ReconciledCluster {
       hasFailed = (await this.#runner.run(possible(actions, unread), observed, control)) || hasFailed;
       hasFailed = (await this.#ensureAdminUser(observed, control)) || hasFailed;
     }
-    const isWritten = await this.#writeStatus(observed, facts);
+    const consoleStatus = await this.#console.reconcile(observed, facts.served, control);
+    const isWritten = await this.#writeStatus(observed, facts, consoleStatus);
     if (hasFailed || !isWritten) return RETRY;
-    return { requeueAfterMs: restOf(observed, facts), hasFailed: false };
+    return { requeueAfterMs: Math.min(restOf(observed, facts), consoleRestOf(consoleStatus)), hasFailed: false };
   }
 
   #ensureListenerCertificates(
@@ -204,9 +209,9 @@ export class ReconciledCluster {
   }
 
   /** @returns false when writing failed. */
-  async #writeStatus(observed: ClusterObserved, facts: ClusterFacts): Promise<boolean> {
+  async #writeStatus(observed: ClusterObserved, facts: ClusterFacts, console: ConsoleStatus | null): Promise<boolean> {
     const { cluster } = observed;
-    const status = clusterStatus(observed, facts, timestamp(this.#ports.clock.now()));
+    const status = clusterStatus(observed, { ...facts, console }, timestamp(this.#ports.clock.now()));
     // After another operator has taken over, it alone knows the state and writes it.
     const isOthers = observed.status?.condition === "ended" || this.#isTakingOver(observed);
     if (!hasStatusChanged(cluster, status) || isOthers) return true;
@@ -243,4 +248,10 @@ function restOf(observed: ClusterObserved, { roll, scale, newAddresses }: Cluste
   if (isWaiting) return WAITING_MS;
   if (waitsFor !== null || newAddresses.length > 0) return TURN_MS;
   return certificates.isForeign ? FOREIGN_MS : RESYNC_MS;
+}
+
+/** The console's Deployment and the Secrets that it refers to are not watched. */
+function consoleRestOf(status: ConsoleStatus | null): number {
+  if (status === null) return RESYNC_MS;
+  return status.ready.reason === "Starting" ? WAITING_MS : FOREIGN_MS;
 }

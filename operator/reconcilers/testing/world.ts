@@ -62,6 +62,7 @@ export class World {
   /** Of the operator; its default image may change under it, as if another one came. */
   readonly version = "1.2.3";
   readonly settings = {
+    image: "operator:1",
     brokerImage: "tidemark:1",
     namespace: "system",
     brokerUser: "fixed" as const,

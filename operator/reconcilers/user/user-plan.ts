@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { AclRow } from "#contract/acls.ts";
+import { SAMPLER_USER } from "#contract/console-settings.ts";
 import type { CurrentUser, ManagedUser } from "#contract/managed-user.ts";
 import { ADMIN_USER, principalOf, SYSTEM_PREFIX } from "#contract/users.ts";
 import { hasCertificate, hasPassword, hasSecret, quotasIn, usernameOf } from "../../resources/user.ts";
@@ -117,6 +118,9 @@ export function planUser(observed: UserObserved): UserPlan {
       "ReservedName",
       `The operator manages user ${name} for the Cluster, with the password in ${secret}.`,
     );
+  }
+  if (name === SAMPLER_USER) {
+    return blocked("ReservedName", `The operator manages user ${name} for the console. Choose another username.`);
   }
   if (hasPassword(user.spec) && (UNNAMED.includes(name) || name.startsWith(SYSTEM_PREFIX))) {
     return blocked(

@@ -1,4 +1,5 @@
 import { type CreateCase, cluster } from "../case.ts";
+import { consoleCases } from "./console.ts";
 
 const create = (says: string, over: Record<string, unknown>, rest: Partial<CreateCase> = {}): CreateCase => ({
   says,
@@ -464,5 +465,6 @@ export const clusterCases: readonly CreateCase[] = [
       localDiffers: "an empty field in a file is pointed at",
     },
   ),
+  ...consoleCases,
   create("a field misspelt", { replica: 3 }, { refused: 'unknown field "spec.replica"' }),
 ];

@@ -17,6 +17,8 @@ const refusedByRules: Readonly<Record<string, string>> = {
   "spec.listeners[0].type: internal": "only with type nodeport or loadbalancer",
   "spec.listeners[0].type: nodeport": "must have a loadBalancerClass only with type loadbalancer",
   "spec.listeners[0].authentication.oauth.jwksUrl: as long as may be": "must have a jwksUrl that starts with https://",
+  "spec.console.anonymous: ReadWrite": "must not have both anonymous: ReadWrite and readOnly: true",
+  "spec.console.plaintext: true": "must not have both tls and plaintext: true",
   "spec.allowedNamespaces.from: Same": "must have names if and only if",
   "spec.allowedNamespaces.from: All": "must have names if and only if",
   "spec.allowedNamespaces.names: no item": "must have names if and only if",

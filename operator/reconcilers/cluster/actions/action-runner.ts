@@ -39,7 +39,7 @@ export class ActionRunner {
   /** @returns whether an action failed. */
   async run(
     actions: readonly Action[],
-    { cluster, others }: ClusterObserved,
+    { cluster, others }: Pick<ClusterObserved, "cluster" | "others">,
     control: ClusterControl,
   ): Promise<boolean> {
     const { kubernetes } = this.#ports;

@@ -1,6 +1,7 @@
 import type { ConfigChange } from "#contract/control.ts";
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { httpApiPortOf, listenersOf } from "../../../specs/broker-json.ts";
+import { isConsoleObject } from "../../../specs/console.ts";
 import type { SpecContext } from "../../../specs/context.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { disruptionBudgetOf } from "../../../specs/disruption-budget.ts";
@@ -82,7 +83,10 @@ export function unwantedObjectActions(
     (object.kind === "PodDisruptionBudget" && podDisruptionBudget?.enabled === false) ||
     (object.kind === "NetworkPolicy" && networkPolicy?.enabled === false) ||
     (object.kind === "PodMonitor" && monitoring?.podMonitor?.enabled !== true && isOurs(object));
-  return [...services.filter(({ metadata }) => !wanted.has(metadata.name)), ...others.filter(isOff)].map((object) => ({
+  const unwanted = [...services.filter(({ metadata }) => !wanted.has(metadata.name)), ...others.filter(isOff)];
+  // The console removes its own objects.
+  const ofBrokers = unwanted.filter((object) => !isConsoleObject(object, cluster.metadata.name));
+  return ofBrokers.map((object) => ({
     kind: "delete",
     key: `${object.kind} ${object.metadata.name}`,
     object: identityOf(object),

@@ -1,6 +1,7 @@
 import type { CertificateFiles, UsableCertificate } from "../../../ports/certificate-issuer.ts";
 import { type KubernetesObject, objectNameOf } from "../../../ports/kubernetes.ts";
 import { certificateInSecret } from "../../../specs/certificates.ts";
+import { consoleEndpointOf } from "../../../specs/console-settings.ts";
 import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
 import { type KeptCertificate, keptCertificates, listenerSecretOf } from "../../../specs/listener-certificates.ts";
 import {
@@ -81,7 +82,7 @@ export class ListenerCertificates {
     const sourced = new Map<string, Sourced>();
     if (!isSilent) {
       for (const endpoint of endpoints) sourced.set(endpoint.name, await this.#source(cluster, endpoint, { held, at }));
-      await this.#sources.forgetOthers(cluster, endpoints);
+      await this.#sources.forgetOthers(cluster, [...endpoints, consoleEndpointOf(cluster) ?? []].flat());
     }
     const kept = this.#chosen(new Set([...endpoints.map((one) => one.name), ...mounted]), { held, sourced });
     const isChanged = !isSilent && (kept.size !== held.size || [...kept].some(([key, one]) => held.get(key) !== one));
@@ -124,14 +125,11 @@ export class ListenerCertificates {
     if (endpoint.tls.issuerRef !== undefined) {
       return checked(await this.#sources.issued(cluster, endpoint, hosts), "the Secret from cert-manager");
     }
-    const { namespace, name } = objectNameOf(cluster);
-    const secretOfAuthority = namesOf(name).listenerAuthority;
-    const subject = `Tidemark ${namespace}/${name} listeners`;
-    const authorities = await this.#writer.authorities(cluster, { secretName: secretOfAuthority, subject });
+    const authorities = await listenerAuthorities(this.#writer, cluster);
     if (authorities === null) return null;
     const files = this.#ports.issuer.renewCertificate(held.get(endpoint.name) ?? null, {
       authorities,
-      name,
+      name: cluster.metadata.name,
       hosts,
       nowMs: this.#ports.clock.now(),
       mayKeepAddresses: followsNodes(endpoint),
@@ -191,10 +189,17 @@ export class ListenerCertificates {
   }
 }
 
-const endedOf = (inspected: UsableCertificate | string | null): CertificateProblem | null =>
+/** The CAs that sign server certificates for clients, with their keys; null if their Secret cannot be written. */
+export function listenerAuthorities(writer: SecretWriter, cluster: ClusterResource): Promise<string | null> {
+  const { namespace, name } = objectNameOf(cluster);
+  const subject = `Tidemark ${namespace}/${name} listeners`;
+  return writer.authorities(cluster, { secretName: namesOf(name).listenerAuthority, subject });
+}
+
+export const endedOf = (inspected: UsableCertificate | string | null): CertificateProblem | null =>
   typeof inspected === "string" ? { reason: "CertificateUnusable", says: inspected } : null;
 
-function problemOf(
+export function problemOf(
   sourced: Sourced,
   source: string | null,
   inspect: (files: CertificateFiles) => UsableCertificate | string,

@@ -4,7 +4,7 @@ import type { Listener } from "../../../specs/broker-json.ts";
 import { namespaceOf } from "../../../specs/context.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import type { Endpoint } from "../../../specs/listener-endpoints.ts";
-import { namesOf } from "../../../specs/naming.ts";
+import { namesOf, serviceHostsOf } from "../../../specs/naming.ts";
 import { isExternal } from "../../../specs/services.ts";
 import { balancerHost } from "./advertised.ts";
 import type { BrokerPod } from "../observation/pods.ts";
@@ -20,15 +20,7 @@ export interface Surroundings {
 }
 
 /** For `kubectl port-forward`. */
-const THIS_MACHINE = ["localhost", "127.0.0.1", "::1"];
-
-/** All names of a Service, or with "*." in front of all pods behind a headless one. */
-const serviceNames = (name: string, namespace: string, domain: string): string[] => [
-  ...(name.startsWith("*.") ? [] : [name]),
-  `${name}.${namespace}`,
-  `${name}.${namespace}.svc`,
-  `${name}.${namespace}.svc.${domain}`,
-];
+export const THIS_MACHINE = ["localhost", "127.0.0.1", "::1"];
 
 /** Hosts at which clients of the listener are told to find brokers, as far as they are known. */
 export function advertisedHosts(cluster: ClusterResource, listener: Listener, at: Surroundings): string[] {
@@ -85,7 +77,7 @@ export function verifiedHosts(cluster: ClusterResource, { listener, tls }: Endpo
 export function certifiedHosts(cluster: ClusterResource, { listener, tls }: Endpoint, at: Surroundings): string[] {
   const names = namesOf(cluster.metadata.name);
   const namespace = namespaceOf(cluster);
-  const namesOfService = (service: string): string[] => serviceNames(service, namespace, at.domain);
+  const namesOfService = (service: string): string[] => serviceHostsOf(service, { namespace, domain: at.domain });
   const own = [...THIS_MACHINE, ...(tls.hosts ?? [])];
   const pods = namesOfService(`*.${names.headless}`);
   if (listener === null) return [...new Set([...namesOfService(names.http), ...pods, ...own])];

@@ -12,6 +12,8 @@ import type { Claim } from "../plans/storage-plan.ts";
 
 /** Where and with what the operator runs. */
 export interface OperatorSettings {
+  /** Its own image, which consoles run too. */
+  readonly image: string;
   readonly brokerImage: string;
   readonly namespace: string;
   /** Who brokers run as: a user of ours, or whom the platform chooses. */

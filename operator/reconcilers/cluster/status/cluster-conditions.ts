@@ -7,6 +7,7 @@ import {
 } from "../../../ports/cluster-overview.ts";
 import type { ClusterConditionType } from "../../../resources/conditions.ts";
 import { listenersOf } from "../../../specs/broker-json.ts";
+import { consoleUrlOf } from "../../../specs/console-settings.ts";
 import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
 import { RECOVER_ANNOTATION, selectorOf } from "../../../specs/naming.ts";
 import { protectionOf } from "../../../specs/protection.ts";
@@ -16,6 +17,7 @@ import { intactOf } from "../../damage-condition.ts";
 import type { Status } from "../../status-writer.ts";
 import { isStuck, summaryOf } from "../../summary.ts";
 import { CONFIG_KEY, RESIZE_KEY } from "../actions/actions.ts";
+import { type ConsoleStatus, securedWithConsole } from "../console/console-status.ts";
 import { bootstrapOf } from "../listeners/advertised.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import type { ClusterFacts } from "../plans/cluster-plan.ts";
@@ -321,8 +323,15 @@ function configOf(observed: ClusterObserved, facts: ClusterFacts): ConditionStat
   return condition("True", "Applied", "Every broker runs with this configuration.");
 }
 
-function clusterConditionStates(observed: ClusterObserved, facts: ClusterFacts): ConditionStates<ClusterConditionType> {
+/** `console` is null for a Cluster without one. */
+type StatusFacts = ClusterFacts & { readonly console: ConsoleStatus | null };
+
+function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): ConditionStates<ClusterConditionType> {
   const health = healthOf(activeControllerStatus(observed));
+  const certificates = [...observed.certificates.states, facts.console?.certificate ?? []].flat();
+  const secured = securedOf(observed.hold.running, protectionOf(observed.cluster), {
+    isHeld: observed.hold.conditionState !== null,
+  });
   const paused = isPaused(observed.cluster)
     ? condition(
         "True",
@@ -340,10 +349,9 @@ function clusterConditionStates(observed: ClusterObserved, facts: ClusterFacts):
     StorageResized: facts.storage.conditionState,
     RacksKnown: facts.rack.conditionState,
     ReplicasSpread: facts.spread.conditionState,
-    CertificatesValid: certificatesOf(observed.certificates, observed.nowMs),
-    Secured: securedOf(observed.hold.running, protectionOf(observed.cluster), {
-      isHeld: observed.hold.conditionState !== null,
-    }),
+    CertificatesValid: certificatesOf(certificates, observed.nowMs),
+    Secured: securedWithConsole(secured, facts.console?.running ?? null),
+    ...(facts.console && { ConsoleReady: facts.console.ready }),
     OperatorMemorySufficient: operatorMemoryOf(observed.host),
     ReconciliationPaused: paused,
   };
@@ -351,7 +359,7 @@ function clusterConditionStates(observed: ClusterObserved, facts: ClusterFacts):
 }
 
 /** The problems and pending changes of a serving Cluster, most important first. */
-function openOf(states: Readonly<Record<string, ConditionState>>): (ConditionState | null)[] {
+function openOf(states: Readonly<Record<string, ConditionState | undefined>>): (ConditionState | null)[] {
   const unless = (type: string, isSettled: (conditionState: ConditionState) => boolean): ConditionState | null => {
     const conditionState = states[type];
     return conditionState === undefined || isSettled(conditionState) ? null : conditionState;
@@ -368,10 +376,11 @@ function openOf(states: Readonly<Record<string, ConditionState>>): (ConditionSta
     // Only moves in progress are reported here: a Cluster may deliberately have fewer nodes than replicas per
     // partition.
     unless("ReplicasSpread", ({ reason }) => reason !== "MovingApart"),
+    unless("ConsoleReady", ({ status }) => status === "True"),
   ];
 }
 
-export function clusterStatus(observed: ClusterObserved, facts: ClusterFacts, now: string): Status {
+export function clusterStatus(observed: ClusterObserved, facts: StatusFacts, now: string): Status {
   const { cluster, pods } = observed;
   const status = activeControllerStatus(observed);
   const health = healthOf(status);
@@ -407,6 +416,7 @@ export function clusterStatus(observed: ClusterObserved, facts: ClusterFacts, no
     selector: selector.join(","),
     ...(bootstrap === undefined ? {} : { bootstrap: bootstrap.bootstrap }),
     listeners: bootstraps,
+    ...(facts.console?.running ? { console: { url: consoleUrlOf(facts.console.running) } } : {}),
     ...counts,
     conditions: conditionsOf(clusterConditionStates(observed, facts), {
       previous: cluster.status?.conditions ?? [],

@@ -1,6 +1,6 @@
 import { type ConditionState, condition } from "../../conditions.ts";
 import { timestamp } from "../../timestamp.ts";
-import type { CertificatesObserved, CertificateState } from "../certificates/listener-certificates.ts";
+import type { CertificateState } from "../certificates/listener-certificates.ts";
 
 /** Operator and cert-manager renew certificates with a third of their time left: with a fifth, something is wrong. */
 const SHARE_LEFT_MIN = 1 / 5;
@@ -18,7 +18,7 @@ function isExpiringSoon({ usable }: CertificateState, nowMs: number): boolean {
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 
 /** `CertificatesValid`: what is wrong with the certificates of a Cluster, the worst first. */
-export function certificatesOf({ states }: CertificatesObserved, nowMs: number): ConditionState {
+export function certificatesOf(states: readonly CertificateState[], nowMs: number): ConditionState {
   const faulty = states.filter(({ problem }) => problem !== null);
   const first = faulty.find(({ usable }) => usable === null) ?? faulty[0];
   if (first?.problem) {

@@ -1,0 +1,76 @@
+import { flag, list, nullable, object, oneOf, text, whole } from "../base/shape.ts";
+import { type PasswordMechanism, SYSTEM_PREFIX, scramMechanismNames } from "./users.ts";
+
+/* What the operator tells the console's pod. Both always come from the same image. */
+
+/** The environment variable with the `ConsoleSettings`, as JSON. */
+export const CONSOLE_SETTINGS_VARIABLE = "TIDEMARK_CONSOLE";
+
+/** The directories of the pod's volumes. Their files change while the pod runs. */
+export const CONSOLE_DIRECTORIES = {
+  /** `tls.crt` and `tls.key` of the console, and the `password` of SAMPLER_USER. */
+  own: "/etc/tidemark-console",
+  /** `ca.crt`, which verifies the brokers. Without the file, the system's CAs apply. */
+  brokers: "/etc/tidemark-ca",
+  /** Any of `username`, `password`, `token` and `ca.crt`. */
+  registry: "/etc/tidemark-registry",
+} as const;
+
+/** Samples the console's history. No User, token or client certificate can have this name. */
+export const SAMPLER_USER = `${SYSTEM_PREFIX}console`;
+
+export interface ConsoleSettings {
+  readonly cluster: { readonly namespace: string; readonly name: string };
+  /** host:port of the listener's Service. */
+  readonly bootstrap: string;
+  readonly hasBrokerTls: boolean;
+  /** Null: every visitor is User:ANONYMOUS. */
+  readonly login: {
+    readonly passwordMechanism: PasswordMechanism | null;
+    readonly acceptsToken: boolean;
+    /** The token's claim with the user name. */
+    readonly usernameClaim: string;
+    /** SAMPLER_USER authenticates with `passwordMechanism`. */
+    readonly hasSampler: boolean;
+  } | null;
+  readonly isReadOnly: boolean;
+  readonly port: number;
+  readonly hasTls: boolean;
+  readonly hosts: readonly string[];
+  /** Starts and ends with a slash. */
+  readonly basePath: string;
+  readonly idleTimeoutMs: number;
+  /** Without a final slash. */
+  readonly registryUrl: string | null;
+}
+
+const isSettings = object({
+  cluster: object({ namespace: text, name: text }),
+  bootstrap: text,
+  hasBrokerTls: flag,
+  login: nullable(
+    object({
+      passwordMechanism: nullable(oneOf(...scramMechanismNames, "PLAIN")),
+      acceptsToken: flag,
+      usernameClaim: text,
+      hasSampler: flag,
+    }),
+  ),
+  isReadOnly: flag,
+  port: whole(0),
+  hasTls: flag,
+  hosts: list(text),
+  basePath: text,
+  idleTimeoutMs: whole(1),
+  registryUrl: nullable(text),
+});
+
+/** Null unless every field is present: a missing `login` must not mean anonymous access. */
+export function parseConsoleSettings(json: string): ConsoleSettings | null {
+  try {
+    const value: unknown = JSON.parse(json);
+    return isSettings(value) ? (value as ConsoleSettings) : null;
+  } catch {
+    return null;
+  }
+}

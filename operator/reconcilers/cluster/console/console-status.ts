@@ -1,0 +1,64 @@
+import type { ConsoleSettings } from "#contract/console-settings.ts";
+import type { KubernetesObject } from "../../../ports/kubernetes.ts";
+import { consoleSelectorOf, consoleSettingsIn } from "../../../specs/console.ts";
+import { consoleUrlOf } from "../../../specs/console-settings.ts";
+import { type ConditionState, condition } from "../../conditions.ts";
+import type { CertificateState } from "../certificates/listener-certificates.ts";
+
+/** What a Cluster's status says about its console. */
+export interface ConsoleStatus {
+  /** `ConsoleReady`. */
+  readonly ready: ConditionState;
+  /** The settings of the Deployment; null without one. */
+  readonly running: ConsoleSettings | null;
+  readonly certificate: CertificateState | null;
+}
+
+export const STARTING: ConditionState = condition("False", "Starting", "The console is starting.");
+
+interface DeploymentStatus {
+  readonly observedGeneration?: number;
+  readonly replicas?: number;
+  readonly updatedReplicas?: number;
+  readonly availableReplicas?: number;
+  readonly conditions?: readonly { type: string; status: string; reason?: string; message?: string }[];
+}
+
+/** `ConsoleReady`, as far as the Deployment decides it. */
+export function availabilityOf(deployment: KubernetesObject): ConditionState {
+  const settings = consoleSettingsIn(deployment);
+  const status = (deployment["status"] ?? {}) as DeploymentStatus;
+  if (settings === null || status.observedGeneration !== deployment.metadata.generation) return STARTING;
+  const { replicas, updatedReplicas, availableReplicas = 0, conditions = [] } = status;
+  if (availableReplicas > 0 && updatedReplicas === replicas) return condition("True", "Serving", servingText(settings));
+  const rejection = conditions.find((one) => one.type === "ReplicaFailure" && one.status === "True");
+  if (rejection !== undefined) {
+    return condition("False", "ObjectRefused", `The console's pod cannot be created: ${rejection.message ?? ""}`);
+  }
+  const progress = conditions.find(({ type }) => type === "Progressing");
+  const isRolloutOver = progress?.status === "False" || progress?.reason === "NewReplicaSetAvailable";
+  if (!isRolloutOver) return STARTING;
+  const labels = Object.entries(consoleSelectorOf(settings.cluster.name)).map(([key, value]) => `${key}=${value}`);
+  const next = `kubectl describe pod --namespace ${settings.cluster.namespace} --selector ${labels.join()}`;
+  return condition("False", "ConsoleUnavailable", `The console's pod is not ready; see ${next}`);
+}
+
+function servingText(settings: ConsoleSettings): string {
+  const serving = `The console is serving at ${consoleUrlOf(settings)}`;
+  if (settings.login === null || settings.login.hasSampler) return serving;
+  const lacking = settings.login.passwordMechanism === null ? "password authentication" : "enforced ACLs";
+  return `${serving} (without ${lacking}, it samples history only while a page is open)`;
+}
+
+/** `Secured` of the brokers, with what the console adds to it. */
+export function securedWithConsole(brokers: ConditionState, running: ConsoleSettings | null): ConditionState {
+  if (running === null || (running.login !== null && running.hasTls)) return brokers;
+  const access = running.isReadOnly ? "ReadOnly" : "ReadWrite";
+  const sentences = [
+    ...(brokers.status === "False" ? [brokers.message] : []),
+    ...(running.login === null ? [`The console admits everybody without a login (anonymous: ${access}).`] : []),
+    ...(running.hasTls ? [] : ["The console serves plaintext HTTP."]),
+  ];
+  const isOpen = running.login === null || brokers.reason === "Open";
+  return condition("False", isOpen ? "Open" : "Plaintext", sentences.join(" "));
+}

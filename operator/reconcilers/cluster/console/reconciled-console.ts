@@ -1,0 +1,203 @@
+import type { ClusterControl } from "../../../ports/cluster-control.ts";
+import { type KubernetesObject, objectNameOf } from "../../../ports/kubernetes.ts";
+import { passwordIn } from "../../../specs/admin-user.ts";
+import { certificateInSecret } from "../../../specs/certificates.ts";
+import {
+  consoleAccountOf,
+  consoleDeploymentOf,
+  consolePolicyOf,
+  consoleSecretOf,
+  consoleServiceOf,
+  consoleSettingsIn,
+  isConsoleObject,
+  REGISTRY_KEYS,
+} from "../../../specs/console.ts";
+import { consoleEndpointOf, type DesiredConsole, desiredConsoleOf } from "../../../specs/console-settings.ts";
+import { type ClusterResource, isPaused } from "../../../specs/custom-resources.ts";
+import { SPEC_HASH_ANNOTATION } from "../../../specs/naming.ts";
+import { textIn } from "../../../specs/user-secret.ts";
+import type { Caches } from "../../caches.ts";
+import { type ConditionState, condition } from "../../conditions.ts";
+import type { ReconcilerPorts } from "../../ports.ts";
+import { ActionRunner } from "../actions/action-runner.ts";
+import { type Action, apply, identityOf } from "../actions/actions.ts";
+import { ApplyMemory, stamped } from "../actions/apply-memory.ts";
+import type { SecretWriter } from "../certificates/secret-writer.ts";
+import type { ClusterObserved } from "../observation/cluster-observed.ts";
+import { ConsoleCertificate } from "./console-certificate.ts";
+import { type ConsoleObjects, ConsoleReader } from "./console-objects.ts";
+import { availabilityOf, type ConsoleStatus, STARTING } from "./console-status.ts";
+import { SamplerUser } from "./sampler-user.ts";
+
+const NOT_APPLIED = condition("Unknown", "NotApplied", "The operator does not apply spec.console; see Progressing.");
+const NO_CERTIFICATE = condition(
+  "False",
+  "WaitingForCertificate",
+  "The console starts when it has a certificate; see CertificatesValid.",
+);
+
+/** One reconcile in which the operator may write. */
+interface Pass {
+  readonly observed: ClusterObserved;
+  readonly control: ClusterControl;
+  readonly found: ConsoleObjects["found"];
+}
+
+/** Reconciles `spec.console`. Its failures show in `ConsoleReady`, and never hold up the brokers. */
+export class ReconciledConsole {
+  readonly #ports: ReconcilerPorts;
+  readonly #reader: ConsoleReader;
+  readonly #certificate: ConsoleCertificate;
+  readonly #sampler = new SamplerUser();
+  readonly #runner: ActionRunner;
+  /** Errors of rejected requests, by action key. */
+  readonly #refusals = new Map<string, string>();
+
+  constructor(ports: ReconcilerPorts, caches: Caches, writer: SecretWriter) {
+    this.#ports = ports;
+    this.#reader = new ConsoleReader(ports, caches);
+    this.#certificate = new ConsoleCertificate(ports, caches, writer);
+    this.#runner = new ActionRunner(ports, caches, { applied: new ApplyMemory(), refusals: this.#refusals });
+  }
+
+  /**
+   * @param served  the Cluster with the listeners that its brokers serve.
+   * @returns null if the Cluster has no console, and asks for none.
+   */
+  async reconcile(
+    observed: ClusterObserved,
+    served: ClusterResource,
+    control: ClusterControl | null,
+  ): Promise<ConsoleStatus | null> {
+    const { cluster, services, hold, unread, settings } = observed;
+    const spec = cluster.spec.console;
+    const service = services.find((one) => isConsoleObject(one, cluster.metadata.name));
+    if (observed.status?.condition !== "active") this.#sampler.forget();
+    if (control === null || isPaused(cluster) || hold.conditionState !== null || unread.size > 0) {
+      return spec === undefined && service === undefined ? null : this.#observe(cluster, NOT_APPLIED);
+    }
+    const desired = spec === undefined ? null : desiredConsoleOf(served, spec, settings.domain);
+    if (desired === null || "reason" in desired) {
+      const pass: Pass = { observed, control, found: new Map() };
+      const failure = service === undefined ? null : await this.#run([deletion(service)], pass);
+      await this.#sampler.remove(control);
+      if (failure !== null) return this.#observe(cluster, failure);
+      const ready = desired === null ? null : condition("False", desired.reason, desired.message);
+      return ready === null ? null : { ready, running: null, certificate: null };
+    }
+    const { found, problem } = await this.#reader.objects(objectNameOf(cluster));
+    const running = runningIn(found);
+    if (problem !== null) return { ready: problem, running, certificate: null };
+    return { ...(await this.#apply(desired, { observed, control, found })), running };
+  }
+
+  /** The status of a console that the operator cannot change. */
+  async #observe(cluster: ClusterResource, ready: ConditionState): Promise<ConsoleStatus> {
+    const { found } = await this.#reader.objects(objectNameOf(cluster));
+    return { ready, running: runningIn(found), certificate: null };
+  }
+
+  async #apply(desired: DesiredConsole, pass: Pass): Promise<Omit<ConsoleStatus, "running">> {
+    const { found } = pass;
+    const [service, secret = null, oldPolicy] = [found.get("Service"), found.get("Secret"), found.get("NetworkPolicy")];
+    const serviceAction = apply(consoleServiceOf(desired));
+    if (service === undefined || service.metadata.deletionTimestamp !== undefined) {
+      // The other objects need the Service's uid. Its watch triggers the next reconcile.
+      return { ready: (await this.#run([serviceAction], pass)) ?? STARTING, certificate: null };
+    }
+    const endpoint = consoleEndpointOf(desired.cluster);
+    const chosen = endpoint && (await this.#certificate.choose(desired, endpoint, certificateInSecret(secret)));
+    const certificate = chosen?.state ?? null;
+    const hasSampler = desired.settings.login?.hasSampler === true;
+    const password = hasSampler ? ((secret && passwordIn(secret)) ?? this.#ports.random.id()) : null;
+    const desiredSecret = consoleSecretOf(desired, service, { certificate: chosen?.files ?? null, password });
+    const policy = consolePolicyOf(desired, service);
+    const failure = await this.#run(
+      [
+        serviceAction,
+        ...(policy === null ? [] : [apply(policy)]),
+        ...(policy === null && oldPolicy !== undefined ? [deletion(oldPolicy)] : []),
+        // The precondition keeps a password that an administrator has just written.
+        { kind: "apply", key: "console Secret", object: desiredSecret, ifVersion: secret?.metadata.resourceVersion },
+        apply(consoleAccountOf(desired, service)),
+      ],
+      pass,
+    );
+    // Otherwise the next reconcile could miss the new Secret, and generate another password.
+    if (secret === null) this.#reader.forget();
+    if (failure === STARTING) return { ready: failure, certificate };
+    const samplerProblem = await this.#ensureSampler(failure === null ? password : null, pass);
+    const blocker = failure ?? (chosen?.files === null ? NO_CERTIFICATE : null);
+    const availability = await this.#deploy(desired, service, { ...pass, blocker });
+    const problem = availability.status === "True" ? (samplerProblem ?? (await this.#registryProblem(desired))) : null;
+    return { ready: problem ?? availability, certificate };
+  }
+
+  /** With a `blocker` the console is stopped: it must not run without its NetworkPolicy, or with earlier settings. */
+  async #deploy(
+    desired: DesiredConsole,
+    service: KubernetesObject,
+    pass: Pass & { readonly blocker: ConditionState | null },
+  ): Promise<ConditionState> {
+    const { blocker, found, observed } = pass;
+    const present = found.get("Deployment");
+    if (blocker !== null && present === undefined) return blocker;
+    const deployment = consoleDeploymentOf(desired, service, {
+      image: observed.settings.image,
+      hasPlatformUser: observed.settings.brokerUser === "platform",
+      replicas: blocker === null ? 1 : 0,
+    });
+    const failure = await this.#run([apply(deployment)], pass);
+    const isCurrent = present !== undefined && specHashOf(present) === specHashOf(stamped(deployment));
+    if (!isCurrent && failure === null) this.#reader.forget();
+    return blocker ?? failure ?? (isCurrent ? availabilityOf(present) : STARTING);
+  }
+
+  /** The user exists only while every running broker enforces its ACLs. */
+  async #ensureSampler(password: string | null, { observed, control }: Pass): Promise<ConditionState | null> {
+    const isLimited = observed.hold.running.groups.every(({ protection }) => protection?.authorization === "Enforce");
+    if (password === null || !isLimited) {
+      await this.#sampler.remove(control);
+      return null;
+    }
+    const problem = await this.#sampler.ensure(observed.cluster, { control, password, nowMs: observed.nowMs });
+    return problem === null ? null : condition("False", "ObjectRefused", `${problem}.`);
+  }
+
+  /** The pod mounts the registry's Secret itself, and runs without it. */
+  async #registryProblem({ spec, settings }: DesiredConsole): Promise<ConditionState | null> {
+    const name = spec.schemaRegistry?.secretName;
+    if (name === undefined) return null;
+    const outcome = await this.#reader.get({ kind: "Secret", namespace: settings.cluster.namespace, name });
+    const missing = (what: string): ConditionState =>
+      condition("False", "SecretMissing", `Secret ${name} of the console's schema registry ${what}.`);
+    if (outcome.kind !== "done") return outcome.kind === "notFound" ? missing("does not exist; create it") : null;
+    const keys = new Set(REGISTRY_KEYS.filter((key) => textIn(outcome.value, key) !== null));
+    const isComplete = keys.size > 0 && keys.has("username") === keys.has("password");
+    return isComplete ? null : missing("must have username and password, token, or ca.crt");
+  }
+
+  /** @returns null on success, STARTING after a temporary failure, or the first rejection. */
+  async #run(actions: readonly Action[], { observed, control, found }: Pass): Promise<ConditionState | null> {
+    const others = [...found.values()];
+    if (!(await this.#runner.run(actions, { cluster: observed.cluster, others }, control))) return null;
+    const key = actions.find((action) => this.#refusals.has(action.key))?.key;
+    if (key === undefined) return STARTING;
+    const next = "Correct the cause, such as a resource quota or a missing RBAC permission; the operator retries.";
+    return condition("False", "ObjectRefused", `${key}: ${this.#refusals.get(key)}. ${next}`);
+  }
+}
+
+const specHashOf = ({ metadata }: KubernetesObject): string | undefined => metadata.annotations?.[SPEC_HASH_ANNOTATION];
+
+function runningIn(found: ConsoleObjects["found"]): ConsoleStatus["running"] {
+  const deployment = found.get("Deployment");
+  return deployment === undefined ? null : consoleSettingsIn(deployment);
+}
+
+const deletion = (object: KubernetesObject): Action => ({
+  kind: "delete",
+  key: `${object.kind} ${object.metadata.name}`,
+  object: identityOf(object),
+  says: `Deleted ${object.kind} ${object.metadata.name}, which the spec no longer requires.`,
+});

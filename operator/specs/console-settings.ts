@@ -1,0 +1,130 @@
+import { type ConsoleSettings, SAMPLER_USER } from "#contract/console-settings.ts";
+import { isPasswordMechanism, type PasswordMechanism, principalOf, type SaslMechanism } from "#contract/users.ts";
+import { type ConsoleSpec, IDLE_TIMEOUT_SECONDS } from "../resources/console.ts";
+import { mechanismsOf } from "../resources/security.ts";
+import { type Listener, listenersOf } from "./broker-json.ts";
+import { namespaceOf } from "./context.ts";
+import type { ClusterResource } from "./custom-resources.ts";
+import type { Endpoint } from "./listener-endpoints.ts";
+import { namesOf, serviceHostsOf } from "./naming.ts";
+import { protectionOf } from "./protection.ts";
+import { isExternal } from "./services.ts";
+
+const HTTPS_PORT = 8443;
+const HTTP_PORT = 8080;
+/** Longer than a listener's name may be, so that their Certificates cannot have the same name. */
+const CONSOLE_ENDPOINT = "console-server";
+
+/** A console that can run. */
+export interface DesiredConsole {
+  /** With `security` written out, and with the listeners that its brokers serve. */
+  readonly cluster: ClusterResource;
+  readonly spec: ConsoleSpec;
+  readonly listener: Listener;
+  readonly settings: ConsoleSettings;
+}
+
+/** Why a Cluster gets no console. */
+export interface ConsoleBlocker {
+  readonly reason: "ListenerNotFound" | "AuthenticationRequired" | "AnonymousNotAccepted";
+  readonly message: string;
+}
+
+const saslOf = ({ authentication }: Listener): readonly SaslMechanism[] =>
+  authentication === undefined ? [] : mechanismsOf(authentication);
+
+function passwordMechanismOf(listener: Listener): PasswordMechanism | null {
+  const mechanisms = saslOf(listener).filter(isPasswordMechanism);
+  return mechanisms.find((one) => one !== "PLAIN") ?? mechanisms[0] ?? null;
+}
+
+/** The console has no client certificate: it would give every visitor the same identity. */
+function requiresCertificate({ authentication }: Listener): boolean {
+  const certificates = authentication?.certificates;
+  return certificates !== undefined && certificates.mode !== "Requested";
+}
+
+const acceptsLogin = (listener: Listener): boolean => !requiresCertificate(listener) && saslOf(listener).length > 0;
+const acceptsAnonymous = (listener: Listener): boolean =>
+  !requiresCertificate(listener) && saslOf(listener).length === 0;
+
+/** Lower is better: internal, then encrypted, then with passwords. */
+const rankOf = (listener: Listener): number =>
+  4 * Number(isExternal(listener)) +
+  2 * Number(listener.tls === undefined) +
+  Number(passwordMechanismOf(listener) === null);
+
+function listenerFor(cluster: ClusterResource, { listener: name, anonymous }: ConsoleSpec): Listener | ConsoleBlocker {
+  const all = listenersOf(cluster);
+  const candidates = all.filter((one) => name === undefined || one.name === name);
+  if (candidates.length === 0) {
+    const names = all.map((one) => one.name).join(", ");
+    return { reason: "ListenerNotFound", message: `The Cluster has no listener ${name}. Its listeners are: ${names}.` };
+  }
+  const suitable = candidates.filter(anonymous === undefined ? acceptsLogin : acceptsAnonymous);
+  const [best] = suitable.toSorted((a, b) => rankOf(a) - rankOf(b));
+  if (best !== undefined) return best;
+  const subject = name === undefined ? "No listener accepts" : `Listener ${name} does not accept`;
+  if (anonymous !== undefined) {
+    const next = "Remove spec.console.anonymous, so that people log in.";
+    return { reason: "AnonymousNotAccepted", message: `${subject} clients without authentication. ${next}` };
+  }
+  const next = candidates.some(acceptsAnonymous)
+    ? "Secure the Cluster, or admit everybody with spec.console.anonymous: ReadOnly or ReadWrite."
+    : "Add a listener with authentication: {}.";
+  const says = `${subject} a password or token${candidates.some(requiresCertificate) ? " alone" : ""}`;
+  return { reason: "AuthenticationRequired", message: `${says}, so nobody could log in to the console. ${next}` };
+}
+
+/** Without enforced ACLs, the sampler's password would allow every operation. */
+const canLimitSampler = (cluster: ClusterResource): boolean =>
+  protectionOf(cluster).authorization === "Enforce" &&
+  cluster.spec.authorization?.superUsers?.includes(principalOf(SAMPLER_USER)) !== true;
+
+function loginOf(cluster: ClusterResource, listener: Listener): ConsoleSettings["login"] {
+  const passwordMechanism = passwordMechanismOf(listener);
+  return {
+    passwordMechanism,
+    acceptsToken: saslOf(listener).includes("OAUTHBEARER"),
+    usernameClaim: listener.authentication?.oauth?.usernameClaim ?? "sub",
+    hasSampler: passwordMechanism !== null && canLimitSampler(cluster),
+  };
+}
+
+/** @param domain  DNS domain of the Kubernetes cluster. */
+export function desiredConsoleOf(
+  cluster: ClusterResource,
+  spec: ConsoleSpec,
+  domain: string,
+): DesiredConsole | ConsoleBlocker {
+  const listener = listenerFor(cluster, spec);
+  if ("reason" in listener) return listener;
+  const [namespace, { name }] = [namespaceOf(cluster), cluster.metadata];
+  const names = namesOf(name);
+  const { anonymous, readOnly = false, plaintext = false, hosts = [], basePath = "/" } = spec;
+  const service = isExternal(listener) ? names.listener(listener.name) : names.bootstrap;
+  const settings: ConsoleSettings = {
+    cluster: { namespace, name },
+    bootstrap: `${service}.${namespace}.svc:${listener.port}`,
+    hasBrokerTls: listener.tls !== undefined,
+    login: anonymous === undefined ? loginOf(cluster, listener) : null,
+    isReadOnly: readOnly || anonymous === "ReadOnly",
+    port: plaintext ? HTTP_PORT : HTTPS_PORT,
+    hasTls: !plaintext,
+    hosts: [...new Set([...serviceHostsOf(names.console, { namespace, domain }), ...hosts])],
+    basePath: basePath.endsWith("/") ? basePath : `${basePath}/`,
+    idleTimeoutMs: (spec.idleTimeoutSeconds ?? IDLE_TIMEOUT_SECONDS) * 1000,
+    registryUrl: spec.schemaRegistry?.url.replace(/\/+$/, "") ?? null,
+  };
+  return { cluster, spec, listener, settings };
+}
+
+/** The console's address inside Kubernetes. */
+export const consoleUrlOf = ({ cluster, hasTls, port, basePath }: ConsoleSettings): string =>
+  `${hasTls ? "https" : "http"}://${namesOf(cluster.name).console}.${cluster.namespace}.svc:${port}${basePath}`;
+
+/** Null if there is no console, or if it needs no certificate. */
+export const consoleEndpointOf = ({ spec: { console: spec } }: ClusterResource): Endpoint | null =>
+  spec === undefined || spec.plaintext === true
+    ? null
+    : { name: CONSOLE_ENDPOINT, tls: spec.tls ?? {}, listener: null };
