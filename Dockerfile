@@ -14,6 +14,7 @@ COPY broker broker
 COPY controller controller
 COPY operator operator
 COPY client client
+COPY console console
 COPY cli cli
 COPY package package
 COPY charts/image charts/image

@@ -99,6 +99,7 @@ export function packageEntries(root: string, platform: Platform): TarEntry[] {
  */
 const startable: Readonly<Record<string, string>> = {
   "broker/pod-main.ts": "broker-pod-main.js",
+  "console/pod-main.ts": "console-pod-main.js",
   "operator/main.ts": "operator-main.js",
   "operator/chart-test.ts": "operator-chart-test.js",
   "cli/main.ts": "cli-main.js",

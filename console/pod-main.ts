@@ -1,0 +1,3 @@
+import { runPod } from "./pod/pod-process.ts";
+
+await runPod(process.env);
