@@ -92,6 +92,7 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "restored-team",
     "shared",
     "team",
+    "with-console",
   ];
   for (const name of names) {
     if ((await kube.namespace(name)) !== null) await kube.core.deleteNamespace({ name });
