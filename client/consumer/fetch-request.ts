@@ -1,16 +1,22 @@
 import { fetch } from "../../broker/wire/apis/01-fetch.ts";
-import { throwIfError } from "../errors.ts";
+import { KafkaError } from "../errors.ts";
+import type { Connection } from "../network/connection.ts";
 import type { Address } from "../network/dial.ts";
 import type { KafkaClient } from "../kafka-client.ts";
 import { int64Of } from "../messages.ts";
 import type { Aborted } from "./aborted-batches.ts";
 
-interface FetchOptions {
-  readonly leader: Address;
+interface FetchedTopic {
   readonly topic: string;
   readonly topicId: string;
   readonly isCommittedOnly: boolean;
-  readonly from: readonly { readonly partition: number; readonly next: bigint }[];
+}
+
+export interface PartitionFetch {
+  readonly partition: number;
+  readonly offset: number;
+  /** The first batch of a response is returned whole even if it is larger (KIP-74). */
+  readonly maxBytes: number;
 }
 
 export interface FetchedPartition {
@@ -20,32 +26,64 @@ export interface FetchedPartition {
   readonly aborted: readonly Aborted[];
 }
 
+export interface PartitionResponse extends FetchedPartition {
+  readonly errorCode: number;
+  readonly highWatermark: number;
+  /** The last stable offset with read_committed, and otherwise the high watermark. */
+  readonly visibleEnd: number;
+}
+
 const PARTITION_BYTES_MAX = 1024 * 1024;
 const WAIT_MS = 500;
 
-/** One fetch outside a fetch session. @throws KafkaError if any partition has an error. */
-export async function fetchFrom(
-  kafka: KafkaClient,
-  { leader, topic, topicId, isCommittedOnly, from }: FetchOptions,
-): Promise<FetchedPartition[]> {
-  const partitions = from.map(({ partition, next }) => ({
-    partition,
-    fetchOffset: int64Of(next),
-    partitionMaxBytes: PARTITION_BYTES_MAX,
+/** One fetch outside a fetch session. The caller checks the error code of each partition. @throws KafkaError */
+export async function sendFetch(
+  connection: Connection,
+  { topic, topicId, isCommittedOnly }: FetchedTopic,
+  { from, maxBytes, maxWaitMs }: { from: readonly PartitionFetch[]; maxBytes: number; maxWaitMs: number },
+): Promise<{ partitions: PartitionResponse[]; throttleTimeMs: number }> {
+  const wanted = from.map((one) => ({
+    partition: one.partition,
+    fetchOffset: one.offset,
+    partitionMaxBytes: one.maxBytes,
   }));
-  const response = await kafka.send(leader, fetch, {
-    maxWaitMs: WAIT_MS,
+  const { errorCode, responses, throttleTimeMs } = await connection.send(fetch, {
+    maxWaitMs,
     minBytes: 1,
-    maxBytes: 8 * PARTITION_BYTES_MAX,
+    maxBytes,
     isolationLevel: isCommittedOnly ? 1 : 0,
-    topics: [{ topic, topicId, partitions }],
+    topics: [{ topic, topicId, partitions: wanted }],
     forgottenTopicsData: [],
   });
-  return throwIfError(response)
-    .responses.flatMap((ofTopic) => ofTopic.partitions)
-    .map(({ partitionIndex: partition, records, abortedTransactions }) => ({
-      partition,
-      batches: records ?? new Uint8Array(),
-      aborted: abortedTransactions ?? [],
+  if (errorCode) throw new KafkaError(errorCode);
+  const partitions = responses
+    .flatMap((ofTopic) => ofTopic.partitions)
+    .map((one) => ({
+      partition: one.partitionIndex,
+      batches: one.records ?? new Uint8Array(),
+      aborted: one.abortedTransactions ?? [],
+      errorCode: one.errorCode,
+      highWatermark: one.highWatermark,
+      visibleEnd: isCommittedOnly ? one.lastStableOffset : one.highWatermark,
     }));
+  return { partitions, throttleTimeMs };
+}
+
+interface FetchOptions extends FetchedTopic {
+  readonly leader: Address;
+  readonly from: readonly { readonly partition: number; readonly next: bigint }[];
+}
+
+/** A consumer's fetch, which waits briefly for new records. @throws KafkaError if any partition has an error. */
+export async function fetchFrom(kafka: KafkaClient, options: FetchOptions): Promise<FetchedPartition[]> {
+  const from = options.from.map(({ partition, next }) => ({
+    partition,
+    offset: int64Of(next),
+    maxBytes: PARTITION_BYTES_MAX,
+  }));
+  const limits = { maxBytes: 8 * PARTITION_BYTES_MAX, maxWaitMs: WAIT_MS };
+  const { partitions } = await sendFetch(await kafka.connection(options.leader), options, { from, ...limits });
+  const failed = partitions.find(({ errorCode }) => errorCode !== 0);
+  if (failed !== undefined) throw new KafkaError(failed.errorCode);
+  return partitions;
 }

@@ -47,13 +47,14 @@ function bytesIn(reader: Reader): Buffer | null {
   return reader.bytes.subarray(reader.at - length, reader.at);
 }
 
-/** Each record of one batch with its size. Header names stay bytes, so that `produce` can write them back. */
-function* recordsIn(batch: Uint8Array, { topic, partition }: Place): Generator<[ReadRecord, sizeBytes: number]> {
-  const reader = new Reader(decompress(compressionOf(batch, 0), batch.subarray(BATCH_HEADER_BYTES)));
+/**
+ * Returns a function that reads the record at a reader's position in the decompressed records of `batch`. Header names
+ * stay bytes, so that `produce` can write them back. The function throws MalformedError.
+ */
+export function recordReader(batch: Uint8Array, { topic, partition }: Place): (reader: Reader) => ReadRecord {
   const [baseOffset, baseMs] = [baseOffsetOf(batch, 0), baseTimestampOf(batch, 0)];
   const appendedMs = hasLogAppendTime(batch, 0) ? maxTimestampOf(batch, 0) : null;
-  for (let left = recordsCountOf(batch, 0); left > 0; left--) {
-    const from = reader.at;
+  return (reader) => {
     reader.varint();
     reader.int8();
     const createdMs = baseMs + reader.varlong();
@@ -63,14 +64,28 @@ function* recordsIn(batch: Uint8Array, { topic, partition }: Place): Generator<[
     if (count > HEADERS_MAX) throw new MalformedError(`a record has ${count} headers, the limit is ${HEADERS_MAX}`);
     const headers: [Buffer | null, Buffer | null][] = [];
     while (headers.length < count) headers.push([bytesIn(reader), bytesIn(reader)]);
-    const timestampMs = BigInt(appendedMs ?? createdMs);
-    yield [{ topic, partition, offset, timestampMs, key, value, headers }, reader.at - from];
+    return { topic, partition, offset, timestampMs: BigInt(appendedMs ?? createdMs), key, value, headers };
+  };
+}
+
+/** Each record of one batch with its size. */
+function* recordsIn(batch: Uint8Array, place: Place): Generator<[ReadRecord, sizeBytes: number]> {
+  const reader = new Reader(decompress(compressionOf(batch, 0), batch.subarray(BATCH_HEADER_BYTES)));
+  const read = recordReader(batch, place);
+  for (let left = recordsCountOf(batch, 0); left > 0; left--) {
+    const from = reader.at;
+    yield [read(reader), reader.at - from];
   }
   // Records are views: one small record would keep all these bytes in memory.
   if (reader.remaining > 0) throw new MalformedError(`${reader.remaining} bytes follow its last record`);
 }
 
-function* batchesIn(bytes: Uint8Array): Generator<Uint8Array> {
+/** The offset that follows a batch. Message formats before v2 start with the offset of their last record. */
+export const offsetAfter = (batch: Uint8Array): number =>
+  (batch.length < BATCH_HEADER_BYTES || magicOf(batch, 0) !== MAGIC_V2 ? baseOffsetOf : lastOffsetOf)(batch, 0) + 1;
+
+/** The complete batches in the bytes of a fetch response. */
+export function* batchesIn(bytes: Uint8Array): Generator<Uint8Array> {
   for (let at = 0; at + BATCH_MAGIC_END <= bytes.length; ) {
     const end = at + Math.max(BATCH_MAGIC_END, sizeBytesOf(bytes, at));
     if (end > bytes.length) return;
@@ -79,8 +94,8 @@ function* batchesIn(bytes: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-/** Whether a consumer sees the records of this batch. */
-function isVisible(batch: Uint8Array, aborted: AbortedTransactions, place: Place): boolean {
+/** Whether a consumer sees the records of this batch. Call it for each batch in order. @throws MalformedError */
+export function isVisible(batch: Uint8Array, aborted: AbortedTransactions, place: Place): boolean {
   if (batch.length < BATCH_HEADER_BYTES || magicOf(batch, 0) !== MAGIC_V2) {
     throw new MalformedError("it is not in message format v2");
   }
@@ -107,7 +122,7 @@ export function* chunksOf(
   let chunkBytes = 0;
   for (const batch of batchesIn(fetched.batches)) {
     if (end !== null && next >= end) break;
-    const after = BigInt(batch.length < BATCH_HEADER_BYTES ? baseOffsetOf(batch, 0) : lastOffsetOf(batch, 0)) + 1n;
+    const after = BigInt(offsetAfter(batch));
     try {
       for (const [record, sizeBytes] of isVisible(batch, aborted, place) ? recordsIn(batch, place) : []) {
         // Skipped records count too: they stay in memory with the others of their batch.
