@@ -1,1 +1,186 @@
-export interface RecordsApi {}
+/* Offsets and timestamps are numbers, as in the broker (ADR 1). Keys and values travel as text. */
+
+export interface RecordFilter {
+  readonly kind: "text" | "cel";
+  readonly source: string;
+}
+
+export const FILTER_LENGTH_MAX = 2000;
+export const COLUMNS_MAX = 8;
+
+/** Leads to a field of a key or value that is JSON. Numbers are indexes of arrays. */
+export type FieldPath = readonly ["key" | "value", ...(string | number)[]];
+
+/** The offsets from `from` up to, but not including, `to`. */
+export interface OffsetRange {
+  readonly partition: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface RecordPosition {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+export interface RecordQuery {
+  readonly topic: string;
+  /** Null selects all partitions. */
+  readonly partitions: readonly number[] | null;
+  readonly isCommittedOnly: boolean;
+  readonly filter: RecordFilter | null;
+}
+
+export type Extent =
+  | { readonly kind: "all" }
+  | { readonly kind: "since" | "until"; readonly timestampMs: number }
+  | { readonly kind: "offset"; readonly offset: number }
+  /** Continues an earlier request. The query's `partitions` are then ignored. */
+  | { readonly kind: "ranges"; readonly ranges: readonly OffsetRange[] };
+
+/** A key, a value, or a header's value. */
+export interface FieldView {
+  /** `decoded` has a schema; `undecodable` names one, and `error` says why it did not decode. */
+  readonly kind: "null" | "empty" | "text" | "binary" | "decoded" | "undecodable";
+  /** As stored, before decoding. */
+  readonly sizeBytes: number;
+  /** JSON if `decoded`, and hexadecimal digits if `binary` or `undecodable`. */
+  readonly text: string;
+  readonly isTruncated: boolean;
+  readonly schema?: { readonly id: string; readonly format: string; readonly name: string | null };
+  readonly error?: string;
+}
+
+export interface RecordRow extends RecordPosition {
+  /** −1 if the record has none. */
+  readonly timestampMs: number;
+  readonly key: FieldView;
+  readonly value: FieldView;
+  /** One for each requested column; null where the record has no such field. */
+  readonly cells: readonly (string | null)[];
+}
+
+export interface FieldDetail extends FieldView {
+  /** The first stored bytes, as hexadecimal digits. */
+  readonly hex: string;
+  /** The schema id that the bytes seem to name, if the console has no registry to decode them with. */
+  readonly unusedSchemaId: string | null;
+}
+
+export interface RecordDetail extends RecordPosition {
+  readonly timestampMs: number;
+  readonly isLogAppendTime: boolean;
+  readonly compression: string;
+  /** `pending`: at or after the last stable offset, so consumers with read_committed do not get it yet. */
+  readonly transaction: "committed" | "aborted" | "pending" | null;
+  readonly key: FieldDetail;
+  readonly value: FieldDetail;
+  /** The first of `headerCount`. */
+  readonly headers: readonly { readonly name: string; readonly value: FieldView }[];
+  readonly headerCount: number;
+}
+
+export interface Tally {
+  readonly records: number;
+  /** As stored, so possibly compressed. */
+  readonly bytes: number;
+  /** Records that name a schema, and could not be decoded with it. */
+  readonly undecodable: number;
+  /** Records for which the CEL filter gave an error instead of true or false. */
+  readonly unevaluated: number;
+}
+
+export const NO_TALLY: Tally = { records: 0, bytes: 0, undecodable: 0, unevaluated: 0 };
+
+export const sumOf = (a: Tally, b: Tally): Tally => ({
+  records: a.records + b.records,
+  bytes: a.bytes + b.bytes,
+  undecodable: a.undecodable + b.undecodable,
+  unevaluated: a.unevaluated + b.unevaluated,
+});
+
+/** What has changed since the previous event of the stream. */
+export interface Findings {
+  readonly tally: Tally;
+  /** What could not be read, and why. */
+  readonly notes: readonly string[];
+  /** The first error of the CEL filter. */
+  readonly filterError: string | null;
+  /** Why some partitions are being retried at the moment. */
+  readonly waitingFor: string | null;
+}
+
+export interface ScanProgress extends Findings {
+  /**
+   * The offsets that are still to be read. The first event has every partition, and later ones those that changed.
+   * Together with the records of the same event it is exact: continuing from it neither repeats nor omits a record.
+   */
+  readonly remaining: readonly OffsetRange[];
+  /** The time that every partition has been read to. */
+  readonly reachedMs: number | null;
+}
+
+export interface TailEvent extends Findings {
+  /** Oldest first. */
+  readonly rows: readonly RecordRow[];
+  /** About: records that arrived too fast to be shown. */
+  readonly skipped: number;
+  /** About: records that the filter has not seen yet. */
+  readonly behind: number;
+  /** Where to resume. The first event has every partition, and later ones those that changed. */
+  readonly positions: readonly RecordPosition[];
+}
+
+export interface TypedBytes {
+  readonly encoding: "utf8" | "hex" | "base64";
+  readonly text: string;
+}
+
+interface RecordAddress extends RecordPosition {
+  readonly topic: string;
+}
+
+/** A null partition is chosen as Kafka's producer would: by the key, or else at random. */
+interface Destination {
+  readonly topic: string;
+  readonly partition: number | null;
+}
+
+export interface RecordsApi {
+  /** Merges the partitions by time, and ends after `limit` records or at the end of the extent. */
+  "records.read": {
+    input: RecordQuery & {
+      readonly extent: Extent;
+      readonly isNewestFirst: boolean;
+      readonly columns: readonly FieldPath[];
+      readonly limit: number;
+    };
+    event: ScanProgress & { readonly rows: readonly RecordRow[] };
+  };
+  /** Starts at `from`, and at the end of partitions that it does not list. */
+  "records.tail": {
+    input: RecordQuery & { readonly from: readonly RecordPosition[]; readonly columns: readonly FieldPath[] };
+    event: TailEvent;
+  };
+  /** The texts add up to lines for `tidemark produce --format json`, oldest first within each partition. */
+  "records.export": {
+    input: RecordQuery & { readonly extent: Extent };
+    event: { readonly text: string } | (ScanProgress & { readonly exported: number });
+  };
+  "records.describe": { input: RecordAddress; output: RecordDetail };
+  /** The stored bytes of a key or value, in pieces. */
+  "records.download": {
+    input: RecordAddress & { readonly part: "key" | "value" };
+    event: { readonly base64: string };
+  };
+  "records.produce": {
+    input: Destination & {
+      readonly key: TypedBytes | null;
+      readonly value: TypedBytes | null;
+      readonly headers: readonly { readonly name: string; readonly value: string }[];
+    };
+    output: RecordPosition;
+  };
+  /** Writes the stored key, value and headers again, with the current time. */
+  "records.resend": { input: { readonly from: RecordAddress; readonly to: Destination }; output: RecordPosition };
+}

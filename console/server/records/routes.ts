@@ -1,3 +1,101 @@
-import type { Route } from "../route.ts";
+import { type Check, flag, list, nullable, object, oneOf, text, whole } from "#base/shape.ts";
+import type { EventOf, InputOf } from "../../api/api.ts";
+import { COLUMNS_MAX, FILTER_LENGTH_MAX, type RecordRow } from "../../api/records.ts";
+import { change, query, type Route, type StreamContext, stream } from "../route.ts";
+import { tailTopic } from "./live-tail.ts";
+import { produceRecord, resendRecord } from "./produce-record.ts";
+import { limited, runJob } from "./resources.ts";
+import { describeRecord, fetchRecord } from "./stored-record.ts";
+import { scanTopic } from "./topic-scan.ts";
 
-export const recordsRoutes: readonly Route[] = [];
+const ROWS_MAX = 5000;
+const PARTITIONS_MAX = 100_000;
+/** Large results are sent in pieces, so that the main thread never encodes much at once. */
+const PIECE_BYTES = 384 * 1024;
+
+const upTo =
+  (lengthMax: number, check: Check): Check =>
+  (value) =>
+    check(value) && (value as { length: number }).length <= lengthMax;
+const anyOf =
+  (...checks: readonly Check[]): Check =>
+  (value) =>
+    checks.some((check) => check(value));
+
+const [topic, index] = [upTo(249, text), whole(0)];
+const part = oneOf("key", "value");
+const queryFields = {
+  topic,
+  partitions: nullable(upTo(PARTITIONS_MAX, list(index))),
+  isCommittedOnly: flag,
+  filter: nullable(object({ kind: oneOf("text", "cel"), source: upTo(FILTER_LENGTH_MAX, text) })),
+};
+const ranges = upTo(PARTITIONS_MAX, list(object({ partition: index, from: index, to: index })));
+const extent = anyOf(
+  object({ kind: oneOf("all") }),
+  object({ kind: oneOf("since", "until"), timestampMs: index }),
+  object({ kind: oneOf("offset"), offset: index }),
+  object({ kind: oneOf("ranges"), ranges }),
+);
+const fieldPath: Check = (value) => upTo(65, list(anyOf(text, index)))(value) && part((value as unknown[])[0]);
+const columns = upTo(COLUMNS_MAX, list(fieldPath));
+const limit: Check = (value) => whole(1)(value) && (value as number) <= ROWS_MAX;
+const position = { partition: index, offset: index };
+const destination = { topic, partition: nullable(index) };
+const typedBytes = nullable(object({ encoding: oneOf("utf8", "hex", "base64"), text }));
+const headers = upTo(1000, list(object({ name: text, value: text })));
+
+function* piecesOf(bytes: Uint8Array): Generator<Buffer> {
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+    yield Buffer.from(bytes.buffer, bytes.byteOffset + at, Math.min(PIECE_BYTES, bytes.length - at));
+  }
+}
+
+const read = (input: InputOf<"records.read">, context: StreamContext<EventOf<"records.read">>): Promise<void> =>
+  scanTopic(context, {
+    ...input,
+    isBackward: input.isNewestFirst,
+    output: { columns: input.columns },
+    report: (rows, progress) => context.send({ ...progress, rows: rows as RecordRow[] }),
+  });
+
+const exportLines = (input: InputOf<"records.export">, context: StreamContext<EventOf<"records.export">>) =>
+  scanTopic(context, {
+    ...input,
+    isBackward: false,
+    output: "lines",
+    limit: null,
+    async report(lines, progress) {
+      // A piece may end within a character.
+      const decoder = new TextDecoder();
+      for (const piece of piecesOf(Buffer.concat(lines as Uint8Array[]))) {
+        await context.send({ text: decoder.decode(piece, { stream: true }) });
+      }
+      await context.send({ ...progress, exported: lines.length });
+    },
+  });
+
+async function download(input: InputOf<"records.download">, context: StreamContext<EventOf<"records.download">>) {
+  const bytes = await fetchRecord(input, context).then(({ job }) =>
+    runJob(context, { kind: "bytes", part: input.part, ...job }),
+  );
+  for (const piece of piecesOf(bytes)) await context.send({ base64: piece.toString("base64") });
+}
+
+export const recordsRoutes: readonly Route[] = [
+  stream("records.read", object({ ...queryFields, extent, isNewestFirst: flag, columns, limit }), limited(read)),
+  stream(
+    "records.tail",
+    object({ ...queryFields, columns, from: upTo(PARTITIONS_MAX, list(object(position))) }),
+    limited(tailTopic),
+  ),
+  stream("records.export", object({ ...queryFields, extent }), limited(exportLines)),
+  query("records.describe", object({ topic, ...position }), limited(describeRecord)),
+  stream("records.download", object({ topic, ...position, part }), limited(download)),
+  change("records.produce", object({ ...destination, key: typedBytes, value: typedBytes, headers }), produceRecord),
+  change(
+    "records.resend",
+    object({ from: object({ topic, ...position }), to: object(destination) }),
+    limited(resendRecord),
+  ),
+];

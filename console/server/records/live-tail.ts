@@ -1,0 +1,158 @@
+import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";
+import type { InputOf } from "../../api/api.ts";
+import type { RecordRow, TailEvent } from "../../api/records.ts";
+import type { StreamContext } from "../route.ts";
+import { offsetsText } from "./extent-ranges.ts";
+import { extentOf, PARTITION_BYTES_MAX } from "./partition-scan.ts";
+import { failureTexts, TopicSource } from "./topic-source.ts";
+import { FindingsCollector, WindowScanner } from "./window-scanner.ts";
+import type { Window } from "./worker/jobs.ts";
+
+type TailInput = InputOf<"records.tail">;
+
+/** The tail polls, because a fetch that waits for records would hold up the viewer's searches on that broker. */
+const POLL_MS = 250;
+const METADATA_MS = 5000;
+/** From one broker in one poll. Nobody reads faster. */
+const ROWS_MAX = 300;
+
+/** Sends new records until the request is aborted. Partitions that fail are retried without a limit. */
+export async function tailTopic(input: TailInput, context: StreamContext<TailEvent>): Promise<void> {
+  const { topic, filter, columns } = input;
+  // Backward, so that the newest records of a response are the ones that are shown.
+  const settings = { topic, filter, output: { columns }, isBackward: true, countsSurplus: true };
+  const scanner = new WindowScanner(context, settings);
+  const [source] = await Promise.all([TopicSource.open(context, input), scanner.prepare()]);
+  await new LiveTail(input, { source, scanner }).run(context.send);
+}
+
+class LiveTail {
+  readonly #input: TailInput;
+  readonly #source: TopicSource;
+  readonly #scanner: WindowScanner;
+  /** The next offset by partition; null until the end is known. The order is that of the next fetch. */
+  readonly #positions: Map<number, number | null>;
+  readonly #changed: Set<number>;
+  readonly #failures = new Map<number, string>();
+  readonly #findings = new FindingsCollector();
+  #rows: RecordRow[] = [];
+  #skipped = 0;
+  #behind = 0;
+
+  constructor(input: TailInput, { source, scanner }: { source: TopicSource; scanner: WindowScanner }) {
+    this.#input = input;
+    this.#source = source;
+    this.#scanner = scanner;
+    const given = new Map(input.from.map(({ partition, offset }) => [partition, offset]));
+    this.#positions = new Map(source.partitions(input.partitions).map((at) => [at, given.get(at) ?? null]));
+    this.#changed = new Set(this.#positions.keys());
+  }
+
+  async run(send: (event: TailEvent) => Promise<void>): Promise<void> {
+    let refreshedAtMs = performance.now();
+    let reported: string | null | undefined;
+    for (;;) {
+      const hasAdvanced = await this.#poll();
+      const [waitingFor = null] = failureTexts(this.#failures);
+      if (this.#changed.size > 0 || waitingFor !== reported) await send(this.#event(waitingFor));
+      reported = waitingFor;
+      if (this.#behind === 0 || !hasAdvanced) await this.#source.pause(POLL_MS);
+      if (waitingFor === null && performance.now() - refreshedAtMs < METADATA_MS) continue;
+      await this.#source.refresh();
+      refreshedAtMs = performance.now();
+      for (const partition of this.#source.partitions(this.#input.partitions)) {
+        if (!this.#positions.has(partition)) this.#advance(partition, 0);
+      }
+    }
+  }
+
+  #event(waitingFor: string | null): TailEvent {
+    const positions = [...this.#changed].flatMap((partition) => {
+      const offset = this.#positions.get(partition) ?? null;
+      return offset === null ? [] : [{ partition, offset }];
+    });
+    const rows = inTimeOrder(this.#rows);
+    const event = { ...this.#findings.take(waitingFor), rows, skipped: this.#skipped, behind: this.#behind, positions };
+    [this.#rows, this.#skipped] = [[], 0];
+    this.#changed.clear();
+    return event;
+  }
+
+  /** Brokers fill a response in the order of the request, so a partition that was served goes to the end. */
+  #advance(partition: number, offset: number): void {
+    this.#positions.delete(partition);
+    this.#positions.set(partition, offset);
+    this.#changed.add(partition);
+  }
+
+  /** Returns whether any partition had new batches. */
+  async #poll(): Promise<boolean> {
+    this.#failures.clear();
+    this.#behind = 0;
+    await this.#relocate([...this.#positions].filter(([, offset]) => offset === null).map(([partition]) => partition));
+    const known = [...this.#positions.keys()].filter((partition) => this.#positions.get(partition) !== null);
+    const byLeader = Map.groupBy(known, (partition) => this.#source.leaders[partition]);
+    return (await Promise.all(Array.from(byLeader.values(), (own) => this.#pollLeader(own)))).includes(true);
+  }
+
+  async #pollLeader(partitions: readonly number[]): Promise<boolean> {
+    const fetched = await this.#source.fetch(
+      partitions.map((at) => ({ partition: at, offset: this.#positions.get(at)!, maxBytes: PARTITION_BYTES_MAX })),
+    );
+    const windows: Window[] = [];
+    for (const one of fetched) {
+      if (one.kind === "failed") this.#failures.set(one.partition, one.reason);
+      const { partition } = one;
+      const from = this.#positions.get(partition) ?? null;
+      if (one.kind !== "response" || from === null) continue;
+      const { batches, visibleEnd } = one.response;
+      const to = Math.max(from, extentOf(batches, Number.POSITIVE_INFINITY)?.next ?? from);
+      if (to > from) windows.push({ partition, from, to, pieces: [one.response] });
+      // A filter must see every record. Without one, records that would never be shown are not fetched.
+      const next = this.#input.filter === null ? Math.max(to, visibleEnd - ROWS_MAX) : to;
+      if (next > from) this.#advance(partition, next);
+      this.#skipped += next - to;
+      if (this.#input.filter !== null) this.#behind += Math.max(0, visibleEnd - next);
+    }
+    await this.#relocate(fetched.filter(({ kind }) => kind === "out-of-range").map(({ partition }) => partition));
+    const offsetCount = windows.reduce((sum, { from, to }) => sum + to - from, 0);
+    const shareOf = ({ from, to }: Window): number => Math.ceil((ROWS_MAX * (to - from)) / offsetCount);
+    const limited = windows.map((window) => ({ ...window, matchesMax: shareOf(window) }));
+    await this.#scanner.scan(limited, (stepsByPartition) => {
+      for (const step of [...stepsByPartition.values()].flat()) {
+        this.#findings.addStep(step);
+        this.#skipped += step.surplus;
+        if (step.match !== null) this.#rows.push(step.match as RecordRow);
+      }
+    });
+    return windows.length > 0;
+  }
+
+  /** Moves positions into their logs, and unknown positions to the end. */
+  async #relocate(partitions: readonly number[]): Promise<void> {
+    for (const [partition, found] of await this.#source.offsets(partitions, [EARLIEST, LATEST], 0)) {
+      if (typeof found === "string") {
+        this.#failures.set(partition, found);
+        continue;
+      }
+      const [start = 0, end = 0] = found;
+      const from = this.#positions.get(partition) ?? end;
+      this.#advance(partition, Math.max(start, Math.min(end, from)));
+      if (from >= start) continue;
+      this.#findings.addNotes([`skipped ${offsetsText({ partition, from, to: start })}: deleted meanwhile`]);
+    }
+  }
+}
+
+/** Oldest first. Rows of one partition stay in the order of their offsets, whatever their timestamps are. */
+function inTimeOrder(rows: readonly RecordRow[]): RecordRow[] {
+  const latestMs = new Map<number, number>();
+  return rows
+    .toSorted((a, b) => a.offset - b.offset)
+    .map((row) => {
+      latestMs.set(row.partition, Math.max(row.timestampMs, latestMs.get(row.partition) ?? -1));
+      return { row, rankMs: latestMs.get(row.partition)! };
+    })
+    .sort((a, b) => a.rankMs - b.rankMs)
+    .map(({ row }) => row);
+}

@@ -1,0 +1,92 @@
+import { randomInt } from "node:crypto";
+import { produce } from "../../../broker/wire/apis/00-produce.ts";
+import { kafkaErrorIn, throwIfError } from "../../../client/errors.ts";
+import type { Connection } from "../../../client/network/connection.ts";
+import { Partitioner } from "../../../client/producer/partitioner.ts";
+import { writeBatches } from "../../../client/producer/produce-request.ts";
+import type { InputOf } from "../../api/api.ts";
+import { ProblemError } from "../../api/problem.ts";
+import type { RecordPosition, TypedBytes } from "../../api/records.ts";
+import type { RequestContext } from "../route.ts";
+import { runJob, viewerResources } from "./resources.ts";
+import { fetchRecord } from "./stored-record.ts";
+import { RETRY_BUDGET_MS, RETRY_MS, TopicSource } from "./topic-source.ts";
+
+type Destination = InputOf<"records.resend">["to"];
+
+const ACKS_MS_MAX = 5000;
+/** After these errors of a produce request the record may be in the log. */
+const UNCERTAIN = ["REQUEST_TIMED_OUT", "NOT_ENOUGH_REPLICAS_AFTER_APPEND", "NOT_LEADER_OR_FOLLOWER"];
+
+function bytesOf(typed: TypedBytes | null, name: string): Buffer | null {
+  if (typed === null) return null;
+  const { encoding } = typed;
+  if (encoding === "utf8") return Buffer.from(typed.text);
+  const text = typed.text.replace(/\s/g, "");
+  // Node stops silently at the first character that does not fit.
+  const isValid = encoding === "hex" ? /^[\da-f]*$/i.test(text) && text.length % 2 === 0 : isBase64(text);
+  if (isValid) return Buffer.from(text, encoding);
+  throw new ProblemError({ kind: "invalid", message: `the ${name} is not valid ${encoding}` });
+}
+
+const isBase64 = (text: string): boolean => /^[\w+/-]*={0,2}$/.test(text) && text.replace(/=/g, "").length % 4 !== 1;
+
+export function produceRecord(input: InputOf<"records.produce">, context: RequestContext): Promise<RecordPosition> {
+  const [key, value] = [bytesOf(input.key, "key"), bytesOf(input.value, "value")];
+  const headers = input.headers.map((header) => [Buffer.from(header.name), Buffer.from(header.value)] as const);
+  const [writer] = writeBatches([{ key, value, headers, partition: null, timestampMs: null }], Date.now());
+  return write({ batch: writer!.batch(), key }, input, context);
+}
+
+export async function resendRecord({ from, to }: InputOf<"records.resend">, context: RequestContext) {
+  const { job } = await fetchRecord(from, context);
+  return write(await runJob(context, { kind: "copy", ...job }), to, context);
+}
+
+/**
+ * Writes a batch of one record with acks=all, and creates no topic. The request is sent at most once: without a
+ * producer id a retry could write the record twice, so the user decides.
+ */
+async function write(
+  { batch, key }: { batch: Uint8Array; key: Uint8Array | null },
+  to: Destination,
+  context: RequestContext,
+): Promise<RecordPosition> {
+  const source = await TopicSource.open(context, { topic: to.topic, isCommittedOnly: false, operation: "WRITE" });
+  if (to.partition !== null) source.partitions([to.partition]);
+  const record = { key: key && Buffer.from(key), value: null, headers: [], partition: to.partition, timestampMs: null };
+  const [partition = 0] = new Partitioner(randomInt(2 ** 31)).split([record], source.leaders).keys();
+  const connection = await leaderConnection(source, partition, context);
+  try {
+    const topicData = [{ name: to.topic, partitionData: [{ index: partition, records: batch }] }];
+    const { responses } = throwIfError(await connection.send(produce, { acks: -1, timeoutMs: ACKS_MS_MAX, topicData }));
+    return { partition, offset: responses[0]!.partitionResponses[0]!.baseOffset };
+  } catch (error) {
+    const reason = source.retriableReason(error);
+    const kafkaError = kafkaErrorIn(error);
+    if (kafkaError === null || UNCERTAIN.includes(kafkaError.errorName)) {
+      const message = `the record may or may not have been written: ${reason}; check partition ${partition} first`;
+      throw new ProblemError({ kind: "unavailable", message });
+    }
+    const kind = kafkaError.isRetriable ? "unavailable" : "invalid";
+    throw new ProblemError({ kind, message: `the record was not written: ${reason}` });
+  }
+}
+
+async function leaderConnection(source: TopicSource, partition: number, context: RequestContext): Promise<Connection> {
+  const { kafka } = context.viewer.instance(viewerResources);
+  const untilMs = performance.now() + RETRY_BUDGET_MS;
+  for (;;) {
+    const leader = source.leaderOf(partition);
+    const connection =
+      leader === null
+        ? `partition ${partition} has no leader`
+        : await kafka.connection(leader, "produce").catch((error: unknown) => source.retriableReason(error));
+    if (typeof connection !== "string") return connection;
+    if (performance.now() > untilMs) {
+      throw new ProblemError({ kind: "unavailable", message: `the record was not written: ${connection}` });
+    }
+    await source.pause(RETRY_MS);
+    await source.refresh();
+  }
+}

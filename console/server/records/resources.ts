@@ -1,0 +1,53 @@
+import { Semaphore } from "#base/semaphore.ts";
+import { KafkaClient } from "../../../client/kafka-client.ts";
+import { ProblemError } from "../../api/problem.ts";
+import type { ConsoleScope, RequestContext, Viewer } from "../route.ts";
+import { FetchPacer } from "./fetch-pacer.ts";
+import type { Job, ResultOf } from "./worker/jobs.ts";
+import { WorkerPool } from "./worker-pool.ts";
+
+const FETCH_BYTES_PER_SECOND = 50_000_000;
+const REQUEST_TIMEOUT_MS = 15_000;
+/** Each request holds fetched batches in memory. */
+const REQUESTS_MAX = { viewer: 16, console: 48 };
+
+/** What all viewers of a console share. */
+export function consoleResources({ options }: ConsoleScope) {
+  const workers = new WorkerPool(options.registry);
+  return { workers, pacer: new FetchPacer(FETCH_BYTES_PER_SECOND), requests: 0, close: () => workers.close() };
+}
+
+/** The Kafka client with which a viewer reads and writes records. */
+export function viewerResources({ access }: Viewer) {
+  const kafka = new KafkaClient(access, { clientId: "tidemark-console", requestTimeoutMs: REQUEST_TIMEOUT_MS });
+  const gates = new Map<number, Semaphore>();
+  /** Lets one fetch at a time go to a broker. It is not shared, so that one viewer's quota delays no other viewer. */
+  const gateOf = (brokerId: number): Semaphore => {
+    if (!gates.has(brokerId)) gates.set(brokerId, new Semaphore(1));
+    return gates.get(brokerId)!;
+  };
+  return { kafka, gateOf, requests: 0, close: () => kafka.close() };
+}
+
+export const runJob = <J extends Job>({ viewer, signal }: RequestContext, job: J): Promise<ResultOf<J>> =>
+  viewer.console.instance(consoleResources).workers.run(job, { owner: viewer, signal });
+
+/** Wraps the handler of a request that reads records, to limit how many of them run at the same time. */
+export const limited =
+  <Input, Context extends RequestContext, Output>(handle: (input: Input, context: Context) => Promise<Output>) =>
+  async (input: Input, context: Context): Promise<Output> => {
+    const own = context.viewer.instance(viewerResources);
+    const all = context.viewer.console.instance(consoleResources);
+    if (own.requests >= REQUESTS_MAX.viewer || all.requests >= REQUESTS_MAX.console) {
+      const message = "too many searches and live views are running; stop one, or retry later";
+      throw new ProblemError({ kind: "limit", message });
+    }
+    own.requests++;
+    all.requests++;
+    try {
+      return await handle(input, context);
+    } finally {
+      own.requests--;
+      all.requests--;
+    }
+  };

@@ -1,0 +1,150 @@
+import { Worker } from "node:worker_threads";
+import type { RegistrySettings } from "../../../client/schemas/registry-settings.ts";
+import { ProblemError } from "../../api/problem.ts";
+import type { Job, Reply, ResultOf, WorkerSetup } from "./worker/jobs.ts";
+
+/** Two workers evaluate CEL about as fast as the console fetches, and one that is stuck leaves the other. */
+const WORKERS_MAX = 2;
+const HEAP_MB_MAX = 256;
+const IDLE_MS = 20_000;
+/** A job takes a tenth of a second plus one record. CPU time is the measure, so that a busy machine ends no search. */
+const JOB_CPU_MS_MAX = 3000;
+/** For a worker that is blocked, or is in native code, where it cannot report its CPU time. */
+const JOB_MS_MAX = 60_000;
+const WATCH_MS = 250;
+
+interface Task {
+  readonly job: Job;
+  readonly signal: AbortSignal;
+  readonly done: PromiseWithResolvers<unknown>;
+}
+
+/** One worker, which runs one job at a time. */
+class Thread {
+  readonly #worker: Worker;
+  readonly #position = new Float64Array(new SharedArrayBuffer(16)).fill(-1);
+  readonly #onFree: () => void;
+  #task: Task | null = null;
+  /** Watches the current job, or ends the idle worker. */
+  #timer: NodeJS.Timeout | undefined;
+  hasEnded = false;
+
+  constructor(registry: RegistrySettings | null, onFree: () => void) {
+    this.#onFree = onFree;
+    this.#worker = new Worker(new URL("./worker/main.ts", import.meta.url), {
+      workerData: { registry, position: this.#position } satisfies WorkerSetup,
+      resourceLimits: { maxOldGenerationSizeMb: HEAP_MB_MAX },
+    });
+    this.#worker.on("message", (reply: Reply) => this.#conclude(reply));
+    this.#worker.on("error", (error: NodeJS.ErrnoException) =>
+      this.end(error.code === "ERR_WORKER_OUT_OF_MEMORY" ? this.#overrun(`${HEAP_MB_MAX} MB of memory`) : error),
+    );
+    this.#worker.on("exit", (code) => this.end(new Error(`a worker thread exited with code ${code}`)));
+    this.#worker.unref();
+  }
+
+  get isFree(): boolean {
+    return this.#task === null;
+  }
+
+  start(task: Task): void {
+    this.#task = task;
+    this.#worker.postMessage(task.job);
+    const startedAtMs = performance.now();
+    let firstCpuMs: number | null = null;
+    const checkCpu = ({ user, system }: NodeJS.CpuUsage): void => {
+      const cpuMs = (user + system) / 1000;
+      // Until it has reached a record, a new worker is loading its code.
+      if (this.#position[0] === -1) return;
+      firstCpuMs ??= cpuMs;
+      if (this.#task !== task || cpuMs - firstCpuMs < JOB_CPU_MS_MAX) return;
+      this.end(this.#overrun(`${JOB_CPU_MS_MAX / 1000} s of CPU time`));
+    };
+    clearTimeout(this.#timer);
+    this.#timer = setInterval(() => {
+      if (performance.now() - startedAtMs > JOB_MS_MAX) return this.end(this.#overrun(`${JOB_MS_MAX / 1000} s`));
+      // It rejects if the worker has not started yet, or has ended.
+      this.#worker.cpuUsage().then(checkCpu, () => {});
+    }, WATCH_MS);
+  }
+
+  /** Terminates the worker, and fails its job with `error`. */
+  end(error: Error): void {
+    if (this.hasEnded) return;
+    this.hasEnded = true;
+    clearTimeout(this.#timer);
+    this.#task?.done.reject(error);
+    void this.#worker.terminate();
+    this.#onFree();
+  }
+
+  #conclude(reply: Reply): void {
+    if (this.hasEnded) return;
+    const { done } = this.#task!;
+    this.#task = null;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.end(new Error("the worker is idle")), IDLE_MS).unref();
+    if ("problem" in reply) done.reject(new ProblemError(reply.problem));
+    else done.resolve(reply.result);
+    this.#onFree();
+  }
+
+  #overrun(limit: string): ProblemError {
+    const [partition, offset] = this.#position;
+    const job = this.#task?.job;
+    const where = partition === -1 ? "" : ` at offset ${offset} of partition ${partition}`;
+    const message =
+      job?.kind === "scan" && job.filter !== null
+        ? `the filter was stopped${where}, because it needed more than ${limit}; simplify the filter`
+        : `reading was stopped${where}, because it needed more than ${limit}; start after that record`;
+    return new ProblemError({ kind: "limit", message });
+  }
+}
+
+/** The worker threads of a console. They start on demand and end when idle. Owners take turns, one job each. */
+export class WorkerPool {
+  readonly #registry: RegistrySettings | null;
+  #threads: Thread[] = [];
+  /** The first owner has the next turn. No list is empty. */
+  readonly #waiting = new Map<object, Task[]>();
+  #isClosed = false;
+
+  constructor(registry: RegistrySettings | null) {
+    this.#registry = registry;
+  }
+
+  /** A job that has started runs to its end even if `signal` is aborted. @throws ProblemError */
+  run<J extends Job>(job: J, { owner, signal }: { owner: object; signal: AbortSignal }): Promise<ResultOf<J>> {
+    const done = Promise.withResolvers<unknown>();
+    this.#waiting.set(owner, [...(this.#waiting.get(owner) ?? []), { job, signal, done }]);
+    this.#dispatch();
+    return done.promise as Promise<ResultOf<J>>;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const thread of this.#threads) thread.end(stopping());
+  }
+
+  #dispatch(): void {
+    this.#threads = this.#threads.filter(({ hasEnded }) => !hasEnded);
+    // An owner that is set again goes to the end of the map, and is visited again by this loop.
+    for (const [owner, [task, ...later]] of this.#waiting) {
+      const free = this.#threads.find(({ isFree }) => isFree);
+      if (free === undefined && this.#threads.length === WORKERS_MAX && !this.#isClosed) return;
+      this.#waiting.delete(owner);
+      if (later.length > 0) this.#waiting.set(owner, later);
+      if (this.#isClosed) task!.done.reject(stopping());
+      else if (task!.signal.aborted) task!.done.reject(task!.signal.reason);
+      else (free ?? this.#newThread()).start(task!);
+    }
+  }
+
+  #newThread(): Thread {
+    const thread = new Thread(this.#registry, () => this.#dispatch());
+    this.#threads.push(thread);
+    return thread;
+  }
+}
+
+const stopping = (): ProblemError => new ProblemError({ kind: "unavailable", message: "the console is stopping" });

@@ -1,0 +1,97 @@
+import { CelScalar, celEnv, celFunc, celType, isCelError, parse, plan } from "@bufbuild/cel";
+import { strings } from "@bufbuild/cel/ext";
+import { RE2JS } from "re2js";
+import { isObject } from "#base/shape.ts";
+import { ProblemError } from "../../../api/problem.ts";
+import { VARIABLES } from "./cel-variables.ts";
+import type { Filter } from "./filter.ts";
+
+const TYPE_NAMES = ["int", "uint", "double", "bool", "string", "bytes", "list", "map", "null_type", "type", "google"];
+const ERROR_LENGTH_MAX = 300;
+const PATTERNS_MAX = 64;
+
+const ARITHMETIC: Readonly<Record<string, (a: number, b: number) => number>> = {
+  "_+_": (a, b) => a + b,
+  "_-_": (a, b) => a - b,
+  "_*_": (a, b) => a * b,
+  "_/_": (a, b) => a / b,
+};
+
+function environment() {
+  const { INT, DOUBLE } = CelScalar;
+  // JSON has one type of number: the same field is 10 in one record and 10.5 in the next.
+  const mixed = Object.entries(ARITHMETIC).flatMap(([name, apply]) => [
+    celFunc(name, [INT, DOUBLE], DOUBLE, (a, b) => apply(Number(a), b)),
+    celFunc(name, [DOUBLE, INT], DOUBLE, (a, b) => apply(a, Number(b))),
+  ]);
+  // By default the library compiles a pattern again for each record.
+  const patterns = new Map<string, RE2JS>();
+  const compile = (pattern: string): RE2JS => {
+    if (patterns.size === PATTERNS_MAX) patterns.clear();
+    const compiled = patterns.get(pattern) ?? RE2JS.compile(pattern);
+    patterns.set(pattern, compiled);
+    return compiled;
+  };
+  return celEnv({ funcs: [...strings, ...mixed], re2: { compile } });
+}
+
+interface Names {
+  readonly identifiers: Set<string>;
+  readonly bound: Set<string>;
+  readonly functions: Set<string>;
+}
+
+function collectNames(node: unknown, names: Names): Names {
+  if (!isObject(node) && !Array.isArray(node)) return names;
+  const fields = node as Record<string, unknown>;
+  if (fields["case"] === "identExpr") names.identifiers.add((fields["value"] as { name: string }).name);
+  if (fields["case"] === "callExpr") names.functions.add((fields["value"] as { function: string }).function);
+  if (fields["case"] === "comprehensionExpr") {
+    const { iterVar, accuVar } = fields["value"] as { iterVar: string; accuVar: string };
+    names.bound.add(iterVar).add(accuVar);
+  }
+  if (fields["case"] !== "constExpr") for (const child of Object.values(fields)) collectNames(child, names);
+  return names;
+}
+
+const invalid = (why: string): ProblemError =>
+  new ProblemError({ kind: "invalid", message: `the filter is not valid CEL: ${why.slice(0, ERROR_LENGTH_MAX)}` });
+
+function parsed(source: string): ReturnType<typeof parse> {
+  try {
+    return parse(source);
+  } catch (error) {
+    const { message } = error as Error;
+    const why = message.replace(/^<input>:1:(\d+)/, "column $1").replace(/^<input>:(\d+):/, "line $1, column ");
+    throw invalid(why.replaceAll("\n", " "));
+  }
+}
+
+/** @throws ProblemError for a syntax error, and for an unknown variable or function. */
+export function celFilter(source: string): Filter {
+  const [env, expression] = [environment(), parsed(source)];
+  const names = collectNames(expression.expr, { identifiers: new Set(), bound: new Set(), functions: new Set() });
+  for (const name of names.identifiers) {
+    if (Object.hasOwn(VARIABLES, name) || names.bound.has(name) || TYPE_NAMES.includes(name)) continue;
+    throw invalid(`${name} is not a variable; use value.${name}, or one of ${Object.keys(VARIABLES).join(", ")}`);
+  }
+  for (const name of names.functions) {
+    // The names of operators start with punctuation.
+    if (/^[a-z]/i.test(name) && env.funcs.find(name) === undefined) throw invalid(`${name} is not a function`);
+  }
+  const evaluate = plan(env, expression) as (bindings: Record<string, unknown>) => ReturnType<ReturnType<typeof plan>>;
+  const used = Object.entries(VARIABLES).filter(([name]) => names.identifiers.has(name));
+  const bindings: Record<string, unknown> = {};
+  return {
+    mayMatch: () => true,
+    indexIn: () => -1,
+    test(record, decoded) {
+      for (const [name, valueOf] of used) bindings[name] = valueOf(record, decoded);
+      const result = evaluate(bindings);
+      for (const [name] of used) bindings[name] = null;
+      if (typeof result === "boolean") return result;
+      if (isCelError(result)) return result.message.slice(0, ERROR_LENGTH_MAX);
+      return `the result must be true or false, but has the type ${celType(result).name}`;
+    },
+  };
+}

@@ -1,0 +1,52 @@
+import type { RecordFilter } from "../../../api/records.ts";
+import { Decoder } from "./decoder.ts";
+import type { Filter } from "./filter.ts";
+import type { Job, ResultOf, WorkerSetup } from "./jobs.ts";
+import { copyOf, detailOf, recordOf } from "./one-record.ts";
+import { scanSlice } from "./scan.ts";
+import { TextFilter } from "./text-filter.ts";
+
+const FILTERS_MAX = 16;
+
+/** The state of one worker thread: its schemas and its compiled filters. */
+export class JobRunner {
+  readonly #decoder: Decoder;
+  readonly #position: Float64Array;
+  readonly #filters = new Map<string, Filter>();
+
+  constructor({ registry, position }: WorkerSetup) {
+    this.#decoder = new Decoder(registry);
+    this.#position = position;
+  }
+
+  /** @throws ProblemError for an invalid filter, and for a record that does not exist or cannot be read. */
+  async run<J extends Job>(job: J): Promise<ResultOf<J>> {
+    const result = await this.#resultOf(job);
+    await this.#decoder.awaitBriefly();
+    return result as ResultOf<J>;
+  }
+
+  async #resultOf(job: Job): Promise<unknown> {
+    if (job.kind === "scan") {
+      this.#position.fill(-1);
+      const filter = job.filter === null ? null : await this.#compiled(job.filter);
+      return scanSlice(job, { filter, decoder: this.#decoder, position: this.#position });
+    }
+    this.#position.set([job.piece.partition, job.offset]);
+    const stored = recordOf(job);
+    if (job.kind === "describe") return detailOf(stored, this.#decoder);
+    // A view would be sent with all of its batch.
+    return job.kind === "copy" ? copyOf(stored) : new Uint8Array(stored.record[job.part] ?? []);
+  }
+
+  async #compiled({ kind, source }: RecordFilter): Promise<Filter> {
+    const key = `${kind} ${source}`;
+    const known = this.#filters.get(key);
+    if (known !== undefined) return known;
+    // Most searches are for text, and need not wait for CEL's code.
+    const filter = kind === "text" ? new TextFilter(source) : (await import("./cel-filter.ts")).celFilter(source);
+    if (this.#filters.size === FILTERS_MAX) this.#filters.delete(this.#filters.keys().next().value!);
+    this.#filters.set(key, filter);
+    return filter;
+  }
+}

@@ -1,0 +1,71 @@
+/* The messages between the main thread and a worker thread. */
+import type { FetchedPartition } from "../../../../client/consumer/fetch-request.ts";
+import type { RegistrySettings } from "../../../../client/schemas/registry-settings.ts";
+import type { Problem } from "../../../api/problem.ts";
+import type { FieldPath, OffsetRange, RecordDetail, RecordFilter, RecordRow, Tally } from "../../../api/records.ts";
+
+export interface WorkerSetup {
+  readonly registry: RegistrySettings | null;
+  /** Shared memory with the partition and the offset that the worker is at, to explain why it was terminated. */
+  readonly position: Float64Array;
+}
+
+/** Fetch responses that together have every stored batch of a range. */
+export interface Window extends OffsetRange {
+  readonly pieces: readonly FetchedPartition[];
+}
+
+export interface ScanSettings {
+  readonly topic: string;
+  readonly filter: RecordFilter | null;
+  readonly isBackward: boolean;
+  /** Rows with these columns, or lines for `tidemark produce`. */
+  readonly output: { readonly columns: readonly FieldPath[] } | "lines";
+  /** After `matchesMax` matches the worker counts further ones, instead of leaving the rest of the window unread. */
+  readonly countsSurplus: boolean;
+}
+
+export interface ScanJob extends ScanSettings {
+  readonly kind: "scan";
+  readonly windows: readonly (Window & { readonly matchesMax: number })[];
+}
+
+/** The offsets since the previous step. A step ends with its match, if it has one. */
+export interface Step {
+  /** The new `to` of the window when reading backward, and otherwise its new `from`. */
+  readonly reached: number;
+  /** Of the match, or else of the last batch; null if the step had no records. */
+  readonly timestampMs: number | null;
+  readonly match: RecordRow | Uint8Array | null;
+  readonly tally: Tally;
+  readonly surplus: number;
+  readonly notes: readonly string[];
+  readonly filterError: string | null;
+}
+
+export interface ScannedWindow {
+  readonly steps: readonly Step[];
+  /** `paused`: the time slice has ended. `full`: the window has yielded `matchesMax` matches. */
+  readonly end: "complete" | "full" | "paused";
+}
+
+interface RecordJob {
+  readonly topic: string;
+  readonly offset: number;
+  /** Starts with the batch that holds `offset`. */
+  readonly piece: FetchedPartition;
+}
+
+export interface Jobs {
+  /** The result covers the first windows: all, unless the last of them is `paused`. */
+  scan: { job: ScanJob; result: ScannedWindow[] };
+  /** The result is null while a schema is being loaded. */
+  describe: { job: RecordJob & { readonly kind: "describe" }; result: RecordDetail | null };
+  bytes: { job: RecordJob & { readonly kind: "bytes"; readonly part: "key" | "value" }; result: Uint8Array };
+  /** A new batch with only this record. */
+  copy: { job: RecordJob & { readonly kind: "copy" }; result: { batch: Uint8Array; key: Uint8Array | null } };
+}
+
+export type Job = Jobs[keyof Jobs]["job"];
+export type ResultOf<J extends Job> = Jobs[J["kind"]]["result"];
+export type Reply = { readonly result: unknown } | { readonly problem: Problem };

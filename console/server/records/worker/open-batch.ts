@@ -1,0 +1,77 @@
+import { MalformedError } from "../../../../broker/wire/malformed.ts";
+import { Reader } from "../../../../broker/wire/reader.ts";
+import { decompress, isOverLimit } from "../../../../broker/wire/records/compression.ts";
+import {
+  BATCH_HEADER_BYTES,
+  baseOffsetOf,
+  compressionOf,
+  recordsCountOf,
+} from "../../../../broker/wire/records/record-batch.ts";
+import { offsetAfter, recordReader } from "../../../../client/consumer/fetched-records.ts";
+import type { ReadRecord } from "../../../../client/consumer/read-record.ts";
+
+/** Decompressed bytes are outside the heap, so the worker's heap limit does not bound them. */
+const DECOMPRESSED_MIB_MAX = 64;
+/** Length, attributes, two deltas, and the lengths of key, value and headers. */
+const RECORD_BYTES_MIN = 7;
+
+/** The decompressed records of a batch, which are parsed singly and in any order. Methods throw MalformedError. */
+export class OpenBatch {
+  readonly count: number;
+  readonly #reader: Reader;
+  readonly #read: (reader: Reader) => ReadRecord;
+  #starts: Int32Array | null = null;
+
+  constructor(batch: Uint8Array, place: Pick<ReadRecord, "topic" | "partition">) {
+    const body = batch.subarray(BATCH_HEADER_BYTES);
+    this.#reader = new Reader(decompress(compressionOf(batch, 0), body, DECOMPRESSED_MIB_MAX * 1024 * 1024));
+    this.#read = recordReader(batch, place);
+    this.count = recordsCountOf(batch, 0);
+    if (this.count < 0 || this.count * RECORD_BYTES_MIN > this.bytes.length) {
+      throw new MalformedError(`it claims ${this.count} records in ${this.bytes.length} bytes`);
+    }
+  }
+
+  get bytes(): Buffer {
+    return this.#reader.bytes;
+  }
+
+  record(index: number): ReadRecord {
+    this.#starts ??= this.#findStarts();
+    this.#reader.at = this.#starts[index]!;
+    return this.#read(this.#reader);
+  }
+
+  /** The index of the first record at or after `offset`, or `count`. Compaction leaves gaps between offsets. */
+  indexOf(offset: number): number {
+    let [low, high] = [0, this.count];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.record(middle).offset < offset) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  #findStarts(): Int32Array {
+    const reader = new Reader(this.bytes);
+    const starts = new Int32Array(this.count);
+    for (let index = 0; index < this.count; index++) {
+      starts[index] = reader.at;
+      const length = reader.varint();
+      if (length < 0 || length > reader.remaining) throw new MalformedError(`a record has ${length} bytes`);
+      reader.at += length;
+    }
+    return starts;
+  }
+}
+
+/** Says which batch could not be opened, and why. */
+export function unreadableText(batch: Uint8Array, partition: number, error: unknown): string {
+  const [first, last] = [baseOffsetOf(batch, 0), offsetAfter(batch) - 1];
+  const offsets = first === last ? `offset ${first}` : `offsets ${first} to ${last}`;
+  const why = isOverLimit(error)
+    ? `it decompresses to more than ${DECOMPRESSED_MIB_MAX} MiB`
+    : (error as Error).message;
+  return `the batch with ${offsets} of partition ${partition} cannot be read: ${why}`;
+}
