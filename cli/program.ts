@@ -1,6 +1,8 @@
 import { Command, Option } from "commander";
 import { VERSION } from "#adapters/version.ts";
 import { adminCommands } from "./admin-commands.ts";
+import { registryOptions, registrySettings } from "./client/registry-options.ts";
+import { consoleCommand } from "./console/command.ts";
 import { encodings } from "../client/consumer/json-line.ts";
 import {
   clientCommand,
@@ -13,7 +15,7 @@ import {
 } from "./terminal/command-options.ts";
 
 function upCommand(): Command {
-  return new Command("up")
+  const command = new Command("up")
     .summary("start a cluster on this machine, from the same YAML as on Kubernetes")
     .description(
       "Starts a controller and brokers as local processes, and keeps them running until ctrl-C.\n" +
@@ -59,7 +61,12 @@ function upCommand(): Command {
       "stop when standard input is closed, for example because the parent process exits or is killed",
     )
     .option("--no-restart", "do not restart brokers that exit, until this process receives SIGUSR2")
-    .action(async (options) => (await import("./up/up.ts")).up(options));
+    .option("--console", "start the web console (the default if standard error is a terminal, without --temporary)")
+    .option("--no-console", "do not start the web console");
+  for (const option of registryOptions()) command.addOption(option);
+  return command.action(async (options) => {
+    await (await import("./up/up.ts")).up({ ...options, registry: registrySettings(options) });
+  });
 }
 
 function statusCommand(): Command {
@@ -159,7 +166,7 @@ export function program(): Command {
     .version(VERSION, "--version", "print the version")
     .configureOutput({ outputError: (text, write) => write(`tidemark: ${oneLine(text)}\n`) });
   const commands = [upCommand(), statusCommand(), produceCommand(), consumeCommand(), ...adminCommands()];
-  for (const command of [...commands, verifyCommand()]) root.addCommand(command);
+  for (const command of [...commands, consoleCommand(), verifyCommand()]) root.addCommand(command);
   for (const command of [root, ...root.commands, ...root.commands.flatMap((one) => one.commands)]) {
     if (command !== root) command.copyInheritedSettings(root);
     command.exitOverride();

@@ -31,17 +31,20 @@ export interface ChildOptions {
   readonly hasLifeline: boolean;
 }
 
+export function childEnvironment(): NodeJS.ProcessEnv {
+  // With the directory in the environment even the entry is compiled from the cache: a third less time and memory.
+  const cache = getCompileCacheDir();
+  return cache === undefined ? process.env : { NODE_COMPILE_CACHE: path.dirname(cache), ...process.env };
+}
+
 /** Starts Node in a session of its own, so that neither ctrl-C nor our death reaches it. */
 export function startChild({ args, logFile, hasLifeline }: ChildOptions): Child {
   const log = openToAppend(logFile);
-  // With the folder in the environment even the entry is compiled from the cache: a third less time and memory.
-  const cache = getCompileCacheDir();
-  const env = cache === undefined ? process.env : { NODE_COMPILE_CACHE: path.dirname(cache), ...process.env };
   try {
     const started = spawn(process.execPath, args, {
       detached: true,
       windowsHide: true,
-      env,
+      env: childEnvironment(),
       stdio: [hasLifeline ? "pipe" : "ignore", log ?? "ignore", log ?? "ignore"],
     });
     // Writing to a process that has died is no fault of ours.
@@ -58,7 +61,7 @@ export function startChild({ args, logFile, hasLifeline }: ChildOptions): Child 
 }
 
 /** A process that serves without a log is better than none. */
-function openToAppend(file: string): number | null {
+export function openToAppend(file: string): number | null {
   try {
     return openSync(file, "a");
   } catch {

@@ -11,8 +11,10 @@ import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
 import { readText } from "../local/files.ts";
 import { isDataDirectoryLocked } from "../local/directory-lock.ts";
 import { launchContextOf, watchParent } from "../local/launch-context.ts";
+import type { ConsoleStart } from "../local/console-messages.ts";
 import { FAILED, lineFor } from "../terminal/exit.ts";
 import { shellCommand } from "#base/shell-command.ts";
+import { ConsoleProcess } from "./console-process.ts";
 import { recoverRunning } from "./live-recovery.ts";
 import { LocalCluster } from "./local-cluster.ts";
 
@@ -27,6 +29,9 @@ interface UpOptions {
   readonly restart: boolean;
   readonly recover?: boolean;
   readonly secure?: boolean;
+  /** Absent without `--console` and `--no-console`. */
+  readonly console?: boolean;
+  readonly registry: ConsoleStart["registry"];
 }
 
 const CONTROLLER = new URL("../../controller/main.ts", import.meta.url);
@@ -74,6 +79,16 @@ async function readFiles(names: readonly string[], chosen: SecurityLevel): Promi
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
+/** By default only for a person at a terminal. */
+function consoleOf(options: UpOptions, data: string): ConsoleProcess | null {
+  const { registry } = options;
+  if (options.console ?? (process.stderr.isTTY && options.temporary !== true)) {
+    return new ConsoleProcess({ data, registry, clock: nodeClock, say });
+  }
+  if (registry !== null) say("warning: --schema-registry has no effect without the console; add --console");
+  return null;
+}
+
 /** `tidemark up`: runs until it is told to stop. The process ends here. */
 export async function up(options: UpOptions): Promise<never> {
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
@@ -105,7 +120,9 @@ export async function up(options: UpOptions): Promise<never> {
       programs: programs(),
     },
   );
+  const webConsole = consoleOf(options, folder);
   const stop = async (): Promise<void> => {
+    await webConsole?.stop();
     if (!isTemporary) return cluster.stop();
     await cluster.discard();
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
@@ -123,6 +140,7 @@ export async function up(options: UpOptions): Promise<never> {
     const http = api.length === 0 ? "" : `  http ${api.join(",")}`;
     const config = clientConfig === null ? "" : `  command-config ${clientConfig}`;
     process.stdout.write(`ready in ${readyMs} ms  bootstrap ${bootstrap}${http}${config}\n`);
+    webConsole?.start();
   } catch (error) {
     say(`tidemark: ${lineFor(error)}`);
     await stop();

@@ -269,7 +269,7 @@ const cli: readonly Layer[] = [
   { path: "cli/terminal", may: [base], hint: "terminal output does not depend on a cluster" },
   {
     path: "cli/local",
-    may: ["common", "cli/terminal"],
+    may: ["common", "cli/terminal", "client/schemas/registry-settings"],
     hint: "this layer reads a data directory's record of its processes, and starts none",
   },
   {
@@ -290,6 +290,11 @@ const cli: readonly Layer[] = [
       "operator/specs",
     ],
     hint: "finding and connecting to a cluster depends on no command",
+  },
+  {
+    path: "cli/console",
+    may: ["common", "client", "console/server", "cli/terminal", "cli/client", "cli/local"],
+    hint: "the command selects a cluster and a port, and console/ does the rest",
   },
   { path: "cli/consume", may: commands, hint: commandHint },
   // It reads the JSON that `consume` prints.
@@ -332,7 +337,7 @@ const around: readonly Layer[] = [
   {
     path: "package",
     // The launcher for an unsupported Node has to exit with npm, as the command does.
-    may: ["cli/local/launch-context"],
+    may: ["cli/local/launch-context", "console/server/assets"],
     hint: "the build finds the files to pack by following imports, and imports none of them",
   },
   {
