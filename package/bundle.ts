@@ -71,7 +71,7 @@ const settings = (root: string, programs: Set<string>) =>
     define: { "Error.isError": "isError" },
     // Packages in CommonJS ask for Node's own modules by `require`, which an ES module has to make for itself.
     banner: { js: 'import{createRequire as requireOf}from"node:module";const require=requireOf(import.meta.url);' },
-    plugins: [neighbours(root, programs), partsOnly],
+    plugins: [prebuiltAssets, neighbours(root, programs), partsOnly],
     logLevel: "warning",
   }) satisfies BuildOptions;
 
@@ -101,6 +101,16 @@ function neighbours(root: string, programs: Set<string>): Plugin {
     },
   };
 }
+
+/** In a checkout the console compiles its assets with esbuild. The package has them as files, and has no esbuild. */
+const prebuiltAssets: Plugin = {
+  name: "prebuilt-assets",
+  setup(build) {
+    build.onResolve({ filter: /\/load-assets\.ts$/ }, ({ resolveDir, path: file }) => ({
+      path: path.resolve(resolveDir, path.dirname(file), "packaged-assets.ts"),
+    }));
+  },
+};
 
 /** Module of a package that passes on all of it, and the parts of it that we need. */
 const indexes: readonly { readonly filter: RegExp; readonly parts: readonly string[] }[] = [

@@ -32,8 +32,9 @@ function packageFolder(file: string): string | null {
 }
 
 /** Every package of which something is in the modules that were built. */
-export function bundledComponents(root: string, { outputs }: Metafile): Component[] {
-  const files = Object.values(outputs).flatMap(({ inputs }) =>
+export function bundledComponents(root: string, builds: readonly Metafile[]): Component[] {
+  const outputs = builds.flatMap((build) => Object.values(build.outputs));
+  const files = outputs.flatMap(({ inputs }) =>
     Object.entries(inputs).flatMap(([file, { bytesInOutput }]) => (bytesInOutput > 0 ? [file] : [])),
   );
   const folders = new Set(files.map(packageFolder).filter((folder) => folder !== null));

@@ -1,5 +1,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
+import { compileAssets } from "../console/server/assets/compile-assets.ts";
+import { MANIFEST_FILE } from "../console/server/assets/web-assets.ts";
 import { bundle, libraryModule } from "./bundle.ts";
 import { billOfMaterials, bundledComponents, type Component, licenceTexts } from "./components.ts";
 
@@ -24,7 +26,8 @@ export interface Built {
 export async function builtFiles(root: string): Promise<Built> {
   const { modules, inputs } = await bundle(root, PROGRAMS);
   const { version } = JSON.parse(readFileSync(path.join(root, "package.json"), "utf8"));
-  const components = bundledComponents(root, inputs);
+  const web = await compileAssets(root);
+  const components = bundledComponents(root, [inputs, web.inputs]);
   const text = (name: string, content: string) => ({ name, content: Buffer.from(content), isCommand: false });
   const files = [
     { name: "tidemark.cjs", content: readFileSync(path.join(root, "package", "command.cjs")), isCommand: true },
@@ -36,6 +39,8 @@ export async function builtFiles(root: string): Promise<Built> {
     { name: "index.cjs", content: await libraryModule(root, "package/start-cluster.ts"), isCommand: false },
     { name: "launcher.cjs", content: await libraryModule(root, "package/launcher.ts"), isCommand: false },
     { name: "index.d.cts", content: readFileSync(path.join(root, "package", "index.d.cts")), isCommand: false },
+    ...[...web.assets.files].map(([name, content]) => ({ name, content, isCommand: false })),
+    text(MANIFEST_FILE, JSON.stringify({ entries: web.assets.entries, names: [...web.assets.files.keys()] })),
     text("LICENSES-OF-OTHERS.txt", licenceTexts(components)),
     text("sbom.cdx.json", billOfMaterials(version, components)),
   ];

@@ -9,6 +9,8 @@ export interface ClusterOptions {
   readonly http?: boolean;
   /** Turns on TLS, authentication and ACLs, as `security: Secure` in `file` does. */
   readonly secure?: boolean;
+  /** Whether the web console is started too. */
+  readonly console?: boolean;
 }
 
 /** A user's SASL credentials. */
@@ -25,6 +27,8 @@ export interface TestCluster extends AsyncDisposable {
   readonly bootstrap: string;
   /** Base URL of each broker's HTTP API; empty unless the HTTP API is enabled. */
   readonly http: readonly string[];
+  /** The address that logs one browser in to the web console; null unless the console is enabled. */
+  readonly console: string | null;
   /** The CA certificate as PEM; null without TLS. */
   readonly ca: string | null;
   /** The superuser's credentials; null if clients do not authenticate with a password. */

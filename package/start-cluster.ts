@@ -17,7 +17,7 @@ function environment(): NodeJS.ProcessEnv {
   return { NODE_COMPILE_CACHE: path.join(tmpdir(), "node-compile-cache"), ...Object.fromEntries(inherited) };
 }
 
-function argumentsOf({ brokers, file, http = false, secure = false }: ClusterOptions): string[] {
+function argumentsOf({ brokers, file, http = false, secure = false, console = false }: ClusterOptions): string[] {
   const count = brokers ?? (file === undefined ? 1 : undefined);
   return [
     ...["up", "--temporary", "--until-stdin-ends"],
@@ -25,6 +25,7 @@ function argumentsOf({ brokers, file, http = false, secure = false }: ClusterOpt
     ...(secure ? ["--secure"] : []),
     ...(file === undefined ? [] : ["--file", file]),
     ...(http ? ["--http-port", "0"] : []),
+    ...(console ? ["--console"] : []),
   ];
 }
 
@@ -45,6 +46,20 @@ function whenReady(cluster: ChildProcessWithoutNullStreams): Promise<string> {
   });
 }
 
+/** Resolves to the console's address, or to the reason why there is none. */
+function whenConsoleStarts(cluster: ChildProcessWithoutNullStreams): Promise<string | Error> {
+  return new Promise((resolve) => {
+    let output = "";
+    cluster.stderr.setEncoding("utf8").on("data", (text: string) => {
+      output += text;
+      const [, address, failure] = /^(?:console (\S+)|warning: (the console could not start.*))\n/m.exec(output) ?? [];
+      if (address !== undefined) resolve(address);
+      if (failure !== undefined) resolve(new Error(`tidemark: ${failure}`));
+    });
+    cluster.once("close", () => resolve(new Error("tidemark: the cluster exited before its console started")));
+  });
+}
+
 const listIn = (said: string, name: string): string[] =>
   new RegExp(`  ${name} (\\S+)`).exec(said)?.[1]?.split(",") ?? [];
 
@@ -53,7 +68,14 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
   const cluster = spawn(supportedNode(), [fileURLToPath(COMMAND), ...argumentsOf(options)], { env: environment() });
   const gone = once(cluster, "close");
   cluster.stdin.on("error", () => {});
+  const consoleStart = options.console === true ? whenConsoleStarts(cluster) : null;
   const said = await whenReady(cluster);
+  const address = await consoleStart;
+  if (Error.isError(address)) {
+    cluster.stdin.end();
+    await gone;
+    throw address;
+  }
   // A test that forgets its cluster ends all the same. That ends the cluster's standard input, and the cluster with it.
   cluster.unref();
   for (const stream of [cluster.stdin, cluster.stdout, cluster.stderr])
@@ -64,7 +86,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
     cluster.stdin.end();
     await gone;
   };
-  const addresses = { brokers, bootstrap: brokers.join(","), http: listIn(said, "http") };
+  const addresses = { brokers, bootstrap: brokers.join(","), http: listIn(said, "http"), console: address };
   const access = accessOf(/ {2}command-config (.+)/.exec(said)?.[1] ?? null);
   return { ...addresses, ...access, stop, [Symbol.asyncDispose]: stop };
 }
