@@ -130,6 +130,7 @@ export class RunningBroker {
       random,
       logger,
       image,
+      events: session.events,
       replicas,
       controller: session,
       config: this.#config,

@@ -110,7 +110,7 @@ async function electPreferred(asked: readonly Named[] | null, links: AdminLinks)
   const state = links.state();
   const outcomes = (asked ?? ledByOthers(state)).map((named) => ({ named, ...standingOf(state, named) }));
   const moves = outcomes.flatMap(({ move }) => (move === null ? [] : [move]));
-  const areMoved = await links.handOvers.run(moves);
+  const areMoved = await links.handOvers.run(moves, "preferred-election-requested");
   const moved = new Set(moves.filter((_, index) => areMoved[index]));
   const failed: Omit<Elected, "topic" | "partition"> = {
     errorCode: kafkaErrors.PREFERRED_LEADER_NOT_AVAILABLE,

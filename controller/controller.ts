@@ -21,6 +21,7 @@ import type { ControllerPorts } from "./controller-ports.ts";
 import { rowsOf } from "./machine/apply.ts";
 import type { Change } from "./machine/changes.ts";
 import { type ElectionCounts, electionCountsOf } from "./machine/election-counts.ts";
+import type { LossCause } from "./machine/events.ts";
 import { tlsOnlyRequest } from "./machine/plaintext.ts";
 import {
   type BrokerRecord,
@@ -30,6 +31,7 @@ import {
   type State,
   stateOf,
 } from "./machine/state.ts";
+import type { Step } from "./machine/step.ts";
 import { DamagedLeaders } from "./moves/damaged-leaders.ts";
 import { HandOvers } from "./moves/hand-overs.ts";
 import { PreferredLeaders } from "./moves/preferred-leaders.ts";
@@ -37,7 +39,7 @@ import { Reassigner } from "./moves/reassigner.ts";
 import { LogComparison } from "./recovery/log-comparison.ts";
 import { Announcer } from "./sessions/announcer.ts";
 import { BrokerSessions } from "./sessions/broker-sessions.ts";
-import { FailureDetector, type LostBroker } from "./sessions/failure-detector.ts";
+import { FailureDetector, LOSS_REASONS, type LostBroker } from "./sessions/failure-detector.ts";
 import { MetadataFeed } from "./sessions/metadata-feed.ts";
 import { parseAdminRequest } from "./sessions/parse-messages.ts";
 import {
@@ -48,6 +50,8 @@ import {
   statusOf,
 } from "./status.ts";
 import { type TakenOver, Takeover } from "./takeover.ts";
+import { eventsOf } from "./timeline/commit-events.ts";
+import { EventFeed } from "./timeline/event-feed.ts";
 import { type ControllerView, viewOf } from "./view.ts";
 
 /** Why a controller stopped on its own: another took over, or `error`, after which the process must exit. */
@@ -296,14 +300,14 @@ export class Controller {
       clock,
       state,
       handlers: {
-        onCommitted: (changes, states) => this.#onCommitted(changes, states),
+        onCommitted: (changes, commit) => this.#onCommitted(changes, commit),
         onDeposed: () => this.#fall({ kind: "deposed" }),
         onFatal: (error) => this.#fall({ kind: "failed", error }),
       },
     });
     const detector = new FailureDetector(
       { clock, logger, network },
-      { sessionTimeoutMs, onLost: (lost) => this.#onLost(lost) },
+      { sessionTimeoutMs, onLost: (lost, cause) => this.#onLost(lost, cause) },
     );
     const submit: DecisionQueue["submit"] = (event, done) => queue.submit(event, done);
     const handOvers = new HandOvers({ clock }, { submit, send: (broker, message) => sessions.send(broker, message) });
@@ -316,6 +320,7 @@ export class Controller {
       {
         queue,
         feed: new MetadataFeed({ clock }, { changes: index, writer: this.#committer.writer }),
+        events: new EventFeed({ clock }, state.version),
         detector,
         handOvers,
         comparison,
@@ -356,8 +361,8 @@ export class Controller {
     // These brokers are fenced in one decision, before any broker registers, so that their addresses are never
     // published.
     if (elsewhere.length > 0) {
-      const reason = "the broker's address no longer belongs to this cluster";
-      this.#onLost(elsewhere.map(({ id: broker, incarnation }) => ({ broker, incarnation, reason })));
+      const lost = elsewhere.map(({ id: broker, incarnation }) => ({ broker, incarnation }));
+      this.#onLost(lost, "address-changed");
     }
     for (const { id: broker, incarnation, http } of registered.filter((one) => !elsewhere.includes(one))) {
       detector.presume({ broker, incarnation, http });
@@ -384,7 +389,8 @@ export class Controller {
     return { status: 200, body: await this.admin(request) };
   }
 
-  #onCommitted(changes: readonly Change[], { before, after: state }: { before: State; after: State }): void {
+  #onCommitted(changes: readonly Change[], commit: { before: State; after: State; steps: readonly Step[] }): void {
+    const { before, after: state, steps } = commit;
     const active = this.#active;
     if (active === null) return;
     this.#report(electionCountsOf(before, changes));
@@ -401,6 +407,8 @@ export class Controller {
     active.damagedLeaders.onCommitted(changes);
     active.preferredLeaders.onCommitted(changes, { before, after: state });
     this.#options.onChange?.(delta.rows);
+    // Last, so that describing a failover does not delay it.
+    active.sessions.publishEvents(eventsOf(before, steps));
   }
 
   #report({ elected, offline, unclean }: ElectionCounts): void {
@@ -415,9 +423,9 @@ export class Controller {
     });
   }
 
-  #onLost(lost: readonly LostBroker[]): void {
-    for (const { broker, reason } of lost) this.#ports.logger.warn("broker lost", { broker, reason });
-    this.#active?.queue.submit({ kind: "brokersLost", brokers: lost });
+  #onLost(lost: readonly LostBroker[], cause: LossCause): void {
+    for (const { broker } of lost) this.#ports.logger.warn("broker lost", { broker, reason: LOSS_REASONS[cause] });
+    this.#active?.queue.submit({ kind: "brokersLost", brokers: lost, cause });
   }
 
   #heartbeat(): void {

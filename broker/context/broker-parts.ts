@@ -4,6 +4,7 @@ import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import type { StateMemory } from "../client-state/state-memory.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
+import type { ReceivedEvents } from "../control/received-events.ts";
 import type { Space } from "../quotas/disk-space.ts";
 import type { AccessControl } from "../security/access-control.ts";
 import type { ControllerCalls } from "./controller-calls.ts";
@@ -21,6 +22,7 @@ export interface BrokerParts {
   readonly random: Random;
   readonly logger: Logger;
   readonly image: MetadataImage;
+  readonly events: ReceivedEvents;
   readonly replicas: Replicas;
   readonly controller: ControllerCalls;
   readonly config: EffectiveConfig;

@@ -7,6 +7,7 @@ import type { BrokerConfig, BrokerConfigLayers, TopicConfig } from "#contract/co
 import type { GroupConfig } from "#contract/group-config.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
+import type { ReceivedEvents } from "../control/received-events.ts";
 import type { GroupCoordinator } from "../groups/coordinator.ts";
 import { Deadlines } from "../replication/deadlines.ts";
 import { DiskSpace } from "../quotas/disk-space.ts";
@@ -37,6 +38,7 @@ export class BrokerContext {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly image: MetadataImage;
+  readonly events: ReceivedEvents;
   readonly replicas: Replicas;
   readonly controller: ControllerCalls;
   readonly ask: AskBroker;
@@ -71,6 +73,7 @@ export class BrokerContext {
     this.clock = parts.clock;
     this.logger = parts.logger;
     this.image = parts.image;
+    this.events = parts.events;
     this.replicas = parts.replicas;
     this.controller = new MetadataLimit(parts.controller, parts.image, parts.stateMemory.pools.metadata);
     this.ask = parts.ask;

@@ -98,6 +98,23 @@ describe("control session", () => {
     });
   });
 
+  test("keeps cluster events across sessions, and knows whether its controller records them", async () => {
+    const { clock, network, session } = open();
+    const scope = { isClusterWide: true, isPartial: false, changes: [] };
+    const event = { controllerEpoch: 1, atMs: 9, cause: "of-a-later-version", brokers: [2], ...scope };
+    await settle();
+    network.register(1, 5);
+    network.say({ type: "clusterEvent", event });
+    await settle();
+    expect([session.events.isRecording, session.events.after(null)]).toEqual([true, [event]]);
+    network.features = [];
+    network.stream?.destroy();
+    await clock.advance(100);
+    network.register(2, 6);
+    await settle();
+    expect([session.events.isRecording, session.events.after(null)]).toEqual([false, [event]]);
+  });
+
   test("reports its stored metadata to a controller that asks for it during registration", async () => {
     const { network } = open();
     await settle();

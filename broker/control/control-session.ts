@@ -35,6 +35,7 @@ import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";
 import { type DiskShortage, isSameVersion, type MetadataVersion } from "#contract/rows.ts";
 import {
   DAMAGE_FEATURE,
+  EVENTS_FEATURE,
   GROUP_CONFIGS_FEATURE,
   NO_FEATURES,
   PIECES_FEATURE,
@@ -45,6 +46,7 @@ import type { Address, ByteStream, Network } from "#ports/network.ts";
 import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
 import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-image.ts";
 import { parseRedirect, parseToBroker } from "./parse.ts";
+import { ReceivedEvents } from "./received-events.ts";
 
 /** A controller's instruction to a broker's replicas, or to the broker itself. */
 export type Directive =
@@ -127,6 +129,7 @@ const wordsFor: Readonly<Record<string, string>> = {
  * continues to serve the partitions that it leads.
  */
 export class ControlSession {
+  readonly events = new ReceivedEvents();
   readonly #clock: Clock;
   readonly #network: Network;
   readonly #logger: Logger;
@@ -377,6 +380,9 @@ export class ControlSession {
         return this.#onRefused(message);
       case "delta":
         return this.#onDelta(message);
+      case "clusterEvent":
+        if (this.isRegistered) this.events.add(message.event);
+        return;
       case "controllerHeartbeat":
         if (!this.#isCurrent(message.version))
           this.#breakAndRedial("the controller has a newer metadata version than this broker received");
@@ -440,6 +446,7 @@ export class ControlSession {
     this.#brokerEpoch = message.brokerEpoch;
     this.#sessionTimeoutMs = message.sessionTimeoutMs;
     this.#features = stream.features;
+    this.events.isRecording = stream.features.has(EVENTS_FEATURE);
     this.#state = { kind: "registered", stream };
     this.#warnAtMs = null;
     this.#redialMs = REDIAL_MS_MIN;

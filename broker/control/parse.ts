@@ -1,4 +1,4 @@
-import { type Check, isObject, list, nullable, object, optional, text, textMap, whole } from "#base/shape.ts";
+import { type Check, flag, isObject, list, nullable, object, optional, text, textMap, whole } from "#base/shape.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { AdminResponse, ControllerAnnouncement, ToBroker } from "#contract/control.ts";
 import {
@@ -63,6 +63,16 @@ const response: Check = (value) => {
   return responses[value["kind"] as AdminResponse["kind"]](value);
 };
 
+const clusterEvent = object({
+  controllerEpoch: whole(0),
+  atMs: whole(0),
+  cause: text,
+  brokers: brokerIds,
+  isClusterWide: flag,
+  isPartial: flag,
+  changes: list(object({ topic: text, effect: text, partitions: list(whole(0)) })),
+});
+
 const messages: Readonly<Record<ToBroker["type"], Check>> = {
   registered: object({
     clusterId: text,
@@ -77,6 +87,7 @@ const messages: Readonly<Record<ToBroker["type"], Check>> = {
   snapshot: object({ version: metadataVersion, rows: metadataRows }),
   refused: object({ code: text, reason: text, controller: nullable(controllerAddress) }),
   delta: object({ version: metadataVersion, rows: metadataRows }),
+  clusterEvent: object({ event: clusterEvent }),
   controllerHeartbeat: object({ version: metadataVersion }),
   isrRefused: object({
     ...partitionName,

@@ -17,6 +17,7 @@ import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { BrokerRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { StateMemory } from "../client-state/state-memory.ts";
 import { MetadataImage } from "../control/metadata-image.ts";
+import { ReceivedEvents } from "../control/received-events.ts";
 import { BrokerContext } from "../context/context.ts";
 import { EffectiveConfig } from "../context/effective-config.ts";
 import type { Handler } from "../handlers/handler.ts";
@@ -147,6 +148,7 @@ export class TestBroker {
       random: this.#random,
       logger,
       image,
+      events: new ReceivedEvents(),
       replicas: options.replicas ?? {
         get: (topicId, partition) => this.#replicas.get(`${topicId} ${partition}`),
         getByName: (name, partition) => {

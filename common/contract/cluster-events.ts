@@ -89,3 +89,9 @@ export interface ClusterEvent extends EventPosition {
   readonly isPartial: boolean;
   readonly changes: readonly TopicChange[];
 }
+
+/** Follows the delta of its commit. After a registration, the controller repeats its recent events. */
+export interface ClusterEventMessage {
+  readonly type: "clusterEvent";
+  readonly event: ClusterEvent;
+}

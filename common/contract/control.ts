@@ -14,6 +14,7 @@ import type { OffsetRanges } from "../base/offset-ranges.ts";
 import type { Able } from "./abilities.ts";
 import type { DiskShortage, Endpoint, MetadataRows, MetadataVersion, ProcessAddress, TopicOwner } from "./rows.ts";
 import type { AclFilter, AclRow } from "./acls.ts";
+import type { ClusterEventMessage } from "./cluster-events.ts";
 import type { DamageReport, SkipDamaged } from "./damage.ts";
 import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
 import type { ManagedUser } from "./managed-user.ts";
@@ -352,6 +353,7 @@ export type ToBroker =
   | Registered
   | Refused
   | Delta
+  | ClusterEventMessage
   | ControllerHeartbeat
   | IsrRefused
   | QueryLogEnds

@@ -10,6 +10,8 @@ export const GROUP_CONFIGS_FEATURE = "group-configs";
 export const PIECES_FEATURE = "pieces";
 /** The process supports reports of damaged replicas (`replicaDamage`) and log conflicts. */
 export const DAMAGE_FEATURE = "damage";
+/** Of a controller: it records cluster events. Of a broker: it keeps them (`clusterEvent`). */
+export const EVENTS_FEATURE = "events";
 
 /**
  * The kinds of messages and frames that this process understands beyond those of the first release. A process of the
@@ -24,6 +26,7 @@ export const FEATURES: readonly string[] = [
   LEADER_CHECK_FEATURE,
   PIECES_FEATURE,
   DAMAGE_FEATURE,
+  EVENTS_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

@@ -10,6 +10,7 @@ import { type EventResult, NO_RESULT } from "../machine/decision.ts";
 import type { Event } from "../machine/events.ts";
 import { checkInvariants } from "../machine/invariants.ts";
 import type { State } from "../machine/state.ts";
+import type { Step } from "../machine/step.ts";
 import type { Committer } from "./committer.ts";
 
 interface Task {
@@ -19,7 +20,7 @@ interface Task {
 
 export interface QueueHandlers {
   /** Called after each commit, before any response that depends on it. */
-  onCommitted(changes: readonly Change[], states: { before: State; after: State }): void;
+  onCommitted(changes: readonly Change[], commit: { before: State; after: State; steps: readonly Step[] }): void;
   /** Another controller took over. */
   onDeposed(): void;
   /** The store failed permanently, or an invariant was violated: the process must exit. */
@@ -166,6 +167,7 @@ export class DecisionQueue {
   async #step(): Promise<void> {
     const draft = draftOf(this.#state);
     const changes: Change[] = [];
+    const steps: Step[] = [];
     const answered: { task: Task; answer: EventResult }[] = [];
     const endMs = this.#clock.monotonic() + SLICE_MS;
     let isFull = false;
@@ -182,13 +184,14 @@ export class DecisionQueue {
       const [own = []] = commits;
       applyAll(draft, own);
       for (const change of own) changes.push(change);
+      if (own.length > 0) steps.push({ event: task.event, changes: own });
       answered.push({ task, answer });
       isFull = own.some(({ kind }) => SINGLE_KINDS.includes(kind)) || this.#clock.monotonic() >= endMs;
     }
     this.#tasks.splice(0, answered.length);
     let written: Written = changes.length === 0 ? "committed" : "closed";
     try {
-      if (changes.length > 0) written = await this.#commit(changes);
+      if (changes.length > 0) written = await this.#commit(changes, steps);
     } finally {
       // Respond even if the commit throws, as on a permanent failure of the store: the sender must not wait forever.
       if (typeof written !== "object") {
@@ -206,7 +209,7 @@ export class DecisionQueue {
     let written: Written = "closed";
     try {
       for (const changes of commits) {
-        written = await this.#commit(changes);
+        written = await this.#commit(changes, [{ event: task.event, changes }]);
         if (written !== "committed") break;
       }
     } finally {
@@ -257,7 +260,7 @@ export class DecisionQueue {
     });
   }
 
-  async #commit(changes: readonly Change[]): Promise<Written> {
+  async #commit(changes: readonly Change[], steps: readonly Step[]): Promise<Written> {
     assert(!this.#isClosed, "a closed queue commits nothing");
     checkInvariants(this.#state, changes);
     const expected = this.#state.version;
@@ -277,7 +280,7 @@ export class DecisionQueue {
     }
     const before = this.#state;
     this.#state = apply(before, changes, version);
-    this.#handlers.onCommitted(changes, { before, after: this.#state });
+    this.#handlers.onCommitted(changes, { before, after: this.#state, steps });
     return "committed";
   }
 }

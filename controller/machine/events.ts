@@ -1,4 +1,5 @@
 import type { BrokerEpoch, BrokerId, Incarnation, LeaderEpoch, PartitionEpoch, TopicId } from "#base/ids.ts";
+import type { EventCause } from "#contract/cluster-events.ts";
 import type { AdminRequest, IsrProposal, LogTail, PartitionName, Registration } from "#contract/control.ts";
 import type { DamageReport } from "#contract/damage.ts";
 import type { ConflictVerdict, ReportedConflict } from "#contract/log-conflict.ts";
@@ -15,6 +16,23 @@ export interface ReplicaEnd extends LogTail {
 
 export type PartitionEnds = PartitionName & { readonly ends: readonly ReplicaEnd[] };
 
+/** Why a broker counts as lost. No decision depends on it. */
+export type LossCause = Extract<
+  EventCause,
+  "connection-refused" | "process-replaced" | "session-timeout" | "address-changed" | "disk-failed"
+>;
+
+/** Why leadership is transferred. No decision depends on it. */
+export type HandOverCause = Extract<
+  EventCause,
+  | "shutdown"
+  | "preferred-election"
+  | "preferred-election-requested"
+  | "damaged-leader"
+  | "reassignment"
+  | "reassignment-requested"
+>;
+
 /** What happened: facts, in the past. Time and chance are values in them. */
 export type Event =
   | { readonly kind: "brokerRegistered"; readonly registration: Registration }
@@ -22,6 +40,7 @@ export type Event =
   | {
       readonly kind: "brokersLost";
       readonly brokers: readonly { readonly broker: BrokerId; readonly incarnation: Incarnation }[];
+      readonly cause: LossCause;
     }
   /** A broker came or went, a setting changed, a controller took over: offline partitions are looked at again. */
   | { readonly kind: "circumstancesChanged" }
@@ -42,6 +61,7 @@ export type Event =
       readonly partition: PartitionName;
       readonly leaderEpoch: LeaderEpoch;
       readonly target: BrokerId;
+      readonly cause: HandOverCause;
     }
   /** Null: the broker has enough space. */
   | {

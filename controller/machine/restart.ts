@@ -39,7 +39,7 @@ export function hasDiskDamage(record: BrokerRecord, registration: Registration, 
 const reportsDamage = ({ damaged }: Registration, row: PartitionRow): boolean =>
   damaged.some(({ topicId, partition }) => topicId === row.topicId && partition === row.partition);
 
-function hasPageCache(record: BrokerRecord, registration: Registration): boolean {
+export function hasPageCache(record: BrokerRecord, registration: Registration): boolean {
   const predecessor = registration.predecessors?.find((one) => isProcessOf(record, one));
   const isSameHost = registration.bootId === record.bootId && registration.device === record.device;
   const isSameMount = predecessor?.hasPageCache ?? registration.mountId === record.mountId;

@@ -83,7 +83,7 @@ export class DamagedLeaders {
     const topic = state.topics.get(row.topicId)?.name;
     const fields = { topic, partition: row.partition, leader: move.leader, target: move.target };
     this.#logger.info("moving leadership from a damaged replica", fields);
-    const [isMoved] = await handOvers.run([move]);
+    const [isMoved] = await handOvers.run([move], "damaged-leader");
     if (isMoved === false && !handOvers.isPending(name) && this.#isTargetResponsive(move)) {
       await new Promise<void>((done) => this.#links.submit({ kind: "damagedLeaderStuck", move }, () => done()));
     }

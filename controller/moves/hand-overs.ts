@@ -2,7 +2,7 @@ import type { Clock, Timer } from "#base/clock.ts";
 import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { HandOver, HandOverReady, HandOverVoid, PartitionName } from "#contract/control.ts";
 import type { EventResult, Move } from "../machine/decision.ts";
-import type { Event } from "../machine/events.ts";
+import type { Event, HandOverCause } from "../machine/events.ts";
 
 /** The old leader answers within 500 ms. The rest is for the network and the store. */
 const ANSWER_TIMEOUT_MS = 1500;
@@ -11,6 +11,7 @@ const IN_FLIGHT_MAX = 64;
 
 interface Pending {
   readonly move: Move;
+  readonly cause: HandOverCause;
   readonly done: (isMoved: boolean) => void;
   attempt: number;
   timer: Timer | null;
@@ -42,12 +43,12 @@ export class HandOvers {
   }
 
   /** Resolves to whether each was moved, in the same order. */
-  async run(moves: readonly Move[]): Promise<boolean[]> {
+  async run(moves: readonly Move[], cause: HandOverCause): Promise<boolean[]> {
     return Promise.all(
       moves.map(
         (move) =>
           new Promise<boolean>((done) => {
-            this.#waiting.push({ move, done, attempt: 0, timer: null, isSubmitted: false });
+            this.#waiting.push({ move, cause, done, attempt: 0, timer: null, isSubmitted: false });
             this.#next();
           }),
       ),
@@ -72,7 +73,8 @@ export class HandOvers {
     const { leaderEpoch, target, topicId, partition } = pending.move;
     const name: PartitionName = { topicId, partition };
     pending.isSubmitted = true;
-    this.#links.submit({ kind: "handOverAnswered", broker, partition: name, leaderEpoch, target }, (answer) => {
+    const { cause } = pending;
+    this.#links.submit({ kind: "handOverAnswered", broker, partition: name, leaderEpoch, target, cause }, (answer) => {
       const isMoved = answer !== null && answer.kind === "moved" && answer.isMoved;
       // Without an answer this controller decides nothing more, and the outcome of its last write is unknown.
       if (answer !== null && !isMoved) this.#sayVoid(broker, message);

@@ -116,7 +116,7 @@ export class PreferredLeaders {
       .filter((move) => this.#links.hasSession(move.leader) && this.#links.hasSession(move.target))
       .slice(0, Math.max(MOVES_MIN, state.holdings.partitionCount * MOVED_SHARE));
     if (moves.length === 0) return;
-    const moved = await this.#links.handOvers.run(moves);
+    const moved = await this.#links.handOvers.run(moves, "preferred-election");
     this.#resting.afterMoves(moves, moved);
     const count = moved.filter((isMoved) => isMoved).length;
     if (count > 0) this.#logger.info("moved leadership back to preferred leaders", { partitions: count });

@@ -121,7 +121,7 @@ export class Reassigner {
       const candidates = (replicas ?? originalOf(row)).filter((broker) => !row.adding.includes(broker));
       return this.#moveTo([...candidates, ...originalOf(row)], row);
     });
-    if (moves.length > 0) await this.#links.handOvers.run(moves);
+    if (moves.length > 0) await this.#links.handOvers.run(moves, "reassignment-requested");
   }
 
   #look(row: PartitionRow): void {
@@ -168,7 +168,7 @@ export class Reassigner {
       .flatMap((row) => this.#moveTo(targetOf(row), row));
     if (moves.length === 0) return;
     this.#isHandingOver = true;
-    const moved = await this.#links.handOvers.run(moves);
+    const moved = await this.#links.handOvers.run(moves, "reassignment");
     this.#isHandingOver = false;
     this.#resting.afterMoves(moves, moved);
   }

@@ -26,6 +26,8 @@ import { type BrokerRecord, partitionsWhere } from "../machine/state.ts";
 import type { HandOvers } from "../moves/hand-overs.ts";
 import type { LogComparison } from "../recovery/log-comparison.ts";
 import { type ConflictLinks, onConflictChecked, onConflictReported } from "../recovery/log-conflicts.ts";
+import type { UntimedEvent } from "../timeline/commit-events.ts";
+import type { EventFeed } from "../timeline/event-feed.ts";
 import type { FailureDetector } from "./failure-detector.ts";
 import type { MetadataFeed } from "./metadata-feed.ts";
 import { Session, type SessionHolder } from "./session.ts";
@@ -33,6 +35,7 @@ import { Session, type SessionHolder } from "./session.ts";
 export interface BrokerSessionsOptions {
   readonly queue: DecisionQueue;
   readonly feed: MetadataFeed;
+  readonly events: EventFeed;
   readonly detector: FailureDetector;
   readonly handOvers: HandOvers;
   readonly comparison: LogComparison;
@@ -96,6 +99,10 @@ export class BrokerSessions {
   /** Tells every broker of a commit. */
   publish(delta: Delta, changes: readonly Change[]): void {
     this.#options.feed.publish(delta, changes, this.#sessions.values());
+  }
+
+  publishEvents(events: readonly UntimedEvent[]): void {
+    this.#options.events.publish(events, this.#sessions.values());
   }
 
   /** Brokers that have a session, or wait for the answer to their registration. */
@@ -198,7 +205,7 @@ export class BrokerSessions {
       case "storageFailed":
         // Its leaders must move at once: it appends nothing more.
         this.#logger.error("broker has a failed disk", { broker });
-        return queue.submit({ kind: "brokersLost", brokers: [holder] });
+        return queue.submit({ kind: "brokersLost", brokers: [holder], cause: "disk-failed" });
       case "replicaDamage":
         return queue.submit({ kind: "damageReported", broker, brokerEpoch: holder.epoch, report: message });
       case "logConflict":
@@ -287,6 +294,7 @@ export class BrokerSessions {
     this.#logger.info("broker registered", { broker, incarnation, brokerEpoch: answer.brokerEpoch });
     comparison.onRegistered(broker);
     if (!session.reportsDamage) this.#forgetDamage(holder);
+    this.#options.events.welcome(session);
   }
 
   /** A broker that was rolled back to an older version would never withdraw its reports. */
@@ -355,9 +363,9 @@ export class BrokerSessions {
       queue.submit({ kind: "shutdownStarted", broker }, done),
     );
     if (answer?.kind !== "moves" || !session.isOpen) return;
-    const moved = await handOvers.run(answer.moves);
+    const moved = await handOvers.run(answer.moves, "shutdown");
     // Once more for those that failed: the ISR may have changed under them.
-    if (moved.includes(false) && session.isOpen) await handOvers.run(movesAwayFrom(queue.state, broker));
+    if (moved.includes(false) && session.isOpen) await handOvers.run(movesAwayFrom(queue.state, broker), "shutdown");
     if (!session.isOpen) return;
     queue.submit({ kind: "shutdownPrepared", broker }, (prepared) => {
       if (prepared !== null) session.send({ type: "shutdownReady" });

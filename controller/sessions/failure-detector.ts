@@ -3,6 +3,7 @@ import type { BrokerId, Incarnation } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
 import type { Address, Network } from "#ports/network.ts";
+import type { LossCause } from "../machine/events.ts";
 import {
   expiryOf,
   isSilenceTrusted,
@@ -25,8 +26,16 @@ type Entry = { -readonly [K in keyof Watched]: Watched[K] } & {
 export interface LostBroker {
   readonly broker: BrokerId;
   readonly incarnation: Incarnation;
-  readonly reason: string;
 }
+
+/** For the log. */
+export const LOSS_REASONS: Readonly<Record<LossCause, string>> = {
+  "connection-refused": "its address refuses connections",
+  "process-replaced": "another process responds at its address",
+  "session-timeout": "its session timed out",
+  "address-changed": "the broker's address no longer belongs to this cluster",
+  "disk-failed": "its disk failed",
+};
 
 const TICK_MS = 250;
 /** A tick that is later than this means that this process was busy or paused, and has unread messages from brokers. */
@@ -54,7 +63,7 @@ export class FailureDetector {
   readonly #network: Network;
   readonly #logger: Logger;
   readonly #sessionTimeoutMs: number;
-  readonly #onLost: (lost: readonly LostBroker[]) => void;
+  readonly #onLost: (lost: readonly LostBroker[], cause: LossCause) => void;
   readonly #entries = new Map<BrokerId, Entry>();
   #ticker: Timer | null = null;
   #tickedAtMs = 0;
@@ -63,7 +72,7 @@ export class FailureDetector {
 
   constructor(
     ports: { clock: Clock; network: Network; logger: Logger },
-    options: { sessionTimeoutMs: number; onLost: (lost: readonly LostBroker[]) => void },
+    options: { sessionTimeoutMs: number; onLost: (lost: readonly LostBroker[], cause: LossCause) => void },
   ) {
     this.#clock = ports.clock;
     this.#network = ports.network;
@@ -202,9 +211,9 @@ export class FailureDetector {
       if (verdict === "alive") this.#onAnswer(entry);
       else entry.hasAnswered = false;
       refusals = verdict === "refused" ? refusals + 1 : 0;
-      if (verdict === "dead") return this.#declareDead([entry], "another process responds at its address");
+      if (verdict === "dead") return this.#declareDead([entry], "process-replaced");
       if (refusals >= 2 && isRefusalTrusted(entry, [...this.#entries.values()])) {
-        return this.#declareDead([entry], "its address refuses connections");
+        return this.#declareDead([entry], "connection-refused");
       }
       probes++;
       const isSoon = refusals === 1 || (verdict !== "alive" && probes <= QUICK_PROBES);
@@ -216,9 +225,10 @@ export class FailureDetector {
     entry.isProbing = false;
   }
 
-  #declareDead(entries: readonly Entry[], reason: string): void {
+  #declareDead(entries: readonly Entry[], cause: LossCause): void {
     for (const entry of entries) entry.isReportedLost = true;
-    this.#onLost(entries.map(({ broker, incarnation }) => ({ broker, incarnation, reason })));
+    const lost = entries.map(({ broker, incarnation }) => ({ broker, incarnation }));
+    this.#onLost(lost, cause);
   }
 
   #tick(): void {
@@ -259,6 +269,6 @@ export class FailureDetector {
     const { expired, doubtful } = this.#expiry();
     const unanswered = doubtful.filter((entry) => probed.includes(entry) && !alive.includes(entry));
     const lost = [...expired, ...unanswered];
-    if (expired.length > 0) this.#declareDead(lost, "its session timed out");
+    if (expired.length > 0) this.#declareDead(lost, "session-timeout");
   }
 }

@@ -4,6 +4,7 @@ import { encodeLine, LineDecoder } from "#base/json-lines.ts";
 import { silent } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
 import { FakeClock, settle } from "#base/testing/fake-clock.ts";
+import type { ClusterEvent } from "#contract/cluster-events.ts";
 import {
   type AdminRequest,
   type AdminResponse,
@@ -34,7 +35,9 @@ function countingRandom(): Random {
 /** A broker's end of the control stream, and its process as probes find it. */
 export class FakeBroker {
   readonly registration: Registration;
+  /** All messages except cluster events. */
   readonly received: ToBroker[] = [];
+  readonly events: ClusterEvent[] = [];
   /** Whether this process is there, and answers. */
   process: "answers" | "dead" | "silent" = "answers";
   /** How long a probe takes when the process answers. */
@@ -129,7 +132,8 @@ export class FakeBroker {
   }
 
   #onMessage(message: ToBroker): void {
-    this.received.push(message);
+    if (message.type === "clusterEvent") this.events.push(message.event);
+    else this.received.push(message);
     if (message.type === "registered") this.#isRegistered = true;
     if (message.type === "queryMetadata" && this.kept !== null) this.say({ type: "metadataReport", ...this.kept });
     if (message.type === "handOver" && this.isObliging) this.#oblige(message);

@@ -151,6 +151,7 @@ export class Scenario {
       case "lost":
         return {
           kind: "brokersLost",
+          cause: "session-timeout",
           brokers: words.plain.map((word) => {
             const broker = brokerId(Number(word));
             return { broker, incarnation: this.#state.brokers.get(broker)!.incarnation };
@@ -171,7 +172,8 @@ export class Scenario {
       case "handover": {
         const row = this.#find(words.at(0));
         const target = brokerId(Number(words.value("to")));
-        return { kind: "handOverAnswered", broker: row.leader, partition: row, leaderEpoch: row.leaderEpoch, target };
+        const move = { broker: row.leader, partition: row, leaderEpoch: row.leaderEpoch, target };
+        return { kind: "handOverAnswered", ...move, cause: "preferred-election" };
       }
       case "shutdown":
         return { kind: "shutdownStarted", broker: brokerId(Number(words.at(0))) };

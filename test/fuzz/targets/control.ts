@@ -124,6 +124,15 @@ const TO_BROKER: Readonly<Record<ToBroker["type"], readonly object[]>> = {
   snapshot: [{ version, rows: ROWS }],
   refused: [{ code: "notActive", reason: "standby", controller: ADDRESS }],
   delta: [{ version, rows: ROWS }],
+  clusterEvent: [
+    {
+      event: {
+        ...{ controllerEpoch: 1, atMs: 1000, cause: "session-timeout", brokers: [1] },
+        ...{ isClusterWide: true, isPartial: false },
+        changes: [{ topic: "orders", effect: "elected", partitions: [0] }],
+      },
+    },
+  ],
   controllerHeartbeat: [{ version }],
   isrRefused: [{ ...epochs, attempt: 1, reason: "stale" }],
   queryLogEnds: [{ query: 1, partitions: [partition] }],

@@ -1,4 +1,4 @@
-import { FEATURES } from "#contract/features.ts";
+import { EVENTS_FEATURE, FEATURES } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { lend } from "#ports/testing/lend.ts";
 import type { SeededRandom } from "./random.ts";
@@ -6,6 +6,12 @@ import type { Owner, Scheduler } from "./scheduler.ts";
 
 /** Bytes a sender's kernel and the way hold before a writer is told to wait. */
 const WINDOW_BYTES = 128 * 1024;
+
+/**
+ * The controller computes cluster events, but does not send them. No decision depends on them, and their bytes would
+ * change the schedule of every recorded seed.
+ */
+const SIMULATED_FEATURES = FEATURES.filter((feature) => feature !== EVENTS_FEATURE);
 
 /** What streams need of the network they run over. */
 export interface Wire {
@@ -35,7 +41,7 @@ export type Tap = (bytes: Uint8Array) => void;
 /** One end of a connection. What it writes arrives at the other end late, in other pieces, in order, or never. */
 export class StreamHalf implements ByteStream {
   readonly remote: string;
-  readonly features = new Set(FEATURES);
+  readonly features = new Set(SIMULATED_FEATURES);
   readonly host: number;
   readonly owner: Owner;
   onData: (chunk: Uint8Array) => void = () => {};

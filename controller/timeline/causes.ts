@@ -1,0 +1,121 @@
+import type { BrokerId } from "#base/ids.ts";
+import type { EventCause } from "#contract/cluster-events.ts";
+import type { Registration } from "#contract/control.ts";
+import type { Event } from "../machine/events.ts";
+import { isReassigning } from "../machine/reassignment.ts";
+import { hasPageCache, isOlderCopy } from "../machine/restart.ts";
+import { hasLeader, type State, UNKNOWN_STORAGE } from "../machine/state.ts";
+import { isLossy, joinedIsr, leftIsr, type Revision } from "./partition-effects.ts";
+
+export interface Cause {
+  readonly cause: EventCause;
+  readonly brokers: readonly BrokerId[];
+}
+
+const because = (cause: EventCause, ...brokers: BrokerId[]): Cause => ({
+  cause,
+  brokers: brokers.sort((a, b) => a - b),
+});
+
+const DISK_CAUSES = { slowed: "disk-low", refused: "disk-full" } as const;
+
+/**
+ * The cause of all changes that an event leads to. Every client sees the cause of a change to a broker, so that cause
+ * must not depend on any topic.
+ * @param state  the state in which the event was decided.
+ * @returns null if the cause differs by partition (`revisionCause`), or if the event is not recorded.
+ */
+export function commonCause(state: State, event: Event): Cause | null {
+  switch (event.kind) {
+    case "brokerRegistered":
+      return registrationCause(state, event.registration);
+    case "brokersLost":
+      return lossCause(state, event);
+    case "shutdownStarted":
+    case "shutdownPrepared":
+      return because("shutdown", event.broker);
+    case "brokerRemovalRequested":
+      return because("broker-removed", event.request.broker);
+    case "diskShortageReported":
+      return because(event.shortage === null ? "disk-freed" : DISK_CAUSES[event.shortage], event.broker);
+    case "drainRequested":
+      return because(event.request.isDraining ? "drain" : "drain-cancelled", event.request.broker);
+    case "handOverAnswered":
+      return handOverCause(event);
+    case "logEndsReported":
+      return because(event.isTimedOut ? "log-comparison-timeout" : "log-comparison");
+    case "conflictChecked":
+      return because("log-conflict", event.conflict.follower);
+    case "damageReported":
+      if (event.report.failure !== undefined) return because("replica-failed", event.broker);
+      return because(event.report.ranges.length > 0 ? "damage-found" : "damage-cleared", event.broker);
+    case "damagedLeaderStuck":
+      return because("damaged-leader", event.move.leader);
+    case "uncleanElectionRequested":
+      return because("unclean-election-requested");
+    case "reassignmentRequested":
+      return because("reassignment-requested");
+    case "replicationFactorRequested":
+      return because("replication-factor-requested");
+    case "topicsCreateRequested":
+      return because("topic-created");
+    case "partitionsCreateRequested":
+      return because("topic-grown");
+    case "topicsDeleteRequested":
+      return because("topic-deleted");
+    case "configsAlterRequested":
+      return because("config-changed");
+    default:
+      return null;
+  }
+}
+
+/** The cause of one partition's change, for an event without a common cause. */
+export function revisionCause(state: State, event: Event, revision: Revision): Cause {
+  const { before, after } = revision;
+  if (event.kind === "isrProposed") {
+    // A leader proposes to remove a follower only after `replica.lag.time.max.ms`.
+    const left = leftIsr(revision);
+    if (left.length > 0) return because("follower-lagging", ...left);
+    return because("follower-caught-up", ...joinedIsr(revision));
+  }
+  if (event.kind === "copiesCalled") {
+    const drained = before.replicas.filter(
+      (id) => state.brokers.get(id)?.isDraining === true && (after.removing.includes(id) || after.removed.includes(id)),
+    );
+    return drained.length > 0 ? because("drain", ...drained) : because("rebalance");
+  }
+  if (isLossy(revision)) return because("unclean-election");
+  if (!hasLeader(before) && hasLeader(after)) return because("replica-available", after.leader);
+  return because(isReassigning(before) && !isReassigning(after) ? "reassignment" : "reconciliation");
+}
+
+function registrationCause(state: State, registration: Registration): Cause | null {
+  const id = registration.brokerId;
+  const known = state.brokers.get(id);
+  if (known === undefined) return because("broker-joined", id);
+  if (known.incarnation === registration.incarnation) return known.isFenced ? because("broker-reconnected", id) : null;
+  if (registration.cleanStopOf === known.incarnation) return because("restart-after-shutdown", id);
+  // After a recovery of the metadata, the controller knows nothing about the previous process's disk.
+  if (known.storageId === UNKNOWN_STORAGE) return because("broker-reconnected", id);
+  if (known.storageId !== registration.storageId) return because("restart-with-empty-disk", id);
+  if (registration.hasIoErrorMark) return because("restart-after-disk-failure", id);
+  if (isOlderCopy(known, registration)) return because("restart-with-outdated-disk", id);
+  return because(hasPageCache(known, registration) ? "restart-after-crash" : "restart-after-power-loss", id);
+}
+
+/** The exit of a broker that has announced its shutdown is expected, however the controller notices it. */
+function lossCause(state: State, { brokers, cause }: Extract<Event, { kind: "brokersLost" }>): Cause {
+  const lost = brokers.flatMap(({ broker, incarnation }) => {
+    const record = state.brokers.get(broker);
+    return record?.incarnation === incarnation && !record.isFenced ? [record] : [];
+  });
+  const failed = lost.filter(({ isShuttingDown }) => !isShuttingDown || cause === "disk-failed");
+  if (failed.length === 0) return because("shutdown", ...lost.map(({ id }) => id));
+  return because(cause, ...failed.map(({ id }) => id));
+}
+
+function handOverCause({ cause, broker, target }: Extract<Event, { kind: "handOverAnswered" }>): Cause {
+  if (cause === "shutdown" || cause === "damaged-leader") return because(cause, broker);
+  return cause === "preferred-election" ? because(cause, target) : because(cause);
+}
