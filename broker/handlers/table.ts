@@ -68,6 +68,8 @@ import { alterShareGroupOffsetsHandler } from "./share-groups/91-alter-share-gro
 import { deleteShareGroupOffsetsHandler } from "./share-groups/92-delete-share-group-offsets.ts";
 import { describeDamageHandler } from "./cluster/32000-describe-damage.ts";
 import { skipDamagedHandler } from "./cluster/32001-skip-damaged.ts";
+import { describeClusterEventsHandler } from "./cluster/32002-describe-cluster-events.ts";
+import { describeTopicDetailsHandler } from "./cluster/32003-describe-topic-details.ts";
 import type { Handler } from "./handler.ts";
 
 const withoutVersions: readonly Handler[] = [
@@ -140,6 +142,8 @@ const withoutVersions: readonly Handler[] = [
   deleteShareGroupOffsetsHandler,
   describeDamageHandler,
   skipDamagedHandler,
+  describeClusterEventsHandler,
+  describeTopicDetailsHandler,
 ];
 
 /** The handlers of all API keys. ApiVersions lists them. */

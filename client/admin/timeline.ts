@@ -68,6 +68,9 @@ function itemOf(run: Run): TimelineItem {
   }
   const effects = (Object.keys(EFFECTS) as EventEffect[]).filter((effect) => affected.has(effect));
   const phrases = effects.map((effect) => EFFECTS[effect].text(subjectOf(affected.get(effect)!, cause)));
+  for (const [code, topics] of affected) {
+    if (!Object.hasOwn(EFFECTS, code)) phrases.push(`${subjectOf(topics, cause).text}: ${code.replaceAll("-", " ")}`);
+  }
   if (run.some(({ isPartial }) => isPartial)) phrases.push("further changes were not recorded");
   const severities = [wording?.severity ?? "info", ...effects.map((effect) => EFFECTS[effect].severity)];
   const effect = phrases.join("; ") || "No partition changed";

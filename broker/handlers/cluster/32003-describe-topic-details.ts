@@ -1,0 +1,38 @@
+import {
+  type DescribeTopicDetailsRequest,
+  type DescribeTopicDetailsResponse,
+  describeTopicDetails,
+} from "../../wire/apis/32003-describe-topic-details.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import { type Call, handler } from "../handler.ts";
+
+/*
+ * DescribeTopicDetails: 0, at every broker for sizes, at any broker for the rest.
+ *
+ * Behaviour: omits unknown topics, topics that the client may not describe, and topics of which there is nothing to
+ * report: no owner, no damage, and no partition that this broker leads.
+ */
+
+function describe(
+  request: DescribeTopicDetailsRequest,
+  call: Call<DescribeTopicDetailsResponse>,
+  { image, replicas, brokerId }: BrokerContext,
+): void {
+  const rows = request.topic === null ? image.topics() : [image.topicByName(request.topic) ?? []].flat();
+  const topics = rows.flatMap(({ topicId, name, owner }) => {
+    if (!call.sees("DESCRIBE", "TOPIC", name)) return [];
+    const damagedPartitions: number[] = [];
+    const ledPartitions: { partition: number; sizeBytes: number }[] = [];
+    for (const { partition, leader, damaged } of image.partitions(topicId)) {
+      if (damaged !== undefined) damagedPartitions.push(partition);
+      const replica = leader === brokerId ? replicas.get(topicId, partition) : undefined;
+      if (replica !== undefined) ledPartitions.push({ partition, sizeBytes: replica.log.sizeBytes });
+    }
+    if (owner === undefined && damagedPartitions.length + ledPartitions.length === 0) return [];
+    const resource = owner === undefined ? null : `${owner.namespace}/${owner.name}`;
+    return [{ name, owner: resource, damagedPartitions, ledPartitions }];
+  });
+  call.answer({ throttleTimeMs: 0, topics });
+}
+
+export const describeTopicDetailsHandler = handler(describeTopicDetails, { served: { min: 0, max: 0 } }, describe);

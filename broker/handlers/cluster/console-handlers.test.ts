@@ -1,0 +1,76 @@
+import { beforeEach, describe, expect, test } from "@jest/globals";
+import { type BrokerId, offset } from "#base/ids.ts";
+import { CLUSTER_NAME, type ResourceType } from "#contract/acls.ts";
+import type { ClusterEvent } from "#contract/cluster-events.ts";
+import { CLUSTER, idOf, TestBroker } from "../../testing/test-broker.ts";
+import { describeClusterEvents } from "../../wire/apis/32002-describe-cluster-events.ts";
+import { describeTopicDetails } from "../../wire/apis/32003-describe-topic-details.ts";
+
+let broker: TestBroker;
+
+function allowDescribe(resourceType: ResourceType, resourceName: string): void {
+  const of = { patternType: "LITERAL", principal: "User:ANONYMOUS", host: "*", permission: "ALLOW" } as const;
+  const acls = [{ ...of, resourceType, resourceName, operation: "DESCRIBE" } as const];
+  broker.apply({ security: { decoyKey: "d", users: [], acls } });
+}
+
+beforeEach(() => {
+  broker = new TestBroker({ authorization: { superUsers: [], mode: "Enforce" } });
+  allowDescribe("TOPIC", "open");
+});
+
+describe("DescribeClusterEvents", () => {
+  const event = (atMs: number, topics: string[], different: Partial<ClusterEvent> = {}): ClusterEvent => ({
+    ...{ controllerEpoch: 1, atMs, cause: "shutdown", brokers: [2], isClusterWide: false, isPartial: false },
+    changes: topics.map((topic) => ({ topic, effect: "elected", partitions: [0, 1] })),
+    ...different,
+  });
+
+  const after = async (afterMs: number, clusterId: string | null = CLUSTER) =>
+    (await broker.connect().request(describeClusterEvents, 0, { clusterId, afterControllerEpoch: 1, afterMs })).events;
+
+  test("responds as if the topics that the client may not describe did not exist", async () => {
+    const { events } = broker.context;
+    events.add(event(1, ["secret"], { isClusterWide: true, isPartial: true }));
+    events.add(event(2, ["secret"]));
+    events.add(event(3, ["secret", "open"]));
+    expect(await after(0)).toEqual([event(1, [], { isClusterWide: true }), event(3, ["open"])]);
+  });
+
+  test("tells a client that may describe the cluster that an event is partial", async () => {
+    allowDescribe("CLUSTER", CLUSTER_NAME);
+    broker.context.events.add(event(1, ["secret"], { isClusterWide: true, isPartial: true }));
+    expect(await after(0)).toEqual([event(1, [], { isClusterWide: true, isPartial: true })]);
+  });
+
+  test("continues after a cursor, unless the cursor is of another cluster", async () => {
+    for (const atMs of [1, 2, 3]) broker.context.events.add(event(atMs, ["open"]));
+    expect((await after(2)).map(({ atMs }) => atMs)).toEqual([3]);
+    for (const clusterId of ["another", null]) expect(await after(2, clusterId)).toHaveLength(3);
+  });
+});
+
+describe("DescribeTopicDetails", () => {
+  const details = async (topic: string | null) =>
+    (await broker.connect().request(describeTopicDetails, 0, { topic })).topics;
+
+  test("has the sizes of led partitions, of visible topics only", async () => {
+    const [replica] = broker.addTopic({ name: "open", id: 1 });
+    Object.defineProperty(replica!.log, "sizeBytes", { value: 2 ** 40 });
+    broker.addTopic({ name: "secret", id: 2 });
+    const ledPartitions = [{ partition: 0, sizeBytes: 2 ** 40 }];
+    const open = [{ name: "open", owner: null, damagedPartitions: [], ledPartitions }];
+    expect([await details(null), await details("open")]).toEqual([open, open]);
+    expect([await details("secret"), await details("none")]).toEqual([[], []]);
+  });
+
+  test("has the owner and the damage of a topic that another broker leads", async () => {
+    const damaged = [{ broker: 3 as BrokerId, ranges: [{ from: offset(1), to: offset(2) }] }];
+    broker.addTopic({ name: "open", id: 1, leader: 2, row: { damaged } });
+    const owner = { namespace: "shop", name: "orders", uid: "u", deletionPolicy: "Retain" } as const;
+    broker.apply({ topics: [{ topicId: idOf(1), name: "open", config: {}, partitionCount: 1, owner }] });
+    expect(await details(null)).toEqual([
+      { name: "open", owner: "shop/orders", damagedPartitions: [0], ledPartitions: [] },
+    ]);
+  });
+});
