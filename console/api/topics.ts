@@ -27,8 +27,6 @@ export interface TopicLag {
   readonly id: string;
   /** Null if the group's offsets or a partition's end offset could not be read. */
   readonly lagRecords: number | null;
-  /** The number of partitions for which the group has an offset. */
-  readonly partitions: number | null;
   /** Why the offsets could not be read. */
   readonly failure: string | null;
 }

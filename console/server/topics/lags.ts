@@ -32,10 +32,10 @@ export async function topicLags(viewer: Viewer, { name, groups }: InputOf<"topic
   const lags = groups.map(async ({ id, type }): Promise<TopicLag> => {
     try {
       const positions = (await admin.committed(id, type)).filter(({ topic }) => topic === name);
-      return { id, lagRecords: totalLag(positions, logs), partitions: positions.length, failure: null };
+      return { id, lagRecords: totalLag(positions, logs), failure: null };
     } catch (error) {
       if (!isTidemarkError(error)) throw error;
-      return { id, lagRecords: null, partitions: null, failure: error.message };
+      return { id, lagRecords: null, failure: error.message };
     }
   });
   return Promise.all(lags);

@@ -1,0 +1,56 @@
+import type { VNode } from "preact";
+import { useMemo } from "preact/hooks";
+import { EVERY_USER } from "#contract/acls.ts";
+import { type PrincipalRow, principalLabel, principalRows } from "../../../api/principals.ts";
+import { cluster } from "../../lib/cluster.ts";
+import { matcherFor } from "../../lib/filter.ts";
+import { parameter, setParameters } from "../../lib/location.ts";
+import { paths } from "../../lib/paths.ts";
+import { currentSession, whyBlocked } from "../../lib/session.ts";
+import { useRefreshed } from "../../lib/use-refreshed.ts";
+import { FilterInput } from "../../ui/fields.tsx";
+import { Page } from "../../ui/page.tsx";
+import { Badge } from "../../ui/values.tsx";
+import { AclsSection } from "./acls-section.tsx";
+import { QuotasSection } from "./quotas-section.tsx";
+import { UsersSection } from "./users-section.tsx";
+
+const REFRESH_MS = 5000;
+
+/** Users, ACLs and quotas: all of them, or with `?user=PRINCIPAL` those that apply to one principal. */
+export function AccessPage(): VNode {
+  const users = useRefreshed("access.users", {}, REFRESH_MS);
+  const acls = useRefreshed("access.acls", {}, REFRESH_MS);
+  const quotas = useRefreshed("access.quotas", {}, REFRESH_MS);
+  const [principal, query] = [parameter("user"), parameter("q") ?? ""];
+  const principals: readonly PrincipalRow[] = useMemo(
+    () => principalRows({ users: users.data, acls: acls.data?.acls ?? null, quotas: quotas.data }),
+    [users.data, acls.data, quotas.data],
+  );
+  const selection = { principal, isFiltered: query.trim() !== "", matches: matcherFor(query) };
+  const operations = cluster.value?.operations;
+  const alterBlocked = whyBlocked({ operation: "ALTER", resource: "cluster" }, operations);
+  // Without DESCRIBE on the cluster, brokers report no operations at all.
+  const quotaOperations = quotas.data !== null && operations?.length === 0 ? null : operations;
+  const quotasBlocked = whyBlocked({ operation: "ALTER_CONFIGS", resource: "cluster" }, quotaOperations);
+  const heading =
+    principal === null
+      ? { title: "Access" }
+      : { title: principalLabel(principal), parent: { label: "Access", href: paths.access } };
+  return (
+    <Page
+      key={principal}
+      {...heading}
+      badges={principal === currentSession().principal && <Badge tone="accent">You</Badge>}
+    >
+      <div class="row">
+        <FilterInput label="Filter by user or resource" value={query} onChange={(q) => setParameters({ q })} />
+      </div>
+      {principal !== EVERY_USER && (
+        <UsersSection users={users} principals={principals} selection={selection} blocked={alterBlocked} />
+      )}
+      <AclsSection acls={acls} selection={selection} blocked={alterBlocked} />
+      <QuotasSection quotas={quotas} selection={selection} blocked={quotasBlocked} />
+    </Page>
+  );
+}

@@ -1,0 +1,114 @@
+import "./topics.css";
+import type { VNode } from "preact";
+import { useMemo } from "preact/hooks";
+import { HEALTHS, type PartitionState, type TopicState } from "../../../api/cluster-state.ts";
+import { exact } from "../../../api/format.ts";
+import type { PartitionDetail } from "../../../api/topics.ts";
+import { cluster } from "../../lib/cluster.ts";
+import { paths } from "../../lib/paths.ts";
+import { useCall } from "../../lib/use-call.ts";
+import { type Column, DataTable } from "../../ui/data-table.tsx";
+import { ProblemNotice } from "../../ui/states.tsx";
+import { Badge, Bar, Bytes, Count, HealthBadge, Unknown } from "../../ui/values.tsx";
+
+const REFRESH_MS = 2000;
+const NOT_KNOWN: PartitionDetail = { startOffset: null, endOffset: null, sizeBytes: null };
+
+interface Row extends PartitionState, PartitionDetail {
+  readonly partition: number;
+  /** Of the largest partition's size. */
+  readonly share: number;
+}
+
+const recordsOf = ({ startOffset, endOffset }: Row): number | null =>
+  startOffset === null || endOffset === null ? null : Math.max(0, endOffset - startOffset);
+
+const Offset = ({ value }: { value: number | null }): VNode => (value === null ? <Unknown /> : <>{exact(value)}</>);
+
+function Replicas({ row }: { row: Row }): VNode {
+  const replica = (id: number): VNode => {
+    if (row.damaged?.includes(id) === true) return <Badge tone="bad">{id} damaged</Badge>;
+    if (row.isr.includes(id)) return <span>{id}</span>;
+    return row.adding?.includes(id) === true ? (
+      <Badge tone="accent">{id} adding</Badge>
+    ) : (
+      <Badge tone="warning">{id} out of sync</Badge>
+    );
+  };
+  return <span class="replicas">{row.replicas.map(replica)}</span>;
+}
+
+function Leader({ row: { leader, replicas } }: { row: Row }): VNode {
+  if (leader < 0) return <span class="bad">none</span>;
+  return (
+    <>
+      <a href={paths.broker(leader)}>Broker {leader}</a>
+      {leader !== replicas[0] && <span class="muted"> (prefers {replicas[0]})</span>}
+    </>
+  );
+}
+
+const offsetColumn = (label: string, key: "startOffset" | "endOffset"): Column<Row> => ({
+  label,
+  isNumeric: true,
+  widthRem: 8.5,
+  sortBy: (row) => row[key],
+  cell: (row) => <Offset value={row[key]} />,
+});
+
+const COLUMNS: readonly Column<Row>[] = [
+  { label: "Partition", widthRem: 6, sortBy: (row) => row.partition, cell: (row) => row.partition },
+  {
+    label: "State",
+    widthRem: 10,
+    sortBy: (row) => -HEALTHS.indexOf(row.health),
+    cell: (row) => (row.isUnreadable ? <Badge tone="bad">Unreadable records</Badge> : <HealthBadge health={row.health} />),
+  },
+  { label: "Leader", widthRem: 10.5, sortBy: (row) => row.leader, cell: (row) => <Leader row={row} /> },
+  { label: "Replicas", cell: (row) => <Replicas row={row} /> },
+  {
+    label: "ISR",
+    widthRem: 5,
+    sortBy: (row) => row.isr.length,
+    cell: ({ isr, replicas }) => <span title={`In sync: ${isr.join(", ")}`}>{`${isr.length} of ${replicas.length}`}</span>,
+  },
+  offsetColumn("Start offset", "startOffset"),
+  offsetColumn("End offset", "endOffset"),
+  { label: "Records", isNumeric: true, widthRem: 6, sortBy: recordsOf, cell: (row) => <Count value={recordsOf(row)} /> },
+  {
+    label: "Size",
+    isNumeric: true,
+    widthRem: 10,
+    sortBy: (row) => row.sizeBytes,
+    cell: (row) => (
+      <>
+        <Bytes value={row.sizeBytes} /> {row.sizeBytes !== null && <Bar share={row.share} />}
+      </>
+    ),
+  },
+];
+
+export function PartitionsTab({ topic }: { topic: TopicState }): VNode {
+  const mayDescribeCluster = cluster.value?.operations?.includes("DESCRIBE") === true;
+  const input = { name: topic.name, mayDescribeCluster };
+  const { data, problem, reload } = useCall("topics.partitions", input, { refreshMs: REFRESH_MS, keepsData: true });
+  const rows = useMemo(() => {
+    const largest = (data ?? []).reduce((most, { sizeBytes }) => Math.max(most, sizeBytes ?? 0), 1);
+    return topic.partitions.map((state, partition): Row => {
+      const detail = data?.[partition] ?? NOT_KNOWN;
+      return { ...state, ...detail, partition, share: (detail.sizeBytes ?? 0) / largest };
+    });
+  }, [topic.partitions, data]);
+  return (
+    <>
+      {problem !== null && <ProblemNotice problem={problem} onRetry={reload} />}
+      <DataTable
+        label="Partitions"
+        columns={COLUMNS}
+        rows={rows}
+        keyOf={(row) => row.partition}
+        initialSort={{ label: "Partition", isDescending: false }}
+      />
+    </>
+  );
+}

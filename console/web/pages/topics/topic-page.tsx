@@ -1,0 +1,125 @@
+import { Plus, SearchX, Trash } from "lucide-preact";
+import type { VNode } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import { topicNameProblem } from "#contract/topic-name.ts";
+import type { ClusterState, TopicState } from "../../../api/cluster-state.ts";
+import { exact } from "../../../api/format.ts";
+import { missingAcl } from "../../../api/missing-acl.ts";
+import { replicationFactorOf } from "../../../api/topic-yaml.ts";
+import { cluster, topicNamed } from "../../lib/cluster.ts";
+import { paths } from "../../lib/paths.ts";
+import { currentSession, whyBlocked } from "../../lib/session.ts";
+import { Button } from "../../ui/button.tsx";
+import { CodeBlock } from "../../ui/code.tsx";
+import { Facts, Page, Tabs } from "../../ui/page.tsx";
+import { Empty, Loading } from "../../ui/states.tsx";
+import { Badge, Bytes, Count, HealthBadge, Name } from "../../ui/values.tsx";
+import { RecordsTab } from "../records/records-tab.tsx";
+import { GroupsTab } from "./groups-tab.tsx";
+import { PartitionsTab } from "./partitions-tab.tsx";
+import { SettingsTab } from "./settings-tab.tsx";
+import { DeleteDialog, GrowDialog } from "./topic-dialogs.tsx";
+
+const PARENT = { label: "Topics", href: paths.topics };
+
+function MissingTopic({ name }: { name: string }): VNode {
+  const { command } = missingAcl({ operation: "DESCRIBE", resource: "topic", name }, currentSession());
+  return (
+    <Empty icon={SearchX} title="Topic not found">
+      {topicNameProblem(name) === null && command !== undefined && (
+        <>
+          <p>It does not exist, or you may not describe it. An administrator can allow that with:</p>
+          <CodeBlock text={command} what="command" />
+        </>
+      )}
+      <Button href={paths.topics}>Show all topics</Button>
+    </Empty>
+  );
+}
+
+function TopicFacts({ topic }: { topic: TopicState }): VNode {
+  const factor = replicationFactorOf(topic);
+  const minIsr = topic.minIsr !== null && <span class="unit"> (min ISR {topic.minIsr})</span>;
+  const replicas = (
+    <>
+      {factor}
+      {minIsr}
+    </>
+  );
+  return (
+    <Facts
+      facts={[
+        ["State", <HealthBadge key="state" health={topic.health} />],
+        ["Rate", <Count key="rate" value={topic.recordsPerSecond} per="s" />],
+        ["Records (about)", <Count key="records" value={topic.records} />],
+        ["Size per replica", <Bytes key="size" value={topic.sizeBytes} />],
+        ["Partitions", exact(topic.partitions.length)],
+        ["Replicas", replicas],
+        ...(topic.owner === null ? [] : [["Topic resource", <Name key="owner" text={topic.owner} />] as const]),
+      ]}
+    />
+  );
+}
+
+function ExistingTopic({ topic, state, tab }: { topic: TopicState; state: ClusterState; tab: string }): VNode {
+  const { name, operations } = topic;
+  const [dialog, setDialog] = useState<"grow" | "delete" | null>(null);
+  const groups = useMemo(() => state.groups.filter(({ topics }) => topics?.includes(name)), [state.groups, name]);
+  // DELETE on the cluster allows deletion too, but brokers do not report it. An administrator may have it.
+  const deleteOperations = state.operations?.includes("ALTER") === true ? null : operations;
+  const actions = !topic.isInternal && (
+    <>
+      <Button
+        icon={Plus}
+        blocked={whyBlocked({ operation: "ALTER", resource: "topic", name }, operations)}
+        onClick={() => setDialog("grow")}
+      >
+        Add partitions
+      </Button>
+      <Button
+        icon={Trash}
+        blocked={whyBlocked({ operation: "DELETE", resource: "topic", name }, deleteOperations)}
+        onClick={() => setDialog("delete")}
+      >
+        Delete
+      </Button>
+    </>
+  );
+  const link = (label: string, to?: "partitions" | "groups" | "settings", count?: number) => ({
+    label,
+    count,
+    href: paths.topic(name, to),
+    isCurrent: tab === (to ?? "records"),
+  });
+  const tabs = [
+    link("Records"),
+    link("Partitions", "partitions", topic.partitions.length),
+    link("Groups", "groups", state.isMeasured ? groups.length : undefined),
+    link("Settings", "settings"),
+  ];
+  return (
+    <Page title={name} parent={PARENT} badges={topic.isInternal && <Badge>Internal</Badge>} actions={actions}>
+      <TopicFacts topic={topic} />
+      <Tabs label="Views of the topic" tabs={tabs} />
+      {tab === "records" && <RecordsTab topic={topic} />}
+      {tab === "partitions" && <PartitionsTab topic={topic} />}
+      {tab === "groups" && (state.isMeasured ? <GroupsTab topic={topic} groups={groups} /> : <Loading />)}
+      {tab === "settings" && <SettingsTab topic={topic} />}
+      {dialog === "grow" && <GrowDialog topic={topic} onClose={() => setDialog(null)} />}
+      {dialog === "delete" && <DeleteDialog topic={topic} groups={groups.length} onClose={() => setDialog(null)} />}
+    </Page>
+  );
+}
+
+export function TopicPage({ name, tab }: { name: string; tab?: string | undefined }): VNode {
+  const [state, topic] = [cluster.value, topicNamed(name)];
+  if (state === null || !topic) {
+    return (
+      <Page title={name} parent={PARENT}>
+        {state === null ? <Loading /> : <MissingTopic name={name} />}
+      </Page>
+    );
+  }
+  const shown = ["partitions", "groups", "settings"].find((one) => one === tab) ?? "records";
+  return <ExistingTopic key={name} topic={topic} state={state} tab={shown} />;
+}
