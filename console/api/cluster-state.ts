@@ -8,7 +8,7 @@ export interface BrokerState {
   readonly rack: string | null;
   /** When `isAlive` was seen to change. */
   readonly sinceMs: number | null;
-  /** Of its replicas of the visible topics. */
+  /** Of its replicas of the visible topics, each with the size that it has on its leader. */
   readonly sizeBytes: number | null;
 }
 

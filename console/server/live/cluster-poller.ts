@@ -1,0 +1,220 @@
+import type { Clock } from "#base/clock.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import { metadata } from "../../../broker/wire/apis/03-metadata.ts";
+import { describeCluster } from "../../../broker/wire/apis/60-describe-cluster.ts";
+import type { BrokerAccess } from "../../../client/access.ts";
+import { throwIfPermanent } from "../../../client/errors.ts";
+import { type ClusterMetadata, KafkaClient } from "../../../client/kafka-client.ts";
+import type { Connection } from "../../../client/network/connection.ts";
+import { type Address, addressOf } from "../../../client/network/dial.ts";
+import type { ClusterState } from "../../api/cluster-state.ts";
+import { TOPIC_ORDER } from "../../api/cluster-update.ts";
+import { BrokerSelector } from "./broker-selector.ts";
+import { readGroups } from "./group-requests.ts";
+import { keptList } from "./identity.ts";
+import { operationsOf } from "./operations.ts";
+import {
+  allPartitions,
+  lacksReplicas,
+  ledPartitionsOf,
+  readDamage,
+  readDetails,
+  readMinIsr,
+  readOffsets,
+  readReassignments,
+} from "./topic-requests.ts";
+import type { ListedBroker } from "./tracked-brokers.ts";
+import { TrackedGroups } from "./tracked-groups.ts";
+import { TrackedTopic, type TrackedTopics } from "./tracked-topic.ts";
+
+export type PollerAccess = Pick<BrokerAccess, "brokers" | "dial" | "security">;
+
+/** Runs requests on a connection to a broker. Resolves to null if the broker does not respond or rejects them. */
+type Ask = <T>(broker: Address, lane: string, requests: (connection: Connection) => Promise<T>) => Promise<T | null>;
+
+const CLIENT_OPTIONS = { clientId: "tidemark-console", requestTimeoutMs: 5000 };
+const FENCED_BROKERS_SINCE = 2;
+
+/** Reads the cluster with one principal's credentials, and keeps the results. It has no timers of its own. */
+export class ClusterPoller {
+  readonly groups = new TrackedGroups();
+  readonly #access: () => PollerAccess;
+  readonly #clock: Clock;
+  readonly #selector: BrokerSelector;
+  #kafka: KafkaClient | null = null;
+  #topics: TrackedTopics = new Map();
+  #topicStates: ClusterState["topics"] = [];
+  #brokers: readonly ListedBroker[] = [];
+  #operations: ClusterState["operations"] = null;
+  #hasDamage = false;
+  #rounds = 0;
+
+  /** @param access  Is called for each new client, because credentials may be renewed. */
+  constructor(access: () => PollerAccess, bootstrap: readonly string[], clock: Clock) {
+    this.#access = access;
+    this.#clock = clock;
+    this.#selector = new BrokerSelector(bootstrap.map(addressOf), clock);
+  }
+
+  get topics(): TrackedTopics {
+    return this.#topics;
+  }
+
+  get brokers(): readonly ListedBroker[] {
+    return this.#brokers;
+  }
+
+  get operations(): ClusterState["operations"] {
+    return this.#operations;
+  }
+
+  /** By name. */
+  topicStates(): ClusterState["topics"] {
+    const states = Array.from(this.#topics.values(), (topic) => topic.state());
+    this.#topicStates = keptList(this.#topicStates, states);
+    return this.#topicStates;
+  }
+
+  /** Closes all connections. Requests in flight fail, and the next `pollMetadata` connects again. */
+  disconnect(): void {
+    this.#kafka?.close();
+    this.#kafka = null;
+  }
+
+  /**
+   * Reads brokers, topics and partitions from the first broker that responds.
+   * @param also  Further requests for the same broker, whose result is returned.
+   */
+  async pollMetadata<T>(also: (connection: Connection) => Promise<T>): Promise<T> {
+    const kafka = (this.#kafka ??= new KafkaClient(this.#access(), CLIENT_OPTIONS));
+    const asked = this.#selector.ask(async (address) => {
+      const connection = await kafka.connection(address, "metadata");
+      return Promise.all([
+        connection.send(metadata, (version) => ({
+          topics: null,
+          allowAutoTopicCreation: false,
+          includeClusterAuthorizedOperations: false,
+          includeTopicAuthorizedOperations: version >= 8,
+        })),
+        connection.supports(describeCluster) ? described(connection) : null,
+        also(connection),
+      ]);
+    });
+    const [found, description, result] = await asked.catch((error: unknown) => {
+      // A client remembers that its credentials were rejected, and would never try again.
+      if (this.#kafka === kafka) this.disconnect();
+      throw error;
+    });
+    const live = found.brokers.map(({ nodeId: id, host, port, rack }) => ({ id, host, port, rack, isAlive: true }));
+    const fenced = description?.brokers.filter(({ id }) => !live.some((broker) => broker.id === id)) ?? [];
+    this.#selector.discover(live);
+    this.#brokers = [...fenced.map((broker) => ({ ...broker, isAlive: false })), ...live];
+    this.#operations = description?.operations ?? null;
+    this.#applyTopics(found.topics);
+    return result;
+  }
+
+  #applyTopics(found: ClusterMetadata["topics"]): void {
+    const topics = found.flatMap((one) => {
+      if (one.name === null || one.partitions.length === 0) return [];
+      const known = this.#topics.get(one.name);
+      const topic = known?.id === one.topicId ? known : new TrackedTopic({ name: one.name, id: one.topicId });
+      topic.applyMetadata(one);
+      return [topic];
+    });
+    if (topics.length === this.#topics.size && topics.every((topic) => this.#topics.get(topic.name) === topic)) return;
+    this.#topics = new Map(topics.sort(TOPIC_ORDER.compare).map((topic) => [topic.name, topic]));
+  }
+
+  /** For the end of a pause in polling: the next rates must not be averages over that pause. */
+  forgetRates(): void {
+    for (const partition of allPartitions(this.#topics)) partition.forgetRate();
+  }
+
+  /**
+   * Reads offsets, sizes, settings and groups for the topics and brokers of the latest `pollMetadata`. A broker that
+   * does not respond delays the end of the round, but only its own partitions and groups lack new figures.
+   * @returns false if the poller is not connected, or was disconnected during the round.
+   */
+  async measure(): Promise<boolean> {
+    const kafka = this.#kafka;
+    if (kafka === null) return false;
+    const ask: Ask = (broker, lane, requests) => kafka.connection(broker, lane).then(requests).catch(asUnknown);
+    const live = this.#brokers.filter(({ isAlive }) => isAlive);
+    const nowMs = this.#clock.monotonic();
+    const [listings] = await Promise.all([
+      Promise.all(live.map((to) => ask(to, "groups", (c) => readGroups(c, (all) => this.groups.due(all, nowMs))))),
+      this.#measureLeaders(ask, live),
+      ask(this.#selector.current, "", (connection) => readMinIsr(connection, this.#topics, nowMs)),
+      this.#findReassignments(ask),
+      this.#checkView(ask, live),
+    ]);
+    if (this.#kafka !== kafka) return false;
+    const readings = listings.flatMap((listing) => listing ?? []);
+    const isComplete = !listings.includes(null);
+    this.groups.apply(readings, { topics: this.#topics, isComplete, nowMs: this.#clock.monotonic() });
+    return true;
+  }
+
+  get #mayDescribeCluster(): boolean {
+    return this.#operations?.includes("DESCRIBE") ?? true;
+  }
+
+  async #measureLeaders(ask: Ask, live: readonly ListedBroker[]): Promise<void> {
+    const topics = this.#topics;
+    const byLeader = ledPartitionsOf(topics);
+    const measured = live.map(async (broker) => {
+      const led = byLeader.get(broker.id);
+      if (led === undefined) return false;
+      const hasDamage = await ask(broker, "", async (connection) => {
+        await readOffsets(connection, led, this.#clock);
+        return readDetails(connection, { topics, led, mayDescribeCluster: this.#mayDescribeCluster });
+      });
+      if (hasDamage !== null) return hasDamage;
+      for (const partitions of led.values()) for (const one of partitions.values()) one.applyEndOffset(null, 0);
+      return false;
+    });
+    // Only leaders are asked for details, and damage matters most where there is no leader.
+    const mayHaveDamage = (await Promise.all(measured)).includes(true) || byLeader.has(-1);
+    if (!mayHaveDamage && !this.#hasDamage) return;
+    await ask(this.#selector.current, "", (connection) => readDamage(connection, topics));
+    this.#hasDamage = allPartitions(topics).some(({ damaged }) => damaged.length > 0);
+  }
+
+  async #findReassignments(ask: Ask): Promise<void> {
+    if (!this.#mayDescribeCluster || !allPartitions(this.#topics).some(lacksReplicas)) return;
+    // The broker waits for the controller, which may be down.
+    await ask(this.#selector.current, "controller", (connection) => readReassignments(connection, this.#topics));
+  }
+
+  /**
+   * A broker that is cut off from the controller still responds, with metadata in which all is well. Each round
+   * therefore asks another broker, and changes to it if it has lost a broker that the polled one lists as alive.
+   */
+  async #checkView(ask: Ask, live: readonly ListedBroker[]): Promise<void> {
+    if (live.length < 2) return;
+    const witness = live[this.#rounds++ % live.length]!;
+    const request = { topics: [], includeClusterAuthorizedOperations: false, includeTopicAuthorizedOperations: false };
+    const view = await ask(witness, "", (connection) => connection.send(metadata, request));
+    const isListed = ({ id }: ListedBroker): boolean => view?.brokers.some(({ nodeId }) => nodeId === id) ?? true;
+    if (!live.every(isListed)) this.#selector.prefer(witness);
+  }
+}
+
+async function described(connection: Connection) {
+  const { errorCode, brokers, clusterAuthorizedOperations } = await connection.send(describeCluster, (version) => ({
+    includeClusterAuthorizedOperations: true,
+    includeFencedBrokers: version >= FENCED_BROKERS_SINCE,
+  }));
+  if (errorCode !== 0) return null;
+  return {
+    brokers: brokers.map(({ brokerId: id, host, port, rack }) => ({ id, host, port, rack })),
+    operations: operationsOf(clusterAuthorizedOperations),
+  };
+}
+
+/** Rethrows bugs. */
+function asUnknown(error: unknown): null {
+  if (!isTidemarkError(error)) throwIfPermanent(error);
+  return null;
+}

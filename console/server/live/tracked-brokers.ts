@@ -1,0 +1,54 @@
+import type { BrokerState } from "../../api/cluster-state.ts";
+import { kept, keptList } from "./identity.ts";
+import { allPartitions } from "./topic-requests.ts";
+import type { TrackedTopics } from "./tracked-topic.ts";
+
+export interface ListedBroker {
+  readonly id: number;
+  readonly host: string;
+  readonly port: number;
+  readonly rack: string | null;
+  readonly isAlive: boolean;
+}
+
+interface BrokerSources {
+  /** If a broker is listed twice, the later entry applies. */
+  readonly listed: readonly ListedBroker[];
+  readonly topics: TrackedTopics;
+  /** When the change of a broker's liveness happened; null if that is not known. */
+  readonly sinceMs: (id: number, isAlive: boolean, hasChanged: boolean) => number | null;
+}
+
+const addressOf = ({ host, port }: ListedBroker): string => `${host.includes(":") ? `[${host}]` : host}:${port}`;
+
+/** The listed brokers and all that hold replicas, by id. A replica counts with the size of its leader's log. */
+export function brokerStates(
+  before: readonly BrokerState[],
+  { listed, topics, sinceMs }: BrokerSources,
+): readonly BrokerState[] {
+  const known = new Map(before.map((broker) => [broker.id, broker]));
+  const byId = new Map(listed.map((broker) => [broker.id, broker]));
+  const sizes = new Map(listed.map(({ id }) => [id, 0]));
+  let hasSizes = topics.size === 0;
+  for (const { replicas, sizeBytes } of allPartitions(topics)) {
+    hasSizes ||= sizeBytes !== null;
+    for (const id of replicas) sizes.set(id, (sizes.get(id) ?? 0) + (sizeBytes ?? 0));
+  }
+  const states = Array.from(sizes, ([id, sizeBytes]) => {
+    const [old, now] = [known.get(id), byId.get(id)];
+    const isAlive = now?.isAlive ?? false;
+    const hasChanged = old?.isAlive !== isAlive;
+    return kept<BrokerState>(old, {
+      id,
+      isAlive,
+      address: now === undefined ? (old?.address ?? null) : addressOf(now),
+      rack: (now ?? old)?.rack ?? null,
+      sinceMs: (hasChanged ? null : old?.sinceMs) ?? sinceMs(id, isAlive, hasChanged),
+      sizeBytes: hasSizes ? sizeBytes : null,
+    });
+  });
+  return keptList(
+    before,
+    states.sort((a, b) => a.id - b.id),
+  );
+}

@@ -1,0 +1,158 @@
+import { HEALTHS, type Health, type PartitionState, type TopicState } from "../../api/cluster-state.ts";
+import { rounded, sumOfAll, sumOfKnown } from "./figures.ts";
+import { kept, keptList } from "./identity.ts";
+import { operationsOf } from "./operations.ts";
+
+interface PartitionMetadata {
+  readonly partitionIndex: number;
+  readonly leaderId: number;
+  readonly leaderEpoch: number;
+  readonly replicaNodes: readonly number[];
+  readonly isrNodes: readonly number[];
+}
+
+/** A topic in a Metadata response. */
+export interface TopicMetadata {
+  readonly isInternal: boolean;
+  readonly topicAuthorizedOperations: number;
+  readonly partitions: readonly PartitionMetadata[];
+}
+
+const NONE: readonly number[] = [];
+/** A rate over a shorter time would mostly show when batches happened to arrive. */
+const RATE_SPAN_MS_MIN = 1500;
+
+/** What is known about one partition. A figure keeps its last value while the leader does not respond. */
+export class TrackedPartition {
+  leader = -1;
+  leaderEpoch = -1;
+  replicas = NONE;
+  isr = NONE;
+  #adding = NONE;
+  damaged = NONE;
+  isUnreadable = false;
+  sizeBytes: number | null = null;
+  startOffset: number | null = null;
+  endOffset: number | null = null;
+  recordsPerSecond: number | null = null;
+  #rateBase: { readonly endOffset: number; readonly atMs: number } | null = null;
+  #state: PartitionState | null = null;
+
+  applyMetadata({ leaderId, leaderEpoch, replicaNodes, isrNodes }: PartitionMetadata): void {
+    const before = this.replicas;
+    this.leader = leaderId;
+    this.leaderEpoch = leaderEpoch;
+    this.replicas = keptList(before, replicaNodes);
+    this.isr = keptList(this.isr, isrNodes);
+    if (leaderId < 0) this.recordsPerSecond = null;
+    // Only a reassignment adds replicas, so the console recognizes one without an ACL on the cluster.
+    const isReassigned = before !== NONE && before !== this.replicas;
+    if (isReassigned) this.setAdding([...this.#adding, ...replicaNodes.filter((id) => !before.includes(id))]);
+    else if (this.#adding.length > 0) this.setAdding(this.#adding);
+  }
+
+  setAdding(brokers: readonly number[]): void {
+    const adding = this.replicas.filter((id) => brokers.includes(id) && !this.isr.includes(id));
+    this.#adding = keptList(this.#adding, adding);
+  }
+
+  /**
+   * Each partition has its own base, so a new partition or a leader that responds again adds no burst to a rate.
+   * @param endOffset  Null if the leader did not report it.
+   * @param atMs  Monotonic time.
+   */
+  applyEndOffset(endOffset: number | null, atMs: number): void {
+    if (endOffset === null) {
+      this.recordsPerSecond = null;
+      return;
+    }
+    this.endOffset = endOffset;
+    const base = this.#rateBase;
+    if (base !== null) {
+      if (atMs - base.atMs < RATE_SPAN_MS_MIN) return;
+      this.recordsPerSecond = (Math.max(0, endOffset - base.endOffset) * 1000) / (atMs - base.atMs);
+    }
+    this.#rateBase = { endOffset, atMs };
+  }
+
+  forgetRate(): void {
+    this.#rateBase = null;
+    this.recordsPerSecond = null;
+  }
+
+  /** The records from `offset` on. Deleted records are not counted. */
+  recordsFrom(offset: number): number | null {
+    if (this.startOffset === null || this.endOffset === null) return null;
+    return Math.max(0, this.endOffset - Math.max(offset, this.startOffset));
+  }
+
+  state(minIsr: number | null): PartitionState {
+    const { leader, leaderEpoch, replicas, isr, damaged } = this;
+    this.#state = kept<PartitionState>(this.#state, {
+      leader,
+      leaderEpoch,
+      replicas,
+      isr,
+      health: this.#health(minIsr),
+      ...(this.#adding.length > 0 && { adding: this.#adding }),
+      ...(damaged.length > 0 && { damaged }),
+      ...(this.isUnreadable && { isUnreadable: true }),
+    });
+    return this.#state;
+  }
+
+  #health(minIsr: number | null): Health {
+    if (this.leader < 0) return "offline";
+    const expected = this.replicas.length - this.#adding.length;
+    if (this.isr.length >= expected) return this.#adding.length > 0 ? "reassigning" : "healthy";
+    return this.isr.length < (minIsr ?? 0) ? "under-min-isr" : "under-replicated";
+  }
+}
+
+/** What is known about one topic. A topic that is recreated under the same name gets a new instance. */
+export class TrackedTopic {
+  readonly name: string;
+  readonly id: string;
+  /** By partition number. */
+  readonly partitions: TrackedPartition[] = [];
+  operations: TopicState["operations"] = null;
+  owner: string | null = null;
+  minIsr: number | null = null;
+  /** When `minIsr` was last read, in monotonic time. */
+  minIsrAtMs: number | null = null;
+  #isInternal = false;
+  #state: TopicState | null = null;
+
+  constructor({ name, id }: { readonly name: string; readonly id: string }) {
+    this.name = name;
+    this.id = id;
+  }
+
+  applyMetadata({ isInternal, topicAuthorizedOperations, partitions }: TopicMetadata): void {
+    this.#isInternal = isInternal;
+    this.operations = operationsOf(topicAuthorizedOperations);
+    while (this.partitions.length < partitions.length) this.partitions.push(new TrackedPartition());
+    this.partitions.length = partitions.length;
+    for (const partition of partitions) this.partitions[partition.partitionIndex]?.applyMetadata(partition);
+  }
+
+  state(): TopicState {
+    const { name, owner, operations, minIsr, partitions } = this;
+    const states = partitions.map((partition) => partition.state(minIsr));
+    this.#state = kept<TopicState>(this.#state, {
+      name,
+      isInternal: this.#isInternal,
+      partitions: keptList(this.#state?.partitions, states),
+      health: HEALTHS[states.reduce((worst, { health }) => Math.max(worst, HEALTHS.indexOf(health)), 0)]!,
+      minIsr,
+      records: sumOfAll(partitions.map((partition) => partition.recordsFrom(0))),
+      recordsPerSecond: rounded(sumOfKnown(partitions.map(({ recordsPerSecond }) => recordsPerSecond))),
+      sizeBytes: sumOfAll(partitions.map(({ sizeBytes }) => sizeBytes)),
+      owner,
+      operations,
+    });
+    return this.#state;
+  }
+}
+
+export type TrackedTopics = ReadonlyMap<string, TrackedTopic>;
