@@ -1,0 +1,94 @@
+/* Login, logout and the end of a session. */
+import { batch, signal } from "@preact/signals";
+import type { Problem } from "../../api/problem.ts";
+import type { Credentials, LoginMethod } from "../../api/session.ts";
+import { navigate } from "../lib/location.ts";
+import { call, problemOf, SECRET_KEY, sessionProblem } from "../lib/server.ts";
+import { session } from "../lib/session.ts";
+import { store } from "../lib/storage.ts";
+import { showProblem } from "../ui/toast-store.ts";
+
+/** Null until the server has responded. */
+export const loginMethod = signal<LoginMethod | null>(null);
+/** Why there is no session. */
+export const loginProblem = signal<Problem | null>(null);
+
+const TOUCH_INTERVAL_MS = 15_000;
+
+export async function logIn(credentials: Credentials): Promise<void> {
+  const response = await call("session.login", credentials);
+  store(SECRET_KEY, response.secret);
+  batch(() => {
+    loginProblem.value = null;
+    session.value = response.session;
+  });
+}
+
+/** Uses the session that the browser has, or else `token`, or anonymous access. */
+export async function resumeSession(token: string | null = null): Promise<void> {
+  try {
+    const found = await call("session.describe", {});
+    try {
+      if (found.session !== null) session.value = found.session;
+      else if (token !== null) await logIn({ kind: "address", token });
+      else if (found.login.kind === "anonymous") await logIn({ kind: "anonymous" });
+    } finally {
+      // Only now, so that the login page does not appear for a moment.
+      loginMethod.value = found.login;
+    }
+  } catch (error) {
+    loginProblem.value = problemOf(error);
+  }
+}
+
+function forgetSession(problem: Problem | null): void {
+  batch(() => {
+    session.value = null;
+    loginProblem.value = problem;
+  });
+}
+
+export async function logOut(): Promise<void> {
+  try {
+    await call("session.logout", {});
+    store(SECRET_KEY, null);
+    forgetSession(null);
+  } catch (error) {
+    showProblem(problemOf(error));
+  }
+}
+
+/** Removes the token from the address, so that it is in no history entry or copied link. */
+function takeToken(): string | null {
+  const token = new URLSearchParams(location.hash.slice(1)).get("token");
+  if (token !== null) navigate(location.pathname + location.search, { replaces: true });
+  return token;
+}
+
+function reportActivity(): void {
+  let reportedAtMs = Date.now();
+  const touch = (): void => {
+    if (session.peek() === null || Date.now() - reportedAtMs < TOUCH_INTERVAL_MS) return;
+    reportedAtMs = Date.now();
+    call("session.touch", {}).catch(() => {});
+  };
+  for (const type of ["pointerdown", "pointermove", "keydown", "wheel"]) addEventListener(type, touch, { passive: true });
+}
+
+export function startSession(): void {
+  void resumeSession(takeToken());
+  // A new address that is pasted into an open tab differs only in its fragment, and loads no page.
+  addEventListener("hashchange", () => void resumeSession(takeToken()));
+  // Another tab has logged in or out, perhaps as another user.
+  addEventListener("storage", ({ key }) => {
+    if (key?.endsWith(SECRET_KEY) !== true) return;
+    forgetSession(null);
+    void resumeSession();
+  });
+  sessionProblem.subscribe((problem) => {
+    if (problem === null || session.peek() === null) return;
+    forgetSession(problem);
+    if (loginMethod.peek()?.kind === "anonymous") void resumeSession();
+  });
+  reportActivity();
+}
