@@ -113,10 +113,10 @@ function ExistingTopic({ topic, state, tab }: { topic: TopicState; state: Cluste
 
 export function TopicPage({ name, tab }: { name: string; tab?: string | undefined }): VNode {
   const [state, topic] = [cluster.value, topicNamed(name)];
-  if (state === null || !topic) {
+  if (state === null || topic === undefined) {
     return (
       <Page title={name} parent={PARENT}>
-        {state === null ? <Loading /> : <MissingTopic name={name} />}
+        {state === null || state.updatedAtMs === 0 ? <Loading /> : <MissingTopic name={name} />}
       </Page>
     );
   }

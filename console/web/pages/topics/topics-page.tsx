@@ -142,7 +142,7 @@ export function TopicsPage(): VNode {
   );
   return (
     <Page title="Topics" actions={create}>
-      {state === null ? <Loading /> : <TopicList state={state} />}
+      {state === null || state.updatedAtMs === 0 ? <Loading /> : <TopicList state={state} />}
       {parameter("create") === "1" && blocked === null && (
         <CreateTopicDialog onClose={() => setParameters({ create: null })} />
       )}
