@@ -115,7 +115,7 @@ async function apply(id: string, changes: readonly OffsetChange[], { isUndo }: {
     throw new ProblemError({ kind: "invalid", message: `${message}; stop its consumers first` });
   }
   if (outcome.kind === "stale") return outcome.reason;
-  refreshCluster();
+  void refreshCluster();
   return null;
 }
 
@@ -205,7 +205,7 @@ export function DeleteDialog({ group, onClose }: Omit<DialogProps, "onChanged">)
   const submit = async (): Promise<void> => {
     await call("groups.delete", { id: group.id });
     rememberReset(group.id, null);
-    refreshCluster();
+    void refreshCluster();
     showDone(`Deleted group ${printable(group.id)}`);
     navigate(paths.groups, { replaces: true });
   };

@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import type { GroupDetail, GroupMember, GroupPartition, PartitionCondition } from "../../../api/groups.ts";
 import { placeText } from "../../../api/lag-explanation.ts";
+import { matcherFor } from "../../lib/filter.ts";
 import { parameter, setParameters } from "../../lib/location.ts";
 import { paths } from "../../lib/paths.ts";
 import { type Column, DataTable } from "../../ui/data-table.tsx";
@@ -90,14 +91,14 @@ function partitionColumns(group: GroupDetail): Column<GroupPartition>[] {
 }
 
 export function Partitions({ group }: { group: GroupDetail }): VNode {
-  const filter = parameter("filter") ?? "";
+  const filter = parameter("q") ?? "";
   const columns = useMemo(() => partitionColumns(group), [group]);
   const rows = useMemo(() => {
-    const text = filter.trim().toLowerCase();
-    return group.partitions.filter((row) => `${placeText(row)} ${ownersOf(group, row)}`.toLowerCase().includes(text));
+    const matches = matcherFor(filter);
+    return group.partitions.filter((row) => matches(`${placeText(row)} ${ownersOf(group, row)}`));
   }, [group, filter]);
   const search = (group.partitions.length > UNFILTERED_MAX || filter !== "") && (
-    <FilterInput label="Filter by topic or member" value={filter} onChange={(text) => setParameters({ filter: text })} />
+    <FilterInput label="Filter by topic or member" value={filter} onChange={(text) => setParameters({ q: text })} />
   );
   return (
     <Section title="Partitions" actions={search}>

@@ -4,6 +4,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { GroupState } from "../../../api/cluster-state.ts";
 import { type GroupSummary, type GroupType, type LagCause, SUMMARIES_MAX } from "../../../api/groups.ts";
 import { cluster } from "../../lib/cluster.ts";
+import { matcherFor } from "../../lib/filter.ts";
 import { parameter, setParameters } from "../../lib/location.ts";
 import { paths } from "../../lib/paths.ts";
 import { commandFor } from "../../lib/session.ts";
@@ -109,11 +110,11 @@ function GroupsTable({ groups }: { groups: readonly GroupState[] }): VNode {
 }
 
 function GroupList({ groups }: { groups: readonly GroupState[] }): VNode {
-  const filter = parameter("filter") ?? "";
+  const filter = parameter("q") ?? "";
   const type = TYPES.find(([one]) => one === parameter("type"))?.[0] ?? "all";
   const shown = useMemo(() => {
-    const has = (name: string): boolean => name.toLowerCase().includes(filter.trim().toLowerCase());
-    return groups.filter((one) => (type === "all" || one.type === type) && (has(one.id) || one.topics?.some(has)));
+    const matches = matcherFor(filter);
+    return groups.filter((one) => (type === "all" || one.type === type) && matches([one.id, ...(one.topics ?? [])].join(" ")));
   }, [groups, filter, type]);
   return (
     <>
@@ -121,7 +122,7 @@ function GroupList({ groups }: { groups: readonly GroupState[] }): VNode {
         <FilterInput
           label="Filter by group or topic"
           value={filter}
-          onChange={(text) => setParameters({ filter: text })}
+          onChange={(text) => setParameters({ q: text })}
         />
         <Segmented
           label="Group type"
@@ -134,7 +135,7 @@ function GroupList({ groups }: { groups: readonly GroupState[] }): VNode {
         <GroupsTable groups={shown} />
       ) : (
         <Empty icon={SearchX} title="No group matches">
-          <Button onClick={() => setParameters({ filter: null, type: null })}>Show all groups</Button>
+          <Button onClick={() => setParameters({ q: null, type: null })}>Show all groups</Button>
         </Empty>
       )}
     </>
@@ -142,7 +143,7 @@ function GroupList({ groups }: { groups: readonly GroupState[] }): VNode {
 }
 
 export function GroupsPage(): VNode {
-  const state = cluster.value;
+  const state = cluster.value?.isMeasured === true ? cluster.value : null;
   const topic = state?.topics.find(({ isInternal }) => !isInternal)?.name ?? "my-topic";
   return (
     <Page title="Groups">

@@ -16,8 +16,9 @@ export const TYPE_LABELS: Readonly<Record<GroupType, string>> = {
 };
 
 export function GroupTabs({ current }: { current: "groups" | "transactions" }): VNode {
+  const count = cluster.value?.isMeasured === true ? cluster.value.groups.length : undefined;
   const tabs = [
-    { label: "Groups", href: paths.groups, isCurrent: current === "groups", count: cluster.value?.groups.length },
+    { label: "Groups", href: paths.groups, isCurrent: current === "groups", count },
     { label: "Open transactions", href: paths.transactions, isCurrent: current === "transactions" },
   ];
   return <Tabs label="Groups and transactions" tabs={tabs} />;
