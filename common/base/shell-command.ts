@@ -1,6 +1,19 @@
+import { printable } from "./printable.ts";
+
+const octal = (character: string): string =>
+  Array.from(new TextEncoder().encode(character), (byte) => `\\${byte.toString(8).padStart(3, "0")}`).join("");
+
+function escaped(character: string): string {
+  // No argument can hold NUL. A shell would cut the word there, and the command would name something else.
+  if (character === "\0") return "\\\\0";
+  return character === "'" || character === "\\" || printable(character) !== character ? octal(character) : character;
+}
+
+/** Quotes do not stop a terminal from acting on pasted control characters, such as ctrl-C, so those are escaped. */
+function quoted(word: string): string {
+  if (/^[\w@%+=:,./-]+$/.test(word)) return word;
+  return printable(word) === word ? `'${word.replaceAll("'", "'\\''")}'` : `$'${Array.from(word, escaped).join("")}'`;
+}
+
 /** A `tidemark` command that can be pasted into a POSIX shell. */
-export const shellCommand = (words: readonly string[]): string =>
-  [
-    "tidemark",
-    ...words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)),
-  ].join(" ");
+export const shellCommand = (words: readonly string[]): string => ["tidemark", ...words.map(quoted)].join(" ");
