@@ -42,6 +42,8 @@ interface TopicDetails {
   readonly name: string;
   /** The Topic resource that manages the topic, as "namespace/name". Equal on all brokers. */
   readonly owner: string | null;
+  /** The `min.insync.replicas` that applies: it is at most the number of replicas. Equal on all brokers. */
+  readonly minIsr: number;
   /** The partitions with a damaged or failed replica. Equal on all brokers. */
   readonly damagedPartitions: readonly number[];
   /** The partitions that this broker leads. A topic's size is the sum over the responses of all brokers. */

@@ -23,14 +23,16 @@ function describe(
     if (!call.sees("DESCRIBE", "TOPIC", name)) return [];
     const damagedPartitions: number[] = [];
     const ledPartitions: { partition: number; sizeBytes: number }[] = [];
-    for (const { partition, leader, damaged } of image.partitions(topicId)) {
+    let minIsr = 1;
+    for (const { partition, leader, damaged, minIsr: own } of image.partitions(topicId)) {
+      minIsr = Math.max(minIsr, own);
       if (damaged !== undefined) damagedPartitions.push(partition);
       const replica = leader === brokerId ? replicas.get(topicId, partition) : undefined;
       if (replica !== undefined) ledPartitions.push({ partition, sizeBytes: replica.log.sizeBytes });
     }
     if (owner === undefined && damagedPartitions.length + ledPartitions.length === 0) return [];
     const resource = owner === undefined ? null : `${owner.namespace}/${owner.name}`;
-    return [{ name, owner: resource, damagedPartitions, ledPartitions }];
+    return [{ name, owner: resource, minIsr, damagedPartitions, ledPartitions }];
   });
   call.answer({ throttleTimeMs: 0, topics });
 }

@@ -59,7 +59,7 @@ describe("DescribeTopicDetails", () => {
     Object.defineProperty(replica!.log, "sizeBytes", { value: 2 ** 40 });
     broker.addTopic({ name: "secret", id: 2 });
     const ledPartitions = [{ partition: 0, sizeBytes: 2 ** 40 }];
-    const open = [{ name: "open", owner: null, damagedPartitions: [], ledPartitions }];
+    const open = [{ name: "open", owner: null, minIsr: 2, damagedPartitions: [], ledPartitions }];
     expect([await details(null), await details("open")]).toEqual([open, open]);
     expect([await details("secret"), await details("none")]).toEqual([[], []]);
   });
@@ -70,7 +70,7 @@ describe("DescribeTopicDetails", () => {
     const owner = { namespace: "shop", name: "orders", uid: "u", deletionPolicy: "Retain" } as const;
     broker.apply({ topics: [{ topicId: idOf(1), name: "open", config: {}, partitionCount: 1, owner }] });
     expect(await details(null)).toEqual([
-      { name: "open", owner: "shop/orders", damagedPartitions: [0], ledPartitions: [] },
+      { name: "open", owner: "shop/orders", minIsr: 2, damagedPartitions: [0], ledPartitions: [] },
     ]);
   });
 });

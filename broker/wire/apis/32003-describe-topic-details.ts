@@ -3,8 +3,8 @@ import type { Draft, Infer } from "../schema.ts";
 import { array, int32, int64, string } from "../schema.ts";
 
 /*
- * DescribeTopicDetails: returns the Topic resource that manages a topic, its damaged partitions, and the sizes of the
- * partitions that the broker leads. Tidemark's own API; Kafka's DescribeLogDirs requires an ACL on the cluster.
+ * DescribeTopicDetails: returns the Topic resource that manages a topic, its min ISR, its damaged partitions, and the
+ * sizes of the partitions that the broker leads. Tidemark's own API, which requires only `Describe` on the topic.
  */
 
 const request = {
@@ -18,6 +18,8 @@ const response = {
     name: string,
     /** "namespace/name"; null if no resource manages the topic. */
     owner: string.nullable(),
+    /** The `min.insync.replicas` that applies: it is at most the number of replicas. */
+    minIsr: int32,
     damagedPartitions: array(int32),
     ledPartitions: array({ partition: int32, sizeBytes: int64 }),
   }),
