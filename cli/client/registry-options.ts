@@ -39,6 +39,7 @@ export function registrySettings(options: RegistryOptions): RegistrySettings | n
 }
 
 function urlOf(text: string): string {
+  if (/,\s*https?:/i.test(text)) reject("--schema-registry must be a single URL");
   const url = URL.parse(text);
   if (url === null || !["http:", "https:"].includes(url.protocol)) {
     return reject("--schema-registry must be an http or https URL, such as http://localhost:8081");
@@ -47,7 +48,6 @@ function urlOf(text: string): string {
     reject("--schema-registry must not contain credentials; use --schema-registry-auth-file");
   }
   if (url.search !== "" || url.hash !== "") reject("--schema-registry must not have a query or a fragment");
-  if (text.includes(",")) reject("--schema-registry must be a single URL");
   return `${url.origin}${url.pathname.replace(/\/+$/, "")}`;
 }
 
