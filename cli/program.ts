@@ -114,7 +114,7 @@ function produceCommand(): Command {
 
 function consumeCommand(): Command {
   const output = new Option("-o, --output <form>", "alias for --format json").choices(["json"]);
-  return withOutput(clientCommand("consume", "print the records of a topic"), output)
+  const command = withOutput(clientCommand("consume", "print the records of a topic"), output)
     .description(
       "Prints records to standard output, in order within each partition. Exits at the end offsets seen at " +
         "startup; with --group or --follow, runs until ctrl-C.",
@@ -154,6 +154,8 @@ function consumeCommand(): Command {
     .addOption(encodingOption("--key-encoding <how>", "encoding of printed keys"))
     .addOption(encodingOption("--value-encoding <how>", "encoding of printed values"))
     .action(async (topic: string, options) => (await import("./consume/consume.ts")).consume(topic, options));
+  for (const option of registryOptions()) command.addOption(option);
+  return command;
 }
 
 const encodingOption = (flags: string, what: string): Option =>

@@ -1,18 +1,20 @@
 import { once } from "node:events";
-import { TidemarkError } from "#base/errors.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { brokerAccess, type ClientOptions } from "../client/broker-access.ts";
+import { type RegistryOptions, registrySettings } from "../client/registry-options.ts";
 import { KafkaClient } from "../../client/kafka-client.ts";
 import { endWithReader, exitWith, FAILED, INTERRUPTED } from "../terminal/exit.ts";
 import { amountText, StatusLine } from "../terminal/progress-line.ts";
 import { GroupReader } from "../../client/consumer/group-reader.ts";
 import type { ReadRecord } from "../../client/consumer/read-record.ts";
 import type { Encoding } from "../../client/consumer/json-line.ts";
-import { type Formatter, formatter } from "./record-format.ts";
+import { type Decodings, RecordDecoder } from "./record-decoding.ts";
+import { type Formatter, formatter, isPrinted } from "./record-format.ts";
 import { offsetStart, timeStart } from "./start-offset.ts";
 import type { Start } from "../../client/consumer/start-position.ts";
 import { type Cursor, TopicReader } from "../../client/consumer/topic-reader.ts";
 
-interface ConsumeOptions extends ClientOptions {
+interface ConsumeOptions extends ClientOptions, RegistryOptions {
   readonly group?: string;
   readonly offset?: string;
   /** Another name of `offset`. */
@@ -34,6 +36,7 @@ interface ConsumeOptions extends ClientOptions {
 /** After that another broker is asked. A fetch waits for half a second at most, who joins a group for its members. */
 const RESPONSE_TIMEOUT_MS = 5000;
 const GROUP_RESPONSE_TIMEOUT_MS = 15_000;
+const DECODED_PIECE_BYTES = 1024 * 1024;
 
 function startOf({ offset, from, fromTime }: ConsumeOptions): Start {
   if (fromTime !== undefined) return timeStart(fromTime, Date.now());
@@ -54,9 +57,22 @@ function checkGroup(options: ConsumeOptions, start: Start): void {
   );
 }
 
+/** Null without a registry. An explicit encoding asks for the bytes, so it turns decoding off for its part. */
+async function decoderOf(options: ConsumeOptions): Promise<RecordDecoder | null> {
+  const settings = registrySettings(options);
+  if (settings === null) return null;
+  const format = options.output ?? options.format;
+  const parts = (["key", "value"] as const).filter(
+    (part) => isPrinted(part, format) && options[`${part}Encoding`] === undefined,
+  );
+  const { SchemaDecoder } = await import("../../client/schemas/schema-decoder.ts");
+  return new RecordDecoder(new SchemaDecoder(settings), { parts, printsErrors: format === "json" });
+}
+
 /** Prints records as they come, no faster than the reader of our output takes them. */
 class Printer {
   readonly #format: Formatter;
+  readonly #decoder: RecordDecoder | null;
   readonly #recordsMax: number;
   readonly #startedAtMs = performance.now();
   readonly #line = new StatusLine();
@@ -64,33 +80,63 @@ class Printer {
   bytes = 0;
   /** How many there are to print; null when nobody knows. */
   total: number | null = null;
+  /** Why the next record cannot be decoded. Reading ends as usual first, so that a group commits the printed records. */
+  failure: TidemarkError | null = null;
 
-  constructor(format: Formatter, recordsMax: number) {
+  constructor(format: Formatter, decoder: RecordDecoder | null, recordsMax: number) {
     this.#format = format;
+    this.#decoder = decoder;
     this.#recordsMax = recordsMax;
   }
 
   get isDone(): boolean {
-    return this.records >= this.#recordsMax;
+    return this.records >= this.#recordsMax || this.failure !== null;
   }
 
   /** How many of them were printed. */
   async print(records: readonly ReadRecord[]): Promise<number> {
     const wanted = records.slice(0, this.#recordsMax - this.records);
-    if (wanted.length === 0) return 0;
-    const text = Buffer.concat(wanted.map((record) => this.#formatted(record)));
-    this.records += wanted.length;
+    if (wanted.length === 0 || this.failure !== null) return 0;
+    if (this.#decoder !== null) return this.#printDecoded(wanted, this.#decoder);
+    await this.#write(wanted.map((record) => this.#formatted(record)));
+    return wanted.length;
+  }
+
+  /** Decoded records can be far larger than their batch, so they are written in pieces. */
+  async #printDecoded(records: readonly ReadRecord[], decoder: RecordDecoder): Promise<number> {
+    const recordsBefore = this.records;
+    const lines: Buffer[] = [];
+    let sizeBytes = 0;
+    try {
+      for (const record of records) {
+        const line = this.#formatted(record, await decoder.decode(record));
+        lines.push(line);
+        sizeBytes += line.length;
+        if (sizeBytes < DECODED_PIECE_BYTES) continue;
+        await this.#write(lines.splice(0));
+        sizeBytes = 0;
+      }
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+      this.failure = error;
+    }
+    await this.#write(lines);
+    return this.records - recordsBefore;
+  }
+
+  async #write(lines: readonly Buffer[]): Promise<void> {
+    const text = Buffer.concat(lines);
+    this.records += lines.length;
     this.bytes += text.length;
     const isBelowLimit = process.stdout.write(text);
     // On a terminal the records themselves are the progress.
     if (!process.stdout.isTTY) this.#line.show(() => this.text());
     if (!isBelowLimit) await once(process.stdout, "drain");
-    return wanted.length;
   }
 
-  #formatted(record: ReadRecord): Buffer {
+  #formatted(record: ReadRecord, decodings?: Decodings): Buffer {
     try {
-      return this.#format(record);
+      return this.#format(record, decodings);
     } catch (cause) {
       if (!Error.isError(cause) || !/string length|string longer/i.test(cause.message)) throw cause;
       const { topic, partition, offset } = record;
@@ -119,7 +165,8 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   checkGroup(options, start);
   const encodings = { key: options.keyEncoding ?? "utf8", value: options.valueEncoding ?? "utf8" } as const;
   const format = formatter(options.output ?? options.format, encodings, { isTerminal: process.stdout.isTTY === true });
-  const printer = new Printer(format, options.max ?? options.count ?? Number.POSITIVE_INFINITY);
+  const recordsMax = options.max ?? options.count ?? Number.POSITIVE_INFINITY;
+  const printer = new Printer(format, await decoderOf(options), recordsMax);
   const access = await brokerAccess(options);
   const client = new KafkaClient(access, {
     clientId: "tidemark-consume",
@@ -138,7 +185,7 @@ export async function consume(topic: string, options: ConsumeOptions): Promise<v
   printer.end(stop.isRequested);
   client.close();
   // Flushes what was printed before the process ends.
-  process.stdout.write("", () => process.exit(0));
+  process.stdout.write("", () => (printer.failure === null ? process.exit(0) : exitWith(FAILED, printer.failure)));
 }
 
 /** Asked once, the command ends in good order; asked twice, at once. */

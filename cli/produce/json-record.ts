@@ -6,8 +6,8 @@ import type { NewRecord } from "../../client/producer/new-record.ts";
 const FIELDS = ["key", "value", "headers", "partition", "timestampMs"];
 /** What `tidemark consume` adds where text could not hold the bytes: they go before the text. */
 const EXACT = ["keyBase64", "valueBase64", "headersBase64"];
-/** Where `tidemark consume` read a record says nothing of where it goes. */
-const IGNORED = ["topic", "offset"];
+/** `tidemark consume` prints where it read a record and how it decoded it. Neither affects the new record. */
+const IGNORED = ["topic", "offset", "keySchema", "valueSchema", "keyError", "valueError"];
 const PARTITION_MAX = 2 ** 31 - 1;
 /** Kafka's timestamp of a record that has none. */
 const NO_TIME = -1;

@@ -14,10 +14,12 @@ export interface Encodings {
  * A record as one JSON object, which `tidemark produce --format json` reads. Bytes that are not UTF-8, and headers in
  * an order that an object cannot keep, appear a second time as base64.
  */
-export function jsonLine(record: ReadRecord, how: Encodings): string {
+export const jsonLine = (record: ReadRecord, how: Encodings): string => JSON.stringify(jsonFields(record, how));
+
+export function jsonFields(record: ReadRecord, how: Encodings): Record<string, unknown> {
   const { topic, partition, offset, timestampMs, key, value } = record;
   const headers = headersOf(record);
-  return JSON.stringify({
+  return {
     topic,
     partition,
     offset: Number(offset),
@@ -28,7 +30,7 @@ export function jsonLine(record: ReadRecord, how: Encodings): string {
     ...(isText(key, how.key) ? {} : { keyBase64: key?.toString("base64") }),
     ...(isText(value, how.value) ? {} : { valueBase64: value?.toString("base64") }),
     ...(isWhole(headers, record) ? {} : { headersBase64: record.headers.map(base64Of) }),
-  });
+  };
 }
 
 const isText = (bytes: Buffer | null, how: Encoding): boolean => how !== "utf8" || bytes === null || isUtf8(bytes);
