@@ -129,7 +129,7 @@ export class Cluster {
    * Values to partitions in turn, each there once; resolves once every one is acknowledged. A send is of one partition:
    * the library repeats one of several whole when a single leader has moved.
    */
-  async write(topic: string, options: { values: readonly string[]; partitions: number }): Promise<void> {
+  async write(topic: string, options: { values: readonly (string | Buffer)[]; partitions: number }): Promise<void> {
     for (let partition = 0; partition < options.partitions; partition++) {
       const values = options.values.filter((_, n) => n % options.partitions === partition);
       await this.#producer?.send({ topic, acks: -1, messages: values.map((value) => ({ partition, value })) });
@@ -186,8 +186,8 @@ export class Cluster {
   }
 
   /** Every value of a topic, partition by partition. */
-  values(topic: string): Promise<string[]> {
-    return this.#command("consume", topic);
+  values(topic: string, ...options: readonly string[]): Promise<string[]> {
+    return this.#command("consume", topic, ...options);
   }
 
   /** Keys and values of a topic; null of a tombstone. */

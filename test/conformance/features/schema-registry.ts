@@ -3,6 +3,7 @@ import { javaSettings } from "../access.ts";
 import { until } from "../cluster.ts";
 import { type Command, Program } from "../program.ts";
 import type { Bench, Feature } from "./feature.ts";
+import { decodeRecords, type Registration, type SchemaRegistry } from "./schema-records.ts";
 
 const LIMIT_MS = 300_000;
 const SCHEMAS = "_schemas";
@@ -15,13 +16,13 @@ const schemaOf = (...fields: readonly string[]): string =>
 const versions = [schemaOf("at"), schemaOf("at", "height"), schemaOf("at", "height", "place")] as const;
 
 /** A running registry, asked in the REST dialect of Confluent's. */
-class Registry {
+class Registry implements SchemaRegistry {
   readonly #program: Program;
-  readonly #url: string;
+  readonly url: string;
 
   private constructor(program: Program, port: number) {
     this.#program = program;
-    this.#url = `http://127.0.0.1:${port}/apis/ccompat/v7/subjects/${SUBJECT}/versions`;
+    this.url = `http://127.0.0.1:${port}/apis/ccompat/v7`;
   }
 
   /** A process that knows nothing but where the cluster is and what its topic is called. */
@@ -45,7 +46,7 @@ class Registry {
     const how = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
     const headers = { "content-type": "application/json" };
     try {
-      const response = await fetch(`${this.#url}${page}`, { ...how, headers, signal: AbortSignal.timeout(20_000) });
+      const response = await fetch(`${this.url}${page}`, { ...how, headers, signal: AbortSignal.timeout(20_000) });
       return response.ok ? await response.json() : null;
     } catch {
       // It is not up yet, or waits for a broker: whoever asks looks again.
@@ -54,8 +55,13 @@ class Registry {
   }
 
   /** Registers a schema; the same one again is the same version. */
-  async register(schema: string): Promise<void> {
-    await until("a schema is registered", async () => (await this.#ask("", { schema })) !== null);
+  async register(subject: string, registration: Registration): Promise<number> {
+    let response: unknown;
+    await until(`a schema of ${subject} is registered`, async () => {
+      response = await this.#ask(versionsOf(subject), registration);
+      return response !== null;
+    });
+    return (response as { readonly id: number }).id;
   }
 
   /** Resolves once exactly the first `count` of `versions` are there, each as it was registered. */
@@ -66,10 +72,10 @@ class Registry {
 
   /** The numbers of the versions, and the schema of each. */
   async #listed(): Promise<readonly [unknown, readonly unknown[]]> {
-    const numbers = (await this.#ask("")) as readonly number[] | null;
+    const numbers = (await this.#ask(versionsOf(SUBJECT))) as readonly number[] | null;
     const schemas: unknown[] = [];
     for (const number of numbers ?? []) {
-      const answer = (await this.#ask(`/${number}`)) as { readonly schema?: string } | null;
+      const answer = (await this.#ask(`${versionsOf(SUBJECT)}/${number}`)) as { readonly schema?: string } | null;
       schemas.push(answer?.schema);
     }
     return [numbers, schemas];
@@ -82,6 +88,8 @@ class Registry {
   }
 }
 
+const versionsOf = (subject: string): string => `/subjects/${encodeURIComponent(subject)}/versions`;
+
 const counted = (count: number): number[] => Array.from({ length: count }, (_, n) => n + 1);
 
 /** Settings are properties of the virtual machine, in front of the program. */
@@ -93,18 +101,19 @@ const withSettings = (command: Command, settings: Readonly<Record<string, string
 async function keepSchemas(bench: Bench): Promise<void> {
   const { cluster } = bench;
   const first = await Registry.start(bench);
-  await first.register(versions[0]);
+  await first.register(SUBJECT, { schema: versions[0] });
   await until(`${SCHEMAS} is fully replicated`, () => cluster.isWhole(SCHEMAS));
   await cluster.killLeader(SCHEMAS);
-  await first.register(versions[1]);
+  await first.register(SUBJECT, { schema: versions[1] });
   await first.has(2);
   await first.kill();
   await until("the killed broker is back", () => cluster.isWhole(SCHEMAS));
   await cluster.killLeader(SCHEMAS);
   const second = await Registry.start(bench);
   await second.has(2);
-  await second.register(versions[2]);
+  await second.register(SUBJECT, { schema: versions[2] });
   await second.has(3);
+  await decodeRecords(bench, second);
   await second.kill();
   await until("the killed broker is back", () => cluster.isWhole(SCHEMAS));
 }
@@ -115,7 +124,8 @@ export const schemaRegistry: readonly Feature[] = [
     what:
       `The registry stores schemas in the topic ${SCHEMAS}. One version is registered before and one after the ` +
       "topic's leader is killed. Then the registry and the next leader are killed. A new registry restores both " +
-      "versions from the topic, and accepts a third.",
+      "versions from the topic, and accepts a third. `tidemark consume` then decodes Avro, Protobuf and JSON Schema " +
+      "records with schemas from the registry.",
     run: keepSchemas,
   },
 ];
