@@ -1,5 +1,5 @@
+import assert from "node:assert/strict";
 import { controllerOf } from "../../cli/client/running.ts";
-import { expect } from "@jest/globals";
 import { type ControllerStatus, controllerStatus, type PartitionStatus } from "../../cli/local/controller-client.ts";
 import { type Run, Site, type CommandResult } from "../../cli/up/testing/site.ts";
 
@@ -30,7 +30,7 @@ export class LiveSite extends Site {
   /** What a command that must go well prints for programs. */
   async json<T>(...args: string[]): Promise<T> {
     const { code, out, err } = await this.told(...args, "--output", "json");
-    expect({ code, err }).toEqual({ code: 0, err: "" });
+    assert.deepEqual({ code, err }, { code: 0, err: "" });
     return JSON.parse(out) as T;
   }
 
@@ -38,13 +38,13 @@ export class LiveSite extends Site {
   async produce(topic: string, lines: readonly string[], ...more: string[]): Promise<void> {
     const args = ["produce", topic, "--data", this.folder, "--key-separator", ":", ...more];
     const run = this.run(args, `${lines.join("\n")}\n`);
-    expect({ code: await run.exit(), err: run.err }).toEqual({ code: 0, err: "" });
+    assert.deepEqual({ code: await run.exit(), err: run.err }, { code: 0, err: "" });
   }
 
   /** Every line that consumers see of a topic, in the order of reading. */
   async consume(topic: string): Promise<string[]> {
     const run = this.run(["consume", topic, "--data", this.folder, "--format", "%k:%v\\n"]);
-    expect({ code: await run.exit(), err: run.err }).toEqual({ code: 0, err: "" });
+    assert.deepEqual({ code: await run.exit(), err: run.err }, { code: 0, err: "" });
     return run.out.split("\n").slice(0, -1);
   }
 

@@ -1,0 +1,103 @@
+import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/globals";
+import type { Page } from "playwright-core";
+import { until } from "../../cli/up/testing/site.ts";
+import { expectText, inspect, TestBrowser } from "./browser.ts";
+import { ConsoleSite } from "./harness.ts";
+
+jest.setTimeout(120_000);
+
+let site: ConsoleSite;
+let browser: TestBrowser;
+
+beforeAll(async () => {
+  const options = { brokers: 3, topics: { orders: { partitions: 6 } }, users: { newcomer: {} }, args: ["--no-restart"] };
+  [site, browser] = await Promise.all([ConsoleSite.start(options), TestBrowser.launch()]);
+  await until(() => site.isWhole());
+});
+afterEach(() => browser.closePages());
+afterAll(() => Promise.all([browser.close(), site.dispose()]));
+
+/** The pixels of the partition map that have the light theme's warning colour. */
+const warningPixels = (page: Page): Promise<number> =>
+  page.evaluate(`(() => {
+    const canvas = document.querySelector("canvas");
+    const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
+    return new Uint32Array(data.buffer).filter((abgr) => abgr === 0xff40b7f5).length;
+  })()`);
+
+test("a wrong password is rejected; a user without topics gets first steps; logout ends the session", async () => {
+  const running = await site.loginConsole({ basePath: "/kafka/shop/" });
+  const page = await browser.visit(running.url);
+  await page.getByLabel("Username").fill("newcomer");
+  await page.getByLabel("Password").fill("wrong");
+  await page.keyboard.press("Enter");
+  await page.getByRole("alert").waitFor();
+  await inspect(page, "login");
+
+  await page.getByLabel("Password").fill(site.credentials("newcomer").password);
+  await page.keyboard.press("Enter");
+  await expectText(page, "All 3 brokers are up");
+  await expectText(page, "User:newcomer");
+  await expectText(page, `bootstrap.servers=${site.access.brokers.join(",")}`);
+  await inspect(page, "overview-empty");
+  expect(await page.getByRole("link", { name: "Topics" }).getAttribute("href")).toBe("/kafka/shop/topics");
+
+  await page.getByRole("button", { name: "Log out" }).click();
+  await page.getByLabel("Username").waitFor();
+  await page.reload();
+  await page.getByLabel("Username").waitFor();
+});
+
+test("an address starts one session, and its token leaves the address bar", async () => {
+  const running = await site.console();
+  const address = running.newAddress();
+  const page = await browser.visit(address);
+  await expectText(page, "All 6 partitions are in sync");
+  expect(page.url()).toBe(running.url);
+  await page.reload();
+  await expectText(page, "All 6 partitions are in sync");
+
+  await expectText(await browser.visit(address), "tidemark console address");
+});
+
+test("the keyboard finds a topic by name, and reaches a page's filter", async () => {
+  const page = await browser.open(await site.console(), { path: "no/such/page/%ff" });
+  await expectText(page, "Page not found");
+  await expectText(page, /^Live$/);
+  await page.keyboard.press("Control+k");
+  await page.getByRole("combobox", { name: "Search by name" }).fill("ord");
+  await page.getByRole("option", { name: "orders" }).waitFor();
+  await inspect(page, "name-search");
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "orders" }).waitFor();
+
+  await page.getByRole("navigation", { name: "Console" }).getByRole("link", { name: "Topics" }).press("Enter");
+  await page.getByRole("heading", { name: "Topics" }).waitFor();
+  await page.keyboard.press("/");
+  expect(await page.evaluate("document.activeElement.type")).toBe("search");
+});
+
+test("a killed leader shows in the sentence, on the map and on the timeline; a lost server keeps the data", async () => {
+  const running = await site.console();
+  const page = await browser.open(running);
+  await expectText(page, "All 6 partitions are in sync");
+  await inspect(page, "overview");
+  expect(await warningPixels(page)).toBe(0);
+
+  const leader = await site.leaderOf("orders");
+  site.killBroker(leader);
+  await expectText(page, `Broker ${leader} is down; 6 partitions are under-replicated; writes continue`);
+  const entry = page.getByRole("listitem").filter({ hasText: `Broker ${leader} went down: connection refused` });
+  await expectText(entry, "2 partitions elected a new leader");
+  expect(await warningPixels(page)).toBeGreaterThan(0);
+  await inspect(page, "overview-failover");
+
+  await page.getByRole("radio", { name: "Table" }).check();
+  const cells = await page.getByRole("row").nth(1).getByRole("cell").allInnerTexts();
+  expect(cells.slice(0, 4)).toEqual(["orders", "0", "Under-replicated", String(await site.leaderOf("orders"))]);
+
+  await running.close();
+  await expectText(page, "The console's server does not respond. Reconnecting.");
+  await expectText(page, "6 partitions are under-replicated");
+  await inspect(page, "overview-disconnected");
+});
