@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { bytesText, capitalized, countText, durationText } from "./format.ts";
+import { bytesText, capitalized, countText, durationText, nameText } from "./format.ts";
 
 test("quantities have three significant digits, and never round up to four", () => {
   expect([0, 0.25, 7, 999, 999.6, 12_400, 999_499, 999_500].map(countText)).toEqual([
@@ -19,4 +19,8 @@ test("a message that starts with a configuration key keeps its spelling", () => 
     "retention.ms must be an integer",
     "The topic exists",
   ]);
+});
+
+test("names that differ only in invisible characters look different", () => {
+  expect(["a", "a ", "", "a\u200b", "a\n"].map(nameText)).toEqual(["a", '"a "', '""', "a\\u{200b}", "a\\u000a"]);
 });

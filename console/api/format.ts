@@ -1,4 +1,5 @@
-/* Numbers and durations as text. */
+/* Numbers, durations and names as text. */
+import { printable } from "#base/printable.ts";
 
 const grouping = new Intl.NumberFormat("en-US");
 
@@ -47,3 +48,9 @@ export function durationText(durationMs: number): string {
 /** A message of the server as the start of a sentence. */
 export const capitalized = (text: string): string =>
   /^[a-z]+[ ,:]/.test(text) ? text[0]!.toUpperCase() + text.slice(1) : text;
+
+/** A name that a user chose. Invisible characters are escaped, and quotes show spaces at its ends. */
+export function nameText(name: string): string {
+  const text = printable(name).replace(/\p{Cf}/gu, (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`);
+  return text === "" || text !== text.trim() ? `"${text}"` : text;
+}

@@ -4,14 +4,14 @@ import type { Problem } from "../../api/problem.ts";
 import { call, problemOf } from "./server.ts";
 
 export interface Loadable<T> {
-  /** Null until the first response. A refresh, even a failed one, keeps the previous data. */
+  /** Null until the first response. A refresh keeps the previous data, unless it is denied. */
   readonly data: T | null;
   readonly problem: Problem | null;
   readonly reload: () => void;
 }
 
 interface CallOptions {
-  /** Repeats the request this long after each response, while the tab is visible. */
+  /** Repeats the request this long after each response, while the tab is visible, until it is denied. */
   readonly refreshMs?: number;
   /** Keeps the data of the previous input until the next response. */
   readonly keepsData?: boolean;
@@ -36,7 +36,11 @@ export function useCall<N extends CallName>(
         setResult({ key, data: await call(name, input, signal), problem: null });
       } catch (error) {
         if (signal.aborted) return;
-        setResult((last) => ({ key, data: last.key === key ? last.data : null, problem: problemOf(error) }));
+        const problem = problemOf(error);
+        const isDenied = problem.kind === "denied";
+        setResult((last) => ({ key, data: (last.key === key || keepsData) && !isDenied ? last.data : null, problem }));
+        // Brokers log every denial.
+        if (isDenied) return;
       }
       if (refreshMs !== undefined && !signal.aborted) timer = setTimeout(loadWhenVisible, refreshMs);
     };
@@ -54,7 +58,10 @@ export function useCall<N extends CallName>(
   return {
     data: isCurrent || keepsData ? result.data : null,
     problem: isCurrent ? result.problem : null,
-    reload: () => setReloads((count) => count + 1),
+    reload: () => {
+      setResult((last) => ({ ...last, problem: null }));
+      setReloads((count) => count + 1);
+    },
   };
 }
 

@@ -1,6 +1,6 @@
 import "./data-table.css";
 import { ArrowDown, ArrowUp } from "lucide-preact";
-import type { ComponentChildren, VNode } from "preact";
+import type { ComponentChildren, RefObject, VNode } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useVirtualRows } from "../lib/use-virtual-rows.ts";
 
@@ -45,6 +45,23 @@ function sorted<Row>(rows: readonly Row[], column: Column<Row> | undefined, isDe
     const order = typeof a === "number" && typeof b === "number" ? a - b : collator.compare(String(a), String(b));
     return isDescending ? -order : order;
   });
+}
+
+/** Sorts the rows. While the user points at a row or focuses it, changing values do not move it. */
+function useOrder<Row>(
+  { rows, columns, keyOf }: DataTableProps<Row>,
+  { sort, scroller }: { sort: Sort | undefined; scroller: RefObject<HTMLElement | null> },
+): readonly Row[] {
+  const column = columns.find(({ label }) => label === sort?.label);
+  const previous = useRef({ sort, rows: [] as readonly Row[] });
+  return useMemo(() => {
+    const isInUse = scroller.current?.querySelector("tbody:is(:hover, :focus-within)") instanceof Element;
+    const isHeld = isInUse && column !== undefined && previous.current.sort === sort;
+    const byKey = new Map(isHeld ? rows.map((row) => [keyOf(row), row]) : []);
+    const held = isHeld ? previous.current.rows.flatMap((row) => byKey.get(keyOf(row)) ?? []) : [];
+    previous.current = { sort, rows: held.length === rows.length ? held : sorted(rows, column, sort?.isDescending ?? false) };
+    return previous.current.rows;
+  }, [rows, column, sort]);
 }
 
 const FOCUSABLE = "a, button, input";
@@ -106,12 +123,8 @@ function Spacer({ heightPx, span }: { heightPx: number; span: number }): VNode |
 export function DataTable<Row>(props: DataTableProps<Row>): VNode {
   const { label, columns, keyOf, onVisibleRows } = props;
   const [sort, setSort] = useState(props.initialSort);
-  const sortColumn = columns.find((column) => column.label === sort?.label);
-  const rows = useMemo(
-    () => sorted(props.rows, sortColumn, sort?.isDescending ?? false),
-    [props.rows, sortColumn, sort],
-  );
   const scroller = useRef<HTMLDivElement | null>(null);
+  const rows = useOrder(props, { sort, scroller });
   const { start, end, spaceBeforePx, spaceAfterPx } = useVirtualRows(scroller, rows.length);
   const visible = rows.slice(start, end);
   useEffect(() => onVisibleRows?.(visible), [JSON.stringify(visible.map(keyOf))]);

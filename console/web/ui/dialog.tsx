@@ -50,8 +50,11 @@ function Heading({ id, title, onClose }: { id: string; title: string; onClose: (
 }
 
 /** Put its buttons into a `<div class="dialog-actions">`. */
-export function Dialog({ title, onClose, isWide = false, children }: DialogProps): VNode {
+export function Dialog(props: DialogProps & { readonly isBusy?: boolean }): VNode {
+  const { title, isWide = false, isBusy = false, children } = props;
   const [dialog, id] = [useModal(), useId()];
+  // A dialog stays open while its request runs, because the result would otherwise be lost.
+  const onClose = (): void => (isBusy ? dialog.current?.showModal() : props.onClose());
   return (
     <dialog ref={dialog} class={isWide ? "dialog dialog-wide" : "dialog"} aria-labelledby={id} onClose={onClose}>
       <Heading id={id} title={title} onClose={onClose} />
@@ -75,19 +78,23 @@ interface FormDialogProps extends DialogProps {
 export function FormDialog(props: FormDialogProps): VNode {
   const { submitLabel, onSubmit, command, isDestructive = false, canSubmit = true, onClose } = props;
   const { run, isBusy, problem } = useAction();
+  const actions = useRef<HTMLDivElement | null>(null);
+  useEffect(() => {
+    if (problem !== null) actions.current?.scrollIntoView({ block: "nearest" });
+  }, [problem]);
   const submit = (event: Event): void => {
     event.preventDefault();
     if (canSubmit) run(onSubmit);
   };
   return (
-    <Dialog title={props.title} onClose={onClose} isWide={props.isWide ?? false}>
+    <Dialog title={props.title} onClose={onClose} isWide={props.isWide ?? false} isBusy={isBusy}>
       <form class="stack" onSubmit={submit} aria-busy={isBusy}>
         {props.children}
         {command !== null && <EquivalentCommand command={command} />}
         {problem !== null && <ProblemNotice problem={problem} />}
-        <div class="dialog-actions">
+        <div ref={actions} class="dialog-actions">
           <div class="dialog-extra">{props.extraAction}</div>
-          <Button onClick={onClose}>Cancel</Button>
+          <Button onClick={onClose} isDisabled={isBusy}>Cancel</Button>
           <Button type="submit" kind={isDestructive ? "danger" : "primary"} isDisabled={isBusy || !canSubmit}>
             {submitLabel}
           </Button>

@@ -2,6 +2,7 @@ import "./page.css";
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useId } from "preact/hooks";
 import { printable } from "#base/printable.ts";
+import { exact, nameText } from "../../api/format.ts";
 import { currentSession } from "../lib/session.ts";
 
 export function useTitle(title: string): void {
@@ -32,7 +33,7 @@ export function Page({ title, parent, badges, actions, children }: PageProps): V
             {parent.label}
           </a>
         )}
-        <h1>{title === "" ? '""' : printable(title)}</h1>
+        <h1>{nameText(title)}</h1>
         {badges}
         {actions !== undefined && <div class="row push">{actions}</div>}
       </div>
@@ -82,7 +83,7 @@ export function Tabs({ label, tabs }: { label: string; tabs: readonly Tab[] }): 
       {tabs.map((tab) => (
         <a key={tab.label} href={tab.href} aria-current={tab.isCurrent ? "page" : undefined}>
           {tab.label}
-          {tab.count !== undefined && <span class="tab-count number">{tab.count}</span>}
+          {tab.count !== undefined && <span class="tab-count number">{exact(tab.count)}</span>}
         </a>
       ))}
     </nav>

@@ -2,9 +2,8 @@
 import "./values.css";
 import { ArrowRightLeft, CircleSlash, CircleX, TriangleAlert } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
-import { printable } from "#base/printable.ts";
 import type { Health } from "../../api/cluster-state.ts";
-import { bytesParts, countParts, durationText, exact } from "../../api/format.ts";
+import { bytesParts, countParts, durationText, exact, nameText } from "../../api/format.ts";
 import { clockTick, timeText, zoneName } from "../lib/time.ts";
 
 export const Unknown = (): VNode => (
@@ -15,7 +14,7 @@ export const Unknown = (): VNode => (
 
 /** Text that a user or client chose, such as a group id. Control characters are shown as escapes. */
 export function Name({ text, href }: { text: string; href?: string }): VNode {
-  const shown = text === "" ? '""' : printable(text);
+  const shown = nameText(text);
   const name = <bdi title={shown.length > 24 ? shown.slice(0, 1000) : undefined}>{shown}</bdi>;
   return href === undefined ? name : <a href={href}>{name}</a>;
 }

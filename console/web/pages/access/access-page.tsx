@@ -7,7 +7,7 @@ import { matcherFor } from "../../lib/filter.ts";
 import { parameter, setParameters } from "../../lib/location.ts";
 import { paths } from "../../lib/paths.ts";
 import { currentSession, whyBlocked } from "../../lib/session.ts";
-import { useRefreshed } from "../../lib/use-refreshed.ts";
+import { useCall } from "../../lib/use-call.ts";
 import { FilterInput } from "../../ui/fields.tsx";
 import { Page } from "../../ui/page.tsx";
 import { Badge } from "../../ui/values.tsx";
@@ -19,9 +19,9 @@ const REFRESH_MS = 5000;
 
 /** Users, ACLs and quotas: all of them, or with `?user=PRINCIPAL` those that apply to one principal. */
 export function AccessPage(): VNode {
-  const users = useRefreshed("access.users", {}, REFRESH_MS);
-  const acls = useRefreshed("access.acls", {}, REFRESH_MS);
-  const quotas = useRefreshed("access.quotas", {}, REFRESH_MS);
+  const users = useCall("access.users", {}, { refreshMs: REFRESH_MS });
+  const acls = useCall("access.acls", {}, { refreshMs: REFRESH_MS });
+  const quotas = useCall("access.quotas", {}, { refreshMs: REFRESH_MS });
   const [principal, query] = [parameter("user"), parameter("q") ?? ""];
   const principals: readonly PrincipalRow[] = useMemo(
     () => principalRows({ users: users.data, acls: acls.data?.acls ?? null, quotas: quotas.data }),

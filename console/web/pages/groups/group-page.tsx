@@ -11,7 +11,7 @@ import { cluster } from "../../lib/cluster.ts";
 import { paths } from "../../lib/paths.ts";
 import { currentSession, whyBlocked } from "../../lib/session.ts";
 import { timeText, zoneName } from "../../lib/time.ts";
-import { useRefreshed } from "../../lib/use-refreshed.ts";
+import { useCall } from "../../lib/use-call.ts";
 import { Button } from "../../ui/button.tsx";
 import { Facts, Page } from "../../ui/page.tsx";
 import { Empty, Loaded, Notice, ProblemNotice } from "../../ui/states.tsx";
@@ -144,7 +144,7 @@ function Actions({ group, open }: PartProps): VNode {
 }
 
 function Group({ id }: { id: string }): VNode {
-  const loaded = useRefreshed("groups.describe", { id }, REFRESH_MS);
+  const loaded = useCall("groups.describe", { id }, { refreshMs: REFRESH_MS });
   const [dialog, setDialog] = useState<OpenDialog | null>(null);
   const isGone = loaded.problem?.kind === "not-found";
   const group = isGone ? null : loaded.data;

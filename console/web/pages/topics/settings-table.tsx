@@ -9,7 +9,7 @@ import { cluster, topicNamed } from "../../lib/cluster.ts";
 import { matcherFor } from "../../lib/filter.ts";
 import { parameter, setParameters } from "../../lib/location.ts";
 import { whyBlocked } from "../../lib/session.ts";
-import { useRefreshed } from "../../lib/use-refreshed.ts";
+import { useCall } from "../../lib/use-call.ts";
 import { Button } from "../../ui/button.tsx";
 import { FilterInput } from "../../ui/fields.tsx";
 import { Section } from "../../ui/page.tsx";
@@ -94,7 +94,7 @@ interface SettingsTableProps {
 
 /** The settings of a topic or a broker, changed ones first, with buttons to edit and reset them. */
 export function SettingsTable({ resource, aside }: SettingsTableProps): VNode {
-  const loaded = useRefreshed("settings.describe", { resource }, REFRESH_MS);
+  const loaded = useCall("settings.describe", { resource }, { refreshMs: REFRESH_MS });
   const [edit, setEdit] = useState<SettingEdit | null>(null);
   const topic = resource.kind === "topic" ? topicNamed(resource.name) : undefined;
   const blocked =
