@@ -6,7 +6,7 @@ import { incrementalAlterConfigs } from "../../broker/wire/apis/44-incremental-a
 import { alterPartitionReassignments } from "../../broker/wire/apis/45-alter-partition-reassignments.ts";
 import { listPartitionReassignments } from "../../broker/wire/apis/46-list-partition-reassignments.ts";
 import type { AdminClient } from "./admin-client.ts";
-import { denialText } from "../errors.ts";
+import { denialText, KafkaError } from "../errors.ts";
 import { byTopic, byTopicAndNumber, type TopicPartition, topicPartitionKey } from "../topic-partition.ts";
 
 /** A broker that may be given replicas. */
@@ -96,9 +96,13 @@ export class ReassignAdmin {
     return found.sort(byTopicAndNumber);
   }
 
-  /** What is under way, with what is still to be copied. */
+  /** The reassignments in progress, with the bytes left to copy. */
   async progress(): Promise<Progressing[]> {
-    const moving = await this.inProgress();
+    return this.progressOf(await this.inProgress());
+  }
+
+  /** The client must be allowed to describe the topics of `moving`. */
+  async progressOf(moving: readonly Reassignment[]): Promise<Progressing[]> {
     if (moving.length === 0) return [];
     const { topics } = await this.#client.cluster([...byTopic(moving).keys()]);
     const sizes = await this.#sizes(moving);
@@ -159,7 +163,9 @@ export class ReassignAdmin {
         : [...byTopic(places)].map(([topic, of]) => ({ topic, partitions: of.map(({ partition }) => partition) }));
     const request = { electionType: PREFERRED_ELECTION, topicPartitions: topics, timeoutMs: TIMEOUT_MS };
     const { errorCode, replicaElectionResults } = await this.#client.requestUnchecked(electLeaders, request);
-    if (errorCode !== 0) throw new TidemarkError("REFUSED", refusalOf(errorCode, null) ?? "");
+    if (errorCode !== 0) {
+      throw new TidemarkError("REFUSED", refusalOf(errorCode, null) ?? "", { cause: new KafkaError(errorCode) });
+    }
     return replicaElectionResults.flatMap(({ topic, partitionResult }) =>
       partitionResult
         .filter((one) => one.errorCode !== kafkaErrors.ELECTION_NOT_NEEDED)
