@@ -48,6 +48,8 @@ export class ClusterPoller {
   #operations: ClusterState["operations"] = null;
   #hasDamage = false;
   #rounds = 0;
+  /** The client opens no further connections, although those that it has may still work. */
+  #isRefused = false;
 
   /** @param access  Is called for each new client, because credentials may be renewed. */
   constructor(access: () => PollerAccess, bootstrap: readonly string[], clock: Clock) {
@@ -79,6 +81,7 @@ export class ClusterPoller {
   disconnect(): void {
     this.#kafka?.close();
     this.#kafka = null;
+    this.#isRefused = false;
   }
 
   /**
@@ -86,6 +89,7 @@ export class ClusterPoller {
    * @param also  Further requests for the same broker, whose result is returned.
    */
   async pollMetadata<T>(also: (connection: Connection) => Promise<T>): Promise<T> {
+    if (this.#isRefused) this.disconnect();
     const kafka = (this.#kafka ??= new KafkaClient(this.#access(), CLIENT_OPTIONS));
     const asked = this.#selector.ask(async (address) => {
       const connection = await kafka.connection(address, "metadata");
@@ -139,7 +143,13 @@ export class ClusterPoller {
   async measure(): Promise<boolean> {
     const kafka = this.#kafka;
     if (kafka === null) return false;
-    const ask: Ask = (broker, lane, requests) => kafka.connection(broker, lane).then(requests).catch(asUnknown);
+    let isRefused = false;
+    const refused = (error: unknown): null => {
+      isRefused ||= isTidemarkError(error);
+      return asUnknown(error);
+    };
+    const ask: Ask = (broker, lane, requests) =>
+      kafka.connection(broker, lane).then((connection) => requests(connection).catch(asUnknown), refused);
     const live = this.#brokers.filter(({ isAlive }) => isAlive);
     const nowMs = this.#clock.monotonic();
     const [listings] = await Promise.all([
@@ -150,6 +160,7 @@ export class ClusterPoller {
       this.#checkView(ask, live),
     ]);
     if (this.#kafka !== kafka) return false;
+    this.#isRefused = isRefused;
     const readings = listings.flatMap((listing) => listing ?? []);
     const isComplete = !listings.includes(null);
     this.groups.apply(readings, { topics: this.#topics, isComplete, nowMs: this.#clock.monotonic() });

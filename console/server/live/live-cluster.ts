@@ -7,6 +7,7 @@ import { reasonOf } from "../../../client/errors.ts";
 import type { ClusterState } from "../../api/cluster-state.ts";
 import { EMPTY_CLUSTER, updateBetween } from "../../api/cluster-update.ts";
 import type { LiveEvent } from "../../api/live.ts";
+import { isAuthenticationFailure } from "../http/problems.ts";
 import { ClusterPoller, type PollerAccess } from "./cluster-poller.ts";
 import { HISTORY_MS, SAMPLE_INTERVAL_MS, sampleOf, withGapsFilled, withSample } from "./history.ts";
 import { observedEvents } from "./observed-changes.ts";
@@ -24,7 +25,7 @@ interface LiveClusterOptions {
 const METADATA_INTERVAL_MS = 1000;
 /** A rate takes two rounds, so the second round comes early. */
 const SECOND_ROUND_MS = 2000;
-/** After an error that a retry is unlikely to fix, such as rejected credentials. */
+/** After an error that a retry is unlikely to fix, such as a listener with other TLS settings. */
 const PERMANENT_RETRY_MS = 10_000;
 /** How long a refresh waits for a broker that does not respond. */
 const REFRESH_MS_MAX = 2000;
@@ -37,6 +38,8 @@ interface Run {
   /** The state has a result of this run, so it may be sent. */
   hasPolled: boolean;
   rounds: number;
+  /** A broker has rejected the credentials, which ends every stream. */
+  rejection: unknown;
 }
 
 /** The cluster state of one viewer. It polls the brokers once for all of the viewer's pages, and only for them. */
@@ -59,7 +62,10 @@ export class LiveCluster {
     this.#poller = new ClusterPoller(() => options.access, options.access.brokers, options.clock);
   }
 
-  /** Sends a snapshot and then differences until `signal` aborts. A slow receiver gets fewer, larger differences. */
+  /**
+   * Sends a snapshot and then differences until `signal` aborts. A slow receiver gets fewer, larger differences.
+   * @throws TidemarkError REFUSED if a broker rejects the credentials.
+   */
   async follow(send: (event: LiveEvent) => Promise<void>, signal: AbortSignal): Promise<void> {
     let changed = Promise.withResolvers<void>();
     const listener = (): void => changed.resolve();
@@ -69,6 +75,7 @@ export class LiveCluster {
       let sent = EMPTY_CLUSTER;
       while (!signal.aborted && !this.#isClosed) {
         const run = this.#run ?? this.#start();
+        if (run.rejection !== null) throw run.rejection;
         changed = Promise.withResolvers<void>();
         if (!run.hasPolled || sent === this.#state) await changed.promise;
         else {
@@ -98,7 +105,7 @@ export class LiveCluster {
   }
 
   #start(): Run {
-    this.#run = { timers: new Map(), hasPolled: false, rounds: 0 };
+    this.#run = { timers: new Map(), hasPolled: false, rounds: 0, rejection: null };
     void this.#metadataTask.run();
     return this.#run;
   }
@@ -132,6 +139,7 @@ export class LiveCluster {
       if (!run.timers.has("measurement")) this.#schedule(run, "measurement", 0);
     } catch (error) {
       if (this.#run !== run) return;
+      if (isAuthenticationFailure(error)) run.rejection = error;
       if (isTidemarkError(error) && !error.isRetriable) intervalMs = PERMANENT_RETRY_MS;
       const unreachable = `no broker responds: ${reasonOf(error)}; is the cluster running?`;
       this.#publish({ failure: isTidemarkError(error) ? error.message : unreachable });
