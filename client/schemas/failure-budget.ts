@@ -5,6 +5,8 @@ const BUDGET_MS = 2000;
 const REFILL_SHARE = 0.1;
 /** A fast failure counts as this long, which limits the rate of requests too. */
 const COST_MIN_MS = 50;
+/** Requests that time out together must not add up to an hour without any request. */
+const DEBT_MS_MAX = 5000;
 
 /**
  * Limits the time that is spent on schemas that cannot be loaded. Without it, a registry that hangs or binary records
@@ -29,7 +31,7 @@ export class FailureBudget {
 
   spend(elapsedMs: number, error: string): void {
     this.#refill();
-    this.#leftMs -= Math.max(COST_MIN_MS, elapsedMs);
+    this.#leftMs = Math.max(-DEBT_MS_MAX, this.#leftMs - Math.max(COST_MIN_MS, elapsedMs));
     this.#lastError = error;
   }
 

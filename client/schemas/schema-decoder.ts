@@ -6,14 +6,14 @@ import type { CompiledSchema, SchemaTexts } from "./compiled-schema.ts";
 import type { Decoding, SchemaFormat } from "./decoding.ts";
 import { FailureBudget } from "./failure-budget.ts";
 import { compileJsonSchema } from "./json-schema.ts";
-import { MEBIBYTE, RECORD_BYTES_MAX, reject } from "./limits.ts";
+import { MEBIBYTE, RECORD_BYTES_MAX, reject, SCHEMA_BYTES_MAX } from "./limits.ts";
 import { compileProtobuf } from "./protobuf/protobuf-decoder.ts";
 import { fetchSchema, type RegisteredSchema } from "./registry-client.ts";
 import type { RegistrySettings } from "./registry-settings.ts";
 import { type Framed, framingOf, type RecordBytes, type RecordPart } from "./wire-format.ts";
 
-/** Measured in the length of the schemas' texts. */
-const CACHE_WEIGHT_MAX = 8 * MEBIBYTE;
+/** Measured in the length of the schemas' texts. The largest schemas of a key and of a value fit together. */
+const CACHE_WEIGHT_MAX = 2 * SCHEMA_BYTES_MAX + MEBIBYTE;
 const ENTRY_WEIGHT_MIN = 2048;
 const RETRY_AFTER_MS = 10_000;
 const ERROR_LENGTH_MAX = 400;
