@@ -1,10 +1,10 @@
-import type { PartitionFetch } from "../../../client/consumer/fetch-request.ts";
+import type { PartitionFetch, PartitionResponse } from "../../../client/consumer/fetch-request.ts";
 import { EARLIEST, LATEST } from "../../../client/topic-metadata.ts";
 import type { Extent, RecordQuery, ScanProgress } from "../../api/records.ts";
 import type { RequestContext } from "../route.ts";
 import { offsetsText, rangesOf } from "./extent-ranges.ts";
 import { PartitionScan } from "./partition-scan.ts";
-import { FETCH_BYTES_MAX, type Fetched, failureTexts, RETRY_BUDGET_MS, RETRY_MS, TopicSource } from "./topic-source.ts";
+import { FETCH_BYTES_MAX, failureTexts, RETRY_BUDGET_MS, RETRY_MS, TopicSource } from "./topic-source.ts";
 import { FindingsCollector, WindowScanner } from "./window-scanner.ts";
 import type { ScanSettings, Step, Window } from "./worker/jobs.ts";
 
@@ -50,7 +50,7 @@ class TopicScan {
   /** The partitions that have offsets left, and have not been given up. */
   readonly #scans: Map<number, PartitionScan>;
   readonly #changed: Set<PartitionScan>;
-  readonly #failures = new Map<number, { readonly sinceMs: number; reason: string }>();
+  readonly #failures = new Map<number, { sinceMs: number; isFinal: boolean; reason: string }>();
   readonly #emptyResponses = new Map<number, number>();
   readonly #findings = new FindingsCollector();
   #matches: Match[] = [];
@@ -143,8 +143,7 @@ class TopicScan {
     const progress = await Promise.all(Array.from(byLeader.values(), (scans) => this.#fetchAndScan(scans)));
     if (!progress.includes(true)) await this.#source.pause(RETRY_MS);
     if (this.#failures.size === 0) return;
-    const nowMs = performance.now();
-    const givenUp = [...this.#failures].filter(([, { sinceMs }]) => nowMs - sinceMs > RETRY_BUDGET_MS);
+    const givenUp = [...this.#failures].filter(([, { isFinal }]) => isFinal);
     this.#findings.addNotes(failureTexts(givenUp.map(([partition, { reason }]) => [partition, reason] as const)));
     for (const [partition] of givenUp) {
       this.#scans.delete(partition);
@@ -163,12 +162,28 @@ class TopicScan {
       from.push(nextFetch);
     }
     const fetched = await this.#source.fetch(from);
-    const hasBatches = fetched.some((one) => one.kind === "response" && one.response.batches.length > 0);
     const matchesMax =
       this.#request.limit === null
         ? Number.POSITIVE_INFINITY
         : Math.min(this.#wanted, Math.ceil(QUEUED_MATCHES_MAX / this.#scans.size));
-    const windows = fetched.flatMap((one) => this.#windowsOf(one, hasBatches)).map((one) => ({ ...one, matchesMax }));
+    const windows: (Window & { matchesMax: number })[] = [];
+    const empty: PartitionResponse[] = [];
+    let hasBatches = false;
+    for (const one of fetched) {
+      if (one.kind === "failed") this.#fail(one.partition, one.reason);
+      const scan = this.#scans.get(one.partition);
+      if (one.kind !== "response" || scan === undefined) continue;
+      const window = scan.onResponse(one.response);
+      if (window === "empty") empty.push(one.response);
+      else {
+        hasBatches = true;
+        this.#failures.delete(one.partition);
+        this.#emptyResponses.delete(one.partition);
+        if (window !== "partial") windows.push({ ...window, matchesMax });
+      }
+    }
+    // Otherwise other partitions have filled the response.
+    if (!hasBatches) for (const response of empty) this.#onEmpty(response);
     await this.#confine(fetched.filter(({ kind }) => kind === "out-of-range").map(({ partition }) => partition));
     await this.#scanner.scan(windows, async (stepsByPartition) => {
       for (const [partition, steps] of stepsByPartition) this.#scans.get(partition)?.onScanned(steps);
@@ -178,30 +193,15 @@ class TopicScan {
     return hasBatches;
   }
 
-  #windowsOf(fetched: Fetched, hasBatches: boolean): Window[] {
-    const { partition } = fetched;
-    const scan = this.#scans.get(partition);
-    if (fetched.kind === "failed") this.#fail(partition, fetched.reason);
-    if (scan === undefined || fetched.kind !== "response") return [];
-    const { response } = fetched;
-    const window = scan.onResponse(response);
-    if (window !== "empty") {
-      this.#failures.delete(partition);
-      this.#emptyResponses.delete(partition);
-      return window === "partial" ? [] : [window];
-    }
-    // Other partitions have filled the response.
-    if (hasBatches) return [];
-    if (response.visibleEnd < scan.remaining.to) {
-      this.#fail(partition, `its log now ends at offset ${response.visibleEnd}`);
-      return [];
-    }
-    this.#emptyResponses.set(partition, (this.#emptyResponses.get(partition) ?? 0) + 1);
-    if (this.#emptyResponses.get(partition)! < EMPTY_RESPONSES_MAX) return [];
-    this.#findings.addNotes([`the leader returned no records for ${offsetsText(scan.skipEmptyEnd())}`]);
+  #onEmpty({ partition, batches, visibleEnd }: PartitionResponse): void {
+    const scan = this.#scans.get(partition)!;
+    if (batches.length > 0) return this.#fail(partition, `the batch at offset ${scan.nextFetch.offset} is incomplete`);
+    if (visibleEnd < scan.remaining.to) return this.#fail(partition, `its log now ends at offset ${visibleEnd}`);
     this.#failures.delete(partition);
+    this.#emptyResponses.set(partition, (this.#emptyResponses.get(partition) ?? 0) + 1);
+    if (this.#emptyResponses.get(partition)! < EMPTY_RESPONSES_MAX) return;
+    this.#findings.addNotes([`the leader returned no records for ${offsetsText(scan.skipEmptyEnd())}`]);
     this.#changed.add(scan);
-    return [];
   }
 
   /** Retention, DeleteRecords or an unclean election has removed offsets since the scan began. */
@@ -218,6 +218,8 @@ class TopicScan {
   }
 
   #fail(partition: number, reason: string): void {
-    this.#failures.set(partition, { sinceMs: this.#failures.get(partition)?.sinceMs ?? performance.now(), reason });
+    const nowMs = performance.now();
+    const sinceMs = this.#failures.get(partition)?.sinceMs ?? nowMs;
+    this.#failures.set(partition, { sinceMs, isFinal: nowMs - sinceMs > RETRY_BUDGET_MS, reason });
   }
 }

@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import type { RegistrySettings } from "../../../client/schemas/registry-settings.ts";
 import { ProblemError } from "../../api/problem.ts";
-import type { Job, Reply, ResultOf, WorkerSetup } from "./worker/jobs.ts";
+import { type Job, LOADING, type Reply, type ResultOf, type WorkerSetup } from "./worker/jobs.ts";
 
 /** Two workers evaluate CEL about as fast as the console fetches, and one that is stuck leaves the other. */
 const WORKERS_MAX = 2;
@@ -22,7 +22,7 @@ interface Task {
 /** One worker, which runs one job at a time. */
 class Thread {
   readonly #worker: Worker;
-  readonly #position = new Float64Array(new SharedArrayBuffer(16)).fill(-1);
+  readonly #position = new Float64Array(new SharedArrayBuffer(16)).fill(LOADING);
   readonly #onFree: () => void;
   #task: Task | null = null;
   /** Watches the current job, or ends the idle worker. */
@@ -54,8 +54,7 @@ class Thread {
     let firstCpuMs: number | null = null;
     const checkCpu = ({ user, system }: NodeJS.CpuUsage): void => {
       const cpuMs = (user + system) / 1000;
-      // Until it has reached a record, a new worker is loading its code.
-      if (this.#position[0] === -1) return;
+      if (this.#position[0] === LOADING) return;
       firstCpuMs ??= cpuMs;
       if (this.#task !== task || cpuMs - firstCpuMs < JOB_CPU_MS_MAX) return;
       this.end(this.#overrun(`${JOB_CPU_MS_MAX / 1000} s of CPU time`));
@@ -90,9 +89,9 @@ class Thread {
   }
 
   #overrun(limit: string): ProblemError {
-    const [partition, offset] = this.#position;
+    const [partition = LOADING, offset] = this.#position;
     const job = this.#task?.job;
-    const where = partition === -1 ? "" : ` at offset ${offset} of partition ${partition}`;
+    const where = partition < 0 ? "" : ` at offset ${offset} of partition ${partition}`;
     const message =
       job?.kind === "scan" && job.filter !== null
         ? `the filter was stopped${where}, because it needed more than ${limit}; simplify the filter`

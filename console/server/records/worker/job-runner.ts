@@ -1,7 +1,7 @@
 import type { RecordFilter } from "../../../api/records.ts";
 import { Decoder } from "./decoder.ts";
 import type { Filter } from "./filter.ts";
-import type { Job, ResultOf, WorkerSetup } from "./jobs.ts";
+import { COMPILING, type Job, LOADING, type ResultOf, type WorkerSetup } from "./jobs.ts";
 import { copyOf, detailOf, recordOf } from "./one-record.ts";
 import { scanSlice } from "./scan.ts";
 import { TextFilter } from "./text-filter.ts";
@@ -28,7 +28,7 @@ export class JobRunner {
 
   async #resultOf(job: Job): Promise<unknown> {
     if (job.kind === "scan") {
-      this.#position.fill(-1);
+      this.#position[0] = LOADING;
       const filter = job.filter === null ? null : await this.#compiled(job.filter);
       return scanSlice(job, { filter, decoder: this.#decoder, position: this.#position });
     }
@@ -44,7 +44,9 @@ export class JobRunner {
     const known = this.#filters.get(key);
     if (known !== undefined) return known;
     // Most searches are for text, and need not wait for CEL's code.
-    const filter = kind === "text" ? new TextFilter(source) : (await import("./cel-filter.ts")).celFilter(source);
+    const celFilter = kind === "cel" ? (await import("./cel-filter.ts")).celFilter : null;
+    this.#position[0] = COMPILING;
+    const filter = celFilter?.(source) ?? new TextFilter(source);
     if (this.#filters.size === FILTERS_MAX) this.#filters.delete(this.#filters.keys().next().value!);
     this.#filters.set(key, filter);
     return filter;

@@ -4,6 +4,9 @@ import type { RegistrySettings } from "../../../../client/schemas/registry-setti
 import type { Problem } from "../../../api/problem.ts";
 import type { FieldPath, OffsetRange, RecordDetail, RecordFilter, RecordRow, Tally } from "../../../api/records.ts";
 
+/** In place of a partition in `position`, before a worker has reached a record. */
+export const [LOADING, COMPILING] = [-1, -2];
+
 export interface WorkerSetup {
   readonly registry: RegistrySettings | null;
   /** Shared memory with the partition and the offset that the worker is at, to explain why it was terminated. */

@@ -22,12 +22,13 @@ export class TextFilter implements Filter {
 
   constructor(text: string) {
     const pieces = text.match(PIECES) ?? [];
-    const patternOf = (forms: (piece: string) => string[]): RegExp =>
-      new RegExp(
-        pieces
-          .map((piece, at) => (piece.startsWith(":") && pieces[at - 1] === '"' ? ": ?" : anyOf(forms(piece))))
-          .join(""),
+    const patternOf = (forms: (piece: string) => string[]): RegExp => {
+      // The panel shows JSON with a space after each colon, and most records are stored without.
+      const patterns = pieces.map((piece, at) =>
+        piece.startsWith(":") && pieces[at - 1] === '"' ? `${anyOf(forms(":"))} ?` : anyOf(forms(piece)),
       );
+      return new RegExp(patterns.join(""));
+    };
     this.#plain = patternOf(plainForms);
     this.#escaped = patternOf(escapedForms);
     const hasShortEscape = pieces.some((piece) => /^["/\\]/.test(piece) || Object.hasOwn(SHORT_ESCAPES, piece));
