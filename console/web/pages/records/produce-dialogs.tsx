@@ -1,0 +1,184 @@
+import { Plus, X } from "lucide-preact";
+import type { VNode } from "preact";
+import { useId, useState } from "preact/hooks";
+import type { InputOf } from "../../../api/api.ts";
+import type { RecordPosition, TypedBytes } from "../../../api/records.ts";
+import { cluster } from "../../lib/cluster.ts";
+import { call } from "../../lib/server.ts";
+import { currentSession } from "../../lib/session.ts";
+import { Button } from "../../ui/button.tsx";
+import { FormDialog } from "../../ui/dialog.tsx";
+import { Field, Segmented, TextField } from "../../ui/fields.tsx";
+import { showDone } from "../../ui/toast-store.ts";
+import { produceCommand, resendCommand } from "./commands.ts";
+import { integerOf } from "./view.ts";
+
+interface WriteDialogProps {
+  readonly onClose: () => void;
+  readonly onWritten: (topic: string) => void;
+}
+
+interface Draft {
+  readonly encoding: TypedBytes["encoding"] | "null";
+  readonly text: string;
+}
+
+type Headers = InputOf<"records.produce">["headers"];
+
+const ENCODINGS = [
+  ["utf8", "Text"],
+  ["hex", "Hex"],
+  ["base64", "Base64"],
+  ["null", "Null"],
+] as const;
+const SUGGESTED_TOPICS_MAX = 100;
+/** Nobody pastes a longer command. */
+const COMMAND_LENGTH_MAX = 4000;
+
+function finish({ onClose, onWritten }: WriteDialogProps, topic: string, { partition, offset }: RecordPosition): void {
+  showDone(`Wrote offset ${offset} of partition ${partition} in ${topic}`);
+  onClose();
+  onWritten(topic);
+}
+
+const isPartition = (text: string): boolean => text.trim() === "" || integerOf(text.trim()) !== null;
+
+function PartitionField({ value, onChange }: { value: string; onChange: (value: string) => void }): VNode {
+  const hint = isPartition(value) ? "Empty: chosen by the key, as Kafka's producer does." : "Must be a number.";
+  return <TextField label="Partition" value={value} onChange={onChange} hint={hint} isNumeric />;
+}
+
+function BytesField(props: { name: "Key" | "Value"; draft: Draft; onChange: (draft: Draft) => void }): VNode {
+  const { name, draft, onChange } = props;
+  const id = useId();
+  const isNull = draft.encoding === "null";
+  return (
+    <div class="field">
+      <textarea
+        id={id}
+        rows={name === "Key" ? 1 : 6}
+        value={isNull ? "" : draft.text}
+        placeholder={isNull ? (name === "Key" ? "No key" : "Null: a tombstone in a compacted topic") : undefined}
+        spellcheck={false}
+        onInput={(event) => onChange({ encoding: isNull ? "utf8" : draft.encoding, text: event.currentTarget.value })}
+      />
+      <div class="row produce-label">
+        <label for={id}>{name}</label>
+        <Segmented
+          label={`Encoding of the ${name.toLowerCase()}`}
+          value={draft.encoding}
+          options={ENCODINGS}
+          onChange={(encoding) => onChange({ ...draft, encoding })}
+        />
+      </div>
+    </div>
+  );
+}
+
+function HeaderFields({ headers, onChange }: { headers: Headers; onChange: (headers: Headers) => void }): VNode {
+  const input = (at: number, field: "name" | "value"): VNode => (
+    <input
+      type="text"
+      aria-label={`Header ${at + 1} ${field}`}
+      placeholder={field}
+      value={headers[at]![field]}
+      autocomplete="off"
+      spellcheck={false}
+      onInput={(event) => onChange(headers.with(at, { ...headers[at]!, [field]: event.currentTarget.value }))}
+    />
+  );
+  return (
+    <>
+      {headers.map((_, at) => (
+        <div key={at} class="produce-header">
+          {input(at, "name")}
+          {input(at, "value")}
+          <Button kind="quiet" icon={X} label={`Remove header ${at + 1}`} onClick={() => onChange(headers.toSpliced(at, 1))} />
+        </div>
+      ))}
+      <div>
+        <Button icon={Plus} onClick={() => onChange([...headers, { name: "", value: "" }])}>
+          Add header
+        </Button>
+      </div>
+    </>
+  );
+}
+
+const typedBytes = ({ encoding, text }: Draft): TypedBytes | null => (encoding === "null" ? null : { encoding, text });
+
+export function ProduceDialog(props: WriteDialogProps & { topic: string }): VNode {
+  const { topic } = props;
+  const [key, setKey] = useState<Draft>({ encoding: "null", text: "" });
+  const [value, setValue] = useState<Draft>({ encoding: "utf8", text: "" });
+  const [headers, setHeaders] = useState<Headers>([]);
+  const [partition, setPartition] = useState("");
+  const record = {
+    topic,
+    partition: integerOf(partition.trim()),
+    key: typedBytes(key),
+    value: typedBytes(value),
+    headers: headers.filter((header) => header.name !== "" || header.value !== ""),
+  };
+  const isShort = key.text.length + value.text.length <= COMMAND_LENGTH_MAX;
+  // An empty key is rarely meant: all such records would go to one partition.
+  const editKey = (next: Draft): void => setKey(next.text === "" && key.text !== "" ? { ...next, encoding: "null" } : next);
+  return (
+    <FormDialog
+      title={`Produce to ${topic}`}
+      submitLabel="Produce"
+      command={isShort ? produceCommand(record, currentSession().commandOptions) : null}
+      canSubmit={isPartition(partition)}
+      onClose={props.onClose}
+      onSubmit={async () => finish(props, topic, await call("records.produce", record))}
+    >
+      <BytesField name="Key" draft={key} onChange={editKey} />
+      <BytesField name="Value" draft={value} onChange={setValue} />
+      <HeaderFields headers={headers} onChange={setHeaders} />
+      <PartitionField value={partition} onChange={setPartition} />
+    </FormDialog>
+  );
+}
+
+export function ResendDialog(props: WriteDialogProps & { from: InputOf<"records.resend">["from"] }): VNode {
+  const { from } = props;
+  const [typed, setTyped] = useState(from.topic);
+  const [partition, setPartition] = useState("");
+  const listId = useId();
+  const to = { topic: typed.trim(), partition: integerOf(partition.trim()) };
+  const isComplete = to.topic !== "" && isPartition(partition);
+  const suggested = (cluster.value?.topics ?? [])
+    .filter(({ name, isInternal }) => !isInternal && name.includes(to.topic === from.topic ? "" : to.topic))
+    .slice(0, SUGGESTED_TOPICS_MAX);
+  return (
+    <FormDialog
+      title={`Resend offset ${from.offset} of partition ${from.partition}`}
+      submitLabel="Resend"
+      command={isComplete ? resendCommand({ from, to }, currentSession().commandOptions) : null}
+      canSubmit={isComplete}
+      onClose={props.onClose}
+      onSubmit={async () => finish(props, to.topic, await call("records.resend", { from, to }))}
+    >
+      <p>Writes a new record with the same key, value and headers, byte for byte, and the current time.</p>
+      <Field label="Topic">
+        {(control) => (
+          <input
+            {...control}
+            type="text"
+            list={listId}
+            value={typed}
+            autocomplete="off"
+            spellcheck={false}
+            onInput={(event) => setTyped(event.currentTarget.value)}
+          />
+        )}
+      </Field>
+      <datalist id={listId}>
+        {suggested.map(({ name }) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+      <PartitionField value={partition} onChange={setPartition} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,167 @@
+import "../../ui/data-table.css";
+import { ArrowUp, X } from "lucide-preact";
+import type { VNode } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { printable } from "#base/printable.ts";
+import { counted } from "../../../api/format.ts";
+import type { FieldPath, RecordPosition, RecordRow } from "../../../api/records.ts";
+import { setParameters, withParameters } from "../../lib/location.ts";
+import { zoneName } from "../../lib/time.ts";
+import { useVirtualRows } from "../../lib/use-virtual-rows.ts";
+import { Button } from "../../ui/button.tsx";
+import { Time } from "../../ui/values.tsx";
+import { celPath } from "./cel-text.ts";
+import { FieldPreview, Marked } from "./field-preview.tsx";
+import type { RecordFeed } from "./record-feed.ts";
+import { columnsParameter, positionText, type View } from "./view.ts";
+
+const FIXED_COLUMNS = 5;
+
+export const markedText = ({ query: { filter } }: View): string | null =>
+  filter?.kind === "text" ? printable(filter.source) : null;
+
+function Head({ columns }: { columns: readonly FieldPath[] }): VNode {
+  const remove = (at: number): void => setParameters({ columns: columnsParameter(columns.toSpliced(at, 1)) });
+  return (
+    <thead>
+      <tr aria-rowindex={1}>
+        <th scope="col" class="records-time">{`Time (${zoneName()})`}</th>
+        <th scope="col" class="numeric records-partition">
+          Partition
+        </th>
+        <th scope="col" class="numeric records-offset">
+          Offset
+        </th>
+        <th scope="col" class="records-key">
+          Key
+        </th>
+        {columns.map((path, at) => {
+          const name = printable(celPath(path));
+          return (
+            <th key={name} scope="col" class="records-column" title={name}>
+              <div>
+                <span>{name.replace(/^value\./, "")}</span>
+                <button type="button" aria-label={`Remove the column ${name}`} onClick={() => remove(at)}>
+                  <X size={12} aria-hidden="true" />
+                </button>
+              </div>
+            </th>
+          );
+        })}
+        <th scope="col">Value</th>
+      </tr>
+    </thead>
+  );
+}
+
+function Row(props: { row: RecordRow; index: number; isOpen: boolean; marked: string | null }): VNode {
+  const { row, marked } = props;
+  return (
+    <tr aria-rowindex={props.index + 2} aria-current={props.isOpen || undefined} data-record={positionText(row)}>
+      <td class="records-time muted">
+        <Time atMs={row.timestampMs < 0 ? null : row.timestampMs} hasMs hasZone={false} />
+      </td>
+      <td class="numeric records-partition">{row.partition}</td>
+      <td class="numeric">
+        <a href={withParameters({ record: positionText(row) })}>{row.offset}</a>
+      </td>
+      <td>
+        <FieldPreview field={row.key} marked={marked} />
+      </td>
+      {row.cells.map((cell, at) => (
+        <td key={at} class="mono">
+          <bdi>{cell !== null && <Marked text={printable(cell)} marked={marked} />}</bdi>
+        </td>
+      ))}
+      <td>
+        <FieldPreview field={row.value} marked={marked} />
+      </td>
+    </tr>
+  );
+}
+
+function Spacer({ heightPx, span }: { heightPx: number; span: number }): VNode | null {
+  if (heightPx === 0) return null;
+  return (
+    <tr class="spacer" aria-hidden="true">
+      <td colSpan={span} style={{ height: `${heightPx}px` }} />
+    </tr>
+  );
+}
+
+/** The arrow keys move between rows, and an open panel follows. */
+function moveFocus(event: KeyboardEvent, hasPanel: boolean): void {
+  const { key, target } = event;
+  if ((key !== "ArrowDown" && key !== "ArrowUp") || !(target instanceof Element)) return;
+  const row = target.closest("tbody tr");
+  const first = key === "ArrowDown" ? target.querySelector("[data-record]") : null;
+  const next = row === null ? first : key === "ArrowDown" ? row.nextElementSibling : row.previousElementSibling;
+  const link = next?.querySelector("a") ?? null;
+  if (link === null) return;
+  event.preventDefault();
+  link.focus();
+  if (hasPanel) setParameters({ record: next?.getAttribute("data-record") ?? null });
+}
+
+function openRow({ target }: MouseEvent): void {
+  if (!(target instanceof Element) || target.closest("a") !== null || getSelection()?.isCollapsed === false) return;
+  const link = target.closest("tbody tr")?.querySelector("a");
+  link?.focus({ preventScroll: true });
+  link?.click();
+}
+
+export function RecordList({ feed, open }: { feed: RecordFeed; open: RecordPosition | null }): VNode {
+  const { rows, view } = feed;
+  const scroller = useRef<HTMLDivElement | null>(null);
+  const { start, end, spaceBeforePx, spaceAfterPx } = useVirtualRows(scroller, rows.length);
+  const [isScrolled, setScrolled] = useState(false);
+  const isPaused = isScrolled || open !== null;
+  useLayoutEffect(() => feed.setPaused(isPaused), [feed, isPaused]);
+  useLayoutEffect(() => () => feed.setPaused(false), [feed]);
+  const wantsMore = isScrolled && end === rows.length && view.query.filter === null && feed.status === "limited";
+  useEffect(() => void (wantsMore && feed.continue()), [wantsMore, rows.length]);
+  const resume = (): void => {
+    scroller.current?.scrollTo({ top: 0 });
+    scroller.current?.focus();
+    setParameters({ record: null });
+  };
+  const [marked, span] = [markedText(view), FIXED_COLUMNS + view.columns.length];
+  return (
+    <div class="records-list" data-version={feed.version.value}>
+      {feed.live.held.length > 0 && (
+        <div class="records-held">
+          <Button kind="primary" icon={ArrowUp} onClick={resume}>
+            {`Paused: show ${counted(feed.live.held.length, "new record")}`}
+          </Button>
+        </div>
+      )}
+      <div
+        ref={scroller}
+        class="table-scroller"
+        role="group"
+        aria-label="Records"
+        tabIndex={0}
+        onKeyDown={(event) => moveFocus(event, open !== null)}
+        onScroll={(event) => setScrolled(event.currentTarget.scrollTop > 0)}
+      >
+        <table
+          class="table"
+          aria-label="Records"
+          aria-rowcount={rows.length + 1}
+          style={{ "--columns": view.columns.length }}
+          onClick={openRow}
+        >
+          <Head columns={view.columns} />
+          <tbody>
+            <Spacer heightPx={spaceBeforePx} span={span} />
+            {rows.slice(start, end).map((row, at) => {
+              const isOpen = row.partition === open?.partition && row.offset === open.offset;
+              return <Row key={positionText(row)} row={row} index={start + at} isOpen={isOpen} marked={marked} />;
+            })}
+            <Spacer heightPx={spaceAfterPx} span={span} />
+          </tbody>
+        </table>
+      </div>
+    </div>
+  );
+}

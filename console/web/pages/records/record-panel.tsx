@@ -1,0 +1,152 @@
+import { ChevronDown, ChevronUp, ListFilter, Send } from "lucide-preact";
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { exact } from "../../../api/format.ts";
+import { COLUMNS_MAX, type FieldPath, type RecordDetail, type RecordPosition } from "../../../api/records.ts";
+import { setParameters } from "../../lib/location.ts";
+import { paths } from "../../lib/paths.ts";
+import { whyBlocked } from "../../lib/session.ts";
+import { useCall } from "../../lib/use-call.ts";
+import { Button } from "../../ui/button.tsx";
+import { CopyButton } from "../../ui/code.tsx";
+import { SidePanel } from "../../ui/dialog.tsx";
+import { Facts } from "../../ui/page.tsx";
+import { Loading, Notice, ProblemNotice } from "../../ui/states.tsx";
+import { Name, Time } from "../../ui/values.tsx";
+import { celPath, celString, narrowed } from "./cel-text.ts";
+import { FieldPreview } from "./field-preview.tsx";
+import { FieldSection } from "./field-section.tsx";
+import type { FieldActions } from "./json-view.tsx";
+import { ResendDialog } from "./produce-dialogs.tsx";
+import { markedText } from "./record-list.tsx";
+import { columnsParameter, positionText, type View } from "./view.ts";
+
+const TRANSACTION_NOTES = {
+  aborted: "This record's transaction was aborted. Consumers with read_committed do not get it.",
+  pending: "A transaction is still open at or before this offset. Consumers with read_committed wait for its end.",
+} as const;
+
+function actionsFor(view: View): FieldActions {
+  const onColumn = (path: FieldPath): void => {
+    const others = view.columns.filter((column) => celPath(column) !== celPath(path));
+    setParameters({ columns: columnsParameter([...others, path]) });
+  };
+  return {
+    marked: markedText(view),
+    onFilter: (condition) =>
+      setParameters({ q: narrowed(view.query.filter, condition), cel: "1", record: null }, { isStep: true }),
+    onColumn: view.columns.length < COLUMNS_MAX ? onColumn : null,
+  };
+}
+
+function Headers({ record: { headers, headerCount }, actions }: { record: RecordDetail; actions: FieldActions }): VNode {
+  return (
+    <div class="record-field">
+      <div class="row">
+        <h3>Headers</h3>
+        {headerCount === 0 && <span class="muted">none</span>}
+        {headerCount > headers.length && <span class="muted">{`first ${headers.length} of ${exact(headerCount)}`}</span>}
+      </div>
+      {headers.length > 0 && (
+        <dl class="record-headers">
+          {headers.map(({ name, value }, at) => (
+            <div key={at}>
+              <dt>
+                <Name text={name} />
+              </dt>
+              <dd>
+                <span>
+                  <FieldPreview field={value} marked={actions.marked} />
+                </span>
+                {value.kind === "text" && !value.isTruncated && (
+                  <Button
+                    kind="quiet"
+                    icon={ListFilter}
+                    label="Filter by this header"
+                    onClick={() => actions.onFilter(`headers[${celString(name)}] == ${celString(value.text)}`)}
+                  />
+                )}
+              </dd>
+            </div>
+          ))}
+        </dl>
+      )}
+    </div>
+  );
+}
+
+function Details({ record, view }: { record: RecordDetail; view: View }): VNode {
+  const { partition, offset, timestampMs, transaction } = record;
+  const address = { topic: view.query.topic, partition, offset };
+  const actions = actionsFor(view);
+  const time = <Time atMs={timestampMs < 0 ? null : timestampMs} hasMs />;
+  return (
+    <>
+      {(transaction === "aborted" || transaction === "pending") && <Notice>{TRANSACTION_NOTES[transaction]}</Notice>}
+      <Facts
+        facts={[
+          [record.isLogAppendTime ? "Log append time" : "Create time", time],
+          ["Compression", record.compression],
+          ...(transaction === "committed" ? [["Transaction", "committed"] as const] : []),
+        ]}
+      />
+      <FieldSection field={record.key} part={{ ...address, part: "key" }} actions={actions} />
+      <FieldSection field={record.value} part={{ ...address, part: "value" }} actions={actions} />
+      <Headers record={record} actions={actions} />
+    </>
+  );
+}
+
+interface PanelProps {
+  readonly view: View;
+  readonly position: RecordPosition;
+  readonly rows: readonly RecordPosition[];
+  readonly onResent: (topic: string) => void;
+}
+
+export function RecordPanel({ view, position, rows, onResent }: PanelProps): VNode {
+  const address = { topic: view.query.topic, ...position };
+  const { data, problem, reload } = useCall("records.describe", address, { keepsData: true });
+  const [isResending, setResending] = useState(false);
+  const index = rows.findIndex(({ partition, offset }) => partition === position.partition && offset === position.offset);
+  const step = (by: number) => {
+    const row = index < 0 ? undefined : rows[index + by];
+    return { isDisabled: row === undefined, onClick: () => setParameters({ record: row ? positionText(row) : null }) };
+  };
+  const showInContext = (): void => {
+    const place = { start: "offset", at: String(position.offset), partitions: String(position.partition) };
+    setParameters({ ...place, q: null, live: null, ...(problem === null ? {} : { record: null }) }, { isStep: true });
+  };
+  const isCurrent = data !== null && positionText(data) === positionText(position);
+  const title = `Partition ${position.partition}, offset ${position.offset}`;
+  return (
+    <SidePanel title={title} onClose={() => setParameters({ record: null })}>
+      <div class="row">
+        <Button
+          icon={Send}
+          isDisabled={!isCurrent}
+          blocked={whyBlocked({ operation: "WRITE", resource: "topic", name: address.topic }, null)}
+          onClick={() => setResending(true)}
+        >
+          Resend
+        </Button>
+        <CopyButton text={location.origin + paths.record(address)} label="Copy link">
+          Copy link
+        </CopyButton>
+        <Button onClick={showInContext}>List from here</Button>
+        <div class="row push record-field-tools">
+          <Button kind="quiet" icon={ChevronUp} label="Previous record" {...step(-1)} />
+          <Button kind="quiet" icon={ChevronDown} label="Next record" {...step(1)} />
+        </div>
+      </div>
+      {problem !== null && <ProblemNotice problem={problem} onRetry={reload} />}
+      {problem === null && data === null && <Loading />}
+      {problem === null && data !== null && (
+        <div class="stack record-details" aria-busy={!isCurrent}>
+          <Details record={data} view={view} />
+        </div>
+      )}
+      {isResending && <ResendDialog from={address} onClose={() => setResending(false)} onWritten={onResent} />}
+    </SidePanel>
+  );
+}
