@@ -8,8 +8,8 @@ import type { Credentials, SessionInfo } from "../../api/session.ts";
 import type { ConsoleOptions } from "../options.ts";
 import type { Route } from "../route.ts";
 import type { AddressTokens } from "../sessions/address-tokens.ts";
+import { cookiesIn, setCookie } from "../sessions/cookies.ts";
 import { isCredentials, type Logins } from "../sessions/logins.ts";
-import { sessionIdsIn, setSessionCookie } from "../sessions/session-cookie.ts";
 import type { Session, Sessions } from "../sessions/sessions.ts";
 import { EventStream } from "./event-stream.ts";
 import { isAuthenticationFailure, problemOf } from "./problems.ts";
@@ -73,7 +73,7 @@ export class ApiHandler {
 
   #session(request: IncomingMessage): Session | null {
     const secret = request.headers[SESSION_HEADER];
-    return typeof secret === "string" ? this.#parts.sessions.find(sessionIdsIn(request), secret) : null;
+    return typeof secret === "string" ? this.#parts.sessions.find(cookiesIn(request, "session"), secret) : null;
   }
 
   #requiredSession(request: IncomingMessage): Session {
@@ -95,16 +95,20 @@ export class ApiHandler {
   }
 
   async #login(credentials: Credentials, { request, response }: Exchange): Promise<OutputOf<"session.login">> {
+    const options = this.#options;
     const address = request.socket.remoteAddress ?? "";
-    const session = this.#parts.sessions.open(await this.#parts.logins.verify(credentials, address));
-    this.#options.logger.info("session started", { principal: session.viewer.principal, address });
-    setSessionCookie(session.id, { request, response, options: this.#options });
+    const { logins, sessions } = this.#parts;
+    const session = sessions.open(await logins.verify(credentials, { address, cookies: cookiesIn(request, "browser") }));
+    options.logger.info("session started", { principal: session.viewer.principal, address });
+    setCookie("session", session.id, { request, response, options });
+    const browser = logins.browserCookieFor(credentials);
+    if (browser !== null) setCookie("browser", browser, { request, response, options });
     return { session: this.#infoOf(session), secret: session.secret };
   }
 
   #logout({ request, response }: Exchange): void {
     this.#requiredSession(request).end("you have logged out");
-    setSessionCookie(null, { request, response, options: this.#options });
+    setCookie("session", null, { request, response, options: this.#options });
   }
 
   #createAddress(request: IncomingMessage): { token: string } {

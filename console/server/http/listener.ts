@@ -1,10 +1,11 @@
 import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
-import { type AddressInfo, isIPv6, type Socket } from "node:net";
+import { type AddressInfo, isIPv6 } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import { type Clock, every, type Timer } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { ConsoleOptions } from "../options.ts";
+import { Connections } from "./connections.ts";
 
 interface Listener {
   /** Scheme, host and port for a browser on this machine. */
@@ -14,7 +15,6 @@ interface Listener {
 }
 
 const CERTIFICATE_CHECK_MS = 5000;
-const CONNECTIONS_MAX = 4096;
 const SERVER_OPTIONS = {
   // Browsers send the cookies of every other server on localhost too.
   maxHeaderSize: 64 * 1024,
@@ -34,11 +34,8 @@ export async function listen(options: ConsoleOptions, clock: Clock, onRequest: R
   const { tls, logger } = options;
   const { server, renewal } =
     tls === null ? { server: createServer(SERVER_OPTIONS), renewal: null } : await tlsServer({ tls, logger }, clock);
-  server.maxConnections = CONNECTIONS_MAX;
   server.on("request", onRequest);
-  // `closeAllConnections` misses connections that have not completed their TLS handshake.
-  const sockets = new Set<Socket>();
-  server.on("connection", (socket: Socket) => sockets.add(socket.once("close", () => sockets.delete(socket))));
+  const connections = new Connections(server);
   const { host, port: requested } = options.listen;
   try {
     await once(server.listen({ host, port: requested }), "listening");
@@ -52,7 +49,7 @@ export async function listen(options: ConsoleOptions, clock: Clock, onRequest: R
   }
   server.on("error", (error) => logger.warn("accepting a connection failed", { error: error.message }));
   const { port } = server.address() as AddressInfo;
-  const localHost = ["0.0.0.0", "::"].includes(host) ? "127.0.0.1" : isIPv6(host) ? `[${host}]` : host;
+  const localHost = ["", "0.0.0.0", "::"].includes(host) ? "127.0.0.1" : isIPv6(host) ? `[${host}]` : host;
   return {
     origin: `${tls === null ? "http" : "https"}://${localHost}:${port}`,
     port,
@@ -60,7 +57,7 @@ export async function listen(options: ConsoleOptions, clock: Clock, onRequest: R
       new Promise((resolve) => {
         renewal?.cancel();
         server.close(() => resolve());
-        for (const socket of sockets) socket.destroy();
+        connections.destroyAll();
       }),
   };
 }

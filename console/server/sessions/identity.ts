@@ -30,7 +30,9 @@ export function claimsOf(token: string): Readonly<Record<string, unknown>> {
  */
 export function principalFor({ sasl, tls }: ClientSecurity, usernameClaim = "sub"): string {
   if (sasl?.mechanism === "OAUTHBEARER") {
-    const user = claimsOf(sasl.token())[usernameClaim];
+    const claims = claimsOf(sasl.token());
+    // A ServiceAccount's token has only `sub`, whichever claim the listener uses for its OAuth issuer.
+    const user = claims[usernameClaim] ?? claims["sub"];
     return principalOf(typeof user === "string" ? user : "UNKNOWN");
   }
   if (sasl !== undefined) return principalOf(sasl.username);

@@ -9,7 +9,7 @@ import { isAuthenticationFailure } from "../http/problems.ts";
 import type { ConsoleOptions } from "../options.ts";
 import type { AddressTokens } from "./address-tokens.ts";
 import { claimsOf, type Identity, principalFor } from "./identity.ts";
-import { LoginLimits } from "./login-limits.ts";
+import { type LoginSource, LoginLimits } from "./login-limits.ts";
 import { digestOf, newSecret } from "./secrets.ts";
 
 const CLIENT_ID = "tidemark-console";
@@ -54,8 +54,14 @@ export class Logins {
     return { kind: "credentials", acceptsPassword: passwordMechanism !== null, acceptsToken };
   }
 
-  /** @param address  The client's IP address. @throws ProblemError */
-  async verify(credentials: Credentials, address: string): Promise<Identity> {
+  /** For credentials that were accepted; null if their kind has no limit on failed logins. */
+  browserCookieFor(credentials: Credentials): string | null {
+    if (credentials.kind === "password") return this.#limits.cookieFor(credentials.username);
+    return credentials.kind === "token" ? this.#limits.cookieFor(null) : null;
+  }
+
+  /** @throws ProblemError */
+  async verify(credentials: Credentials, source: LoginSource): Promise<Identity> {
     const { authentication } = this.#options;
     if (authentication.kind === "anonymous" && credentials.kind === "anonymous") return this.#ownIdentity();
     if (authentication.kind === "address" && credentials.kind === "address") {
@@ -70,10 +76,10 @@ export class Logins {
         if (username === "" || password === "") throw invalid("enter a user name and a password");
         // NUL separates the fields of SASL/PLAIN.
         if (`${username}${password}`.includes("\0")) throw invalid("user name and password must not contain NUL");
-        const security = await this.#authenticate({ mechanism, username, password }, address);
+        const security = await this.#authenticate({ mechanism, username, password }, source);
         return { key: this.#keyOf(username, password), principal: principalFor(security), security, expiresAtMs: null };
       }
-      if (credentials.kind === "token" && acceptsToken) return this.#verifyToken(credentials, address, usernameClaim);
+      if (credentials.kind === "token" && acceptsToken) return this.#verifyToken(credentials, source, usernameClaim);
     }
     throw invalid("the console does not accept this kind of login; reload the page");
   }
@@ -87,22 +93,22 @@ export class Logins {
     return { key: "", principal: principalFor(security), security, expiresAtMs: null };
   }
 
-  async #verifyToken(given: { token: string }, address: string, usernameClaim: string | undefined): Promise<Identity> {
+  async #verifyToken(given: { token: string }, source: LoginSource, usernameClaim: string | undefined): Promise<Identity> {
     const token = given.token.trim().replace(/^Bearer +/i, "");
     // RFC 6750, 2.1. Other characters could add fields to the SASL message.
     if (!/^[\w.~+/-]+=*$/.test(token)) throw invalid("the token is malformed; paste it without quotes or line breaks");
     const sasl = { mechanism: "OAUTHBEARER", token: () => token, extensions: {} } as const;
-    const security = await this.#authenticate(sasl, address);
+    const security = await this.#authenticate(sasl, source);
     const { exp } = claimsOf(token);
     const expiresAtMs = typeof exp === "number" ? exp * 1000 : null;
     return { key: this.#keyOf(token), principal: principalFor(security, usernameClaim), security, expiresAtMs };
   }
 
   /** Always on a new connection: an open one would not show that a password has changed. */
-  async #authenticate(sasl: Sasl, address: string): Promise<ClientSecurity> {
+  async #authenticate(sasl: Sasl, source: LoginSource): Promise<ClientSecurity> {
     const { access, logger } = this.#options;
     const username = sasl.mechanism === "OAUTHBEARER" ? null : sasl.username;
-    const discount = this.#limits.attempt({ address, username });
+    const discount = this.#limits.attempt(source, username);
     const { tls } = access.security;
     const security = { ...(tls === undefined ? {} : { tls }), sasl, clientId: CLIENT_ID };
     const timeouts = { connectTimeoutMs: LOGIN_TIMEOUT_MS, requestTimeoutMs: LOGIN_TIMEOUT_MS };
@@ -113,7 +119,7 @@ export class Logins {
       return security;
     } catch (error) {
       if (isAuthenticationFailure(error)) {
-        logger.warn("login rejected", { mechanism: sasl.mechanism, address });
+        logger.warn("login rejected", { mechanism: sasl.mechanism, address: source.address });
         const message =
           username === null
             ? "the broker rejected the token; check its expiry, issuer and audience"
@@ -121,7 +127,9 @@ export class Logins {
         throw new ProblemError({ kind: "denied", message });
       }
       discount();
-      const message = `no broker could verify the login: ${reasonOf(error)}`;
+      // The reason may name internal addresses, and the client is not authenticated.
+      logger.warn("verifying a login failed", { reason: reasonOf(error) });
+      const message = "no broker could verify the login; retry, or see the console's log";
       throw new ProblemError({ kind: "unavailable", message });
     } finally {
       kafka.close();

@@ -153,6 +153,17 @@ describe("a login with credentials", () => {
     expect((await client.login(as("alice"))).status).toBe(200);
   });
 
+  test("stays possible for a browser that has logged in as that user, and within a limit of its own", async () => {
+    const browser = await start();
+    const [alice, bob] = [browser(), browser()];
+    await alice.login(as("alice"));
+    await bob.login(as("bob"));
+    for (let attempt = 0; attempt < 5; attempt++) await bob.login(as("alice", "wrong"));
+    expect([(await bob.login(as("alice"))).status, (await alice.login(as("alice"))).status]).toEqual([429, 200]);
+    for (let attempt = 0; attempt < 5; attempt++) await alice.login(as("alice", "wrong"));
+    expect((await alice.login(as("alice"))).status).toBe(429);
+  });
+
   test("is limited to 50 failures a minute from one address", async () => {
     const client = (await start())();
     for (let user = 0; user < 50; user++) expect((await client.login(as(`user-${user}`))).status).toBe(403);

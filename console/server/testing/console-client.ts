@@ -87,7 +87,7 @@ export class ConsoleClient {
   async login(credentials: Credentials, options: RequestOptions = {}): Promise<Reply> {
     const reply = await this.call("session.login", credentials, options);
     if (reply.status !== 200) return reply;
-    this.cookie = reply.headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
+    this.cookie = (reply.headers["set-cookie"] ?? []).map((cookie) => cookie.split(";")[0]).join("; ");
     this.secret = (reply.body as { secret: string }).secret;
     return reply;
   }
