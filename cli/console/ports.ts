@@ -3,7 +3,7 @@ import { firstFreePort } from "#adapters/free-port.ts";
 export const LOOPBACK = "127.0.0.1";
 export const CONSOLE_PORT_DEFAULT = 9080;
 
-/** Browsers refuse to connect to these. Source: "bad port" in the Fetch standard, from 1024 on. */
+/** Unprivileged ports to which browsers refuse to connect, because other protocols use them. */
 const BLOCKED_PORTS = [
   1719, 1720, 1723, 2049, 3659, 4045, 4190, 5060, 5061, 6000, 6566, 6665, 6666, 6667, 6668, 6669, 6679, 6697, 10_080,
 ];

@@ -6,6 +6,8 @@ import type { ConsoleOptions } from "../options.ts";
 type Cookie = "session" | "browser";
 
 const BROWSER_COOKIE_SECONDS = 30 * 24 * 3600;
+/** Each value costs a hash before the client is authenticated. */
+const VALUES_MAX = 8;
 
 /** Cookies ignore ports. The name has the port that the browser uses, which may be a forwarded one. */
 function nameOf(cookie: Cookie, request: IncomingMessage): string {
@@ -17,7 +19,8 @@ function nameOf(cookie: Cookie, request: IncomingMessage): string {
 export function cookiesIn(request: IncomingMessage, cookie: Cookie): string[] {
   const prefix = `${nameOf(cookie, request)}=`;
   const pairs = (request.headers.cookie ?? "").split(";").map((pair) => pair.trim());
-  return pairs.filter((pair) => pair.startsWith(prefix)).map((pair) => pair.slice(prefix.length));
+  const own = pairs.filter((pair) => pair.startsWith(prefix)).slice(0, VALUES_MAX);
+  return own.map((pair) => pair.slice(prefix.length));
 }
 
 /** @param value  Null deletes the cookie. */

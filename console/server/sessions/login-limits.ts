@@ -25,7 +25,7 @@ interface Window {
 /**
  * Limits failed logins. Brokers cannot do that for the console's users, because they see only the console's address.
  * A browser that has logged in as the user before has a limit of its own, so that guesses from behind the same proxy
- * cannot lock it out. Source: OWASP, "Slow Down Online Guessing Attacks with Device Cookies".
+ * cannot lock it out.
  */
 export class LoginLimits {
   readonly #clock: Clock;
