@@ -176,6 +176,10 @@ bench-start: setup ## Compare the time of a clean start with 10,000 partitions w
 bench-damage: setup ## Measure consumer delay and repair time for a damaged batch, and produce latency during a scrub
 	@$(NODE) bench/damage/main.ts
 
+.PHONY: bench-console
+bench-console: setup ## Measure the web console in four minutes (ARGS="search idle" selects parts; --smoke tests the run)
+	@$(NODE) bench/console/main.ts $(ARGS)
+
 .PHONY: conformance
 conformance: setup ## Test third-party clients and write docs/compatibility.md (ARGS=--secure: TLS and authentication)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/main.ts $(ARGS)

@@ -1,24 +1,15 @@
-/* Chromium, for tests, screenshots and benchmarks of the console. */
-import { existsSync, mkdirSync } from "node:fs";
+/* Chromium, for tests and screenshots of the console. */
+import { mkdirSync } from "node:fs";
 import path from "node:path";
 import { AxeBuilder } from "@axe-core/playwright";
 import { type Browser, chromium, type Locator, type Page } from "playwright-core";
+import { chromiumPath } from "../../bench/systems/chromium.ts";
 import type { RunningConsole } from "../../console/server/console-server.ts";
 
 const WIDE = { width: 1440, height: 900 };
 const NARROW = { width: 390, height: 844 };
 /** Only a failure waits this long. */
 const WAIT_MS = 30_000;
-
-function chromiumPath(): string {
-  const directories = (process.env["PATH"] ?? "").split(path.delimiter);
-  const found = ["chromium", "chromium-browser", "google-chrome"]
-    .flatMap((name) => directories.map((directory) => path.join(directory, name)))
-    .find((file) => existsSync(file));
-  const file = process.env["CHROMIUM"] ?? found;
-  if (file === undefined) throw new Error("Chromium is missing: run `apt-get install chromium`, or set CHROMIUM");
-  return file;
-}
 
 interface OpenOptions {
   /** Below the base path, without a leading slash. */

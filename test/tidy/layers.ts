@@ -387,6 +387,11 @@ const around: readonly Layer[] = [
     may: ["common", "broker", "cli/local"],
     hint: "a benchmark measures one layer, or what users have: the command, a client, free ports",
   },
+  {
+    path: "bench/console",
+    may: ["bench", "common", "broker/wire", "console/api"],
+    hint: "the console is measured as a process of its own, through a browser or its API",
+  },
   { path: "examples", may: [base], hint: "an example uses the system as its users do" },
 ];
 
