@@ -1,0 +1,156 @@
+import { afterEach, beforeEach, expect, test } from "@jest/globals";
+import { silent } from "#base/logging.ts";
+import { FakeClock, settle } from "#base/testing/fake-clock.ts";
+import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
+import { metadata } from "../../../broker/wire/apis/03-metadata.ts";
+import { offsetFetch } from "../../../broker/wire/apis/09-offset-fetch.ts";
+import { listGroups } from "../../../broker/wire/apis/16-list-groups.ts";
+import { describeLogDirs } from "../../../broker/wire/apis/35-describe-log-dirs.ts";
+import { directDial } from "../../../client/network/dial.ts";
+import { ScriptedBroker } from "../../../client/testing/scripted-broker.ts";
+import type { ClusterState } from "../../api/cluster-state.ts";
+import { applyUpdate, EMPTY_CLUSTER } from "../../api/cluster-update.ts";
+import { LiveCluster } from "./live-cluster.ts";
+import { SampledHistory } from "./sampled-history.ts";
+import { topicMetadata } from "./testing/topics.ts";
+
+/* The brokers here have none of Tidemark's own APIs, like Apache Kafka. Broker 0 leads the only partition. */
+
+const GROUPS = 450;
+
+let brokers: ScriptedBroker[];
+/** By broker: the brokers that its metadata lists as alive. */
+let views: number[][];
+let clock: FakeClock;
+let live: LiveCluster;
+let connectionsUsed: number;
+let errors: unknown[];
+
+function script(broker: ScriptedBroker, id: number): void {
+  broker.on(metadata, () => {
+    const { partitions } = topicMetadata([{ replicas: [0, 1], isr: views[id]! }]);
+    return {
+      brokers: views[id]!.map((nodeId) => ({ nodeId, host: "127.0.0.1", port: brokers[nodeId]!.port })),
+      topics: [{ errorCode: 0, name: "orders", partitions: partitions.map((one) => ({ ...one, errorCode: 0 })) }],
+    };
+  });
+  broker.on(listOffsets, ({ topics }) => {
+    const offset = topics[0]!.partitions[0]!.timestamp === -1 ? 50 : 10;
+    return { topics: [{ name: "orders", partitions: [{ partitionIndex: 0, errorCode: 0, offset }] }] };
+  });
+  broker.on(describeLogDirs, () => {
+    const partitions = [{ partitionIndex: 0, partitionSize: 700, offsetLag: 0, isFutureKey: false }];
+    return { throttleTimeMs: 0, results: [{ errorCode: 0, logDir: "d", topics: [{ name: "orders", partitions }] }] };
+  });
+  broker.on(listGroups, () => ({
+    errorCode: 0,
+    groups: Array.from({ length: id === 0 ? GROUPS : 0 }, (_, n) => ({ groupId: `g${n}`, protocolType: "consumer" })),
+  }));
+  broker.on(offsetFetch, ({ groups }) => {
+    const partitions = [{ partitionIndex: 0, committedOffset: 45, metadata: null, errorCode: 0 }];
+    return { topics: [], groups: groups.map(({ groupId }) => ({ groupId, topics: [{ name: "orders", partitions }] })) };
+  });
+}
+
+beforeEach(async () => {
+  brokers = await Promise.all([ScriptedBroker.started(), ScriptedBroker.started()]);
+  for (const [id, broker] of brokers.entries()) script(broker, id);
+  views = brokers.map(() => [0, 1]);
+  [clock, connectionsUsed, errors] = [new FakeClock(), 0, []];
+  const known: typeof directDial.known = (address) => {
+    connectionsUsed++;
+    return address;
+  };
+  const access = { brokers: [brokers[0]!.address], dial: { ...directDial, known }, security: {} };
+  const logger = { ...silent, error: (...parts: unknown[]) => void errors.push(parts) };
+  live = new LiveCluster({ access, sampled: new SampledHistory(), clock, logger });
+});
+
+afterEach(() => {
+  live.close();
+  for (const broker of brokers) broker.close();
+  if (errors.length > 0) throw new Error(JSON.stringify(errors));
+});
+
+function openPage() {
+  const controller = new AbortController();
+  const states: ClusterState[] = [];
+  const ended = live.follow(async ({ update }) => {
+    states.push(applyUpdate(states.at(-1) ?? EMPTY_CLUSTER, update));
+  }, controller.signal);
+  return {
+    states,
+    /** @param stepMs  How far the clock moves between two looks. */
+    async until(condition: (state: ClusterState) => boolean, stepMs = 0): Promise<ClusterState> {
+      while (states.length === 0 || !condition(states.at(-1)!)) await clock.advance(stepMs);
+      return states.at(-1)!;
+    },
+    close(): Promise<void> {
+      controller.abort();
+      return ended;
+    },
+  };
+}
+
+const countOf = (name: string): number =>
+  brokers.flatMap(({ requests }) => requests).filter((request) => request.startsWith(`${name} `)).length;
+
+test("metadata is sent first, and figures follow from batched requests", async () => {
+  const page = openPage();
+  const state = await page.until(({ isMeasured }) => isMeasured);
+  expect(page.states[0]).toMatchObject({ isMeasured: false, topics: [{ name: "orders", records: null }], groups: [] });
+  expect(state).toMatchObject({
+    hasCauses: false,
+    brokers: [{ sizeBytes: 700 }, { sizeBytes: 700 }],
+    topics: [{ records: 40, sizeBytes: 700, minIsr: null, operations: null }],
+    history: [{ recordsPerSecond: null, sizeBytes: 700, greatestLagRecords: 5 }],
+  });
+  expect(state.groups.filter(({ lagRecords }) => lagRecords === 5)).toHaveLength(GROUPS);
+  expect(countOf("OffsetFetch")).toBe(3);
+});
+
+test("pages share one poll, which ends with the last page and resumes with the next", async () => {
+  const [first, second] = [openPage(), openPage()];
+  await second.until(({ isMeasured }) => isMeasured);
+  expect(countOf("ListGroups")).toBe(brokers.length);
+  await first.close();
+  const { updatedAtMs } = second.states.at(-1)!;
+  await second.until((state) => state.updatedAtMs > updatedAtMs, 10);
+  await second.close();
+  const used = connectionsUsed;
+  await clock.advance(600_000);
+  await live.refresh();
+  expect(connectionsUsed).toBe(used);
+  const resumed = await openPage().until(() => true);
+  expect(resumed).toMatchObject({ updatedAtMs: clock.now(), isMeasured: true });
+});
+
+test("a broker that stops responding is shown as lost, although it was the polled one", async () => {
+  const page = openPage();
+  await page.until(({ isMeasured }) => isMeasured);
+  brokers[0]!.on(metadata, () => null);
+  views[1] = [1];
+  const state = await page.until(({ brokers: [first] }) => first?.isAlive === false, 10);
+  expect(state.brokers[0]).toMatchObject({ address: brokers[0]!.address, sinceMs: state.updatedAtMs });
+  expect(state.timeline).toMatchObject([{ cause: null, effect: expect.stringMatching(/^Broker 0 left the cluster/) }]);
+  expect(page.states.map(({ failure }) => failure).filter(Boolean)).toEqual([]);
+});
+
+test("a broker with stale metadata is replaced by one that has lost it", async () => {
+  const page = openPage();
+  await page.until(({ isMeasured }) => isMeasured);
+  views[1] = [1];
+  // Refreshes poll without moving the clock, so the selector never loses patience with broker 0.
+  for (let round = 0; round <= brokers.length; round++) await live.refresh();
+  await settle();
+  expect(page.states.at(-1)?.brokers.map(({ isAlive }) => isAlive)).toEqual([false, true]);
+});
+
+test("when no broker responds, the last state stays with the reason", async () => {
+  const page = openPage();
+  const before = await page.until(({ isMeasured }) => isMeasured);
+  for (const broker of brokers) broker.close();
+  await live.refresh();
+  const state = await page.until(({ failure }) => failure !== null);
+  expect(state).toEqual({ ...before, failure: expect.stringMatching(/^no broker responds: /) });
+});
