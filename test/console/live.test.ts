@@ -114,26 +114,27 @@ test("the console sends no requests while its only page is hidden or closed", as
 });
 
 test.each(["apple", "berry"] as const)("%s sees only its own state, totals, history and timeline", async (name) => {
-  const { lag, other } = TENANTS[name];
+  const { records, lag, other } = TENANTS[name];
   const loginAtMs = Date.now();
   const viewer = await follow(name);
-  await viewer.until(({ isMeasured }) => isMeasured);
-  const partitions = name === "apple" ? 4 : 5;
-  for (const tenant of [other, name]) await requestPartitions(site.admin, `${tenant}-orders`, partitions);
-  const grown = (effect: string): boolean => effect.includes(`${name}-orders`) && effect.endsWith(" created");
-  const state = await viewer.until(({ timeline: [newest] }) => newest !== undefined && newest.atMs >= loginAtMs);
+  const state = await viewer.until(({ isMeasured }) => isMeasured);
   expect(state).toMatchObject({
     hasCauses: true,
     operations: [],
     topics: [{ name: `${name}-orders`, owner: expect.stringContaining(`${name}-orders`), minIsr: 2 }],
     groups: [{ id: name, topics: [`${name}-orders`], lagRecords: lag }],
   });
-  expect(grown(state.timeline[0]!.effect)).toBe(true);
   // The oldest sample is the sampler's, which may describe both tenants.
   expect(state.history[0]!.atMs).toBeLessThan(loginAtMs);
-  const sizeBytes = state.brokers[0]!.sizeBytes!;
-  expect(Math.floor(sizeBytes / TENANTS[name].records / 100)).toBe(1);
+  const sizeBytes = state.topics[0]!.sizeBytes!;
+  expect(Math.floor(sizeBytes / records / 100)).toBe(1);
   for (const sample of state.history) expect(sample).toMatchObject({ sizeBytes, greatestLagRecords: lag });
+  expect(state.brokers.map((broker) => broker.sizeBytes)).toEqual([sizeBytes, sizeBytes, sizeBytes]);
+
+  const added = state.topics[0]!.partitions.length;
+  for (const tenant of [other, name]) await requestPartitions(site.admin, `${tenant}-orders`, added + 1);
+  const { timeline } = await viewer.until(({ timeline: [newest] }) => newest?.partitions[0]?.partitions.at(-1) === added);
+  expect(timeline[0]).toMatchObject({ cause: expect.any(String), partitions: [{ topic: `${name}-orders` }] });
   expect(viewer.lines.filter((line) => line.includes(other) || line.includes("archive"))).toEqual([]);
 });
 
