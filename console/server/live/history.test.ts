@@ -50,8 +50,8 @@ test("sampled totals cover only the topics, groups and figures that a viewer may
     const [{ recordsPerSecond, sizeBytes, greatestLagRecords }] = history.totalsFor({ topics, groups }) as [Sample];
     return [recordsPerSecond, sizeBytes, greatestLagRecords];
   };
-  expect(totals([topic("a", 0), topic("b", 0)], [group("both")])).toEqual([21, 210, 43]);
-  expect(totals([topic("a", 0)], [group("both"), group("hidden", null)])).toEqual([1, 10, 3]);
+  expect(totals([topic("a", 0), topic("b", 0)], [group("both", ["a", "b"])])).toEqual([21, 210, 43]);
+  expect(totals([topic("a", 0)], [group("both", ["a"]), group("hidden", null)])).toEqual([1, 10, 3]);
   expect(totals([topic("b", 0, null)], [])).toEqual([20, null, 0]);
 });
 
@@ -68,6 +68,14 @@ test("a new topic does not inherit the figures of an expired one", () => {
   history.add({ topics: [topic("new", 1, 1)], lags: [] }, HISTORY_MS + 1);
   const totals = history.totalsFor({ topics: [topic("new", 0), topic("old", 0)], groups: [] });
   expect(totals.map(({ sizeBytes }) => sizeBytes)).toEqual([0, 1]);
+});
+
+test("a total is unknown if some of its series exceed the limit", () => {
+  const history = new SampledHistory();
+  const topics = Array.from({ length: 25_001 }, (_, index) => topic(`t${index}`, 1));
+  history.add({ topics, lags: [] }, 0);
+  const sizeOf = (some: TopicState[]) => history.totalsFor({ topics: some, groups: [] })[0]?.sizeBytes;
+  expect([sizeOf(topics.slice(0, 2)), sizeOf(topics.slice(-2))]).toEqual([200, null]);
 });
 
 test("a large cluster is sampled less often, so that an hour fits into memory", () => {

@@ -32,6 +32,10 @@ const REFRESH_MS_MAX = 2000;
 /** After a longer pause in polling, the console cannot say when something changed. */
 const PAUSE_MS_MAX = 30_000;
 
+/** Keeps the interval, unless the requests would then take more than half of the time. */
+const pauseAfter = (tookMs: number, { intervalMs }: { intervalMs: number }): number =>
+  Math.max(intervalMs - tookMs, Math.min(tookMs, SAMPLE_INTERVAL_MS));
+
 /** The time from the first open page to the last one closed. */
 interface Run {
   readonly timers: Map<"metadata" | "measurement", Timer>;
@@ -146,9 +150,7 @@ export class LiveCluster {
     }
     // Listeners continue in a later microtask, so they see this.
     run.hasPolled = true;
-    // A slow poll is followed by a pause of the same length, within the interval.
-    const tookMs = clock.monotonic() - startMs;
-    this.#schedule(run, "metadata", Math.min(intervalMs, Math.max(intervalMs - tookMs, tookMs)));
+    this.#schedule(run, "metadata", pauseAfter(clock.monotonic() - startMs, { intervalMs }));
   }
 
   #applyMetadata(page: Awaited<ReturnType<typeof clusterEvents>>): void {
@@ -159,6 +161,8 @@ export class LiveCluster {
     if (!isContinuous) this.#poller.forgetRates();
     if (page !== null) this.#timeline.addReported(page);
     const topology = this.#topology(isContinuous ? nowMs : null);
+    const isFirst = before.updatedAtMs === 0;
+    if (page !== null && !isFirst) this.#timeline.checkVisibility([before.topics, topology.topics], page.events);
     if (page === null && isContinuous) this.#timeline.addObserved(observedEvents(before, topology, nowMs));
     const isOutdated = (before.history[0]?.atMs ?? nowMs) < nowMs - HISTORY_MS && !isContinuous;
     this.#publish({
@@ -191,7 +195,7 @@ export class LiveCluster {
       if (this.#state.failure === null && (await this.#poller.measure()) && this.#run === run) {
         const figures = { ...this.#topology(null), groups: this.#poller.groups.states };
         let { history } = this.#state;
-        if (run.rounds === 0) history = withGapsFilled(history, sampled.totalsFor(figures));
+        if (run.rounds === 0) history = withGapsFilled(history, sampled.totalsFor(figures, history.at(-1)?.atMs));
         run.rounds++;
         this.#publish({ ...figures, isMeasured: true, history: withSample(history, sampleOf(figures, clock.now())) });
       }
@@ -199,7 +203,7 @@ export class LiveCluster {
       logger.error("measuring the cluster failed", { error: Error.isError(error) ? error.stack : String(error) });
     }
     const intervalMs = run.rounds <= 1 ? SECOND_ROUND_MS : SAMPLE_INTERVAL_MS;
-    this.#schedule(run, "measurement", Math.max(intervalMs - (clock.monotonic() - startMs), METADATA_INTERVAL_MS));
+    this.#schedule(run, "measurement", pauseAfter(clock.monotonic() - startMs, { intervalMs }));
   }
 
   #publish(changes: Partial<ClusterState>): void {

@@ -1,12 +1,15 @@
 import type { ClusterState, Sample } from "../../api/cluster-state.ts";
-import { greatestKnown, rounded, sumOfKnown } from "./figures.ts";
+import { greatestKnown, rounded } from "./figures.ts";
 import { HISTORY_MS, SAMPLE_INTERVAL_MS } from "./history.ts";
 
-interface Series {
+interface SeriesName {
   readonly figure: "rate" | "size" | "lag";
   readonly topic: string;
   /** Of a lag. */
   readonly group: string;
+}
+
+interface Series extends SeriesName {
   /** The position of its value in every frame. */
   readonly slot: number;
   lastAtMs: number;
@@ -17,6 +20,8 @@ interface Frame {
   readonly fromMs: number;
   readonly atMs: number;
   readonly values: Float32Array;
+  /** Some series were not recorded. */
+  readonly isPartial: boolean;
 }
 
 interface Measurement {
@@ -30,6 +35,22 @@ const FRAME_BYTES_MAX = 8 * 1024 * 1024;
 const SERIES_MAX = 50_000;
 /** In a frame, for a series that did not exist. It differs from an unknown value, which makes a total unknown. */
 const ABSENT = -1;
+
+/** No topic has a space in its name. */
+const keyOf = ({ figure, topic, group }: SeriesName): string => `${figure} ${topic} ${group}`;
+
+/** Like `sumOfKnown`, without allocations: it runs for each group in each frame. */
+function sumIn({ values, isPartial }: Frame, slots: readonly (number | undefined)[]): number | null {
+  let [sum, hasKnown, hasUnknown] = [0, false, false];
+  for (const slot of slots) {
+    const value = slot === undefined ? ABSENT : (values[slot] ?? ABSENT);
+    if (value === ABSENT && isPartial) return null;
+    hasUnknown ||= Number.isNaN(value);
+    hasKnown ||= value >= 0;
+    if (value >= 0) sum += value;
+  }
+  return hasUnknown && !hasKnown ? null : sum;
+}
 
 /**
  * The last hour of every topic's rate and size, and of every group's lag on each topic. The sampler may see more than
@@ -55,8 +76,10 @@ export class SampledHistory {
     const previousAtMs = this.#frames.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY;
     const fromMs = atMs - previousAtMs < 2 * this.intervalMs ? previousAtMs : atMs - SAMPLE_INTERVAL_MS;
     const found = new Map<number, number>();
-    const record = (name: Pick<Series, "figure" | "topic" | "group">, value: number | null): void => {
+    let isPartial = false;
+    const record = (name: SeriesName, value: number | null): void => {
       const series = this.#seriesNamed(name);
+      isPartial ||= series === null;
       if (series === null) return;
       series.lastAtMs = atMs;
       found.set(series.slot, value ?? Number.NaN);
@@ -68,15 +91,14 @@ export class SampledHistory {
     for (const { group, topic, lagRecords } of lags) record({ figure: "lag", topic, group }, lagRecords);
     const values = new Float32Array(this.#slotCount).fill(ABSENT);
     for (const [slot, value] of found) values[slot] = value;
-    this.#frames.push({ fromMs, atMs, values });
+    this.#frames.push({ fromMs, atMs, values, isPartial });
     let bytes = 0;
     const excess = this.#frames.findLastIndex((frame) => (bytes += frame.values.byteLength) > FRAME_BYTES_MAX);
     this.#frames.splice(0, excess + 1);
   }
 
-  #seriesNamed(name: Pick<Series, "figure" | "topic" | "group">): Series | null {
-    // No topic has a space in its name.
-    const key = `${name.figure} ${name.topic} ${name.group}`;
+  #seriesNamed(name: SeriesName): Series | null {
+    const key = keyOf(name);
     const known = this.#series.get(key);
     if (known !== undefined || this.#series.size >= SERIES_MAX) return known ?? null;
     const series = { ...name, slot: this.#freeSlots.pop() ?? this.#series.size, lastAtMs: 0 };
@@ -97,22 +119,23 @@ export class SampledHistory {
   }
 
   /** Totals over the topics and groups in a viewer's state, and only of the figures that the viewer can read itself. */
-  totalsFor({ topics, groups }: Pick<ClusterState, "topics" | "groups">): Sample[] {
-    const visibleTopics = new Set(topics.map(({ name }) => name));
-    const visibleGroups = new Set(groups.filter((group) => group.topics !== null).map(({ id }) => id));
+  totalsFor({ topics, groups }: Pick<ClusterState, "topics" | "groups">, afterMs = -1): Sample[] {
+    const frames = this.#frames.filter(({ atMs }) => atMs > afterMs);
+    if (frames.length === 0) return [];
+    const slotOf = (name: SeriesName): number | undefined => this.#series.get(keyOf(name))?.slot;
+    const external = topics.filter(({ isInternal }) => !isInternal);
+    const rates = external.map(({ name: topic }) => slotOf({ figure: "rate", topic, group: "" }));
+    const sizes = topics.map(({ name: topic }) => slotOf({ figure: "size", topic, group: "" }));
+    const lags = groups.flatMap(({ id: group, topics: names }) =>
+      names === null ? [] : [names.map((topic) => slotOf({ figure: "lag", topic, group }))],
+    );
     const readsSizes = topics.length === 0 || topics.some(({ sizeBytes }) => sizeBytes !== null);
-    const visible = this.#series.values().filter(({ topic }) => visibleTopics.has(topic));
-    const { rate = [], size = [], lag = [] } = Object.groupBy(visible, ({ figure }) => figure);
-    const lagsByGroup = [...Map.groupBy(lag, ({ group }) => group)].filter(([group]) => visibleGroups.has(group));
-    return this.#frames.flatMap(({ fromMs, atMs, values }) => {
-      const sum = (series: readonly Series[]): number | null => {
-        const present = series.map(({ slot }) => values[slot] ?? ABSENT).filter((value) => value !== ABSENT);
-        return sumOfKnown(present.map((value) => (Number.isNaN(value) ? null : value)));
-      };
+    return frames.flatMap((frame) => {
+      const { fromMs, atMs } = frame;
       const totals = {
-        recordsPerSecond: rounded(sum(rate)),
-        sizeBytes: readsSizes ? sum(size) : null,
-        greatestLagRecords: greatestKnown(lagsByGroup.map(([, series]) => sum(series))),
+        recordsPerSecond: rounded(sumIn(frame, rates)),
+        sizeBytes: readsSizes ? sumIn(frame, sizes) : null,
+        greatestLagRecords: greatestKnown(lags.map((slots) => sumIn(frame, slots))),
       };
       // Repeating a frame at the usual interval lets the browser tell a gap from a longer interval.
       const count = Math.max(1, Math.round((atMs - fromMs) / SAMPLE_INTERVAL_MS));

@@ -97,3 +97,15 @@ test("the timeline keeps its newest hundred entries, and none of a cluster that 
   log.addReported(reported(5, "other"));
   expect(log.entries.map(({ atMs }) => atMs)).toEqual([5]);
 });
+
+test("a topic that disappears without an event makes the next page replace the timeline", () => {
+  const { events, cursor } = reported(900);
+  log.addReported({ events, cursor });
+  const deletion = { ...events[0]!, changes: [{ topic: "orders", effect: "deleted", partitions: [0] }] } as const;
+  log.checkVisibility([[orders], []], [deletion]);
+  expect(log.cursor).toEqual(cursor);
+  log.checkVisibility([[orders], []], []);
+  expect([log.cursor, log.entries.length]).toEqual([null, 1]);
+  log.addReported({ events: [], cursor: null });
+  expect(log.entries).toEqual([]);
+});

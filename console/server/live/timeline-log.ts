@@ -6,6 +6,8 @@ import { TIMELINE_ORDER } from "../../api/cluster-update.ts";
 import { keptList } from "./identity.ts";
 import { observedTimeline } from "./observed-changes.ts";
 
+type Topics = readonly { readonly name: string }[];
+
 const ENTRIES_MAX = 100;
 const EVENTS_MAX = 2000;
 /** Topics and partitions in all kept events. */
@@ -47,13 +49,28 @@ export class TimelineLog {
 
   addReported({ events, cursor }: { events: readonly ClusterEvent[]; cursor: EventCursor | null }): void {
     const [first] = events;
-    if (first === undefined) return;
-    const isSameCluster = cursor?.clusterId === this.#cursor?.clusterId;
+    const isContinued = this.#cursor !== null && cursor?.clusterId === this.#cursor.clusterId;
+    if (first === undefined && (isContinued || this.#reported.length === 0)) return;
     this.#cursor = cursor;
-    this.#reported = bounded(isSameCluster ? [...this.#reported, ...events] : events);
+    this.#reported = bounded(isContinued ? [...this.#reported, ...events] : events);
     // During an upgrade, a new broker reports the events that were only observed at an old broker.
-    this.#observed = this.#observed.filter(({ atMs }) => atMs < first.atMs);
+    this.#observed = this.#observed.filter(({ atMs }) => first === undefined || atMs < first.atMs);
     this.#rebuild();
+  }
+
+  /**
+   * A topic that appears or disappears without an event means that an ACL has changed. The next page then replaces
+   * all events, so that the timeline covers exactly the topics that the viewer may describe.
+   * @param events  Those that came with the topics of `after`.
+   */
+  checkVisibility([before, after]: readonly [Topics, Topics], events: readonly ClusterEvent[]): void {
+    if (before === after) return;
+    const changed = new Set(before.map(({ name }) => name));
+    for (const { name } of after) if (!changed.delete(name)) changed.add(name);
+    for (const { topic, effect } of events.flatMap(({ changes }) => changes)) {
+      if (effect === "created" || effect === "deleted") changed.delete(topic);
+    }
+    if (changed.size > 0) this.#cursor = null;
   }
 
   addObserved(events: readonly ClusterEvent[]): void {
@@ -75,7 +92,7 @@ export class TimelineLog {
       .slice(0, ENTRIES_MAX)
       .map((entry) => {
         const old = known.get(entry.id);
-        return old?.effect === entry.effect ? old : entry;
+        return old?.effect === entry.effect && old.partitions.length === entry.partitions.length ? old : entry;
       });
     this.#entries = keptList(this.#entries, entries);
   }

@@ -3,6 +3,7 @@ import type { Clock } from "#base/clock.ts";
 import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
 import { describeConfigs } from "../../../broker/wire/apis/32-describe-configs.ts";
 import { describeDamage } from "../../../broker/wire/apis/32000-describe-damage.ts";
+import { describeTopicDetails } from "../../../broker/wire/apis/32003-describe-topic-details.ts";
 import { describeLogDirs } from "../../../broker/wire/apis/35-describe-log-dirs.ts";
 import { listPartitionReassignments } from "../../../broker/wire/apis/46-list-partition-reassignments.ts";
 import { resourceTypes } from "../../../broker/wire/resource-types.ts";
@@ -57,7 +58,7 @@ export async function readOffsets(leader: Connection, led: LedPartitions, clock:
 }
 
 /**
- * Reads owners, and the sizes of the partitions that the broker leads.
+ * Reads owners, min ISR, and the sizes of the partitions that the broker leads.
  * @param options.mayDescribeCluster  Other brokers than Tidemark's report sizes only with that ACL.
  * @returns whether the broker knows of a damaged partition.
  */
@@ -70,10 +71,11 @@ export async function readDetails(
     if (mayDescribeCluster) await readLogDirs(leader, led);
     return false;
   }
-  for (const { name, owner, ledPartitions } of details) {
+  for (const { name, owner, minIsr, ledPartitions } of details) {
     const topic = topics.get(name);
     if (topic === undefined) continue;
     topic.owner = owner;
+    topic.minIsr = minIsr;
     for (const { partition: index, sizeBytes } of ledPartitions) {
       const partition = topic.partitions[index];
       if (partition !== undefined) partition.sizeBytes = sizeBytes;
@@ -112,7 +114,9 @@ export async function readReassignments(broker: Connection, topics: TrackedTopic
   }
 }
 
+/** For brokers whose details do not have it. */
 export async function readMinIsr(broker: Connection, topics: TrackedTopics, nowMs: number): Promise<void> {
+  if (broker.supports(describeTopicDetails)) return;
   // Brokers log every denial, so the console asks only where it has the ACL.
   const allowed = [...topics.values()].filter(({ operations }) => operations?.includes("DESCRIBE_CONFIGS") ?? true);
   const { unread = [], read = [] } = Object.groupBy(allowed, (one) => (one.minIsrAtMs === null ? "unread" : "read"));
