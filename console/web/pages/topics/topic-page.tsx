@@ -101,7 +101,7 @@ function ExistingTopic({ topic, state, tab }: { topic: TopicState; state: Cluste
     <Page title={name} parent={PARENT} badges={topic.isInternal && <Badge>Internal</Badge>} actions={actions}>
       <TopicFacts topic={topic} />
       <Tabs label="Views of the topic" tabs={tabs} />
-      {tab === "records" && <RecordsTab topic={topic} />}
+      {tab === "records" && <RecordsTab topic={name} />}
       {tab === "partitions" && <PartitionsTab topic={topic} />}
       {tab === "groups" && (state.isMeasured ? <GroupsTab topic={topic} groups={groups} /> : <Loading />)}
       {tab === "settings" && <SettingsTab topic={topic} />}
