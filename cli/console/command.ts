@@ -13,7 +13,8 @@ export function consoleCommand(): Command {
       "listen on this port; 0 picks a free port (default: the first free port from 9080)",
       integerIn(0, 65_535),
     )
-    .option("--read-only", "reject every change to the cluster");
+    .option("--read-only", "reject every change to the cluster")
+    .option("--fetch-rate <MB/s>", "fetch records at this rate at most (default: 50)", integerIn(1, 100_000));
   for (const option of registryOptions()) command.addOption(option);
   const names = command.options.map((option) => option.attributeName());
   return command

@@ -16,6 +16,7 @@ import { CONSOLE_PORT_DEFAULT, freeConsolePort, isBlockedByBrowsers } from "./po
 interface ServeOptions extends ClientOptions, RegistryOptions {
   readonly port?: number;
   readonly readOnly?: boolean;
+  readonly fetchRate?: number;
 }
 
 const warning = (message: string, fields?: Record<string, unknown>): void =>
@@ -59,6 +60,7 @@ export async function serveConsole(options: ServeOptions): Promise<void> {
     access,
     registry,
     isReadOnly: options.readOnly === true,
+    fetchBytesPerSecond: options.fetchRate === undefined ? undefined : options.fetchRate * 1_000_000,
     commandOptions: commandOptionsOf(options, { isLocal: localName !== null }),
     logger: terminalLogger,
     port,

@@ -29,6 +29,8 @@ export interface ConsoleOptions {
   readonly sampler: (() => ClientSecurity) | null;
   readonly registry: RegistrySettings | null;
   readonly isReadOnly: boolean;
+  /** The limit on the records that all sessions together fetch. Default: 50 MB/s. */
+  readonly fetchBytesPerSecond?: number | undefined;
   /** Port 0 selects a free port. */
   readonly listen: { readonly host: string; readonly port: number };
   /** Returns the current certificate and key. It is called again every few seconds, so that they can be renewed. */

@@ -14,7 +14,8 @@ const REQUESTS_MAX = { viewer: 16, console: 48 };
 /** What all viewers of a console share. */
 export function consoleResources({ options }: ConsoleScope) {
   const workers = new WorkerPool(options.registry);
-  return { workers, pacer: new FetchPacer(FETCH_BYTES_PER_SECOND), requests: 0, close: () => workers.close() };
+  const pacer = new FetchPacer(options.fetchBytesPerSecond ?? FETCH_BYTES_PER_SECOND);
+  return { workers, pacer, requests: 0, close: () => workers.close() };
 }
 
 /** The Kafka client with which a viewer reads and writes records. */
@@ -34,20 +35,23 @@ export const runJob = <J extends Job>({ viewer, signal }: RequestContext, job: J
 
 /** Wraps the handler of a request that reads records, to limit how many of them run at the same time. */
 export const limited =
-  <Input, Context extends RequestContext, Output>(handle: (input: Input, context: Context) => Promise<Output>) =>
+  <Input, Context extends RequestContext, Output>(
+    handle: (input: Input, context: Context) => Promise<Output>,
+    { weight = 1 } = {},
+  ) =>
   async (input: Input, context: Context): Promise<Output> => {
     const own = context.viewer.instance(viewerResources);
     const all = context.viewer.console.instance(consoleResources);
-    if (own.requests >= REQUESTS_MAX.viewer || all.requests >= REQUESTS_MAX.console) {
-      const message = "too many searches and live views are running; stop one, or retry later";
+    if (own.requests + weight > REQUESTS_MAX.viewer || all.requests + weight > REQUESTS_MAX.console) {
+      const message = "too many searches, live views and downloads are running; stop one, or retry later";
       throw new ProblemError({ kind: "limit", message });
     }
-    own.requests++;
-    all.requests++;
+    own.requests += weight;
+    all.requests += weight;
     try {
       return await handle(input, context);
     } finally {
-      own.requests--;
-      all.requests--;
+      own.requests -= weight;
+      all.requests -= weight;
     }
   };

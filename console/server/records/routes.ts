@@ -91,7 +91,8 @@ export const recordsRoutes: readonly Route[] = [
   ),
   stream("records.export", object({ ...queryFields, extent }), limited(exportLines)),
   query("records.describe", object({ topic, ...position }), limited(describeRecord)),
-  stream("records.download", object({ topic, ...position, part }), limited(download)),
+  // A download holds its whole record until the browser has read it.
+  stream("records.download", object({ topic, ...position, part }), limited(download, { weight: 6 })),
   change("records.produce", object({ ...destination, key: typedBytes, value: typedBytes, headers }), produceRecord),
   change(
     "records.resend",

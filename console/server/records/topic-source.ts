@@ -85,6 +85,10 @@ export class TopicSource {
     return delay(delayMs, undefined, { signal: this.#context.signal });
   }
 
+  async #pauseUntil(atMs: number): Promise<void> {
+    if (atMs > performance.now()) await this.pause(atMs - performance.now());
+  }
+
   /** Looks up the leaders. If no broker responds, keeps the previous ones and returns the reason. */
   async refresh(): Promise<string | null> {
     const { topic } = this.#options;
@@ -158,11 +162,13 @@ export class TopicSource {
     const leader = this.leaderOf(from[0]!.partition);
     if (leader === null) return failed(NO_LEADER);
     const gate = viewer.instance(viewerResources).gateOf(this.leaders[from[0]!.partition]!);
-    if (this.#fetchAtMs > performance.now()) await this.pause(this.#fetchAtMs - performance.now());
+    const { pacer } = viewer.console.instance(consoleResources);
+    await this.#pauseUntil(this.#fetchAtMs);
     const topic = { topic: this.#options.topic, topicId: this.#metadata!.id, isCommittedOnly };
     let response: Awaited<ReturnType<typeof sendFetch>>;
     try {
       response = await gate.pass(async () => {
+        await this.#pauseUntil(pacer.opensAtMs);
         signal.throwIfAborted();
         const connection = await this.#kafka.connection(leader, "fetch");
         return sendFetch(connection, topic, { from, maxBytes: FETCH_BYTES_MAX, maxWaitMs: 0 });
@@ -173,7 +179,7 @@ export class TopicSource {
     const { partitions, throttleTimeMs } = response;
     const nowMs = performance.now();
     const sizeBytes = partitions.reduce((sum, { batches }) => sum + batches.length, 0);
-    const pacedMs = viewer.console.instance(consoleResources).pacer.charge({ sizeBytes, nowMs });
+    const pacedMs = pacer.charge({ sizeBytes, nowMs });
     this.#fetchAtMs = Math.max(this.#fetchAtMs, pacedMs, nowMs + throttleTimeMs);
     // A broker that throttles a fetch may respond without its records (KIP-219).
     if (throttleTimeMs > 0 && sizeBytes === 0) return [];

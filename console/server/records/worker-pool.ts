@@ -3,8 +3,8 @@ import type { RegistrySettings } from "../../../client/schemas/registry-settings
 import { ProblemError } from "../../api/problem.ts";
 import { type Job, LOADING, type Reply, type ResultOf, type WorkerSetup } from "./worker/jobs.ts";
 
-/** Two workers evaluate CEL about as fast as the console fetches, and one that is stuck leaves the other. */
-const WORKERS_MAX = 2;
+/** Two workers evaluate CEL about as fast as the console fetches. The third is left for other owners. */
+const WORKERS_MAX = { all: 3, owner: 2 };
 const HEAP_MB_MAX = 256;
 const IDLE_MS = 20_000;
 /** A job takes a tenth of a second plus one record. CPU time is the measure, so that a busy machine ends no search. */
@@ -15,6 +15,7 @@ const WATCH_MS = 250;
 
 interface Task {
   readonly job: Job;
+  readonly owner: object;
   readonly signal: AbortSignal;
   readonly done: PromiseWithResolvers<unknown>;
 }
@@ -43,8 +44,9 @@ class Thread {
     this.#worker.unref();
   }
 
-  get isFree(): boolean {
-    return this.#task === null;
+  /** Of the current job; null without one. */
+  get owner(): object | null {
+    return this.#task?.owner ?? null;
   }
 
   start(task: Task): void {
@@ -115,7 +117,7 @@ export class WorkerPool {
   /** A job that has started runs to its end even if `signal` is aborted. @throws ProblemError */
   run<J extends Job>(job: J, { owner, signal }: { owner: object; signal: AbortSignal }): Promise<ResultOf<J>> {
     const done = Promise.withResolvers<unknown>();
-    this.#waiting.set(owner, [...(this.#waiting.get(owner) ?? []), { job, signal, done }]);
+    this.#waiting.set(owner, [...(this.#waiting.get(owner) ?? []), { job, owner, signal, done }]);
     this.#dispatch();
     return done.promise as Promise<ResultOf<J>>;
   }
@@ -129,8 +131,9 @@ export class WorkerPool {
     this.#threads = this.#threads.filter(({ hasEnded }) => !hasEnded);
     // An owner that is set again goes to the end of the map, and is visited again by this loop.
     for (const [owner, [task, ...later]] of this.#waiting) {
-      const free = this.#threads.find(({ isFree }) => isFree);
-      if (free === undefined && this.#threads.length === WORKERS_MAX && !this.#isClosed) return;
+      const free = this.#threads.find((thread) => thread.owner === null);
+      if (free === undefined && this.#threads.length === WORKERS_MAX.all && !this.#isClosed) return;
+      if (this.#threads.filter((thread) => thread.owner === owner).length === WORKERS_MAX.owner) continue;
       this.#waiting.delete(owner);
       if (later.length > 0) this.#waiting.set(owner, later);
       if (this.#isClosed) task!.done.reject(stopping());
