@@ -1,39 +1,12 @@
-import { CelScalar, celEnv, celFunc, celType, isCelError, parse, plan } from "@bufbuild/cel";
-import { strings } from "@bufbuild/cel/ext";
-import { RE2JS } from "re2js";
+import { celType, isCelError, parse, plan } from "@bufbuild/cel";
 import { isObject } from "#base/shape.ts";
 import { ProblemError } from "../../../api/problem.ts";
+import { celEnvironment } from "./cel-environment.ts";
 import { VARIABLES } from "./cel-variables.ts";
 import type { Filter } from "./filter.ts";
 
 const TYPE_NAMES = ["int", "uint", "double", "bool", "string", "bytes", "list", "map", "null_type", "type", "google"];
 const ERROR_LENGTH_MAX = 300;
-const PATTERNS_MAX = 64;
-
-const ARITHMETIC: Readonly<Record<string, (a: number, b: number) => number>> = {
-  "_+_": (a, b) => a + b,
-  "_-_": (a, b) => a - b,
-  "_*_": (a, b) => a * b,
-  "_/_": (a, b) => a / b,
-};
-
-function environment() {
-  const { INT, DOUBLE } = CelScalar;
-  // JSON has one type of number: the same field is 10 in one record and 10.5 in the next.
-  const mixed = Object.entries(ARITHMETIC).flatMap(([name, apply]) => [
-    celFunc(name, [INT, DOUBLE], DOUBLE, (a, b) => apply(Number(a), b)),
-    celFunc(name, [DOUBLE, INT], DOUBLE, (a, b) => apply(a, Number(b))),
-  ]);
-  // By default the library compiles a pattern again for each record.
-  const patterns = new Map<string, RE2JS>();
-  const compile = (pattern: string): RE2JS => {
-    if (patterns.size === PATTERNS_MAX) patterns.clear();
-    const compiled = patterns.get(pattern) ?? RE2JS.compile(pattern);
-    patterns.set(pattern, compiled);
-    return compiled;
-  };
-  return celEnv({ funcs: [...strings, ...mixed], re2: { compile } });
-}
 
 interface Names {
   readonly identifiers: Set<string>;
@@ -69,7 +42,8 @@ function parsed(source: string): ReturnType<typeof parse> {
 
 /** @throws ProblemError for a syntax error, and for an unknown variable or function. */
 export function celFilter(source: string): Filter {
-  const [env, expression] = [environment(), parsed(source)];
+  const allowance = { createdBytes: 0 };
+  const [env, expression] = [celEnvironment(allowance), parsed(source)];
   const names = collectNames(expression.expr, { identifiers: new Set(), bound: new Set(), functions: new Set() });
   for (const name of names.identifiers) {
     if (Object.hasOwn(VARIABLES, name) || names.bound.has(name) || TYPE_NAMES.includes(name)) continue;
@@ -87,6 +61,7 @@ export function celFilter(source: string): Filter {
     indexIn: () => -1,
     test(record, decoded) {
       for (const [name, valueOf] of used) bindings[name] = valueOf(record, decoded);
+      allowance.createdBytes = 0;
       const result = evaluate(bindings);
       for (const [name] of used) bindings[name] = null;
       if (typeof result === "boolean") return result;
