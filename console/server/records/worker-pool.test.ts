@@ -1,0 +1,30 @@
+import { afterAll, expect, test } from "@jest/globals";
+import type { RecordFilter } from "../../api/records.ts";
+import { storedBatch } from "./testing/stored-log.ts";
+import { WorkerPool } from "./worker-pool.ts";
+
+const pool = new WorkerPool(null);
+afterAll(() => pool.close());
+
+function scan(owner: object, filter: RecordFilter | null) {
+  const pieces = [{ partition: 2, batches: storedBatch(40, ["a"]), aborted: [] }];
+  const windows = [{ partition: 2, from: 40, to: 41, pieces, matchesMax: 10 }];
+  const settings = { topic: "t", filter, isBackward: false, output: { columns: [] }, countsSurplus: false };
+  return pool.run({ kind: "scan", ...settings, windows }, { owner, signal: new AbortController().signal });
+}
+
+test("endless filters of one owner leave a worker for other owners, and end with the pool", async () => {
+  const digits = "[0,1,2,3,4,5,6,7,8,9]";
+  const endless = { kind: "cel", source: `${`${digits}.all(a, `.repeat(12)}true${")".repeat(12)}` } as const;
+  const greedy = {};
+  const outcomes: string[] = [];
+  const stuck = Array.from({ length: 4 }, () =>
+    scan(greedy, endless).catch((error: Error) => void outcomes.push(error.message)),
+  );
+  const [scanned] = await scan({}, null);
+  expect(scanned?.steps[0]?.match).toMatchObject({ offset: 40, value: { text: "a" } });
+  expect(outcomes).toEqual([]);
+  pool.close();
+  await Promise.all(stuck);
+  expect(outcomes).toEqual(stuck.map(() => "the console is stopping"));
+});
