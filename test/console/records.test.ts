@@ -175,10 +175,8 @@ describe("in the browser", () => {
   });
 
   test("a search can be stopped, and keeps what it has found", async () => {
-    await site.write(
-      "aging",
-      range(400).map((n) => ({ key: `k${n}`, value: "x".repeat(2000) })),
-    );
+    const records = range(400).map((n) => ({ key: `k${n}`, value: "x".repeat(2000) }));
+    for (const batch of [records.slice(0, 200), records.slice(200)]) await site.write("aging", batch);
     const page = await browser.open(await site.console({ fetchBytesPerSecond: 1 }), {
       path: "topics/aging?start=oldest&q=k0",
     });
