@@ -37,9 +37,16 @@ test.each<[Partial<AclRow>, boolean]>([
   [{ principal: "User:alice" }, false],
   [{ permission: "ALLOW" }, false],
 ])("adding a denial with %j locks the viewer out: %s", (change, locksOut) => {
-  expect(additionLocksOut({ ...DENY, ...change }, { acls: [ALTER], principal })).toBe(locksOut);
+  expect(additionLocksOut([{ ...DENY, ...change }], { acls: [ALTER], principal })).toBe(locksOut);
 });
 
 test("a denial does not lock a superuser out", () => {
-  expect(additionLocksOut(DENY, { acls: [], principal })).toBe(false);
+  expect(additionLocksOut([DENY], { acls: [{ ...ALTER, principal: "User:alice" }], principal })).toBe(false);
+});
+
+test("the first ACL on the cluster may lock out a viewer whom it does not allow", () => {
+  const other = { ...ALTER, principal: "User:alice" };
+  expect(additionLocksOut([other], { acls: [], principal })).toBe(true);
+  expect(additionLocksOut([ALTER], { acls: [], principal })).toBe(false);
+  expect(additionLocksOut([other], { acls: [], principal: "User:admin" })).toBe(false);
 });

@@ -1,5 +1,6 @@
 /* Whether a change of ACLs takes away the viewer's own permission to change ACLs, so that it cannot be undone. */
 import { type AclRow, aclKey, CLUSTER_NAME, EVERY_HOST, EVERY_NAME, EVERY_USER } from "#contract/acls.ts";
+import { ADMIN_PRINCIPAL } from "#contract/users.ts";
 
 const isOnCluster = ({ resourceType, resourceName, patternType }: AclRow): boolean =>
   resourceType === "CLUSTER" &&
@@ -23,9 +24,14 @@ export function removalLocksOut(removed: AclRow, { acls, principal }: Access): b
   return grantsAlter(removed, principal) && !acls.some(replaces);
 }
 
-/** A viewer who changes ACLs without an ACL that allows it is a superuser, to whom no denial applies. */
-export const additionLocksOut = (added: AclRow, { acls, principal }: Access): boolean =>
-  concerns(added, principal) &&
-  added.permission === "DENY" &&
-  ["ALL", "ALTER", "DESCRIBE"].includes(added.operation) &&
-  acls.some((acl) => grantsAlter(acl, principal));
+/**
+ * A viewer who changes ACLs without an ACL that allows it is a superuser, to whom no denial applies. The exception is
+ * Apache Kafka with `allow.everyone.if.no.acl.found`, until the cluster resource gets its first ACL.
+ */
+export function additionLocksOut(added: readonly AclRow[], { acls, principal }: Access): boolean {
+  const grants = (acl: AclRow): boolean => grantsAlter(acl, principal);
+  const denies = (acl: AclRow): boolean =>
+    concerns(acl, principal) && acl.permission === "DENY" && ["ALL", "ALTER", "DESCRIBE"].includes(acl.operation);
+  if (acls.some(isOnCluster)) return acls.some(grants) && added.some(denies);
+  return principal !== ADMIN_PRINCIPAL && added.some(isOnCluster) && !added.some(grants);
+}

@@ -192,7 +192,7 @@ describe("access", () => {
     const page = await browser.open(withLogin, { path: "access", user: { username: "ops", password: "first" } });
     await expectText(section(page, "Quotas"), "tidemark acls add User:ops describe-configs --on-cluster");
     await button(page, "Remove ops: allow alter on the cluster").click();
-    await expectText(page, "You will lock yourself out");
+    await expectText(page, "you will lock yourself out");
     expect(await button(page, "Remove").isDisabled()).toBe(true);
     await submit(page, "Cancel");
 

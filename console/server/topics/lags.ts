@@ -1,9 +1,10 @@
 import { isTidemarkError } from "#base/errors.ts";
+import { Semaphore } from "#base/semaphore.ts";
 import { GroupAdmin } from "../../../client/admin/group-admin.ts";
 import { partitionLag } from "../../../client/admin/partition-lag.ts";
 import type { InputOf } from "../../api/api.ts";
 import type { PartitionDetail, TopicLag } from "../../api/topics.ts";
-import type { Viewer } from "../route.ts";
+import type { RequestContext } from "../route.ts";
 import { partitionDetails } from "./partitions.ts";
 
 interface Position {
@@ -25,11 +26,16 @@ export function totalLag(positions: readonly Position[], logs: readonly Partitio
   return total;
 }
 
+const GROUPS_IN_FLIGHT = 4;
+
 /** The lag of each group on one topic. A group that cannot be read does not fail the others. */
-export async function topicLags(viewer: Viewer, { name, groups }: InputOf<"topics.lags">): Promise<TopicLag[]> {
+export async function topicLags(
+  { name, groups }: InputOf<"topics.lags">,
+  { viewer, signal }: RequestContext,
+): Promise<TopicLag[]> {
   const admin = new GroupAdmin(viewer.admin);
   const logs = await partitionDetails(viewer, name, "none");
-  const lags = groups.map(async ({ id, type }): Promise<TopicLag> => {
+  const lagOf = async ({ id, type }: (typeof groups)[number]): Promise<TopicLag> => {
     try {
       const positions = (await admin.committed(id, type)).filter(({ topic }) => topic === name);
       return { id, lagRecords: totalLag(positions, logs), failure: null };
@@ -37,6 +43,8 @@ export async function topicLags(viewer: Viewer, { name, groups }: InputOf<"topic
       if (!isTidemarkError(error)) throw error;
       return { id, lagRecords: null, failure: error.message };
     }
-  });
-  return Promise.all(lags);
+  };
+  const inFlight = new Semaphore(GROUPS_IN_FLIGHT);
+  const lags = groups.map((group) => inFlight.pass(async () => (signal.aborted ? [] : [await lagOf(group)])));
+  return (await Promise.all(lags)).flat();
 }

@@ -1,3 +1,4 @@
+import { isTidemarkError } from "#base/errors.ts";
 import { type Check, flag, isObject, nullable, object, oneOf } from "#base/shape.ts";
 import { requestDeletion, requestPartitions, requestTopic } from "../../../client/admin/topic-requests.ts";
 import { LAG_GROUPS_MAX, PARTITIONS_MAX, REPLICAS_MAX } from "../../api/topics.ts";
@@ -31,10 +32,14 @@ export const topicsRoutes: readonly Route[] = [
     partitionDetails(viewer, input.name, input.mayDescribeCluster ? "log-dirs" : "details"),
   ),
 
-  query("topics.lags", object({ name, groups }), (input, { viewer }) => topicLags(viewer, input)),
+  query("topics.lags", object({ name, groups }), topicLags),
 
   change("topics.create", newTopic, async (topic, { viewer }) => {
     await needing(viewer, onTopic("CREATE", topic.name), () => requestTopic(viewer.admin, topic));
+    // Apache Kafka responds before its brokers list the topic. The topic exists even if this lookup is denied.
+    await viewer.admin.createdPartitions(topic.name).catch((error: unknown) => {
+      if (!isTidemarkError(error)) throw error;
+    });
     return null;
   }),
 

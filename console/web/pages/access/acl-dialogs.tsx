@@ -24,7 +24,7 @@ interface AclDialogProps {
 }
 
 const LOCKOUT =
-  "You will lock yourself out: unless you are a superuser, you can no longer manage ACLs, and cannot undo this.";
+  "Unless you are a superuser, you will lock yourself out: you can then neither manage ACLs nor undo this.";
 
 const PERMISSIONS = [
   ["ALLOW", "Allow"],
@@ -120,7 +120,7 @@ export function AddAclDialog({ acls, onChanged, onClose, ...props }: AclDialogPr
     ["Host", shared.host, aclHostProblem(shared.host)],
   ]);
   const access = { acls, principal: session.principal };
-  const lockout = useLockoutConsent(added.some((acl) => additionLocksOut(acl, access)) ? LOCKOUT : null);
+  const lockout = useLockoutConsent(additionLocksOut(added, access) ? LOCKOUT : null);
   const add = async (): Promise<void> => {
     await call("access.addAcls", { acls: added });
     onChanged();

@@ -86,6 +86,7 @@ export function GroupsTab({ topic: { name }, groups }: { topic: TopicState; grou
   return (
     <>
       {problem !== null && <ProblemNotice problem={problem} onRetry={reload} />}
+      <p class="muted">Lag is approximate: transaction markers and compacted records count too.</p>
       <DataTable
         label="Groups that consume the topic"
         columns={COLUMNS}

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { printable } from "#base/printable.ts";
+import { isInternalTopic } from "#contract/internal-topics.ts";
 import { settingCommand } from "../../../api/admin-commands.ts";
 import { mayDeleteRecords, plainValue, quantityOf, readableValue } from "../../../api/setting-values.ts";
 import type { Setting, SettingsResource } from "../../../api/settings.ts";
@@ -75,6 +76,7 @@ export function SettingDialog({ setting, isReset, resource, owner, onChanged, on
       title={`${isReset ? "Reset" : "Edit"} ${key}`}
       submitLabel={isReset ? "Reset" : "Save"}
       command={settingCommand({ resource, key, value: shown }, currentSession())}
+      canSubmit={!(setting.isSensitive && value === "")}
       onSubmit={save}
       onClose={onClose}
     >
@@ -82,6 +84,9 @@ export function SettingDialog({ setting, isReset, resource, owner, onChanged, on
       {isReset ? <Fallback setting={setting} /> : <ValueField setting={setting} value={text} onChange={setText} />}
       {mayDeleteRecords(key, { from: setting.value, to: next }) && (
         <Notice tone="warning">Brokers may delete records that they retain now. That cannot be undone.</Notice>
+      )}
+      {resource.kind === "topic" && isInternalTopic(resource.name) && (
+        <Notice tone="warning">Coordinators keep their state in this topic. A wrong setting can lose that state.</Notice>
       )}
       <OwnerNotice owner={owner}>
         It will undo this change unless spec.unmanagedConfig lists the key. Change spec.config instead.
