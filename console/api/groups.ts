@@ -118,8 +118,8 @@ export interface PreviewedChange extends OffsetChange {
 
 export interface ResetPreview {
   readonly changes: readonly PreviewedChange[];
-  /** False if an undo had to delete some but not all offsets of a share group in a topic, which Kafka cannot do. */
-  readonly isUndoable: boolean;
+  /** Why the reset could not be undone; null if it can. */
+  readonly whyNoUndo: string | null;
 }
 
 export type ResetOutcome =

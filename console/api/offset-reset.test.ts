@@ -28,7 +28,9 @@ test("commands quote the group id, and keep it from being read as an option", ()
   expect(resetCommands({ id: "it's $HOME", commandOptions }, topics, { kind: "shift", by: "5" })).toEqual([
     String.raw`tidemark groups reset 'it'\''s $HOME' --topic=orders --to=+5 --cluster shop`,
   ]);
-  expect(changeCommands({ id: "--help", commandOptions }, reversed([change(4), change(null)]))).toEqual([
+  const group = { id: "--help", type: "classic", bootstrap: "kafka:9092", commandOptions } as const;
+  expect(changeCommands(group, reversed([change(4), change(null)]))).toEqual([
     "tidemark groups reset --topic=orders --partition=0 --to=5 --cluster shop -- --help",
+    "kafka-consumer-groups.sh --bootstrap-server=kafka:9092 --delete-offsets --group=--help --topic=orders:0",
   ]);
 });

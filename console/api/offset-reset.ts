@@ -2,8 +2,10 @@
 import { shellCommand } from "#base/shell-command.ts";
 import { counted } from "./format.ts";
 import {
+  type GroupType,
   type OffsetChange,
   type OffsetTarget,
+  type Place,
   type PreviewedChange,
   RESET_PARTITIONS_MAX,
   type TopicSelection,
@@ -54,6 +56,7 @@ function targetText(target: OffsetTarget): string {
 }
 
 type Group = Parameters<typeof commandOn>[1];
+type ChangedGroup = Group & { readonly type: GroupType; readonly bootstrap: string };
 
 const resetCommand = (group: Group, one: { topic: string; partition: number | null; to: string }): string => {
   const partition = one.partition === null ? [] : [`--partition=${one.partition}`];
@@ -66,9 +69,19 @@ export const resetCommands = (group: Group, topics: readonly TopicSelection[], t
     (partitions ?? [null]).map((partition) => resetCommand(group, { topic, partition, to: targetText(target) })),
   );
 
-/** One line for each offset that is committed. `tidemark` has no command that deletes an offset. */
-export const changeCommands = (group: Group, changes: readonly OffsetChange[]): string[] =>
-  changes.flatMap(({ topic, partition, to }) => (to === null ? [] : [resetCommand(group, { topic, partition, to })]));
+/** `tidemark` has no command that deletes offsets. A share group loses those of a whole topic. */
+function deleteCommand({ id, type, bootstrap }: ChangedGroup, { topic, partition }: Place): string {
+  const [tool, place] = type === "share" ? ["share", topic] : ["consumer", `${topic}:${partition}`];
+  const options = [`--bootstrap-server=${bootstrap}`, "--delete-offsets", `--group=${id}`, `--topic=${place}`];
+  return shellCommand(options).replace("tidemark", `kafka-${tool}-groups.sh`);
+}
+
+export function changeCommands(group: ChangedGroup, changes: readonly OffsetChange[]): string[] {
+  const lines = changes.map(({ topic, partition, to }) =>
+    to === null ? deleteCommand(group, { topic, partition }) : resetCommand(group, { topic, partition, to }),
+  );
+  return [...new Set(lines)];
+}
 
 export const reversed = (changes: readonly OffsetChange[]): OffsetChange[] =>
   changes.map(({ topic, partition, from, to }) => ({ topic, partition, from: to, to: from }));

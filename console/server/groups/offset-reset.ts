@@ -14,7 +14,7 @@ import { ProblemError } from "../../api/problem.ts";
 import { denied, needing } from "../authorization.ts";
 import type { Viewer } from "../route.ts";
 import { inspectorOf } from "./group-inspector.ts";
-import { describeTopics } from "./partition-logs.ts";
+import { allows, describeTopics } from "./partition-logs.ts";
 
 function resetTargetOf(target: OffsetTarget): ResetTarget {
   if (target.kind === "time") return { kind: "time", timestampMs: BigInt(target.timestampMs) };
@@ -38,7 +38,7 @@ export function previewedChange({ topic, partition, committed, offset, beginning
 export async function previewReset(viewer: Viewer, input: InputOf<"groups.previewReset">): Promise<ResetPreview> {
   const inspector = inspectorOf(viewer);
   const { id, topics } = input;
-  const { kind } = await inspector.find(id);
+  const { kind, authorizedOperations } = await inspector.find(id);
   const [hidden] = (await describeTopics(viewer.admin, topics.map(({ topic }) => topic))).denied;
   if (hidden !== undefined) throw denied(viewer, { operation: "DESCRIBE", resource: "topic", name: hidden });
   const places: TopicPartition[] = [];
@@ -51,8 +51,13 @@ export async function previewReset(viewer: Viewer, input: InputOf<"groups.previe
   }
   const planned = await planReset(inspector.groups, { id, kind, places, target: resetTargetOf(input.target) });
   const added = planned.filter(({ committed }) => committed === null);
-  const isUndoable = kind !== "share" || !keepsOffsetsBeside(added, await inspector.groups.committed(id, kind));
-  return { changes: planned.map(previewedChange), isUndoable };
+  let whyNoUndo: string | null = null;
+  if (added.length > 0 && !allows(authorizedOperations, "DELETE")) {
+    whyNoUndo = "removing a first offset needs an ACL that allows DELETE on the group";
+  } else if (kind === "share" && keepsOffsetsBeside(added, await inspector.groups.committed(id, kind))) {
+    whyNoUndo = "a share group cannot lose the offset of a single partition";
+  }
+  return { changes: planned.map(previewedChange), whyNoUndo };
 }
 
 /** Whether other partitions of the topics of `places` have offsets. A share group can only lose all of a topic's. */

@@ -13,6 +13,7 @@ import { paths } from "../../lib/paths.ts";
 import { call } from "../../lib/server.ts";
 import { currentSession } from "../../lib/session.ts";
 import { Button } from "../../ui/button.tsx";
+import { CodeBlock, EquivalentCommand } from "../../ui/code.tsx";
 import { type Column, DataTable } from "../../ui/data-table.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { TextField } from "../../ui/fields.tsx";
@@ -45,15 +46,19 @@ interface DialogProps {
 }
 
 /** More lines would push the dialog's buttons out of view. */
-const COMMAND_LINES_MAX = 6;
+const UNFOLDED_LINES_MAX = 4;
 
-function script(lines: readonly string[]): string | null {
-  const more = lines.length - COMMAND_LINES_MAX;
-  const shown = more > 0 ? [...lines.slice(0, COMMAND_LINES_MAX), `# and ${exact(more)} more like these`] : lines;
-  return shown.join("\n") || null;
+function Commands({ lines }: { lines: readonly string[] }): VNode {
+  if (lines.length <= UNFOLDED_LINES_MAX) return <EquivalentCommand command={lines.join("\n")} />;
+  return (
+    <details class="reset-commands">
+      <summary>{exact(lines.length)} equivalent commands</summary>
+      <CodeBlock text={lines.join("\n")} what="commands" />
+    </details>
+  );
 }
 
-const commandTarget = ({ id }: GroupDetail) => ({ id, commandOptions: currentSession().commandOptions });
+const commandTarget = ({ id, type }: GroupDetail) => ({ ...currentSession(), id, type });
 
 function ActiveNotice({ group: { memberCount }, change }: { group: GroupDetail; change: string }): VNode | null {
   if (memberCount === 0) return null;
@@ -99,9 +104,9 @@ function Preview({ preview }: { preview: ResetPreview }): VNode {
       <DataTable label="New offsets" columns={PREVIEW_COLUMNS} rows={preview.changes} keyOf={placeText} />
       <p class="muted">
         Nothing has changed yet. Confirming commits exactly these offsets.{" "}
-        {preview.isUndoable
+        {preview.whyNoUndo === null
           ? "You can undo that until the group commits again."
-          : "That cannot be undone: a share group cannot lose the offset of a single partition."}
+          : `That cannot be undone: ${preview.whyNoUndo}.`}
       </p>
     </>
   );
@@ -137,7 +142,7 @@ export function ResetDialog(props: DialogProps & { readonly skipped: GroupPartit
     const changes = preview.changes.map(({ topic, partition, from, to }) => ({ topic, partition, from, to }));
     const reason = await apply(id, changes, { isUndo: false });
     if (reason !== null) return setStaleReason(reason);
-    rememberReset(id, preview.isUndoable ? { atMs: Date.now(), changes } : null);
+    rememberReset(id, preview.whyNoUndo === null ? { atMs: Date.now(), changes } : null);
     showDone(`Reset the offsets of ${counted(changes.length, "partition")}`);
     props.onChanged();
     onClose();
@@ -148,7 +153,7 @@ export function ResetDialog(props: DialogProps & { readonly skipped: GroupPartit
       submitLabel={isConfirming ? "Confirm reset" : preview === null ? "Preview" : "Preview again"}
       onSubmit={submit}
       onClose={onClose}
-      command={request && script(resetCommands(commandTarget(group), request.topics, request.target))}
+      command={null}
       canSubmit={request !== null && !(isConfirming && group.memberCount > 0)}
       isDestructive={isConfirming}
       isWide
@@ -156,6 +161,7 @@ export function ResetDialog(props: DialogProps & { readonly skipped: GroupPartit
     >
       <ActiveNotice group={group} change="Kafka accepts new offsets" />
       {preview === null ? <ResetForm input={input} onChange={setInput} /> : <Preview preview={preview} />}
+      {request !== null && <Commands lines={resetCommands(commandTarget(group), request.topics, request.target)} />}
       {staleReason !== null && (
         <div role="alert">
           <Notice tone="warning">
@@ -186,13 +192,14 @@ export function UndoDialog({ group, reset, onClose, onChanged }: DialogProps & {
       submitLabel="Restore offsets"
       onSubmit={submit}
       onClose={onClose}
-      command={script(changeCommands(commandTarget(group), changes))}
+      command={null}
       canSubmit={group.memberCount === 0}
       isWide
     >
       <ActiveNotice group={group} change="Kafka accepts new offsets" />
       <p>The group gets the offsets back that it had before the reset.</p>
       <DataTable label="Restored offsets" columns={CHANGE_COLUMNS} rows={changes} keyOf={placeText} />
+      <Commands lines={changeCommands(commandTarget(group), changes)} />
     </FormDialog>
   );
 }

@@ -106,9 +106,10 @@ function UnreadableNotice({ topic }: { topic: string }): VNode {
 
 function Overview({ group, open }: PartProps): VNode {
   const { lagRecords, lagMs } = group;
+  const atLeast = group.partitions.some(({ condition }) => condition === "unavailable") ? "At least " : "";
   const facts = [
-    ["Lag", lagRecords === null ? <Unknown /> : counted(lagRecords, "record")],
-    ["Lag in time", lagRecords === 0 ? "None" : <Duration ms={lagMs} />],
+    ["Lag", lagRecords === null ? <Unknown /> : atLeast + counted(lagRecords, "record")],
+    ["Lag in time", lagRecords === 0 ? atLeast === "" ? "None" : <Unknown /> : <Duration ms={lagMs} />],
     ["Trend", <Trend trend={trendOf(group)} lagRecords={lagRecords} />],
     ["State", group.state],
     ["Members", exact(group.memberCount)],
@@ -143,7 +144,7 @@ function Actions({ group, open }: PartProps): VNode {
   );
 }
 
-function Group({ id }: { id: string }): VNode {
+export function GroupPage({ id }: { id: string }): VNode {
   const loaded = useCall("groups.describe", { id }, { refreshMs: REFRESH_MS });
   const [dialog, setDialog] = useState<OpenDialog | null>(null);
   const isGone = loaded.problem?.kind === "not-found";
@@ -171,6 +172,3 @@ function Group({ id }: { id: string }): VNode {
     </Page>
   );
 }
-
-/** The key closes an open dialog when Back or Forward leads to another group. */
-export const GroupPage = ({ id }: { id: string }): VNode => <Group key={id} id={id} />;

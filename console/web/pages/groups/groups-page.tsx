@@ -153,7 +153,7 @@ export function GroupsPage(): VNode {
       {state?.groups.length === 0 && (
         <Empty icon={Users} title="No groups yet">
           <p>A group appears when a consumer joins it, if your ACLs allow you to describe it.</p>
-          <CodeBlock text={commandFor(["consume", topic, "--group", "my-group"])} what="command" />
+          <CodeBlock text={commandFor(["consume", `--topic=${topic}`, "--group", "my-group"])} what="command" />
         </Empty>
       )}
     </Page>

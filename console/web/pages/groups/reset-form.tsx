@@ -1,10 +1,12 @@
 /* The first step of an offset reset: the target and the partitions. */
 import type { VNode } from "preact";
+import { useId, useState } from "preact/hooks";
 import type { GroupDetail, GroupPartition, OffsetTarget, TopicSelection } from "../../../api/groups.ts";
 import { partitionsIn } from "../../../api/offset-reset.ts";
-import { cluster } from "../../lib/cluster.ts";
+import { cluster, topicNamed } from "../../lib/cluster.ts";
 import { timeInputValue, timeOfInput, zoneName } from "../../lib/time.ts";
-import { Checkbox, Field, Segmented, SelectField, TextField } from "../../ui/fields.tsx";
+import { Button } from "../../ui/button.tsx";
+import { Checkbox, Field, Segmented, TextField } from "../../ui/fields.tsx";
 
 interface TopicChoice {
   readonly topic: string;
@@ -143,11 +145,51 @@ function Topics({ input, onChange }: FormProps): VNode {
   );
 }
 
-export function ResetForm({ input, onChange }: FormProps): VNode {
-  const listed = new Set(input.topics.map(({ topic }) => topic));
-  const others = (cluster.value?.topics ?? []).filter(({ name, isInternal }) => !isInternal && !listed.has(name));
-  const add = (topic: string): void =>
+/** Thousands of options would slow the dialog down. */
+const SUGGESTIONS_MAX = 50;
+
+function AddTopic({ input, onChange }: FormProps): VNode {
+  const [text, setText] = useState("");
+  const [topic, id] = [text.trim(), useId()];
+  const isNew = (name: string): boolean => input.topics.every((one) => one.topic !== name);
+  const suggestions = (cluster.value?.topics ?? [])
+    .filter(({ name, isInternal }) => !isInternal && name.includes(topic) && isNew(name))
+    .slice(0, SUGGESTIONS_MAX);
+  const canAdd = topicNamed(topic) !== undefined && isNew(topic);
+  const add = (): void => {
     onChange({ ...input, topics: [...input.topics, { topic, isChosen: true, partitions: "" }] });
+    setText("");
+  };
+  const addOnEnter = (event: KeyboardEvent): void => {
+    if (event.key !== "Enter" || topic === "") return;
+    event.preventDefault();
+    if (canAdd) add();
+  };
+  return (
+    <div class="row">
+      <input
+        type="text"
+        list={id}
+        aria-label="Another topic"
+        placeholder="Another topic"
+        value={text}
+        autocomplete="off"
+        onKeyDown={addOnEnter}
+        onInput={(event) => setText(event.currentTarget.value)}
+      />
+      <datalist id={id}>
+        {suggestions.map(({ name }) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+      <Button isDisabled={!canAdd} onClick={add}>
+        Add topic
+      </Button>
+    </div>
+  );
+}
+
+export function ResetForm({ input, onChange }: FormProps): VNode {
   return (
     <>
       <div>
@@ -156,14 +198,7 @@ export function ResetForm({ input, onChange }: FormProps): VNode {
       </div>
       <TargetValue input={input} onChange={onChange} />
       <Topics input={input} onChange={onChange} />
-      {others.length > 0 && (
-        <SelectField
-          label="Add a topic that the group has not consumed"
-          value=""
-          options={[["", "Choose a topic"], ...others.map(({ name }) => [name, name] as const)]}
-          onChange={add}
-        />
-      )}
+      <AddTopic input={input} onChange={onChange} />
     </>
   );
 }

@@ -14,6 +14,7 @@ import { useCall } from "../../lib/use-call.ts";
 import { Button } from "../../ui/button.tsx";
 import { type Column, DataTable } from "../../ui/data-table.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
+import { Checkbox } from "../../ui/fields.tsx";
 import { Facts, Page, Section } from "../../ui/page.tsx";
 import { Empty, Loaded, Notice } from "../../ui/states.tsx";
 import { showDone } from "../../ui/toast-store.ts";
@@ -22,6 +23,8 @@ import { Digits, GroupTabs } from "./shared.tsx";
 
 const REFRESH_MS = 2000;
 const LISTED_PARTITIONS_MAX = 50;
+/** The default of transaction.max.timeout.ms: a coordinator would have aborted an older transaction. */
+const TIMEOUT_MAX_MS = 15 * 60_000;
 const ACTIONS = { label: "Actions", hidesLabel: true, isNumeric: true, widthRem: 6 } as const;
 
 function partitionsText({ partitions }: Transaction): string {
@@ -109,7 +112,7 @@ function OpenTransactions(): VNode {
           transactions.length === 0 ? (
             <Empty icon={CircleCheck} title="No open transactions">
               <p>
-                Until a transaction commits or aborts, it holds back the <code>read_committed</code> consumers of its
+                Until a transaction commits or aborts, it blocks the <code>read_committed</code> consumers of its
                 partitions.
               </p>
             </Empty>
@@ -150,6 +153,8 @@ function hangingColumns(onAbort: (transaction: HangingTransaction) => void): Col
 
 function AbortHangingDialog({ transaction, onClose, onAborted }: AbortProps<HangingTransaction>): VNode {
   const { topic, partition, producerId, startOffset } = transaction;
+  const [isAccepted, setAccepted] = useState(false);
+  const isRecent = Date.now() - transaction.lastWriteMs < TIMEOUT_MAX_MS;
   const submit = async (): Promise<void> => {
     await call("transactions.abortHanging", { topic, partition, producerId, startOffset });
     showDone("Aborted the hanging transaction");
@@ -163,15 +168,26 @@ function AbortHangingDialog({ transaction, onClose, onAborted }: AbortProps<Hang
       onSubmit={submit}
       onClose={onClose}
       command={commandFor(["transactions", "abort", `--topic=${topic}`, `--partition=${partition}`])}
+      canSubmit={isAccepted || !isRecent}
       isDestructive
     >
       <p>
         This writes an abort marker for producer {producerId} to {placeText(transaction)}. Consumers with{" "}
         <code>read_committed</code> skip that producer's records from offset {startOffset} on, and continue.
       </p>
-      <p class="muted">
-        A transaction also seems to hang if your ACLs do not allow you to describe its transactional id.
-      </p>
+      <Notice tone="warning">
+        <p>
+          Brokers hide the transactional ids that you may not describe, so a healthy transaction of another user also
+          seems to hang. Aborting it in one partition would break its atomicity.
+        </p>
+        {isRecent && (
+          <Checkbox
+            label="Its last write is recent, but I may describe every transactional id"
+            isChecked={isAccepted}
+            onChange={setAccepted}
+          />
+        )}
+      </Notice>
     </FormDialog>
   );
 }
@@ -205,12 +221,13 @@ function HangingTransactions(): VNode {
               <>
                 <Notice tone="bad">
                   <p>
-                    No coordinator knows these transactions, so they never time out. They block{" "}
+                    No coordinator shows these transactions to you. If you may describe every transactional id, they
+                    hang: they never time out, and block{" "}
                     <code>read_committed</code> consumers until you abort them.
                   </p>
                 </Notice>
                 <DataTable
-                  label="Transactions that no coordinator knows"
+                  label="Transactions without a coordinator"
                   columns={hangingColumns(setChosen)}
                   rows={search.hanging}
                   keyOf={(row) => `${placeText(row)} ${row.producerId}`}
