@@ -79,6 +79,10 @@ demo: setup ## Run the demo: three brokers, real data, a killed leader, nothing 
 demo-picture: setup ## Run the demo and write its final screen to docs/demo.svg (use an idle machine)
 	@$(NODE) examples/demo/picture.ts
 
+.PHONY: test-console-kafka
+test-console-kafka: setup ## Use every page of the console against Apache Kafka (needs Java, Maven and Chromium)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/console/kafka.ts
+
 .PHONY: console-pictures
 console-pictures: setup ## Write the console's screenshots to docs/console/ (needs Chromium; ARGS=DIR also checks every page)
 	@$(NODE) test/console/pictures.ts $(ARGS)
