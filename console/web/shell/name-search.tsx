@@ -1,5 +1,6 @@
+import { useComputed } from "@preact/signals";
 import type { VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { ClusterState } from "../../api/cluster-state.ts";
 import { exact } from "../../api/format.ts";
 import { cluster } from "../lib/cluster.ts";
@@ -44,7 +45,9 @@ export function NameSearch({ onClose }: { onClose: () => void }): VNode {
   const dialog = useModal();
   const [text, setText] = useState("");
   const [position, setPosition] = useState(0);
-  const found = matches(text, cluster.value);
+  // The matches do not change under the keyboard, except that groups arrive after the first state.
+  const isMeasured = useComputed(() => cluster.value?.isMeasured).value;
+  const found = useMemo(() => matches(text, cluster.peek()), [text, isMeasured]);
   const shown = found.slice(0, SHOWN_MAX);
   const active = Math.min(position, shown.length - 1);
   useEffect(() => document.getElementById(`match-${active}`)?.scrollIntoView({ block: "nearest" }), [active, text]);
@@ -91,7 +94,7 @@ export function NameSearch({ onClose }: { onClose: () => void }): VNode {
         ))}
       </ul>
       <p class="muted" role="status">
-        {found.length === 0 && "No name matches"}
+        {found.length === 0 && (isMeasured === true ? "No name matches" : "Loading")}
         {found.length > SHOWN_MAX && `The first ${SHOWN_MAX} of ${exact(found.length)} matches`}
       </p>
     </dialog>

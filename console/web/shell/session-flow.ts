@@ -24,16 +24,17 @@ export async function logIn(credentials: Credentials): Promise<void> {
   });
 }
 
-/** Uses the session that the browser has, or else `token`, or anonymous access. */
+/** Uses `token`, or else the session that the browser has, or anonymous access. */
 export async function resumeSession(token: string | null = null): Promise<void> {
   try {
     const found = await call("session.describe", {});
     try {
-      if (found.session !== null) session.value = found.session;
-      else if (token !== null) await logIn({ kind: "address", token });
-      else if (found.login.kind === "anonymous") await logIn({ kind: "anonymous" });
+      // The token is used even beside a session, so that the printed address does not stay valid.
+      if (token !== null) await logIn({ kind: "address", token });
+      else if (found.session === null && found.login.kind === "anonymous") await logIn({ kind: "anonymous" });
     } finally {
       // Only now, so that the login page does not appear for a moment.
+      session.value ??= found.session;
       loginMethod.value = found.login;
     }
   } catch (error) {

@@ -28,10 +28,16 @@ function Toast(): VNode {
     const timer = setTimeout(dismiss, TOAST_MS);
     return () => clearTimeout(timer);
   }, [shown]);
+  // The popover that was shown last is above everything, also above an open dialog.
+  const popover = useRef<HTMLDivElement | null>(null);
+  useLayoutEffect(() => {
+    popover.current?.hidePopover();
+    popover.current?.showPopover();
+  }, [shown]);
   return (
     <div role="status">
       {shown !== null && (
-        <div class="toast">
+        <div ref={popover} class="toast" popover="manual">
           {"problem" in shown ? (
             <ProblemNotice problem={shown.problem} />
           ) : (
@@ -62,12 +68,12 @@ function StaleNotice(): VNode | null {
   );
 }
 
-function Navigation({ section }: { section: string | undefined }): VNode {
+function Navigation({ section, onLeave }: { section: string | undefined; onLeave: () => void }): VNode {
   return (
     <nav class="rail" aria-label="Console">
       <Logo />
       {SECTIONS.map(({ label, href, icon: Icon, segments }) => (
-        <a key={label} href={href} aria-current={segments.includes(section) ? "page" : undefined}>
+        <a key={label} href={href} onClick={onLeave} aria-current={segments.includes(section) ? "page" : undefined}>
           <Icon size={16} aria-hidden="true" />
           {label}
         </a>
@@ -77,12 +83,12 @@ function Navigation({ section }: { section: string | undefined }): VNode {
   );
 }
 
-function useShortcuts(onSearch: () => void): void {
+function useShortcuts({ onSearch, onEscape }: { onSearch: () => void; onEscape: () => void }): void {
   useEffect(() => {
     const press = (event: KeyboardEvent): void => {
       if (document.querySelector("dialog[open]") !== null) return;
       const isTyping = event.target instanceof Element && event.target.matches("input, textarea, select");
-      if (event.key === "Escape") toast.value = null;
+      if (event.key === "Escape") onEscape();
       if (event.key === "k" && (event.ctrlKey || event.metaKey)) onSearch();
       else if (event.key === "/" && !isTyping) {
         const filter = document.querySelector<HTMLElement>("[data-filter]");
@@ -102,7 +108,7 @@ export function Shell(): VNode {
   const main = useRef<HTMLElement | null>(null);
   const path = pathname.value;
   const [section, name] = segmentsOf(path) ?? [""];
-  const page = `${section}/${name}`;
+  const page = JSON.stringify([section, name]);
   const firstPage = useRef<string | null>(page);
   const isStale = useComputed(() => connection.value === "disconnected" || (cluster.value?.failure ?? null) !== null);
   useLayoutEffect(() => {
@@ -112,11 +118,17 @@ export function Shell(): VNode {
       toast.value = null;
     };
   }, []);
-  useShortcuts(() => setSearching(true));
+  useShortcuts({
+    onSearch: () => setSearching(true),
+    onEscape: () => {
+      setMenuOpen(false);
+      toast.value = null;
+    },
+  });
   useEffect(() => {
     if (firstPage.current === page) return;
     firstPage.current = null;
-    setMenuOpen(false);
+    if ("problem" in (toast.peek() ?? {})) toast.value = null;
     scrollTo(0, 0);
     // As after a page load, the keyboard and screen readers continue at the top of the new page.
     if (main.current?.contains(document.activeElement) === false) main.current.focus({ preventScroll: true });
@@ -124,7 +136,7 @@ export function Shell(): VNode {
   return (
     <div class="shell" data-menu-open={isMenuOpen} data-stale={isStale.value}>
       <TopBar isMenuOpen={isMenuOpen} onMenu={() => setMenuOpen(!isMenuOpen)} onSearch={() => setSearching(true)} />
-      <Navigation section={section} />
+      <Navigation section={section} onLeave={() => setMenuOpen(false)} />
       <main ref={main} tabIndex={-1}>
         <StaleNotice />
         <CurrentPage key={page} pathname={path} />
