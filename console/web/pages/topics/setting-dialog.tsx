@@ -1,8 +1,8 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { printable } from "#base/printable.ts";
-import { isInternalTopic } from "#contract/internal-topics.ts";
 import { settingCommand } from "../../../api/admin-commands.ts";
+import type { TopicState } from "../../../api/cluster-state.ts";
 import { mayDeleteRecords, plainValue, quantityOf, readableValue } from "../../../api/setting-values.ts";
 import type { Setting, SettingsResource } from "../../../api/settings.ts";
 import { call } from "../../lib/server.ts";
@@ -22,7 +22,7 @@ export interface SettingEdit {
 
 interface SettingDialogProps extends SettingEdit {
   readonly resource: SettingsResource;
-  readonly owner: string | null;
+  readonly topic: TopicState | undefined;
   readonly onChanged: () => void;
   readonly onClose: () => void;
 }
@@ -58,7 +58,7 @@ function Fallback({ setting: { key, fallback } }: { setting: Setting }): VNode {
   );
 }
 
-export function SettingDialog({ setting, isReset, resource, owner, onChanged, onClose }: SettingDialogProps): VNode {
+export function SettingDialog({ setting, isReset, resource, topic, onChanged, onClose }: SettingDialogProps): VNode {
   const { key, fallback } = setting;
   const [text, setText] = useState(setting.value ?? "");
   const value = isReset ? null : setting.isSensitive ? text : plainValue(key, text);
@@ -85,10 +85,10 @@ export function SettingDialog({ setting, isReset, resource, owner, onChanged, on
       {mayDeleteRecords(key, { from: setting.value, to: next }) && (
         <Notice tone="warning">Brokers may delete records that they retain now. That cannot be undone.</Notice>
       )}
-      {resource.kind === "topic" && isInternalTopic(resource.name) && (
+      {topic?.isInternal === true && (
         <Notice tone="warning">Coordinators keep their state in this topic. A wrong setting can lose that state.</Notice>
       )}
-      <OwnerNotice owner={owner}>
+      <OwnerNotice owner={topic?.owner ?? null}>
         It will undo this change unless spec.unmanagedConfig lists the key. Change spec.config instead.
       </OwnerNotice>
     </FormDialog>

@@ -115,7 +115,7 @@ export function SettingsTable({ resource, aside }: SettingsTableProps): VNode {
         <SettingDialog
           {...edit}
           resource={resource}
-          owner={topic?.owner ?? null}
+          topic={topic}
           onChanged={loaded.reload}
           onClose={() => setEdit(null)}
         />
