@@ -6,7 +6,13 @@ import { bundle, libraryModule } from "./bundle.ts";
 import { billOfMaterials, bundledComponents, type Component, licenceTexts } from "./components.ts";
 
 /** What people, pods and charts start. The programs that these start are found by the build. */
-const PROGRAMS = ["cli/main.ts", "broker/pod-main.ts", "console/pod-main.ts", "operator/main.ts", "operator/chart-test.ts"];
+const PROGRAMS = [
+  "cli/main.ts",
+  "broker/pod-main.ts",
+  "console/pod-main.ts",
+  "operator/main.ts",
+  "operator/chart-test.ts",
+];
 
 export interface BuiltFile {
   /** Below `dist/`. */

@@ -10,7 +10,8 @@ import { wordingBreaks } from "./tidy/wording.ts";
 
 const root = path.resolve(import.meta.dirname, "..");
 const notOurs = new Set(["node_modules", ".git", ".cache", "coverage", "dist", "tidemark-data"]);
-const textual = /\.(?:tsx?|css|mjs|js|json|md|yaml|yml|sh|xml|properties|txt)$|(?:^|\/)(?:Makefile|tidemark|run|pre-commit)$/;
+const textual =
+  /\.(?:tsx?|css|mjs|js|json|md|yaml|yml|sh|xml|properties|txt)$|(?:^|\/)(?:Makefile|tidemark|run|pre-commit)$/;
 
 const files: SourceFile[] = readdirSync(root, { recursive: true, withFileTypes: true })
   .filter((entry) => entry.isFile())

@@ -18,14 +18,22 @@ const SCROLL_STEPS = 30;
 const TASK = { unit: "ms", aim: "none, or short (0 means under 50 ms)" };
 
 /** Returns whether this broker is the group's coordinator and has stored the offset. */
-async function commit(connection: Connection, { groupId, topic }: { groupId: string; topic: string }): Promise<boolean> {
+async function commit(
+  connection: Connection,
+  { groupId, topic }: { groupId: string; topic: string },
+): Promise<boolean> {
   const partition = {
     partitionIndex: 0 as PartitionIndex,
     committedOffset: 0 as Offset,
     committedLeaderEpoch: -1 as LeaderEpoch,
     committedMetadata: "",
   };
-  const request = { groupId, generationIdOrMemberEpoch: -1, memberId: "", topics: [{ name: topic, partitions: [partition] }] };
+  const request = {
+    groupId,
+    generationIdOrMemberEpoch: -1,
+    memberId: "",
+    topics: [{ name: topic, partitions: [partition] }],
+  };
   return (await ask(connection, offsetCommit, 7, request)).topics[0]?.partitions[0]?.errorCode === 0;
 }
 

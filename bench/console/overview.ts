@@ -16,7 +16,9 @@ const POLL_MS = 1000;
 export async function measureAssets(): Promise<void> {
   await using cluster = await startCluster({ isAlone: true });
   await using running = await startConsole(cluster);
-  const names = readdirSync(path.dirname(await packagedCommand())).filter((name) => /^web-.*\.(js|css|svg)$/.test(name));
+  const names = readdirSync(path.dirname(await packagedCommand())).filter((name) =>
+    /^web-.*\.(js|css|svg)$/.test(name),
+  );
   let sizeBytes = 0;
   for (const name of names) {
     const response = await fetch(`${running.url}assets/${name}`, { headers: { "accept-encoding": "gzip" } });

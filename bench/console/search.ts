@@ -62,7 +62,9 @@ async function search(session: ApiSession, { kind, source }: RecordFilter, recor
     sizeBytes += tally.bytes;
   }
   if (found === TOPIC.partitions && records === recordCount) return sizeBytes;
-  throw new Error(`the ${kind} search found ${found} of ${TOPIC.partitions} matches in ${records} of ${recordCount} records`);
+  throw new Error(
+    `the ${kind} search found ${found} of ${TOPIC.partitions} matches in ${records} of ${recordCount} records`,
+  );
 }
 
 /** The CPU time is that of the whole console process: fetching, the worker threads and the responses. */

@@ -39,7 +39,9 @@ test.each([
   [Buffer.from("\ufeffalice:pä:ss\r\n", "utf16le"), "Basic YWxpY2U6cMOkOnNz"],
   ["Bearer a.b:c\n", "Bearer a.b:c"],
 ])("credentials are read from a file (%#)", (content, authorization) => {
-  expect(registrySettings({ schemaRegistry, schemaRegistryAuthFile: fileOf(content) })).toMatchObject({ authorization });
+  expect(registrySettings({ schemaRegistry, schemaRegistryAuthFile: fileOf(content) })).toMatchObject({
+    authorization,
+  });
 });
 
 test("a file without credentials is rejected without being quoted", () => {

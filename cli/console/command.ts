@@ -19,9 +19,10 @@ export function consoleCommand(): Command {
   const names = command.options.map((option) => option.attributeName());
   return command
     .addOption(
-      new Option("--new-address", "print a new address for the running console of --data or --port, and exit").conflicts(
-        names.filter((name) => name !== "data" && name !== "port"),
-      ),
+      new Option(
+        "--new-address",
+        "print a new address for the running console of --data or --port, and exit",
+      ).conflicts(names.filter((name) => name !== "data" && name !== "port")),
     )
     .action(async (options) => {
       if (options.newAddress === true) await (await import("./new-address.ts")).printNewAddress(options);

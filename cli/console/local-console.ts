@@ -7,7 +7,14 @@ import { surviveUncaughtErrors } from "../../console/server/uncaught-errors.ts";
 import { writeConsoleFile } from "../local/console-files.ts";
 import { LOOPBACK } from "./ports.ts";
 
-type Shared = "clusterName" | "access" | "registry" | "isReadOnly" | "fetchBytesPerSecond" | "commandOptions" | "logger";
+type Shared =
+  | "clusterName"
+  | "access"
+  | "registry"
+  | "isReadOnly"
+  | "fetchBytesPerSecond"
+  | "commandOptions"
+  | "logger";
 
 interface LocalConsoleOptions extends Pick<ConsoleOptions, Shared> {
   readonly port: number;

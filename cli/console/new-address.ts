@@ -15,7 +15,8 @@ function runningConsole({ data, isDataNamed = false, port }: NewAddressOptions):
   const mayUseData = port === undefined || isDataNamed;
   const ofUp = readConsoleFile(consoleFileIn(data));
   if (ofUp !== null && (port === undefined || new URL(ofUp.url).port === String(port))) return ofUp;
-  const ofCommand = isDataNamed && port === undefined ? null : readConsoleFile(consoleFileAt(port ?? CONSOLE_PORT_DEFAULT));
+  const ofCommand =
+    isDataNamed && port === undefined ? null : readConsoleFile(consoleFileAt(port ?? CONSOLE_PORT_DEFAULT));
   if (ofCommand !== null) return ofCommand;
   const places = [...(mayUseData ? [`for ${data}`] : []), ...(port === undefined ? [] : [`on port ${port}`])];
   const remedy = "select the console of `tidemark up` with --data, and that of `tidemark console` with --port";

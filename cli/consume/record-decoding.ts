@@ -13,7 +13,10 @@ export class RecordDecoder {
   readonly #printsErrors: boolean;
 
   /** @param printsErrors  Whether the format has a place for the reason why a part cannot be decoded. */
-  constructor(decoder: SchemaDecoder, { parts, printsErrors }: { parts: readonly RecordPart[]; printsErrors: boolean }) {
+  constructor(
+    decoder: SchemaDecoder,
+    { parts, printsErrors }: { parts: readonly RecordPart[]; printsErrors: boolean },
+  ) {
     this.#decoder = decoder;
     this.#parts = parts;
     this.#printsErrors = printsErrors;

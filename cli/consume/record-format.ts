@@ -87,7 +87,9 @@ function part(token: string): Field {
 
 /** A decoded key or value is nested as JSON. Its bytes follow in base64, so `tidemark produce` can write the line back. */
 function decodedLine(record: ReadRecord, how: Encodings, decodings: Decodings): string {
-  const members = new Map(Object.entries(jsonFields(record, how)).map(([name, value]) => [name, JSON.stringify(value)]));
+  const members = new Map(
+    Object.entries(jsonFields(record, how)).map(([name, value]) => [name, JSON.stringify(value)]),
+  );
   for (const name of ["key", "value"] as const) {
     const decoding = decodings[name];
     if (decoding?.kind === "failed") members.set(`${name}Error`, JSON.stringify(decoding.error));

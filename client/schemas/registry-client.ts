@@ -134,7 +134,9 @@ class Download {
     } catch (cause) {
       if (isTidemarkError(cause)) throw cause;
       const code = isObject(cause) && typeof cause["code"] === "string" ? cause["code"] : "connection failed";
-      const problem = /CERT|SIGNATURE|TLS|SSL|EPROTO/.test(code) ? "TLS to the registry failed" : "the registry is unreachable";
+      const problem = /CERT|SIGNATURE|TLS|SSL|EPROTO/.test(code)
+        ? "TLS to the registry failed"
+        : "the registry is unreachable";
       throw new TidemarkError("PEER_UNREACHABLE", `${problem} (${code})`, { cause });
     }
     if (!isSchemaResponse(body)) throw malformed("the registry's response is not a schema; check the registry's URL");

@@ -123,7 +123,9 @@ function entityOptions(entity: QuotaEntity): string[] {
   const isLiteral =
     (typeof user === "string" && userProblem(user) !== null) ||
     (typeof clientId === "string" && nameProblem(clientId) !== null);
-  const named = quotaTypes.flatMap((type) => (entity[type] === undefined ? [] : option(`--${type}`, entity[type] ?? "*")));
+  const named = quotaTypes.flatMap((type) =>
+    entity[type] === undefined ? [] : option(`--${type}`, entity[type] ?? "*"),
+  );
   return isLiteral ? [...named, "--literal"] : named;
 }
 

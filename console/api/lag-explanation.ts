@@ -26,7 +26,10 @@ export const aboutRecords = (count: number): string =>
   count === 1 ? "1 record" : `about ${exact(Number(count.toPrecision(3)))} records`;
 
 /** A change of less than one record, or of less than 1 % of the lag, is steady. */
-export function directionOf(trend: number | null, lagRecords: number | null): "growing" | "shrinking" | "steady" | null {
+export function directionOf(
+  trend: number | null,
+  lagRecords: number | null,
+): "growing" | "shrinking" | "steady" | null {
   if (trend === null || lagRecords === null) return null;
   if (lagRecords === 0 || Math.abs(trend) * TREND_SECONDS < Math.max(1, lagRecords / 100)) return "steady";
   return trend > 0 ? "growing" : "shrinking";
@@ -108,7 +111,8 @@ function explainPartition(group: GroupDetail, { timeText }: Context): LagExplana
   if (group.cause === "blocked") {
     const { blocker } = group;
     const owner = blocker === null ? "an open transaction" : `the open transaction of ${blocker.transactionalId}`;
-    const age = typeof blocker?.startMs === "number" ? `, started ${durationText(group.atMs - blocker.startMs)} ago` : "";
+    const age =
+      typeof blocker?.startMs === "number" ? `, started ${durationText(group.atMs - blocker.startMs)} ago` : "";
     return explanation(
       "warning",
       `${name} is blocked at offset ${offset} by ${owner}${age}${others}.`,

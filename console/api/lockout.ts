@@ -4,7 +4,9 @@ import { ADMIN_PRINCIPAL } from "#contract/users.ts";
 
 const isOnCluster = ({ resourceType, resourceName, patternType }: AclRow): boolean =>
   resourceType === "CLUSTER" &&
-  (patternType === "PREFIXED" ? CLUSTER_NAME.startsWith(resourceName) : [CLUSTER_NAME, EVERY_NAME].includes(resourceName));
+  (patternType === "PREFIXED"
+    ? CLUSTER_NAME.startsWith(resourceName)
+    : [CLUSTER_NAME, EVERY_NAME].includes(resourceName));
 
 const concerns = (acl: AclRow, principal: string): boolean =>
   isOnCluster(acl) && (acl.principal === principal || acl.principal === EVERY_USER);
@@ -20,7 +22,9 @@ interface Access {
 /** The address that brokers see is not known, so another ACL counts only if it covers the hosts of the removed one. */
 export function removalLocksOut(removed: AclRow, { acls, principal }: Access): boolean {
   const replaces = (other: AclRow): boolean =>
-    grantsAlter(other, principal) && aclKey(other) !== aclKey(removed) && [EVERY_HOST, removed.host].includes(other.host);
+    grantsAlter(other, principal) &&
+    aclKey(other) !== aclKey(removed) &&
+    [EVERY_HOST, removed.host].includes(other.host);
   return grantsAlter(removed, principal) && !acls.some(replaces);
 }
 

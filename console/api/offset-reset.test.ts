@@ -11,7 +11,14 @@ test.each(["a", "1,", "3-1", "-1", "1.5", "0-999999999"])("%j is not a list of p
 });
 
 const change = (skippedRecords: number | null): PreviewedChange => {
-  return { topic: "orders", partition: 0, from: skippedRecords === null ? null : "5", to: "9", skippedRecords, lagRecords: 0 };
+  return {
+    topic: "orders",
+    partition: 0,
+    from: skippedRecords === null ? null : "5",
+    to: "9",
+    skippedRecords,
+    lagRecords: 0,
+  };
 };
 
 test("a preview's summary does not offset repeated records against skipped ones", () => {

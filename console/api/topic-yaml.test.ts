@@ -56,5 +56,7 @@ test("replicas that a reassignment adds do not count", () => {
 });
 
 test("a cluster that is known only by its address gets a placeholder", () => {
-  expect(applied(topicYaml(topic("orders"), [], "10.0.0.1:9092"), "my-cluster").spec.clusterRef.name).toBe("my-cluster");
+  expect(applied(topicYaml(topic("orders"), [], "10.0.0.1:9092"), "my-cluster").spec.clusterRef.name).toBe(
+    "my-cluster",
+  );
 });

@@ -40,7 +40,8 @@ describe("pages and assets", () => {
 
   test("an asset is cached, and compressed for clients that accept it", async () => {
     const client = await consoles.session([]);
-    const get = (encodings: string) => client.request("assets/main-1.js", { headers: { "accept-encoding": encodings } });
+    const get = (encodings: string) =>
+      client.request("assets/main-1.js", { headers: { "accept-encoding": encodings } });
     const compressed = await get("gzip, deflate, br");
     expect(String(gunzipSync(compressed.bytes))).toBe(SCRIPT);
     expect(compressed.headers["cache-control"]).toContain("immutable");
@@ -57,7 +58,8 @@ describe("pages and assets", () => {
     expect(page).toContain('href="/tools/kafka/assets/main-2.css"');
     expect((await client.login({ kind: "anonymous" })).headers["set-cookie"]?.[0]).toContain("; Path=/tools/kafka/;");
     expect((await client.call("echo", { a: 1 })).body).toEqual({ a: 1 });
-    for (const path of ["/", "/tools/kafka"]) expect((await client.request(path)).headers.location).toBe("/tools/kafka/");
+    for (const path of ["/", "/tools/kafka"])
+      expect((await client.request(path)).headers.location).toBe("/tools/kafka/");
     expect((await client.request("/topics")).status).toBe(404);
   });
 
@@ -82,7 +84,9 @@ describe("the start", () => {
 
   test("names a port that is in use", async () => {
     const { port } = await consoles.start();
-    await expect(consoles.start({ listen: { host: "127.0.0.1", port } })).rejects.toMatchObject({ code: "PORT_IN_USE" });
+    await expect(consoles.start({ listen: { host: "127.0.0.1", port } })).rejects.toMatchObject({
+      code: "PORT_IN_USE",
+    });
   });
 
   test("a renewed certificate is used without a restart, and a broken one is not", async () => {

@@ -138,8 +138,16 @@ describe("an offline partition", () => {
 
 test("proposals that share a commit are grouped by their cause", async () => {
   const cluster = await started();
-  await cluster.createTopic("u", Array.from({ length: 3 }, () => [1, 2, 3]));
-  const shrink = (): void => [[1, 2], [1, 3], [1, 2]].forEach((isr, partition) => propose(cluster, isr, partition));
+  await cluster.createTopic(
+    "u",
+    Array.from({ length: 3 }, () => [1, 2, 3]),
+  );
+  const shrink = (): void =>
+    [
+      [1, 2],
+      [1, 3],
+      [1, 2],
+    ].forEach((isr, partition) => propose(cluster, isr, partition));
   expect(await eventsDuring(cluster, shrink)).toEqual([
     "follower-lagging(3): isr-shrank u[0,2]",
     "follower-lagging(2): isr-shrank u[1]",

@@ -42,21 +42,22 @@ function requestsWithin(name: (typeof RESOURCES)[number]) {
 }
 
 /** A container's resources. `texts` has the descriptions of the field and of its two parts. */
-export const resourcesSchema = (texts: { description: string; requests: string; limits: string }) => closed(
-  { requests: Type.Optional(amounts(texts.requests)), limits: Type.Optional(amounts(texts.limits)) },
-  {
-    description: texts.description,
-    ...onKubernetes,
-    ...rules(...RESOURCES.map(requestsWithin), {
-      rule:
-        "!(has(self.limits) && has(self.limits.memory) && isQuantity(string(self.limits.memory))) || " +
-        `quantity(string(self.limits.memory)).compareTo(quantity('${MEMORY_LIMIT_LEAST}')) >= 0`,
-      message: `must have limits.memory of at least ${MEMORY_LIMIT_LEAST}, such as 512Mi; is the unit missing?`,
-      holds: ({ limits }: Resources) =>
-        limits?.memory === undefined || quantityValue(limits.memory) >= quantityValue(MEMORY_LIMIT_LEAST),
-    }),
-  },
-);
+export const resourcesSchema = (texts: { description: string; requests: string; limits: string }) =>
+  closed(
+    { requests: Type.Optional(amounts(texts.requests)), limits: Type.Optional(amounts(texts.limits)) },
+    {
+      description: texts.description,
+      ...onKubernetes,
+      ...rules(...RESOURCES.map(requestsWithin), {
+        rule:
+          "!(has(self.limits) && has(self.limits.memory) && isQuantity(string(self.limits.memory))) || " +
+          `quantity(string(self.limits.memory)).compareTo(quantity('${MEMORY_LIMIT_LEAST}')) >= 0`,
+        message: `must have limits.memory of at least ${MEMORY_LIMIT_LEAST}, such as 512Mi; is the unit missing?`,
+        holds: ({ limits }: Resources) =>
+          limits?.memory === undefined || quantityValue(limits.memory) >= quantityValue(MEMORY_LIMIT_LEAST),
+      }),
+    },
+  );
 
 const id = (description: string, minimum = 0) =>
   Type.Optional(Type.Integer({ minimum, maximum: INT32_MAX, description }));

@@ -13,7 +13,11 @@ type Listeners = NonNullable<ClusterSpec["listeners"]>;
 const open = { name: "open", port: 9000 };
 const scram = { name: "scram", port: 9001, authentication: {} };
 const secure = { name: "secure", port: 9002, tls: {}, authentication: {} };
-const mtls: Listeners[number] = { ...secure, name: "mtls", authentication: { certificates: {}, mechanisms: ["PLAIN"] } };
+const mtls: Listeners[number] = {
+  ...secure,
+  name: "mtls",
+  authentication: { certificates: {}, mechanisms: ["PLAIN"] },
+};
 const tokens: Listeners[number] = { ...scram, authentication: { serviceAccounts: {}, mechanisms: ["OAUTHBEARER"] } };
 const outside: Listeners[number] = { ...secure, name: "outside", port: 9003, type: "loadbalancer" };
 
@@ -78,7 +82,11 @@ test("the console's settings follow its spec", () => {
 
 describe("the console's pod", () => {
   const one = desired({ schemaRegistry: { url: "https://registry", secretName: "registry" } });
-  const deployment = consoleDeploymentOf(one, consoleServiceOf(one), { image: "i", hasPlatformUser: false, replicas: 1 });
+  const deployment = consoleDeploymentOf(one, consoleServiceOf(one), {
+    image: "i",
+    hasPlatformUser: false,
+    replicas: 1,
+  });
   const { template } = deployment["spec"] as { template: { metadata: { labels: object }; spec: object } };
 
   test("mounts only its own Secret, the brokers' CA and the registry's Secret, and is restricted", () => {

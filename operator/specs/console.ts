@@ -116,7 +116,8 @@ export function consolePolicyOf(desired: DesiredConsole, service: KubernetesObje
 
 /** Null where the destinations are unknown: a policy sees the pods and ports behind an address, not the address. */
 function egressOf({ cluster, listener, settings }: DesiredConsole): object[] | null {
-  const isAdvertisedElsewhere = isExternal(listener) || (listener.advertisedHost ?? listener.advertisedPort) !== undefined;
+  const isAdvertisedElsewhere =
+    isExternal(listener) || (listener.advertisedHost ?? listener.advertisedPort) !== undefined;
   if (isAdvertisedElsewhere || settings.registryUrl !== null) return null;
   const brokers = { podSelector: { matchLabels: selectorOf(cluster.metadata.name) } };
   return [{ to: [brokers], ports: [{ port: listener.port, protocol: "TCP" }] }, { ports: DNS_PORTS }];

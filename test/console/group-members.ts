@@ -40,7 +40,11 @@ async function joinByHeartbeat(kafka: KafkaClient, { type, group: groupId, topic
       const response =
         type === "share"
           ? await kafka.send(to, shareGroupHeartbeat, request)
-          : await kafka.send(to, consumerGroupHeartbeat, { ...request, rebalanceTimeoutMs: 60_000, topicPartitions: owned });
+          : await kafka.send(to, consumerGroupHeartbeat, {
+              ...request,
+              rebalanceTimeoutMs: 60_000,
+              topicPartitions: owned,
+            });
       epoch = throwIfError(response).memberEpoch;
       owned = response.assignment?.topicPartitions ?? owned;
     });

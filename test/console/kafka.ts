@@ -62,7 +62,8 @@ async function seed(node: KafkaNode, admin: AdminClient): Promise<void> {
     timestamp: String(HOUR_AGO_MS + n),
   }));
   // Batches of 50 records.
-  for (let at = 0; at < ORDERS; at += 100) await producer.send({ topic: "orders", messages: messages.slice(at, at + 100) });
+  for (let at = 0; at < ORDERS; at += 100)
+    await producer.send({ topic: "orders", messages: messages.slice(at, at + 100) });
   await producer.disconnect();
   const offsets = [100n, 300n].map((offset, partition) => ({ topic: "orders", partition, offset }));
   await eventually(() => new GroupAdmin(admin).commit("billing", "classic", offsets));
@@ -168,7 +169,12 @@ const groupOfType =
 async function openTransaction({ page, go, node, access, admin }: Setting): Promise<void> {
   await new GroupAdmin(admin).commit("ledger", "classic", [{ topic: "payments", partition: 0, offset: 0n }]);
   const leave = await joinGroup(access, { type: "classic", group: "ledger", topic: "payments", clientId: "ledger-1" });
-  const options = { transactionalId: "checkout", idempotent: true, maxInFlightRequests: 1, transactionTimeout: 600_000 };
+  const options = {
+    transactionalId: "checkout",
+    idempotent: true,
+    maxInFlightRequests: 1,
+    transactionTimeout: 600_000,
+  };
   const producer = node.kafka.producer(options);
   await producer.connect();
   const transaction = await producer.transaction();
@@ -242,7 +248,8 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
 
 async function screenshot(page: Page, name: string): Promise<void> {
   const directory = process.env["CONSOLE_SHOTS"];
-  if (directory !== undefined) await page.screenshot({ path: path.join(directory, `kafka-${name.replaceAll(" ", "-")}.png`) });
+  if (directory !== undefined)
+    await page.screenshot({ path: path.join(directory, `kafka-${name.replaceAll(" ", "-")}.png`) });
 }
 
 /** Runs every step, even after a failure. Returns the number of failed steps. */

@@ -133,7 +133,9 @@ test.each(["apple", "berry"] as const)("%s sees only its own state, totals, hist
 
   const added = state.topics[0]!.partitions.length;
   for (const tenant of [other, name]) await requestPartitions(site.admin, `${tenant}-orders`, added + 1);
-  const { timeline } = await viewer.until(({ timeline: [newest] }) => newest?.partitions[0]?.partitions.at(-1) === added);
+  const { timeline } = await viewer.until(
+    ({ timeline: [newest] }) => newest?.partitions[0]?.partitions.at(-1) === added,
+  );
   expect(timeline[0]).toMatchObject({ cause: expect.any(String), partitions: [{ topic: `${name}-orders` }] });
   expect(viewer.lines.filter((line) => line.includes(other) || line.includes("archive"))).toEqual([]);
 });

@@ -10,7 +10,12 @@ let site: ConsoleSite;
 let browser: TestBrowser;
 
 beforeAll(async () => {
-  const options = { brokers: 3, topics: { orders: { partitions: 6 } }, users: { newcomer: {} }, args: ["--no-restart"] };
+  const options = {
+    brokers: 3,
+    topics: { orders: { partitions: 6 } },
+    users: { newcomer: {} },
+    args: ["--no-restart"],
+  };
   [site, browser] = await Promise.all([ConsoleSite.start(options), TestBrowser.launch()]);
   await until(() => site.isWhole());
 });

@@ -51,7 +51,10 @@ try {
   await page.locator("[data-filter]").fill("declined");
   await page.keyboard.press("Enter");
   await pause(1000);
-  await page.getByText(/^order-\d+/).nth(2).click();
+  await page
+    .getByText(/^order-\d+/)
+    .nth(2)
+    .click();
   await page.locator(".side-panel").getByText("currency").waitFor();
   await shoot(page, "records", "light");
   for (const below of reviewDirectory === undefined ? [] : OTHER_PAGES) {

@@ -68,7 +68,11 @@ beforeAll(async () => {
   await alterConfigs(site.admin, { kind: "broker", name: "" }, [["log.cleaner.backoff.ms", "100"]]);
   await site.write("orders", range(ORDERS).map(order));
   await site.write("odd", [
-    { key: MARKUP, value: `{"id":9223372036854775807,${JSON.stringify(MARKUP)}:"\u202e"}`, headers: { [MARKUP]: MARKUP } },
+    {
+      key: MARKUP,
+      value: `{"id":9223372036854775807,${JSON.stringify(MARKUP)}:"\u202e"}`,
+      headers: { [MARKUP]: MARKUP },
+    },
     { key: "", value: null },
     { key: BINARY, value: BINARY, headers: { b: "1", 1: "2" } },
     { key: "null", value: MARKUP },
@@ -133,7 +137,9 @@ describe("in the browser", () => {
     await page.getByLabel("Start").selectOption("Oldest first");
     await expectText(firstRow(page), "order-0");
     await page.getByLabel("Start").selectOption("From a time");
-    await page.getByLabel("Time in UTC").fill(new Date(START_MS + 600_000).toISOString().slice(0, 19).replace(/:00$/, ""));
+    await page
+      .getByLabel("Time in UTC")
+      .fill(new Date(START_MS + 600_000).toISOString().slice(0, 19).replace(/:00$/, ""));
     await page.keyboard.press("Enter");
     await expectText(firstRow(page), "order-600");
     await page.getByLabel("Start").selectOption("From an offset");
@@ -193,7 +199,12 @@ describe("in the browser", () => {
     await expectText(row(page, "0:3"), MARKUP);
     expect(await panel(page).getByText(MARKUP).count()).toBe(4);
     expect(await page.locator("main img").count()).toBe(0);
-    expect(await page.locator("td .field-absent, td .badge").allInnerTexts()).toEqual(["binary", "binary", "empty", "null"]);
+    expect(await page.locator("td .field-absent, td .badge").allInnerTexts()).toEqual([
+      "binary",
+      "binary",
+      "empty",
+      "null",
+    ]);
     await button(page, "Copy link").click();
     expect(await page.evaluate("navigator.clipboard.readText()")).toBe(`${running.url}topics/odd?record=0:0`);
     await row(page, "0:0").getByRole("link").press("ArrowUp");
@@ -261,7 +272,10 @@ describe("in the browser", () => {
     const setHidden = (value: boolean): Promise<unknown> =>
       page.evaluate(`Object.defineProperty(document, "hidden", { value: ${value}, configurable: true });
         document.dispatchEvent(new Event("visibilitychange"))`);
-    await Promise.all([page.waitForEvent("requestfailed", (one) => one.url().endsWith("records.tail")), setHidden(true)]);
+    await Promise.all([
+      page.waitForEvent("requestfailed", (one) => one.url().endsWith("records.tail")),
+      setHidden(true),
+    ]);
     await write(103, 1000);
     await setHidden(false);
     await expectText(firstRow(page), "event 1102");
@@ -295,7 +309,10 @@ describe("in the browser", () => {
     await producer.send(0, [bomb]).finally(() => producer.close());
     await site.write("large", [{ value }]);
     const page = await browser.open(running, { path: "topics/large?q=needle" });
-    await expectText(page, "The batch with offset 0 of partition 0 cannot be read: it decompresses to more than 64 MiB");
+    await expectText(
+      page,
+      "The batch with offset 0 of partition 0 cannot be read: it decompresses to more than 64 MiB",
+    );
     await row(page, "0:1").getByText("needle").click();
     await expectText(panel(page), "Only the start is shown. Download all 50.0 MB.");
     expect((await downloaded(page, button(page, "Download the value"))).equals(value)).toBe(true);
@@ -303,18 +320,21 @@ describe("in the browser", () => {
 });
 
 describe("on the server", () => {
-  test.each([true, false])("pages are merged by time, and continue exactly (newest first: %s)", async (isNewestFirst) => {
-    const keys: string[] = [];
-    let ranges: OffsetRange[] | null = null;
-    while (ranges?.length !== 0) {
-      const extent: ReadInput["extent"] = ranges === null ? { kind: "all" } : { kind: "ranges", ranges };
-      const page = await read("orders", { isNewestFirst, extent, limit: 170 });
-      keys.push(...page.keys);
-      ranges = page.remaining;
-    }
-    const expected = range(ORDERS).map((n) => `order-${n}`);
-    expect(keys).toEqual(isNewestFirst ? expected.reverse() : expected);
-  });
+  test.each([true, false])(
+    "pages are merged by time, and continue exactly (newest first: %s)",
+    async (isNewestFirst) => {
+      const keys: string[] = [];
+      let ranges: OffsetRange[] | null = null;
+      while (ranges?.length !== 0) {
+        const extent: ReadInput["extent"] = ranges === null ? { kind: "all" } : { kind: "ranges", ranges };
+        const page = await read("orders", { isNewestFirst, extent, limit: 170 });
+        keys.push(...page.keys);
+        ranges = page.remaining;
+      }
+      const expected = range(ORDERS).map((n) => `order-${n}`);
+      expect(keys).toEqual(isNewestFirst ? expected.reverse() : expected);
+    },
+  );
 
   test("a filter that never ends is stopped, and a broker that is down costs only its partitions", async () => {
     const { brokers, topics } = await site.admin.cluster(["orders"]);
@@ -393,7 +413,8 @@ describe("on the server", () => {
     const topics = [{ name: "orders", partitions: [{ partitionIndex: 2, offset: 100 }] }];
     const { brokers, topics: view } = await site.admin.cluster(["orders"]);
     const leader = brokers.get(view.get("orders")![2]!.leader)!;
-    const remove = () => site.admin.call((kafka) => kafka.request(deleteRecords, { topics, timeoutMs: 10_000 }, leader));
+    const remove = () =>
+      site.admin.call((kafka) => kafka.request(deleteRecords, { topics, timeoutMs: 10_000 }, leader));
     const input = readInput("orders", { partitions: [2] });
     const events = await server.stream("records.read", input, (_, index) => index === 0 && remove());
     expect(events.flatMap(({ rows }) => rows).map(({ offset }) => offset)).toEqual(range(20).map((n) => 119 - n));

@@ -17,7 +17,8 @@ export const SHOP_TOPICS = {
   shipments: { partitions: 6 },
 };
 
-const pick = <T>(values: readonly T[], n: number): T => values[(Math.imul(n + 1, 2_654_435_761) >>> 8) % values.length]!;
+const pick = <T>(values: readonly T[], n: number): T =>
+  values[(Math.imul(n + 1, 2_654_435_761) >>> 8) % values.length]!;
 
 function order(n: number): TestRecord {
   const items = [{ sku: pick(["mug-04", "lamp-11", "desk-02", "chair-07"], n), quantity: pick([1, 1, 2, 3], n + 1) }];
@@ -45,14 +46,23 @@ export async function openShop(site: ConsoleSite): Promise<() => Promise<void>> 
     const newOrders = Array.from({ length: Math.round(24 * load) }, () => order(orders++));
     const newClicks = Array.from({ length: Math.round(400 * load) }, () => click(clicks++));
     const payments = newOrders.slice(0, 12);
-    await Promise.all([site.write("orders", newOrders), site.write("clicks", newClicks), site.write("payments", payments)]);
+    await Promise.all([
+      site.write("orders", newOrders),
+      site.write("clicks", newClicks),
+      site.write("payments", payments),
+    ]);
   };
   for (let step = 0; step < 3; step++) await write(step);
   const offsets = Array.from({ length: 12 }, (_, partition) => ({ topic: "orders", partition, offset: 3n }));
   const groups = new GroupAdmin(site.admin);
   await groups.commit("billing", "classic", offsets);
   await groups.commit("monthly-report", "classic", offsets.slice(0, 2));
-  const leave = await joinGroup(site.access, { type: "classic", group: "billing", topic: "orders", clientId: "billing" });
+  const leave = await joinGroup(site.access, {
+    type: "classic",
+    group: "billing",
+    topic: "orders",
+    clientId: "billing",
+  });
   for (const [topic, group] of Object.entries({ orders: "fulfilment", payments: "fraud-check", clicks: "analytics" })) {
     site.run(["consume", topic, "--data", site.folder, "--group", group, "--format", "."]);
   }

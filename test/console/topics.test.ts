@@ -203,7 +203,10 @@ describe("access", () => {
     expect(await page.locator("body").innerText()).not.toContain("s3cond");
     await field(page, "Continue anyway").check();
     await submit(page, "Change password");
-    const again = await browser.open(withLogin, { path: "access", user: { username: "ops", password: "s3cond secret" } });
+    const again = await browser.open(withLogin, {
+      path: "access",
+      user: { username: "ops", password: "s3cond secret" },
+    });
     await expectText(section(again, "Users"), "reader");
   });
 });

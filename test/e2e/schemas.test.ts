@@ -56,5 +56,7 @@ test("JSON lines have the decoded parts or the errors, and are produced again by
   ]);
   await produce("copy", out);
   const copy = await consume("copy", "--format", "key-value", "--key-encoding", "hex", "--value-encoding", "hex");
-  expect(copy.out).toBe(records.map(([key, value]) => `${key?.toString("hex") ?? ""}\t${value.toString("hex")}\n`).join(""));
+  expect(copy.out).toBe(
+    records.map(([key, value]) => `${key?.toString("hex") ?? ""}\t${value.toString("hex")}\n`).join(""),
+  );
 });

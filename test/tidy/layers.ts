@@ -324,7 +324,11 @@ const cli: readonly Layer[] = [
 
 const webConsole: readonly Layer[] = [
   { path: "console/api", may: [base, contract], hint: "the browser loads this code too: it cannot use Node" },
-  { path: "console/web", may: [base, contract, "console/api"], hint: "the browser reaches the server through console/api" },
+  {
+    path: "console/web",
+    may: [base, contract, "console/api"],
+    hint: "the browser reaches the server through console/api",
+  },
   {
     path: "console",
     may: ["common", "client", "broker/wire"],
@@ -348,7 +352,19 @@ const around: readonly Layer[] = [
   },
   {
     path: "test",
-    may: ["common", "broker", "controller", "operator", "cli", "client", "console", "examples", "bench", "charts", "package"],
+    may: [
+      "common",
+      "broker",
+      "controller",
+      "operator",
+      "cli",
+      "client",
+      "console",
+      "examples",
+      "bench",
+      "charts",
+      "package",
+    ],
     hint: "tests may import everything",
   },
   {
@@ -395,7 +411,15 @@ const around: readonly Layer[] = [
   { path: "examples", may: [base], hint: "an example uses the system as its users do" },
 ];
 
-export const layers: readonly Layer[] = [...common, ...broker, ...controller, ...operator, ...cli, ...webConsole, ...around];
+export const layers: readonly Layer[] = [
+  ...common,
+  ...broker,
+  ...controller,
+  ...operator,
+  ...cli,
+  ...webConsole,
+  ...around,
+];
 
 /** Files of state and arithmetic: no await, clock, randomness, logging or metrics. */
 export const isPure = (path: string): boolean =>

@@ -100,7 +100,11 @@ describe("Avro", () => {
     [{ type: "bytes", logicalType: "decimal", precision: 1e9, scale: 1e9 }, "0201", "1e-1000000000"],
     [{ type: "bytes", logicalType: "decimal", precision: 1, scale: 2 }, "0201", '"AQ=="'],
     [{ type: "bytes", logicalType: "big-decimal" }, "080404e204", "12.50"],
-    [{ type: "fixed", name: "F", size: 9, logicalType: "decimal", precision: 21 }, `01${"00".repeat(8)}`, `${2n ** 64n}`],
+    [
+      { type: "fixed", name: "F", size: 9, logicalType: "decimal", precision: 21 },
+      `01${"00".repeat(8)}`,
+      `${2n ** 64n}`,
+    ],
     [
       { type: "fixed", name: "F", size: 16, logicalType: "uuid" },
       "0123456789abcdef0123456789abcdef",

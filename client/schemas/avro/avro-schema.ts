@@ -53,7 +53,9 @@ class Parser {
     const inner = { namespace, depth: depth + 1 };
     if (Array.isArray(schema)) {
       const branches = schema.map((branch) => this.type(branch, inner));
-      return branches.some(({ kind }) => kind === "union") ? reject("a union contains a union") : { kind: "union", branches };
+      return branches.some(({ kind }) => kind === "union")
+        ? reject("a union contains a union")
+        : { kind: "union", branches };
     }
     const definition: Definition = isObject(schema) ? schema : { type: schema };
     const { type } = definition;

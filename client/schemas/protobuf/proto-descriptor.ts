@@ -95,5 +95,8 @@ function fieldOf(node: Node, isProto3: boolean): FieldDefinition {
 
 const enumOf = (node: Node): EnumDefinition => ({
   name: node.name(ENUM.name) || reject("an enum has no name"),
-  values: node.children(ENUM.values, (value) => [value.integer(ENUM_VALUE.number), value.name(ENUM_VALUE.name)] as const),
+  values: node.children(
+    ENUM.values,
+    (value) => [value.integer(ENUM_VALUE.number), value.name(ENUM_VALUE.name)] as const,
+  ),
 });

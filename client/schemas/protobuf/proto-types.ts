@@ -79,7 +79,8 @@ export class ProtoTypes {
     const names = new Set<string>();
     for (const definition of definitions) {
       const { name, number } = definition;
-      if (names.has(name) || message.fields.has(number)) reject(`${message.name} repeats the field ${name} = ${number}`);
+      if (names.has(name) || message.fields.has(number))
+        reject(`${message.name} repeats the field ${name} = ${number}`);
       names.add(name);
       const type = SCALAR_TYPES.get(definition.type) ?? this.#resolve(definition.type, message);
       message.fields.set(number, { ...definition, key: `${JSON.stringify(name)}:`, type });

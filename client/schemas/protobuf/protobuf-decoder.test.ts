@@ -6,7 +6,8 @@ import { decoded, varint, zigzag } from "../testing/decoded.ts";
 import { compileProtobuf } from "./protobuf-decoder.ts";
 
 const FIRST_MESSAGE = [0];
-const proto3 = (text: string, ...references: string[]) => compileProtobuf([`syntax = "proto3"; ${text}`, ...references]);
+const proto3 = (text: string, ...references: string[]) =>
+  compileProtobuf([`syntax = "proto3"; ${text}`, ...references]);
 const integer = (number: number, value: number | bigint): number[] => [...varint(number * 8), ...varint(value)];
 const fixed = (number: number, hex: string): number[] => [
   ...varint(number * 8 + (hex.length === 8 ? 5 : 1)),

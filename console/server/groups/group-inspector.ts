@@ -167,7 +167,8 @@ async function inspect({ admin }: Viewer, inspection: Inspection) {
     assignor,
     members: group.members.map(({ partitions: _, ...member }) => member),
     blocker: null,
-    unreadableTopic: partitions.find(({ topic, lagRecords }) => lagRecords && !topics.get(topic)!.mayRead)?.topic ?? null,
+    unreadableTopic:
+      partitions.find(({ topic, lagRecords }) => lagRecords && !topics.get(topic)!.mayRead)?.topic ?? null,
     mayReset: allows(authorizedOperations, "READ"),
     mayDelete: allows(authorizedOperations, "DELETE"),
   };
@@ -194,7 +195,12 @@ function partitionsOf({ group, offsets, progress }: Inspection, { places, logs, 
       const condition = log === undefined ? "unavailable" : "uncommitted";
       return { ...known, condition, lagRecords: null, next: null, wait: null };
     }
-    const assessed = progress.assess(key, { log, scan, isAssigned: members.length > 0, isShared: group.kind === "share" });
+    const assessed = progress.assess(key, {
+      log,
+      scan,
+      isAssigned: members.length > 0,
+      isShared: group.kind === "share",
+    });
     const bounds = { beginning: BigInt(log.start), end: BigInt(log.end) };
     const lag = committed.lag ?? Number(partitionLag(committed.offset, bounds));
     const next = scan.isFound ? { offset: String(scan.offset), timestampMs: scan.timestampMs } : null;

@@ -19,7 +19,13 @@ interface Look {
 /** Returns a function that observes one partition at a given second. */
 function watch(defaults: Look = {}, progress = new GroupProgress()) {
   return (second: number, look: Look = {}) => {
-    const { committed = 10, hasMembers = true, ageMs = 3_600_000, isShared = false, ...rest } = { ...defaults, ...look };
+    const {
+      committed = 10,
+      hasMembers = true,
+      ageMs = 3_600_000,
+      isShared = false,
+      ...rest
+    } = { ...defaults, ...look };
     const atMs = START_MS + second * 1000;
     progress.observe({ atMs, hasMembers, isStable: hasMembers, committed: new Map([[KEY, committed]]) });
     const scan = rest.scan ?? { isFound: true, offset: committed, timestampMs: START_MS - ageMs };

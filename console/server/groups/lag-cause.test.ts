@@ -77,5 +77,7 @@ test("a group without members is no alarm if only markers are left", () => {
 });
 
 test("a group of Kafka Connect workers has no lag to explain", () => {
-  expect(sentenceOf([], { protocolType: "connect" })).toBe("The group uses the protocol “connect”, and has no offsets.");
+  expect(sentenceOf([], { protocolType: "connect" })).toBe(
+    "The group uses the protocol “connect”, and has no offsets.",
+  );
 });

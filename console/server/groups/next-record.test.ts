@@ -33,7 +33,8 @@ function batch(baseOffset: number, { attributes = 0, recordsCount = 5 } = {}): U
   return at(baseOffset, bytes);
 }
 
-const transactional = (baseOffset: number): Uint8Array => batch(baseOffset, { attributes: attributeBits.transactional });
+const transactional = (baseOffset: number): Uint8Array =>
+  batch(baseOffset, { attributes: attributeBits.transactional });
 const marker = (offset: number, isCommit: boolean): Uint8Array =>
   at(offset, endMarker({ producerId: PRODUCER, producerEpoch: 0, coordinatorEpoch: 0, isCommit }, 3000));
 

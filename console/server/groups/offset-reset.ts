@@ -1,5 +1,10 @@
 import type { GroupOffset } from "../../../client/admin/group-admin.ts";
-import { partitionsToReset, type PlannedOffset, planReset, type ResetTarget } from "../../../client/admin/offset-reset.ts";
+import {
+  partitionsToReset,
+  type PlannedOffset,
+  planReset,
+  type ResetTarget,
+} from "../../../client/admin/offset-reset.ts";
 import { byTopic, type TopicPartition, topicPartitionKey } from "../../../client/topic-partition.ts";
 import type { InputOf } from "../../api/api.ts";
 import {
@@ -22,7 +27,14 @@ function resetTargetOf(target: OffsetTarget): ResetTarget {
   return target.kind === "shift" ? { kind: "shift", by: BigInt(target.by) } : target;
 }
 
-export function previewedChange({ topic, partition, committed, offset, beginning, end }: PlannedOffset): PreviewedChange {
+export function previewedChange({
+  topic,
+  partition,
+  committed,
+  offset,
+  beginning,
+  end,
+}: PlannedOffset): PreviewedChange {
   // Deleted records are neither repeated nor skipped.
   const position = committed === null ? null : committed < beginning ? beginning : committed > end ? end : committed;
   return {
@@ -39,7 +51,12 @@ export async function previewReset(viewer: Viewer, input: InputOf<"groups.previe
   const inspector = inspectorOf(viewer);
   const { id, topics } = input;
   const { kind, authorizedOperations } = await inspector.find(id);
-  const [hidden] = (await describeTopics(viewer.admin, topics.map(({ topic }) => topic))).denied;
+  const [hidden] = (
+    await describeTopics(
+      viewer.admin,
+      topics.map(({ topic }) => topic),
+    )
+  ).denied;
   if (hidden !== undefined) throw denied(viewer, { operation: "DESCRIBE", resource: "topic", name: hidden });
   const places: TopicPartition[] = [];
   for (const { topic, partitions } of topics) {
@@ -89,7 +106,10 @@ export function whyStale(changes: readonly OffsetChange[], { committed, bounds, 
   return null;
 }
 
-export async function applyReset(viewer: Viewer, { id, changes, isUndo }: InputOf<"groups.reset">): Promise<ResetOutcome> {
+export async function applyReset(
+  viewer: Viewer,
+  { id, changes, isUndo }: InputOf<"groups.reset">,
+): Promise<ResetOutcome> {
   const inspector = inspectorOf(viewer);
   const { groups } = inspector;
   const { kind, members } = await inspector.find(id);

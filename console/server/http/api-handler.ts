@@ -98,7 +98,9 @@ export class ApiHandler {
     const options = this.#options;
     const address = request.socket.remoteAddress ?? "";
     const { logins, sessions } = this.#parts;
-    const session = sessions.open(await logins.verify(credentials, { address, cookies: cookiesIn(request, "browser") }));
+    const session = sessions.open(
+      await logins.verify(credentials, { address, cookies: cookiesIn(request, "browser") }),
+    );
     options.logger.info("session started", { principal: session.viewer.principal, address });
     setCookie("session", session.id, { request, response, options });
     const browser = logins.browserCookieFor(credentials);
@@ -158,7 +160,8 @@ export class ApiHandler {
       return signal.aborted ? signal.reason : error;
     };
     if (route.kind !== "stream") {
-      if (route.kind === "change") logger.info("change requested", { request: route.name, principal: viewer.principal });
+      if (route.kind === "change")
+        logger.info("change requested", { request: route.name, principal: viewer.principal });
       try {
         return sendJson(response, await route.handle(input, { viewer, signal }));
       } catch (error) {

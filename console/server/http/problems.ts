@@ -50,7 +50,8 @@ function expectedProblem(error: unknown): Problem | null {
   if (isTidemarkError(error)) {
     const { code, message } = error;
     if (kafkaError !== null) return { kind: kindOf(kafkaError), message };
-    if (code === "BAD_INPUT") return { kind: /^topic \S+ does not exist/.test(message) ? "not-found" : "invalid", message };
+    if (code === "BAD_INPUT")
+      return { kind: /^topic \S+ does not exist/.test(message) ? "not-found" : "invalid", message };
     if (code === "REFUSED") return { kind: message.includes("_AUTHORIZATION_FAILED") ? "denied" : "invalid", message };
     return { kind: "unavailable", message };
   }

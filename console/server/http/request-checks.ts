@@ -9,7 +9,8 @@ export const isLoopback = (host: string): boolean =>
 
 /** The Host header: the name in lower case and without brackets, and the port or "". Null if it is malformed. */
 export function hostOf({ headers }: IncomingMessage): { name: string; port: string } | null {
-  const [, ipv6, name = ipv6, port = ""] = /^(?:\[([\da-f:.]+)\]|([\w.-]+))(?::(\d{1,5}))?$/i.exec(headers.host ?? "") ?? [];
+  const [, ipv6, name = ipv6, port = ""] =
+    /^(?:\[([\da-f:.]+)\]|([\w.-]+))(?::(\d{1,5}))?$/i.exec(headers.host ?? "") ?? [];
   return name === undefined ? null : { name: name.toLowerCase(), port };
 }
 
@@ -18,7 +19,8 @@ export function rejectForeignHost(request: IncomingMessage, { hosts, authenticat
   const name = hostOf(request)?.name ?? "";
   if (isLoopback(name) || (name !== "" && hosts.some((host) => host.toLowerCase() === name))) return;
   const remedy = authentication.kind === "address" ? "use 127.0.0.1 or localhost" : "add it to spec.console.hosts";
-  const message = name === "" ? "the Host header is not valid" : `the console does not accept the host ${name}; ${remedy}`;
+  const message =
+    name === "" ? "the Host header is not valid" : `the console does not accept the host ${name}; ${remedy}`;
   throw new ProblemError({ kind: "denied", message });
 }
 

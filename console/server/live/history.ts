@@ -27,7 +27,8 @@ export function withSample(history: readonly Sample[], sample: Sample): readonly
 
 /** Adds those of the sampler's samples that fall into gaps of the viewer's own history. Both are oldest first. */
 export function withGapsFilled(history: readonly Sample[], sampled: readonly Sample[]): readonly Sample[] {
-  const isInGap = ({ atMs }: Sample): boolean => history.every((own) => Math.abs(own.atMs - atMs) >= SAMPLE_INTERVAL_MS);
+  const isInGap = ({ atMs }: Sample): boolean =>
+    history.every((own) => Math.abs(own.atMs - atMs) >= SAMPLE_INTERVAL_MS);
   const added = sampled.filter(isInGap);
   return added.length === 0 ? history : [...history, ...added].sort((a, b) => a.atMs - b.atMs);
 }

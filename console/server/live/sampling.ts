@@ -40,7 +40,8 @@ class Sampler {
       if (!this.#isFailing) logger.warn("history sampling failed; retrying", { reason: reasonOf(error) });
       this.#isFailing = true;
     }
-    if (this.#poller === poller) this.#timer = nodeClock.after(this.history.intervalMs, () => void this.#sample(poller));
+    if (this.#poller === poller)
+      this.#timer = nodeClock.after(this.history.intervalMs, () => void this.#sample(poller));
   }
 
   close(): void {

@@ -39,7 +39,9 @@ export class LoginLimits {
 
   /** @param username  Null for a login by token. */
   cookieFor(username: string | null, nonce = newSecret()): string {
-    return `${nonce}.${createHmac("sha256", this.#key).update(JSON.stringify([nonce, username])).digest("base64url")}`;
+    return `${nonce}.${createHmac("sha256", this.#key)
+      .update(JSON.stringify([nonce, username]))
+      .digest("base64url")}`;
   }
 
   /** The most attempts for each key that applies. */

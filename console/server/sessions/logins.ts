@@ -93,7 +93,11 @@ export class Logins {
     return { key: "", principal: principalFor(security), security, expiresAtMs: null };
   }
 
-  async #verifyToken(given: { token: string }, source: LoginSource, usernameClaim: string | undefined): Promise<Identity> {
+  async #verifyToken(
+    given: { token: string },
+    source: LoginSource,
+    usernameClaim: string | undefined,
+  ): Promise<Identity> {
     const token = given.token.trim().replace(/^Bearer +/i, "");
     // RFC 6750, 2.1. Other characters could add fields to the SASL message.
     if (!/^[\w.~+/-]+=*$/.test(token)) throw invalid("the token is malformed; paste it without quotes or line breaks");

@@ -21,7 +21,9 @@ afterEach(() => consoles.close());
 
 const whoami = testRoute("query", "whoami", async (_, { viewer }) => viewer.principal);
 const NO_SESSION = { status: 401, body: { kind: "no-session" } };
-const endedBecause = (reason: string) => ({ problem: { kind: "no-session", message: expect.stringContaining(reason) } });
+const endedBecause = (reason: string) => ({
+  problem: { kind: "no-session", message: expect.stringContaining(reason) },
+});
 
 describe("a session", () => {
   test("needs both its cookie and its secret", async () => {
@@ -83,7 +85,8 @@ describe("a printed address", () => {
     const running = await consoles.start({ authentication });
     const client = new ConsoleClient(running.newAddress());
     await client.open();
-    const create = (secret: string) => client.call("address.create", {}, { headers: { authorization: `Bearer ${secret}` } });
+    const create = (secret: string) =>
+      client.call("address.create", {}, { headers: { authorization: `Bearer ${secret}` } });
     expect([(await create("")).status, (await create(client.secret)).status]).toEqual([403, 403]);
     const { token } = (await create(running.addressSecret)).body as { token: string };
     expect((await client.login({ kind: "address", token })).status).toBe(200);
@@ -94,7 +97,11 @@ describe("a login with credentials", () => {
   let broker: ScriptedBroker;
   let passwords: Map<string, string>;
   const tokenOf = (claims: object): string => `e30.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.good`;
-  const as = (username: string, password = `${username}-secret`): Credentials => ({ kind: "password", username, password });
+  const as = (username: string, password = `${username}-secret`): Credentials => ({
+    kind: "password",
+    username,
+    password,
+  });
 
   beforeEach(async () => {
     passwords = new Map(["alice", "bob"].map((name) => [name, `${name}-secret`]));
@@ -181,7 +188,10 @@ describe("a login with credentials", () => {
   test("shares a viewer only with the same credentials, until the last of their sessions ends", async () => {
     const closed: string[] = [];
     let created = 0;
-    const state = ({ principal }: { principal: string }) => ({ id: ++created, close: () => void closed.push(principal) });
+    const state = ({ principal }: { principal: string }) => ({
+      id: ++created,
+      close: () => void closed.push(principal),
+    });
     const browser = await start([testRoute("query", "state", async (_, { viewer }) => viewer.instance(state).id)]);
     const ids: unknown[] = [];
     const clients = [browser(), browser(), browser()];

@@ -71,7 +71,9 @@ export class Session {
     this.touchedAtMs = clock.monotonic();
     this.#idle?.cancel();
     if (idleTimeoutMs === null) return;
-    this.#idle = clock.after(idleTimeoutMs, () => this.end("the session has expired because it was idle; log in again"));
+    this.#idle = clock.after(idleTimeoutMs, () =>
+      this.end("the session has expired because it was idle; log in again"),
+    );
   }
 
   /**

@@ -76,7 +76,9 @@ export class ConsoleClient {
     return {
       status: response.statusCode ?? 0,
       async next() {
-        lines ??= createInterface(response).on("error", () => {})[Symbol.asyncIterator]();
+        lines ??= createInterface(response)
+          .on("error", () => {})
+          [Symbol.asyncIterator]();
         const { done, value } = await lines.next();
         return done === true ? null : JSON.parse(value);
       },

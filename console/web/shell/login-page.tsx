@@ -45,7 +45,9 @@ function CredentialsForm({ method }: { method: LoginMethod & { kind: "credential
             {(control) => <input {...control} name="username" autocomplete="username" autocapitalize="off" required />}
           </Field>
           <Field label="Password">
-            {(control) => <input {...control} name="password" type="password" autocomplete="current-password" required />}
+            {(control) => (
+              <input {...control} name="password" type="password" autocomplete="current-password" required />
+            )}
           </Field>
         </>
       )}

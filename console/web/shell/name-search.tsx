@@ -87,7 +87,13 @@ export function NameSearch({ onClose }: { onClose: () => void }): VNode {
       />
       <ul id="matches" role="listbox" aria-label="Matches" hidden={shown.length === 0}>
         {shown.map((match, index) => (
-          <li key={index} id={`match-${index}`} role="option" aria-selected={index === active} onClick={() => open(match)}>
+          <li
+            key={index}
+            id={`match-${index}`}
+            role="option"
+            aria-selected={index === active}
+            onClick={() => open(match)}
+          >
             <Name text={match.name} />
             <span class="muted">{match.kind}</span>
           </li>

@@ -73,7 +73,8 @@ function reportActivity(): void {
     reportedAtMs = Date.now();
     call("session.touch", {}).catch(() => {});
   };
-  for (const type of ["pointerdown", "pointermove", "keydown", "wheel"]) addEventListener(type, touch, { passive: true });
+  for (const type of ["pointerdown", "pointermove", "keydown", "wheel"])
+    addEventListener(type, touch, { passive: true });
 }
 
 export function startSession(): void {

@@ -59,7 +59,10 @@ function useOrder<Row>(
     const isHeld = isInUse && column !== undefined && previous.current.sort === sort;
     const byKey = new Map(isHeld ? rows.map((row) => [keyOf(row), row]) : []);
     const held = isHeld ? previous.current.rows.flatMap((row) => byKey.get(keyOf(row)) ?? []) : [];
-    previous.current = { sort, rows: held.length === rows.length ? held : sorted(rows, column, sort?.isDescending ?? false) };
+    previous.current = {
+      sort,
+      rows: held.length === rows.length ? held : sorted(rows, column, sort?.isDescending ?? false),
+    };
     return previous.current.rows;
   }, [rows, column, sort]);
 }

@@ -94,7 +94,9 @@ export function FormDialog(props: FormDialogProps): VNode {
         {problem !== null && <ProblemNotice problem={problem} />}
         <div ref={actions} class="dialog-actions">
           <div class="dialog-extra">{props.extraAction}</div>
-          <Button onClick={onClose} isDisabled={isBusy}>Cancel</Button>
+          <Button onClick={onClose} isDisabled={isBusy}>
+            Cancel
+          </Button>
           <Button type="submit" kind={isDestructive ? "danger" : "primary"} isDisabled={isBusy || !canSubmit}>
             {submitLabel}
           </Button>

@@ -67,7 +67,11 @@ export function Loading({ rows = 5 }: { rows?: number }): VNode {
 }
 
 /** Renders the result of `useCall`: its problem, its data, or that it is loading. */
-export function Loaded<T>(props: { from: Loadable<T>; rows?: number; children: (data: T) => ComponentChildren }): VNode {
+export function Loaded<T>(props: {
+  from: Loadable<T>;
+  rows?: number;
+  children: (data: T) => ComponentChildren;
+}): VNode {
   const { data, problem, reload } = props.from;
   return (
     <>

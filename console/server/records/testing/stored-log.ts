@@ -14,7 +14,10 @@ export function storedBatch(baseOffset: number, values: readonly (string | Buffe
 }
 
 /** Responds as Kafka does: the first batch is whole, and the last one may be cut off. */
-export function fetchFromLog(log: readonly Buffer[], { partition, offset, maxBytes }: PartitionFetch): FetchedPartition {
+export function fetchFromLog(
+  log: readonly Buffer[],
+  { partition, offset, maxBytes }: PartitionFetch,
+): FetchedPartition {
   const batches: Buffer[] = [];
   let sizeBytes = 0;
   for (const batch of log) {

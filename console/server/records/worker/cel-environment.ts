@@ -66,7 +66,8 @@ export function celEnvironment(allowance: Allowance): CelEnv {
   // By default the library compiles a pattern again for each record.
   const patterns = new Map<string, RE2JS>();
   const compile = (pattern: string): RE2JS => {
-    if (pattern.length > PATTERN_LENGTH_MAX) throw new Error(`a pattern has more than ${PATTERN_LENGTH_MAX} characters`);
+    if (pattern.length > PATTERN_LENGTH_MAX)
+      throw new Error(`a pattern has more than ${PATTERN_LENGTH_MAX} characters`);
     if (patterns.size === PATTERNS_MAX) patterns.clear();
     const compiled = patterns.get(pattern) ?? RE2JS.compile(pattern);
     patterns.set(pattern, compiled);

@@ -45,7 +45,9 @@ export function fieldView(
   const to = characterStart(bytes, from + bytesMax);
   const text = `${from > 0 ? "…" : ""}${bytes.toString("utf8", from, to)}`;
   const view = { sizeBytes, text, isTruncated: to < bytes.length };
-  return decoding.kind === "decoded" ? { kind: "decoded", ...view, schema: decoding.schema } : { kind: "text", ...view };
+  return decoding.kind === "decoded"
+    ? { kind: "decoded", ...view, schema: decoding.schema }
+    : { kind: "text", ...view };
 }
 
 export function rowOf(
@@ -81,7 +83,8 @@ function treeOf(stored: Buffer | null, decoding: Decoding): JsonNode | null {
 export function lineOf(record: ReadRecord): Uint8Array {
   const { topic, partition, offset, timestampMs, key, value, headers } = record;
   const sizeBytes = [key, value, ...headers.flat()].reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0);
-  if (sizeBytes <= LARGE_BYTES) return new TextEncoder().encode(`${jsonLine(record, { key: "utf8", value: "utf8" })}\n`);
+  if (sizeBytes <= LARGE_BYTES)
+    return new TextEncoder().encode(`${jsonLine(record, { key: "utf8", value: "utf8" })}\n`);
   const quoted = (bytes: Buffer | null): string[] => (bytes === null ? ["null"] : ['"', bytes.toString("base64"), '"']);
   const pieces = [
     `{"topic":${JSON.stringify(topic)},"partition":${partition},"offset":${offset},"timestampMs":${timestampMs}`,

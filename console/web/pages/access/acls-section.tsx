@@ -49,7 +49,9 @@ const COLUMNS: readonly Column<AclRow>[] = [
 
 function AclTable(props: SectionProps & { acls: readonly AclRow[]; onRemove: (acl: AclRow) => void }): VNode {
   const { principal, matches, isFiltered } = props.selection;
-  const rows = props.acls.filter((acl) => (principal === null || aclAppliesTo(principal, acl)) && matches(aclText(acl)));
+  const rows = props.acls.filter(
+    (acl) => (principal === null || aclAppliesTo(principal, acl)) && matches(aclText(acl)),
+  );
   if (rows.length === 0) {
     const text = principal === null ? "No ACLs yet." : "No ACL applies to this user.";
     return <NoRows isFiltered={isFiltered}>{`${text} Superusers need none.`}</NoRows>;

@@ -78,7 +78,10 @@ export function UsersSection({ users, ...props }: UsersSectionProps): VNode {
   const { principal } = props.selection;
   const rowOf = (one: string | null) => props.principals.find((row) => row.principal === one);
   const [selected, user] = [rowOf(principal), principal === null ? "" : userOf(principal)];
-  const shared = (kind: Edit["kind"]) => ({ blocked: props.blocked, onClick: () => setEdit({ kind, user: user ?? "" }) });
+  const shared = (kind: Edit["kind"]) => ({
+    blocked: props.blocked,
+    onClick: () => setEdit({ kind, user: user ?? "" }),
+  });
   const actions = hasPassword(selected) ? (
     <>
       <Button {...shared("renew")} icon={KeyRound}>
@@ -101,7 +104,9 @@ export function UsersSection({ users, ...props }: UsersSectionProps): VNode {
           principal === null ? (
             <UserTable {...props} onEdit={setEdit} />
           ) : (
-            <p class="card">{hasPassword(selected) ? `Password for ${selected?.mechanisms?.join(" and ")}` : NO_PASSWORD}</p>
+            <p class="card">
+              {hasPassword(selected) ? `Password for ${selected?.mechanisms?.join(" and ")}` : NO_PASSWORD}
+            </p>
           )
         }
       </Loaded>

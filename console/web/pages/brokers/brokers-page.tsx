@@ -42,7 +42,12 @@ function columnsFor(loads: readonly BrokerLoad[]): Column<BrokerLoad>[] {
     cell: ({ [field]: value }) => (value === null ? <Unknown /> : <Name text={value} />),
   });
   return [
-    { label: "Broker", widthRem: 7.5, sortBy: ({ id }) => id, cell: ({ id }) => <a href={paths.broker(id)}>Broker {id}</a> },
+    {
+      label: "Broker",
+      widthRem: 7.5,
+      sortBy: ({ id }) => id,
+      cell: ({ id }) => <a href={paths.broker(id)}>Broker {id}</a>,
+    },
     {
       label: "State",
       widthRem: 13,

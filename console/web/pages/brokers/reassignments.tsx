@@ -52,7 +52,13 @@ const COLUMNS: readonly Column<Row>[] = [
     sortBy: ({ missingBytes }) => missingBytes,
     cell: ({ missingBytes }) => <Bytes value={missingBytes} />,
   },
-  { label: "Done", isNumeric: true, widthRem: 10, sortBy: doneShare, cell: (row) => <Progress share={doneShare(row)} /> },
+  {
+    label: "Done",
+    isNumeric: true,
+    widthRem: 10,
+    sortBy: doneShare,
+    cell: (row) => <Progress share={doneShare(row)} />,
+  },
 ];
 
 const table = (rows: readonly Row[]): VNode => (

@@ -73,7 +73,9 @@ function ActiveNotice({ group: { memberCount }, change }: { group: GroupDetail; 
   );
 }
 
-const offsetCell = (offset: string | null): VNode => <span class={offset === null ? "muted" : "number"}>{offset ?? "None"}</span>;
+const offsetCell = (offset: string | null): VNode => (
+  <span class={offset === null ? "muted" : "number"}>{offset ?? "None"}</span>
+);
 
 const CHANGE_COLUMNS: readonly Column<OffsetChange>[] = [
   { label: "Partition", cell: (row) => <Name text={placeText(row)} /> },
@@ -83,7 +85,9 @@ const CHANGE_COLUMNS: readonly Column<OffsetChange>[] = [
 
 function effectText({ skippedRecords }: PreviewedChange): string {
   if (skippedRecords === null) return "First offset";
-  return skippedRecords === 0 ? "None" : `${skippedRecords > 0 ? "Skips" : "Repeats"} ${exact(Math.abs(skippedRecords))}`;
+  return skippedRecords === 0
+    ? "None"
+    : `${skippedRecords > 0 ? "Skips" : "Repeats"} ${exact(Math.abs(skippedRecords))}`;
 }
 
 const PREVIEW_COLUMNS: readonly Column<PreviewedChange>[] = [
@@ -173,7 +177,12 @@ export function ResetDialog(props: DialogProps & { readonly skipped: GroupPartit
   );
 }
 
-export function UndoDialog({ group, reset, onClose, onChanged }: DialogProps & { readonly reset: AppliedReset }): VNode {
+export function UndoDialog({
+  group,
+  reset,
+  onClose,
+  onChanged,
+}: DialogProps & { readonly reset: AppliedReset }): VNode {
   const changes = reversed(reset.changes);
   const submit = async (): Promise<void> => {
     const reason = await apply(group.id, changes, { isUndo: true });

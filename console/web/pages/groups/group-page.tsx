@@ -1,4 +1,15 @@
-import { CircleAlert, CircleCheck, Info, RotateCcw, SkipForward, Trash, TriangleAlert, Undo2, Users, X } from "lucide-preact";
+import {
+  CircleAlert,
+  CircleCheck,
+  Info,
+  RotateCcw,
+  SkipForward,
+  Trash,
+  TriangleAlert,
+  Undo2,
+  Users,
+  X,
+} from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { printable } from "#base/printable.ts";
@@ -24,7 +35,9 @@ const REFRESH_MS = 2000;
 const DAY_MS = 86_400_000;
 const ICONS = { good: CircleCheck, plain: Info, warning: TriangleAlert, bad: CircleAlert } as const;
 
-type OpenDialog = { readonly kind: "reset"; readonly skipped: GroupPartition | null } | { readonly kind: "undo" | "delete" };
+type OpenDialog =
+  | { readonly kind: "reset"; readonly skipped: GroupPartition | null }
+  | { readonly kind: "undo" | "delete" };
 
 const whyNot = ({ id }: GroupDetail, operation: string, isAllowed: boolean): Problem | null =>
   whyBlocked({ operation, resource: "group", name: id }, isAllowed ? null : []);
@@ -166,7 +179,9 @@ export function GroupPage({ id }: { id: string }): VNode {
       ) : (
         <Loaded from={loaded}>{(data) => <Overview group={data} open={setDialog} />}</Loaded>
       )}
-      {group !== null && dialog?.kind === "reset" && <ResetDialog group={group} skipped={dialog.skipped} {...handlers} />}
+      {group !== null && dialog?.kind === "reset" && (
+        <ResetDialog group={group} skipped={dialog.skipped} {...handlers} />
+      )}
       {group !== null && dialog?.kind === "undo" && reset && <UndoDialog group={group} reset={reset} {...handlers} />}
       {group !== null && dialog?.kind === "delete" && <DeleteDialog group={group} onClose={handlers.onClose} />}
     </Page>

@@ -84,7 +84,8 @@ function partitionColumns(group: GroupDetail): Column<GroupPartition>[] {
     { label: "End offset", cell: ({ end }) => <Digits text={end} />, ...numeric },
     {
       label: "Assigned to",
-      cell: (row) => (row.members.length === 0 ? <span class="muted">No member</span> : <Name text={ownersOf(group, row)} />),
+      cell: (row) =>
+        row.members.length === 0 ? <span class="muted">No member</span> : <Name text={ownersOf(group, row)} />,
       sortBy: (row) => ownersOf(group, row),
     },
   ];
@@ -128,7 +129,10 @@ const assignmentText = ({ partitions }: MemberRow): string =>
     .join("; ");
 
 const lagOf = ({ partitions }: MemberRow): number | null =>
-  partitions.reduce<number | null>((sum, { lagRecords }) => (lagRecords === null ? sum : (sum ?? 0) + lagRecords), null);
+  partitions.reduce<number | null>(
+    (sum, { lagRecords }) => (lagRecords === null ? sum : (sum ?? 0) + lagRecords),
+    null,
+  );
 
 const MEMBER_COLUMNS: readonly Column<MemberRow>[] = [
   { label: "Client id", cell: ({ clientId }) => <Name text={clientId} />, sortBy: ({ clientId }) => clientId },
@@ -136,7 +140,8 @@ const MEMBER_COLUMNS: readonly Column<MemberRow>[] = [
   { label: "Host", cell: ({ host }) => <Name text={host} />, sortBy: ({ host }) => host, widthRem: 9 },
   {
     label: "Assignment",
-    cell: (row) => (row.partitions.length === 0 ? <span class="muted">None</span> : <Name text={assignmentText(row)} />),
+    cell: (row) =>
+      row.partitions.length === 0 ? <span class="muted">None</span> : <Name text={assignmentText(row)} />,
     sortBy: ({ partitions }) => partitions.length,
   },
   { label: "Member id", cell: ({ id }) => <Name text={id} /> },

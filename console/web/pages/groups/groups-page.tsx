@@ -114,16 +114,14 @@ function GroupList({ groups }: { groups: readonly GroupState[] }): VNode {
   const type = TYPES.find(([one]) => one === parameter("type"))?.[0] ?? "all";
   const shown = useMemo(() => {
     const matches = matcherFor(filter);
-    return groups.filter((one) => (type === "all" || one.type === type) && matches([one.id, ...(one.topics ?? [])].join(" ")));
+    return groups.filter(
+      (one) => (type === "all" || one.type === type) && matches([one.id, ...(one.topics ?? [])].join(" ")),
+    );
   }, [groups, filter, type]);
   return (
     <>
       <div class="row">
-        <FilterInput
-          label="Filter by group or topic"
-          value={filter}
-          onChange={(text) => setParameters({ q: text })}
-        />
+        <FilterInput label="Filter by group or topic" value={filter} onChange={(text) => setParameters({ q: text })} />
         <Segmented
           label="Group type"
           value={type}

@@ -98,7 +98,11 @@ function TargetValue({ input, onChange }: FormProps): VNode {
       return (
         <TextField
           label="New offset"
-          hint={hint(input.offset, "The offset of the next record to consume.", "The offset must be an integer of 0 or more.")}
+          hint={hint(
+            input.offset,
+            "The offset of the next record to consume.",
+            "The offset must be an integer of 0 or more.",
+          )}
           value={input.offset}
           onChange={(offset) => onChange({ ...input, offset })}
           isNumeric
@@ -108,7 +112,11 @@ function TargetValue({ input, onChange }: FormProps): VNode {
       return (
         <TextField
           label="Shift by"
-          hint={hint(input.shift, "In each partition, -100 repeats 100 records and 1 skips one.", "The shift must be an integer.")}
+          hint={hint(
+            input.shift,
+            "In each partition, -100 repeats 100 records and 1 skips one.",
+            "The shift must be an integer.",
+          )}
           value={input.shift}
           onChange={(shift) => onChange({ ...input, shift })}
         />
@@ -194,7 +202,12 @@ export function ResetForm({ input, onChange }: FormProps): VNode {
     <>
       <div>
         <div class="reset-label">Reset to</div>
-        <Segmented label="Reset to" value={input.kind} options={KINDS} onChange={(kind) => onChange({ ...input, kind })} />
+        <Segmented
+          label="Reset to"
+          value={input.kind}
+          options={KINDS}
+          onChange={(kind) => onChange({ ...input, kind })}
+        />
       </div>
       <TargetValue input={input} onChange={onChange} />
       <Topics input={input} onChange={onChange} />

@@ -127,7 +127,9 @@ function OpenTransactions(): VNode {
           )
         }
       </Loaded>
-      {chosen !== null && <AbortDialog transaction={chosen} onClose={() => setChosen(null)} onAborted={loaded.reload} />}
+      {chosen !== null && (
+        <AbortDialog transaction={chosen} onClose={() => setChosen(null)} onAborted={loaded.reload} />
+      )}
     </>
   );
 }
@@ -222,8 +224,7 @@ function HangingTransactions(): VNode {
                 <Notice tone="bad">
                   <p>
                     No coordinator shows these transactions to you. If you may describe every transactional id, they
-                    hang: they never time out, and block{" "}
-                    <code>read_committed</code> consumers until you abort them.
+                    hang: they never time out, and block <code>read_committed</code> consumers until you abort them.
                   </p>
                 </Notice>
                 <DataTable

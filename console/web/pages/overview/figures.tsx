@@ -112,7 +112,15 @@ export function Figures({ state: { history, groups } }: { state: ClusterState })
         label="Greatest lag"
         plot={plot}
         series="greatestLagRecords"
-        detail={furthest === null ? "records" : <>records in <Name text={furthest.id} href={paths.group(furthest.id)} /></>}
+        detail={
+          furthest === null ? (
+            "records"
+          ) : (
+            <>
+              records in <Name text={furthest.id} href={paths.group(furthest.id)} />
+            </>
+          )
+        }
       />
     </div>
   );

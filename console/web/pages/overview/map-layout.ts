@@ -13,7 +13,12 @@ export interface Cell {
 
 export interface MapLayout {
   readonly cells: readonly Cell[];
-  readonly labels: readonly { readonly topic: number; readonly x: number; readonly y: number; readonly width: number }[];
+  readonly labels: readonly {
+    readonly topic: number;
+    readonly x: number;
+    readonly y: number;
+    readonly width: number;
+  }[];
   readonly height: number;
 }
 

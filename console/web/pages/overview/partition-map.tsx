@@ -47,7 +47,9 @@ function useNewLeaders(topics: readonly TopicState[]): ReadonlyMap<string, Reado
     for (const { name, partitions } of topics) {
       const old = before.get(name) ?? partitions;
       if (old === partitions) continue;
-      const moved = partitions.flatMap(({ leader }, index) => ((old[index]?.leader ?? leader) === leader ? [] : [index]));
+      const moved = partitions.flatMap(({ leader }, index) =>
+        (old[index]?.leader ?? leader) === leader ? [] : [index],
+      );
       if (moved.length > 0) found.set(name, new Set(moved));
     }
     if (found.size > 0) setChanged(found);

@@ -29,7 +29,12 @@ const COLUMNS: readonly Column<Row>[] = [
     sortBy: ({ health }) => HEALTHS.indexOf(health),
     widthRem: 11,
   },
-  { label: "Leader", cell: ({ leader }) => (leader < 0 ? "none" : leader), sortBy: ({ leader }) => leader, widthRem: 6 },
+  {
+    label: "Leader",
+    cell: ({ leader }) => (leader < 0 ? "none" : leader),
+    sortBy: ({ leader }) => leader,
+    widthRem: 6,
+  },
   { label: "Replicas", cell: ({ replicas }) => replicas.join(", "), widthRem: 7 },
   { label: "ISR", cell: ({ isr }) => isr.join(", "), widthRem: 7 },
 ];
@@ -71,7 +76,15 @@ function BrokerStrip({ state: { brokers, topics } }: { state: ClusterState }): V
             {isAlive ? (
               !isCompact && <span class="muted">leads {exact(leaders.get(id) ?? 0)}</span>
             ) : (
-              <span>{sinceMs === null ? "down" : <>went down <Ago atMs={sinceMs} /></>}</span>
+              <span>
+                {sinceMs === null ? (
+                  "down"
+                ) : (
+                  <>
+                    went down <Ago atMs={sinceMs} />
+                  </>
+                )}
+              </span>
             )}
           </a>
         </li>

@@ -32,7 +32,8 @@ function Entry({ entry }: { entry: TimelineEntry }): VNode {
         {cause !== null && effect !== "" && <p class="timeline-effect">{printable(capitalized(effect))}</p>}
         <p class="timeline-meta">
           <Time atMs={atMs} hasDate={Date.now() - atMs > DAY_MS} hasZone={false} />
-          {names.length > 0 && ` · ${names.slice(0, TOPICS_NAMED).join(", ")}${names.length > TOPICS_NAMED ? ", …" : ""}`}
+          {names.length > 0 &&
+            ` · ${names.slice(0, TOPICS_NAMED).join(", ")}${names.length > TOPICS_NAMED ? ", …" : ""}`}
         </p>
       </div>
     </li>

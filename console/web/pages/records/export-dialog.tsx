@@ -66,7 +66,8 @@ export function ExportDialog({ query, onClose, ...props }: ExportProps): VNode {
     );
     saveFile(exportName(query.topic), parts);
     const missing = omissionsOf(coverage);
-    if (missing.length > 0) return setOmissions([`the file was saved, but may be incomplete: ${missing[0]}`, ...missing.slice(1)]);
+    if (missing.length > 0)
+      return setOmissions([`the file was saved, but may be incomplete: ${missing[0]}`, ...missing.slice(1)]);
     showDone(`Exported ${counted(count, "record")}`);
     onClose();
   };
@@ -78,8 +79,8 @@ export function ExportDialog({ query, onClose, ...props }: ExportProps): VNode {
     <FormDialog title="Export records" submitLabel="Export" command={command} onClose={onClose} onSubmit={run}>
       {rows.length > 0 && <Segmented label="Records" value={scope} options={[all, listed]} onChange={setScope} />}
       <p>
-        Saves one JSON line for each record of the selected partitions, with its stored key, value, headers, partition and
-        time. This command writes them to a topic:
+        Saves one JSON line for each record of the selected partitions, with its stored key, value, headers, partition
+        and time. This command writes them to a topic:
       </p>
       <CodeBlock text={importCommand(query.topic, commandOptions)} what="import command" />
       {progress !== null && (

@@ -34,7 +34,8 @@ function statusText(feed: RecordFeed, isLive: boolean): string {
   else if (coverage.extent.size === 0) return "";
   else if (feed.view.query.filter !== null) parts.push(searchText(feed));
   else if (coverage.remaining.length === 0) parts.push(counted(rows.length, "record"));
-  else parts.push(`${exact(rows.length)} of about ${counted(coverage.totalOffsets + feed.liveTally.records, "record")}`);
+  else
+    parts.push(`${exact(rows.length)} of about ${counted(coverage.totalOffsets + feed.liveTally.records, "record")}`);
   const { undecodable } = sumOf(coverage.tally, feed.liveTally);
   if (undecodable > 0) parts.push(`${exact(undecodable)} undecodable`);
   if (live.skipped > 0) parts.push(`${exact(live.skipped)} skipped because they arrived too fast`);
@@ -91,8 +92,12 @@ export function FeedNotices({ feed }: { feed: RecordFeed }): VNode {
   const retry = (): void => (feed.canContinue ? feed.continue() : feed.load());
   return (
     <div class="stack records-notices" data-version={feed.version.value}>
-      {problem !== null && <ProblemNotice problem={problem} {...(problem.kind === "invalid" ? {} : { onRetry: retry })} />}
-      {problem === null && live.problem !== null && <ProblemNotice problem={live.problem} onRetry={() => feed.load()} />}
+      {problem !== null && (
+        <ProblemNotice problem={problem} {...(problem.kind === "invalid" ? {} : { onRetry: retry })} />
+      )}
+      {problem === null && live.problem !== null && (
+        <ProblemNotice problem={live.problem} onRetry={() => feed.load()} />
+      )}
       {waitingFor !== null && <Notes notes={[`${waitingFor}; retrying`]} />}
       <Notes notes={coverage.notes} />
       {unevaluated > 0 && (

@@ -53,7 +53,9 @@ function FieldNotes({ field }: { field: FieldDetail }): VNode {
   return (
     <>
       {schema !== undefined && (
-        <p class="muted">{printable(`${schema.format}, schema ${schema.id}${schema.name ? `: ${schema.name}` : ""}`)}</p>
+        <p class="muted">
+          {printable(`${schema.format}, schema ${schema.id}${schema.name ? `: ${schema.name}` : ""}`)}
+        </p>
       )}
       {error !== undefined && <Notice tone="warning">{printable(capitalized(error))}</Notice>}
       {unusedSchemaId !== null && (
@@ -96,7 +98,9 @@ export function FieldSection(props: { field: FieldDetail; part: Part; actions: F
         <h3>{name}</h3>
         <span class="muted number">{bytesText(sizeBytes)}</span>
         <div class="row push record-field-tools">
-          {canFilter && <Button kind="quiet" icon={ListFilter} label={`Filter by this ${part.part}`} onClick={filter} />}
+          {canFilter && (
+            <Button kind="quiet" icon={ListFilter} label={`Filter by this ${part.part}`} onClick={filter} />
+          )}
           {isWhole && <CopyButton text={form === "hex" ? hex : text} label={`Copy the ${part.part}`} />}
           <Button
             kind="quiet"

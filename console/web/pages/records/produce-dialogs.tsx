@@ -93,7 +93,12 @@ function HeaderFields({ headers, onChange }: { headers: Headers; onChange: (head
         <div key={at} class="produce-header">
           {input(at, "name")}
           {input(at, "value")}
-          <Button kind="quiet" icon={X} label={`Remove header ${at + 1}`} onClick={() => onChange(headers.toSpliced(at, 1))} />
+          <Button
+            kind="quiet"
+            icon={X}
+            label={`Remove header ${at + 1}`}
+            onClick={() => onChange(headers.toSpliced(at, 1))}
+          />
         </div>
       ))}
       <div>
@@ -122,7 +127,8 @@ export function ProduceDialog(props: WriteDialogProps & { topic: string }): VNod
   };
   const isShort = key.text.length + value.text.length <= COMMAND_LENGTH_MAX;
   // An empty key is rarely meant: all such records would go to one partition.
-  const editKey = (next: Draft): void => setKey(next.text === "" && key.text !== "" ? { ...next, encoding: "null" } : next);
+  const editKey = (next: Draft): void =>
+    setKey(next.text === "" && key.text !== "" ? { ...next, encoding: "null" } : next);
   return (
     <FormDialog
       title={`Produce to ${topic}`}

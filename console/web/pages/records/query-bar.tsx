@@ -88,7 +88,12 @@ function StartControl({ view }: { view: View }): VNode {
       </select>
       {hasTime(start) && (
         <>
-          <DraftInput label={`Time in ${zoneName(at)}`} type="datetime-local" value={timeInputValue(at)} parse={parseTime} />
+          <DraftInput
+            label={`Time in ${zoneName(at)}`}
+            type="datetime-local"
+            value={timeInputValue(at)}
+            parse={parseTime}
+          />
           <span class="muted">{zoneName(at)}</span>
         </>
       )}
@@ -163,7 +168,9 @@ export function QueryBar(props: { view: View; isLive: boolean; partitionCount: n
             data-filter
             class={mode === "cel" ? "mono" : undefined}
             aria-label="Filter"
-            placeholder={mode === "cel" ? 'value.status == "failed" && value.total > 100' : "Search keys, values and headers"}
+            placeholder={
+              mode === "cel" ? 'value.status == "failed" && value.total > 100' : "Search keys, values and headers"
+            }
             value={source}
             maxLength={FILTER_LENGTH_MAX}
             autocomplete="off"

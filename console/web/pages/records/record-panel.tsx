@@ -39,13 +39,21 @@ function actionsFor(view: View): FieldActions {
   };
 }
 
-function Headers({ record: { headers, headerCount }, actions }: { record: RecordDetail; actions: FieldActions }): VNode {
+function Headers({
+  record: { headers, headerCount },
+  actions,
+}: {
+  record: RecordDetail;
+  actions: FieldActions;
+}): VNode {
   return (
     <div class="record-field">
       <div class="row">
         <h3>Headers</h3>
         {headerCount === 0 && <span class="muted">none</span>}
-        {headerCount > headers.length && <span class="muted">{`first ${headers.length} of ${exact(headerCount)}`}</span>}
+        {headerCount > headers.length && (
+          <span class="muted">{`first ${headers.length} of ${exact(headerCount)}`}</span>
+        )}
       </div>
       {headers.length > 0 && (
         <dl class="record-headers">
@@ -108,7 +116,9 @@ export function RecordPanel({ view, position, rows, onResent }: PanelProps): VNo
   const address = { topic: view.query.topic, ...position };
   const { data, problem, reload } = useCall("records.describe", address, { keepsData: true });
   const [isResending, setResending] = useState(false);
-  const index = rows.findIndex(({ partition, offset }) => partition === position.partition && offset === position.offset);
+  const index = rows.findIndex(
+    ({ partition, offset }) => partition === position.partition && offset === position.offset,
+  );
   const step = (by: number) => {
     const row = index < 0 ? undefined : rows[index + by];
     return { isDisabled: row === undefined, onClick: () => setParameters({ record: row ? positionText(row) : null }) };

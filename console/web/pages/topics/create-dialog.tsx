@@ -71,7 +71,12 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }): VNode {
       </div>
       <div class="field-row">
         <SelectField<string> label="Cleanup policy" {...bound("cleanupPolicy")} options={POLICIES} />
-        <TextField label="Retention" {...bound("retention")} placeholder={DEFAULT} hint="12h, 7d, or -1 for unlimited" />
+        <TextField
+          label="Retention"
+          {...bound("retention")}
+          placeholder={DEFAULT}
+          hint="12h, 7d, or -1 for unlimited"
+        />
       </div>
       <Field label="Other settings" hint="One key=value on each line">
         {(control) => (

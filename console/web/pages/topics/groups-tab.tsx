@@ -71,7 +71,9 @@ export function GroupsTab({ topic: { name }, groups }: { topic: TopicState; grou
     () =>
       groups.map((group): Row => {
         const { lagRecords = null, failure = null } = lags.get(group.id) ?? {};
-        return hasOneTopic(group) ? { group, lagRecords: group.lagRecords, failure: null } : { group, lagRecords, failure };
+        return hasOneTopic(group)
+          ? { group, lagRecords: group.lagRecords, failure: null }
+          : { group, lagRecords, failure };
       }),
     [groups, lags],
   );

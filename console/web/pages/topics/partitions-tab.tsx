@@ -62,7 +62,8 @@ const COLUMNS: readonly Column<Row>[] = [
     label: "State",
     widthRem: 10,
     sortBy: (row) => -HEALTHS.indexOf(row.health),
-    cell: (row) => (row.isUnreadable ? <Badge tone="bad">Unreadable records</Badge> : <HealthBadge health={row.health} />),
+    cell: (row) =>
+      row.isUnreadable ? <Badge tone="bad">Unreadable records</Badge> : <HealthBadge health={row.health} />,
   },
   { label: "Leader", widthRem: 10.5, sortBy: (row) => row.leader, cell: (row) => <Leader row={row} /> },
   { label: "Replicas", cell: (row) => <Replicas row={row} /> },
@@ -70,11 +71,19 @@ const COLUMNS: readonly Column<Row>[] = [
     label: "ISR",
     widthRem: 5,
     sortBy: (row) => row.isr.length,
-    cell: ({ isr, replicas }) => <span title={`In sync: ${isr.join(", ")}`}>{`${isr.length} of ${replicas.length}`}</span>,
+    cell: ({ isr, replicas }) => (
+      <span title={`In sync: ${isr.join(", ")}`}>{`${isr.length} of ${replicas.length}`}</span>
+    ),
   },
   offsetColumn("Start offset", "startOffset"),
   offsetColumn("End offset", "endOffset"),
-  { label: "Records", isNumeric: true, widthRem: 6, sortBy: recordsOf, cell: (row) => <Count value={recordsOf(row)} /> },
+  {
+    label: "Records",
+    isNumeric: true,
+    widthRem: 6,
+    sortBy: recordsOf,
+    cell: (row) => <Count value={recordsOf(row)} />,
+  },
   {
     label: "Size",
     isNumeric: true,

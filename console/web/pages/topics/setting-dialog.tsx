@@ -86,7 +86,9 @@ export function SettingDialog({ setting, isReset, resource, topic, onChanged, on
         <Notice tone="warning">Brokers may delete records that they retain now. That cannot be undone.</Notice>
       )}
       {topic?.isInternal === true && (
-        <Notice tone="warning">Coordinators keep their state in this topic. A wrong setting can lose that state.</Notice>
+        <Notice tone="warning">
+          Coordinators keep their state in this topic. A wrong setting can lose that state.
+        </Notice>
       )}
       <OwnerNotice owner={topic?.owner ?? null}>
         It will undo this change unless spec.unmanagedConfig lists the key. Change spec.config instead.

@@ -44,7 +44,9 @@ function SettingRow({ setting, resource, blocked, onEdit }: ListProps & { settin
         {setting.isSensitive ? <span class="muted">hidden</span> : <SettingValue name={key} value={setting.value} />}
       </span>
       <span class="setting-source">
-        {setting.source !== "default" && <Badge tone={isOwn ? "accent" : "plain"}>{SOURCE_LABELS[setting.source]}</Badge>}
+        {setting.source !== "default" && (
+          <Badge tone={isOwn ? "accent" : "plain"}>{SOURCE_LABELS[setting.source]}</Badge>
+        )}
         {setting.isReadOnly && <Badge>Read-only</Badge>}
         {isOwn && !setting.isReadOnly && button(true)}
         {!setting.isReadOnly && button(false)}

@@ -84,7 +84,9 @@ function NoRows({ query, foldedMatches }: { query: string; foldedMatches: number
   return (
     <Empty icon={SearchX} title={`No topic matches "${query}"`}>
       {foldedMatches > 0 ? (
-        <Button onClick={() => setParameters({ internal: "1" })}>Show {counted(foldedMatches, "internal topic")}</Button>
+        <Button onClick={() => setParameters({ internal: "1" })}>
+          Show {counted(foldedMatches, "internal topic")}
+        </Button>
       ) : (
         <Button onClick={() => setParameters({ q: null })}>Clear the filter</Button>
       )}
@@ -100,7 +102,10 @@ function TopicList({ state }: { state: ClusterState }): VNode {
     const found = all.filter(({ topic }) => matches(topic.name));
     // Trouble is never folded away.
     const isFolded = ({ topic }: Row): boolean => !showsInternal && topic.isInternal && topic.health === "healthy";
-    return { rows: found.filter((row) => !isFolded(row)), internal: found.filter((row) => row.topic.isInternal).length };
+    return {
+      rows: found.filter((row) => !isFolded(row)),
+      internal: found.filter((row) => row.topic.isInternal).length,
+    };
   }, [all, query, showsInternal]);
   const partitions = rows.reduce((sum, { topic }) => sum + topic.partitions.length, 0);
   return (

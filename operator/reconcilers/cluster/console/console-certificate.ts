@@ -5,7 +5,12 @@ import { type Endpoint, givenSecretOf } from "../../../specs/listener-endpoints.
 import type { Caches } from "../../caches.ts";
 import type { ReconcilerPorts } from "../../ports.ts";
 import { CertificateSources, type Sourced } from "../certificates/certificate-sources.ts";
-import { type CertificateState, endedOf, listenerAuthorities, problemOf } from "../certificates/listener-certificates.ts";
+import {
+  type CertificateState,
+  endedOf,
+  listenerAuthorities,
+  problemOf,
+} from "../certificates/listener-certificates.ts";
 import type { SecretWriter } from "../certificates/secret-writer.ts";
 import { THIS_MACHINE } from "../listeners/listener-hosts.ts";
 

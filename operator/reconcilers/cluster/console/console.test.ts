@@ -103,16 +103,19 @@ describe("spec.console", () => {
     expect(world.condition("Secured")?.message).toContain("anonymous: ReadWrite");
   });
 
-  test.each(["Service", "Deployment", "Secret"] as const)("does not take over another application's %s", async (kind) => {
-    const world = new World();
-    const foreign = { apiVersion: "v1", kind, metadata: { name: NAME, namespace: "apps" }, spec: { ports: [] } };
-    const stored = world.kubernetes.put(foreign);
-    await world.start(SECURE);
-    expect([reasonOf(world), reasonOf(world, "Stalled")]).toEqual(["NameConflict", "NameConflict"]);
-    removeConsole(world);
-    await world.pass();
-    expect(see(world, kind)).toBe(stored);
-  });
+  test.each(["Service", "Deployment", "Secret"] as const)(
+    "does not take over another application's %s",
+    async (kind) => {
+      const world = new World();
+      const foreign = { apiVersion: "v1", kind, metadata: { name: NAME, namespace: "apps" }, spec: { ports: [] } };
+      const stored = world.kubernetes.put(foreign);
+      await world.start(SECURE);
+      expect([reasonOf(world), reasonOf(world, "Stalled")]).toEqual(["NameConflict", "NameConflict"]);
+      removeConsole(world);
+      await world.pass();
+      expect(see(world, kind)).toBe(stored);
+    },
+  );
 
   test("reports a missing permission without holding up the brokers", async () => {
     const world = new World();

@@ -145,7 +145,8 @@ async function checkPod(kube: Kube): Promise<void> {
 export async function run(context: Context): Promise<string> {
   const { kube } = context;
   const brokerUid = async (): Promise<string | undefined> => (await kube.brokerPod(CLUSTER, 0)).metadata?.uid;
-  const setConsole = (spec: object | null) => context.patch(`tmc/${CLUSTER.name}`, NAMESPACE, { spec: { console: spec } });
+  const setConsole = (spec: object | null) =>
+    context.patch(`tmc/${CLUSTER.name}`, NAMESPACE, { spec: { console: spec } });
   await createCluster(kube);
   const before = await brokerUid();
   const startedMs = performance.now();
