@@ -35,8 +35,8 @@ beforeAll(async () => {
   };
   const tenant = (name: string) => ({ access: [{ topics: [`${name}-orders`], groups: [name], roles: ["Consumer"] }] });
   const users = { apple: tenant("apple"), berry: tenant("berry") };
-  [site, browser] = await Promise.all([ConsoleSite.start({ brokers: 3, topics, users }), TestBrowser.launch()]);
-  await alterConfigs(site.admin, ALL_BROKERS, [["auto.leader.rebalance.enable", "false"]]);
+  const config = { "auto.leader.rebalance.enable": "false", "broker.session.timeout.ms": "2000" };
+  [site, browser] = await Promise.all([ConsoleSite.start({ brokers: 3, topics, users, config }), TestBrowser.launch()]);
   for (const [name, { records }] of Object.entries(TENANTS)) {
     const topic = `${name}-orders`;
     await site.write(
@@ -180,7 +180,7 @@ test("the brokers pages show a reassignment, elect preferred leaders, and show s
   await rowOf(page, "archive").getByRole("cell", { name: "Leader", exact: true }).waitFor();
   await inspect(page, "broker");
   await page.getByRole("link", { name: "Settings", exact: true }).click();
-  await expectText(page.getByRole("listitem").filter({ hasText: "auto.leader.rebalance.enable" }), /all brokers/i);
+  await expectText(page.getByRole("listitem").filter({ hasText: "auto.leader.rebalance.enable" }), "false");
 
   // A paused broker keeps its connections open, and is the one that the console polls first.
   await page.getByRole("link", { name: "Brokers", exact: true }).first().click();
