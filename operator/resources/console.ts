@@ -133,7 +133,7 @@ export const consoleSchema = closed(
           "Resources of the console's container. Defaults to requests of 50m CPU and 128Mi of memory, and a limit " +
           "of 1Gi.",
         requests: "Resources reserved for the console.",
-        limits: "Resource limits of the console.",
+        limits: "Resource limits of the console. With less than 1Gi of memory, concurrent searches can restart it.",
       }),
     ),
   },

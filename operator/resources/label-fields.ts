@@ -65,15 +65,22 @@ const plainLabelValue = Type.String({ maxLength: 63, pattern: VALUE_PATTERN });
 export const labelSelector = (description: string) =>
   closed(
     {
-      matchLabels: Type.Optional(Type.Record(Type.String(), plainLabelValue, { maxProperties: LABELS_MAX })),
+      matchLabels: Type.Optional(
+        Type.Record(Type.String(), plainLabelValue, { maxProperties: LABELS_MAX, description: "Required labels." }),
+      ),
       matchExpressions: Type.Optional(
         Type.Array(
           closed({
             key: plainLabelKey("Label key that the selector applies to."),
-            operator: Type.Enum(["In", "NotIn", "Exists", "DoesNotExist"], { type: "string" }),
-            values: Type.Optional(Type.Array(plainLabelValue, { maxItems: 64 })),
+            operator: Type.Enum(["In", "NotIn", "Exists", "DoesNotExist"], {
+              type: "string",
+              description: "How the label is compared.",
+            }),
+            values: Type.Optional(
+              Type.Array(plainLabelValue, { maxItems: 64, description: "Values for In and NotIn." }),
+            ),
           }),
-          { maxItems: 16 },
+          { maxItems: 16, description: "Requirements that must all hold." },
         ),
       ),
     },

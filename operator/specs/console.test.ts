@@ -25,7 +25,7 @@ const clusterWith = (listeners: Listeners): ClusterResource => ({
   apiVersion: "tidemark.dev/v1alpha1",
   kind: "Cluster",
   metadata: { name: "shop", namespace: "apps", uid: "uid" },
-  spec: { replicas: 3, listeners, authorization: {} },
+  spec: { replicas: 3, listeners, authorization: {}, tolerations: [{ key: "dedicated" }] },
 });
 
 function desired(spec: ConsoleSpec = {}, listeners: Listeners = [secure]): DesiredConsole {
@@ -103,6 +103,10 @@ describe("the console's pod", () => {
     });
   });
 
+  test("tolerates the taints that the brokers tolerate", () => {
+    expect(template.spec).toHaveProperty("tolerations", [{ key: "dedicated" }]);
+  });
+
   test("is not taken for a broker by a selector or by the operator", () => {
     expect(template.metadata.labels).not.toMatchObject(selectorOf("shop"));
     expect(Object.keys(template.metadata.labels)).not.toContain(CLUSTER_LABEL);
@@ -126,7 +130,7 @@ describe("NetworkPolicies", () => {
       { to: [{ podSelector: { matchLabels: selectorOf("shop") } }], ports: listener },
       { ports: expect.arrayContaining([{ port: 53, protocol: "UDP" }]) },
     ]);
-    expect(networkPolicyOf(one.cluster, "system")).toHaveProperty(["spec", "ingress", 0], { ports: listener });
+    expect(networkPolicyOf(one.cluster, "system")).toHaveProperty("spec.ingress.0", { ports: listener });
     for (const other of [desired({}, [outside]), desired({ schemaRegistry: { url: "https://registry" } })]) {
       expect(policyOf(other)).toHaveProperty("policyTypes", ["Ingress"]);
     }

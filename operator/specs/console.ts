@@ -161,6 +161,7 @@ export function consoleDeploymentOf(
             ...(spec.podSecurityContext ?? (hasPlatformUser ? {} : FIXED_USER)),
             seccompProfile: { type: "RuntimeDefault" },
           },
+          ...(spec.tolerations === undefined ? {} : { tolerations: spec.tolerations }),
           ...(spec.imagePullSecrets === undefined ? {} : { imagePullSecrets: spec.imagePullSecrets }),
           containers: [containerOf(desired, image, volumes)],
           volumes: volumes.map(({ name, source }) => ({ name, ...source })),

@@ -21,8 +21,8 @@ spec:
   variables:
     - name: unknown
       expression: "[object, oldObject].map(one, (one == null ? '' : request.kind.kind == 'Cluster' ? one.spec.filter(key,
-        !(key in ['replicas', 'brokersPerNode', 'storage', 'security', 'listeners', 'http', 'authorization', 'config',
-        'rack', 'image', 'imagePullPolicy', 'imagePullSecrets', 'resources', 'affinity', 'tolerations',
+        !(key in ['replicas', 'brokersPerNode', 'storage', 'security', 'listeners', 'http', 'console', 'authorization',
+        'config', 'rack', 'image', 'imagePullPolicy', 'imagePullSecrets', 'resources', 'affinity', 'tolerations',
         'topologySpreadConstraints', 'priorityClassName', 'podSecurityContext', 'podLabels', 'podAnnotations',
         'podDisruptionBudget', 'networkPolicy', 'monitoring', 'allowedNamespaces'])).map(key, 'spec.' + key +
         '\\n').join('') + ('storage' in one.spec ? one.spec['storage'].filter(key, !(key in ['size', 'storageClass',
@@ -47,15 +47,41 @@ spec:
         'spec.http.' + key + '\\n').join('') + ('tls' in one.spec['http'] ? one.spec['http']['tls'].filter(key, !(key in
         ['secretName', 'issuerRef', 'hosts'])).map(key, 'spec.http.tls.' + key + '\\n').join('') + ('issuerRef' in
         one.spec['http']['tls'] ? one.spec['http']['tls']['issuerRef'].filter(key, !(key in ['name', 'kind',
-        'group'])).map(key, 'spec.http.tls.issuerRef.' + key + '\\n').join('') : '') : '') : '') + ('authorization' in
-        one.spec ? one.spec['authorization'].filter(key, !(key in ['mode', 'superUsers'])).map(key,
-        'spec.authorization.' + key + '\\n').join('') : '') + ('rack' in one.spec ? one.spec['rack'].filter(key, !(key
-        in ['topologyKey'])).map(key, 'spec.rack.' + key + '\\n').join('') : '') + ('imagePullSecrets' in one.spec ?
-        one.spec['imagePullSecrets'].map(item1, item1.filter(key, !(key in ['name'])).map(key,
-        'spec.imagePullSecrets[].' + key + '\\n').join('')).join('') : '') + ('resources' in one.spec ?
-        one.spec['resources'].filter(key, !(key in ['requests', 'limits'])).map(key, 'spec.resources.' + key +
-        '\\n').join('') + ('requests' in one.spec['resources'] ? one.spec['resources']['requests'].filter(key, !(key in
-        ['cpu', 'memory', 'ephemeral-storage'])).map(key, 'spec.resources.requests.' + key + '\\n').join('') : '') +
+        'group'])).map(key, 'spec.http.tls.issuerRef.' + key + '\\n').join('') : '') : '') : '') + ('console' in
+        one.spec ? one.spec['console'].filter(key, !(key in ['listener', 'anonymous', 'readOnly', 'tls', 'plaintext',
+        'hosts', 'basePath', 'idleTimeoutSeconds', 'schemaRegistry', 'networkPolicyPeers', 'resources'])).map(key,
+        'spec.console.' + key + '\\n').join('') + ('tls' in one.spec['console'] ? one.spec['console']['tls'].filter(key,
+        !(key in ['secretName', 'issuerRef', 'hosts'])).map(key, 'spec.console.tls.' + key + '\\n').join('') +
+        ('issuerRef' in one.spec['console']['tls'] ? one.spec['console']['tls']['issuerRef'].filter(key, !(key in
+        ['name', 'kind', 'group'])).map(key, 'spec.console.tls.issuerRef.' + key + '\\n').join('') : '') : '') +
+        ('schemaRegistry' in one.spec['console'] ? one.spec['console']['schemaRegistry'].filter(key, !(key in ['url',
+        'secretName'])).map(key, 'spec.console.schemaRegistry.' + key + '\\n').join('') : '') + ('networkPolicyPeers' in
+        one.spec['console'] ? one.spec['console']['networkPolicyPeers'].map(item1, item1.filter(key, !(key in
+        ['namespaceSelector', 'podSelector'])).map(key, 'spec.console.networkPolicyPeers[].' + key + '\\n').join('') +
+        ('namespaceSelector' in item1 ? item1['namespaceSelector'].filter(key, !(key in ['matchLabels',
+        'matchExpressions'])).map(key, 'spec.console.networkPolicyPeers[].namespaceSelector.' + key + '\\n').join('') +
+        ('matchExpressions' in item1['namespaceSelector'] ? item1['namespaceSelector']['matchExpressions'].map(item2,
+        item2.filter(key, !(key in ['key', 'operator', 'values'])).map(key,
+        'spec.console.networkPolicyPeers[].namespaceSelector.matchExpressions[].' + key + '\\n').join('')).join('') :
+        '') : '') + ('podSelector' in item1 ? item1['podSelector'].filter(key, !(key in ['matchLabels',
+        'matchExpressions'])).map(key, 'spec.console.networkPolicyPeers[].podSelector.' + key + '\\n').join('') +
+        ('matchExpressions' in item1['podSelector'] ? item1['podSelector']['matchExpressions'].map(item2,
+        item2.filter(key, !(key in ['key', 'operator', 'values'])).map(key,
+        'spec.console.networkPolicyPeers[].podSelector.matchExpressions[].' + key + '\\n').join('')).join('') : '') :
+        '')).join('') : '') + ('resources' in one.spec['console'] ? one.spec['console']['resources'].filter(key, !(key
+        in ['requests', 'limits'])).map(key, 'spec.console.resources.' + key + '\\n').join('') + ('requests' in
+        one.spec['console']['resources'] ? one.spec['console']['resources']['requests'].filter(key, !(key in ['cpu',
+        'memory', 'ephemeral-storage'])).map(key, 'spec.console.resources.requests.' + key + '\\n').join('') : '') +
+        ('limits' in one.spec['console']['resources'] ? one.spec['console']['resources']['limits'].filter(key, !(key in
+        ['cpu', 'memory', 'ephemeral-storage'])).map(key, 'spec.console.resources.limits.' + key + '\\n').join('') : '')
+        : '') : '') + ('authorization' in one.spec ? one.spec['authorization'].filter(key, !(key in ['mode',
+        'superUsers'])).map(key, 'spec.authorization.' + key + '\\n').join('') : '') + ('rack' in one.spec ?
+        one.spec['rack'].filter(key, !(key in ['topologyKey'])).map(key, 'spec.rack.' + key + '\\n').join('') : '') +
+        ('imagePullSecrets' in one.spec ? one.spec['imagePullSecrets'].map(item1, item1.filter(key, !(key in
+        ['name'])).map(key, 'spec.imagePullSecrets[].' + key + '\\n').join('')).join('') : '') + ('resources' in
+        one.spec ? one.spec['resources'].filter(key, !(key in ['requests', 'limits'])).map(key, 'spec.resources.' + key
+        + '\\n').join('') + ('requests' in one.spec['resources'] ? one.spec['resources']['requests'].filter(key, !(key
+        in ['cpu', 'memory', 'ephemeral-storage'])).map(key, 'spec.resources.requests.' + key + '\\n').join('') : '') +
         ('limits' in one.spec['resources'] ? one.spec['resources']['limits'].filter(key, !(key in ['cpu', 'memory',
         'ephemeral-storage'])).map(key, 'spec.resources.limits.' + key + '\\n').join('') : '') : '') + ('affinity' in
         one.spec ? one.spec['affinity'].filter(key, !(key in ['nodeAffinity', 'podAffinity',

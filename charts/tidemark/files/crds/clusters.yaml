@@ -609,6 +609,343 @@ spec:
                       enum:
                         - Secure
                         - Open
+                console:
+                  type: object
+                  description: "Web console: a Deployment and the Service NAME-console (docs/kubernetes.md). Changing it restarts no
+                    broker. If omitted, there is no console."
+                  x-kubernetes-validations:
+                    - rule: "!(has(self.tls) && has(self.plaintext) && self.plaintext)"
+                      message: "must not have both tls and plaintext: true; remove one"
+                    - rule: "!(has(self.anonymous) && self.anonymous == 'ReadWrite' && has(self.readOnly) && self.readOnly)"
+                      message: "must not have both anonymous: ReadWrite and readOnly: true; use anonymous: ReadOnly"
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    listener:
+                      type: string
+                      description: Name of the listener that the console connects to. If omitted, one that accepts passwords or tokens, or
+                        with anonymous, one without authentication. Internal listeners are preferred.
+                      minLength: 1
+                      maxLength: 12
+                    anonymous:
+                      type: string
+                      description: Admits everybody without a login, as User:ANONYMOUS; requires a listener without authentication. If
+                        omitted, people log in with their Kafka password or token.
+                      enum:
+                        - ReadOnly
+                        - ReadWrite
+                    readOnly:
+                      type: boolean
+                      description: Rejects every change, whatever the ACLs of the user allow.
+                    tls:
+                      type: object
+                      description: The console's certificate. If omitted, the Cluster's CA signs it; the CA certificate is ca.crt in the
+                        Secret NAME-console.
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        secretName:
+                          type: string
+                          description: "Your own certificate: a Secret of type kubernetes.io/tls in the Cluster's namespace, with tls.crt, tls.key
+                            and, for clients, ca.crt. Brokers reload it without a restart. With issuerRef, the Secret
+                            that cert-manager writes."
+                          minLength: 1
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                        issuerRef:
+                          type: object
+                          description: The cert-manager issuer that signs the certificate. The operator creates the Certificate.
+                          required:
+                            - name
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            name:
+                              type: string
+                              description: Name of the issuer.
+                              minLength: 1
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                            kind:
+                              type: string
+                              description: Issuer, ClusterIssuer, or the kind of an external issuer.
+                              minLength: 1
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z][A-Za-z0-9]*$')
+                                  message: must be a kind such as ClusterIssuer
+                            group:
+                              type: string
+                              description: API group of the issuer.
+                              minLength: 1
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                        hosts:
+                          type: array
+                          description: Additional subject alternative names (SANs), such as an alias of the load balancer. The certificate also
+                            covers all names that Kubernetes and advertisedHost give the brokers.
+                          maxItems: 32
+                          x-kubernetes-list-type: set
+                          items:
+                            type: string
+                            description: A DNS name, which may start with '*.', or an IP address.
+                            minLength: 1
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([*][.])?[A-Za-z0-9:.-]+$')
+                                message: must be a host name or an IP address
+                    plaintext:
+                      type: boolean
+                      description: Serves HTTP instead of HTTPS. Anyone who can read the traffic can read passwords and records.
+                    hosts:
+                      type: array
+                      description: Host names that browsers use, such as that of an Ingress. The console rejects every other Host header
+                        except localhost and the names of its Service. The certificate covers them.
+                      maxItems: 32
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        description: A DNS name or an IPv4 address.
+                        minLength: 1
+                        maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
+                            message: must be a lower-case host name without a port or a wildcard
+                    basePath:
+                      type: string
+                      description: Path under which the console is served. An Ingress must pass the path on unchanged.
+                      minLength: 1
+                      maxLength: 128
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*/?$')
+                          message: must be a path that starts with '/', such as /kafka
+                    idleTimeoutSeconds:
+                      type: integer
+                      description: A session ends when its user has not used the page for this long.
+                      minimum: 60
+                      maximum: 604800
+                    schemaRegistry:
+                      type: object
+                      description: A Confluent-compatible schema registry, for decoding Avro, Protobuf and JSON Schema records.
+                      required:
+                        - url
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        url:
+                          type: string
+                          description: Base URL of the registry, such as https://registry.example.org/apis/ccompat/v7.
+                          minLength: 1
+                          maxLength: 1024
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/[A-Za-z0-9._~%/-]*)?$')
+                              message: must be an http:// or https:// URL without credentials or a query; put credentials into the Secret
+                        secretName:
+                          type: string
+                          description: A Secret in the Cluster's namespace with username and password, or with a bearer token in token. Its
+                            ca.crt, if present, replaces the system's CAs. The console reloads it without a restart.
+                          minLength: 1
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                    networkPolicyPeers:
+                      type: array
+                      description: Pods that may connect to the console, such as an Ingress controller. With [], only kubectl port-forward
+                        reaches it. If omitted, all sources may connect, as to the listeners.
+                      maxItems: 8
+                      items:
+                        type: object
+                        description: Pods that may connect, as in a NetworkPolicy.
+                        x-kubernetes-validations:
+                          - rule: has(self.namespaceSelector) || has(self.podSelector)
+                            message: must have a namespaceSelector or a podSelector
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          namespaceSelector:
+                            type: object
+                            description: Namespaces of the pods; {} selects all. If omitted, the Cluster's namespace.
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              matchLabels:
+                                type: object
+                                description: Required labels.
+                                maxProperties: 32
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                              matchExpressions:
+                                type: array
+                                description: Requirements that must all hold.
+                                maxItems: 16
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    key:
+                                      type: string
+                                      description: Label key that the selector applies to.
+                                      minLength: 1
+                                      maxLength: 317
+                                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                    operator:
+                                      type: string
+                                      description: How the label is compared.
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      type: array
+                                      description: Values for In and NotIn.
+                                      maxItems: 64
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                          podSelector:
+                            type: object
+                            description: Pods in those namespaces. If omitted, all.
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              matchLabels:
+                                type: object
+                                description: Required labels.
+                                maxProperties: 32
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                              matchExpressions:
+                                type: array
+                                description: Requirements that must all hold.
+                                maxItems: 16
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    key:
+                                      type: string
+                                      description: Label key that the selector applies to.
+                                      minLength: 1
+                                      maxLength: 317
+                                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                                    operator:
+                                      type: string
+                                      description: How the label is compared.
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      type: array
+                                      description: Values for In and NotIn.
+                                      maxItems: 64
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                    resources:
+                      type: object
+                      description: Resources of the console's container. Defaults to requests of 50m CPU and 128Mi of memory, and a limit of
+                        1Gi.
+                      x-kubernetes-validations:
+                        - rule: "!(has(self.requests) && has(self.limits) && has(self.requests.cpu) && has(self.limits.cpu) &&
+                            isQuantity(string(self.requests.cpu)) && isQuantity(string(self.limits.cpu))) ||
+                            quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0"
+                          message: must not request more cpu than the limit; lower requests.cpu or raise limits.cpu
+                        - rule: "!(has(self.requests) && has(self.limits) && has(self.requests.memory) && has(self.limits.memory) &&
+                            isQuantity(string(self.requests.memory)) && isQuantity(string(self.limits.memory))) ||
+                            quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0"
+                          message: must not request more memory than the limit; lower requests.memory or raise limits.memory
+                        - rule: "!(has(self.requests) && has(self.limits) && has(self.requests.ephemeral__dash__storage) &&
+                            has(self.limits.ephemeral__dash__storage) &&
+                            isQuantity(string(self.requests.ephemeral__dash__storage)) &&
+                            isQuantity(string(self.limits.ephemeral__dash__storage))) ||
+                            quantity(string(self.requests.ephemeral__dash__storage)).compareTo(quantity(string(self.lim\
+                            its.ephemeral__dash__storage))) <= 0"
+                          message: must not request more ephemeral-storage than the limit; lower requests.ephemeral-storage or raise
+                            limits.ephemeral-storage
+                        - rule: "!(has(self.limits) && has(self.limits.memory) && isQuantity(string(self.limits.memory))) ||
+                            quantity(string(self.limits.memory)).compareTo(quantity('64Mi')) >= 0"
+                          message: must have limits.memory of at least 64Mi, such as 512Mi; is the unit missing?
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        requests:
+                          type: object
+                          description: Resources reserved for the console.
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            cpu:
+                              description: CPUs.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 500m or 2
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 500m or 2
+                            memory:
+                              description: Memory in bytes.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 512Mi or 2Gi
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 512Mi or 2Gi
+                            ephemeral-storage:
+                              description: Ephemeral storage in bytes.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 1Gi
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 1Gi
+                        limits:
+                          type: object
+                          description: Resource limits of the console. With less than 1Gi of memory, concurrent searches can restart it.
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            cpu:
+                              description: CPUs.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 500m or 2
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 500m or 2
+                            memory:
+                              description: Memory in bytes.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 512Mi or 2Gi
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 512Mi or 2Gi
+                            ephemeral-storage:
+                              description: Ephemeral storage in bytes.
+                              maxLength: 40
+                              x-kubernetes-int-or-string: true
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self))
+                                  message: must be a quantity such as 1Gi
+                                - rule: "!isQuantity(string(self)) || quantity(string(self)).isGreaterThan(quantity('0'))"
+                                  message: must be greater than 0, such as 1Gi
                 authorization:
                   type: object
                   description: Turns on ACL authorization. If omitted, every client that can connect has full access.
@@ -1462,6 +1799,7 @@ spec:
                                 properties:
                                   matchLabels:
                                     type: object
+                                    description: Required labels.
                                     maxProperties: 32
                                     additionalProperties:
                                       type: string
@@ -1469,6 +1807,7 @@ spec:
                                       pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                   matchExpressions:
                                     type: array
+                                    description: Requirements that must all hold.
                                     maxItems: 16
                                     items:
                                       type: object
@@ -1485,6 +1824,7 @@ spec:
                                           pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                         operator:
                                           type: string
+                                          description: How the label is compared.
                                           enum:
                                             - In
                                             - NotIn
@@ -1492,6 +1832,7 @@ spec:
                                             - DoesNotExist
                                         values:
                                           type: array
+                                          description: Values for In and NotIn.
                                           maxItems: 64
                                           items:
                                             type: string
@@ -1511,6 +1852,7 @@ spec:
                                 properties:
                                   matchLabels:
                                     type: object
+                                    description: Required labels.
                                     maxProperties: 32
                                     additionalProperties:
                                       type: string
@@ -1518,6 +1860,7 @@ spec:
                                       pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                   matchExpressions:
                                     type: array
+                                    description: Requirements that must all hold.
                                     maxItems: 16
                                     items:
                                       type: object
@@ -1534,6 +1877,7 @@ spec:
                                           pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                         operator:
                                           type: string
+                                          description: How the label is compared.
                                           enum:
                                             - In
                                             - NotIn
@@ -1541,6 +1885,7 @@ spec:
                                             - DoesNotExist
                                         values:
                                           type: array
+                                          description: Values for In and NotIn.
                                           maxItems: 64
                                           items:
                                             type: string
@@ -1602,6 +1947,7 @@ spec:
                                     properties:
                                       matchLabels:
                                         type: object
+                                        description: Required labels.
                                         maxProperties: 32
                                         additionalProperties:
                                           type: string
@@ -1609,6 +1955,7 @@ spec:
                                           pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                       matchExpressions:
                                         type: array
+                                        description: Requirements that must all hold.
                                         maxItems: 16
                                         items:
                                           type: object
@@ -1625,6 +1972,7 @@ spec:
                                               pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                             operator:
                                               type: string
+                                              description: How the label is compared.
                                               enum:
                                                 - In
                                                 - NotIn
@@ -1632,6 +1980,7 @@ spec:
                                                 - DoesNotExist
                                             values:
                                               type: array
+                                              description: Values for In and NotIn.
                                               maxItems: 64
                                               items:
                                                 type: string
@@ -1651,6 +2000,7 @@ spec:
                                     properties:
                                       matchLabels:
                                         type: object
+                                        description: Required labels.
                                         maxProperties: 32
                                         additionalProperties:
                                           type: string
@@ -1658,6 +2008,7 @@ spec:
                                           pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                       matchExpressions:
                                         type: array
+                                        description: Requirements that must all hold.
                                         maxItems: 16
                                         items:
                                           type: object
@@ -1674,6 +2025,7 @@ spec:
                                               pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                             operator:
                                               type: string
+                                              description: How the label is compared.
                                               enum:
                                                 - In
                                                 - NotIn
@@ -1681,6 +2033,7 @@ spec:
                                                 - DoesNotExist
                                             values:
                                               type: array
+                                              description: Values for In and NotIn.
                                               maxItems: 64
                                               items:
                                                 type: string
@@ -1734,6 +2087,7 @@ spec:
                                 properties:
                                   matchLabels:
                                     type: object
+                                    description: Required labels.
                                     maxProperties: 32
                                     additionalProperties:
                                       type: string
@@ -1741,6 +2095,7 @@ spec:
                                       pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                   matchExpressions:
                                     type: array
+                                    description: Requirements that must all hold.
                                     maxItems: 16
                                     items:
                                       type: object
@@ -1757,6 +2112,7 @@ spec:
                                           pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                         operator:
                                           type: string
+                                          description: How the label is compared.
                                           enum:
                                             - In
                                             - NotIn
@@ -1764,6 +2120,7 @@ spec:
                                             - DoesNotExist
                                         values:
                                           type: array
+                                          description: Values for In and NotIn.
                                           maxItems: 64
                                           items:
                                             type: string
@@ -1783,6 +2140,7 @@ spec:
                                 properties:
                                   matchLabels:
                                     type: object
+                                    description: Required labels.
                                     maxProperties: 32
                                     additionalProperties:
                                       type: string
@@ -1790,6 +2148,7 @@ spec:
                                       pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                   matchExpressions:
                                     type: array
+                                    description: Requirements that must all hold.
                                     maxItems: 16
                                     items:
                                       type: object
@@ -1806,6 +2165,7 @@ spec:
                                           pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                         operator:
                                           type: string
+                                          description: How the label is compared.
                                           enum:
                                             - In
                                             - NotIn
@@ -1813,6 +2173,7 @@ spec:
                                             - DoesNotExist
                                         values:
                                           type: array
+                                          description: Values for In and NotIn.
                                           maxItems: 64
                                           items:
                                             type: string
@@ -1874,6 +2235,7 @@ spec:
                                     properties:
                                       matchLabels:
                                         type: object
+                                        description: Required labels.
                                         maxProperties: 32
                                         additionalProperties:
                                           type: string
@@ -1881,6 +2243,7 @@ spec:
                                           pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                       matchExpressions:
                                         type: array
+                                        description: Requirements that must all hold.
                                         maxItems: 16
                                         items:
                                           type: object
@@ -1897,6 +2260,7 @@ spec:
                                               pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                             operator:
                                               type: string
+                                              description: How the label is compared.
                                               enum:
                                                 - In
                                                 - NotIn
@@ -1904,6 +2268,7 @@ spec:
                                                 - DoesNotExist
                                             values:
                                               type: array
+                                              description: Values for In and NotIn.
                                               maxItems: 64
                                               items:
                                                 type: string
@@ -1923,6 +2288,7 @@ spec:
                                     properties:
                                       matchLabels:
                                         type: object
+                                        description: Required labels.
                                         maxProperties: 32
                                         additionalProperties:
                                           type: string
@@ -1930,6 +2296,7 @@ spec:
                                           pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                                       matchExpressions:
                                         type: array
+                                        description: Requirements that must all hold.
                                         maxItems: 16
                                         items:
                                           type: object
@@ -1946,6 +2313,7 @@ spec:
                                               pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                             operator:
                                               type: string
+                                              description: How the label is compared.
                                               enum:
                                                 - In
                                                 - NotIn
@@ -1953,6 +2321,7 @@ spec:
                                                 - DoesNotExist
                                             values:
                                               type: array
+                                              description: Values for In and NotIn.
                                               maxItems: 64
                                               items:
                                                 type: string
@@ -2050,6 +2419,7 @@ spec:
                         properties:
                           matchLabels:
                             type: object
+                            description: Required labels.
                             maxProperties: 32
                             additionalProperties:
                               type: string
@@ -2057,6 +2427,7 @@ spec:
                               pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                           matchExpressions:
                             type: array
+                            description: Requirements that must all hold.
                             maxItems: 16
                             items:
                               type: object
@@ -2073,6 +2444,7 @@ spec:
                                   pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                 operator:
                                   type: string
+                                  description: How the label is compared.
                                   enum:
                                     - In
                                     - NotIn
@@ -2080,6 +2452,7 @@ spec:
                                     - DoesNotExist
                                 values:
                                   type: array
+                                  description: Values for In and NotIn.
                                   maxItems: 64
                                   items:
                                     type: string
@@ -2587,6 +2960,14 @@ spec:
                         type: string
                         description: Bootstrap servers of the listener.
                         maxLength: 4096
+                console:
+                  type: object
+                  description: The web console. Absent while there is none; the condition ConsoleReady says why.
+                  properties:
+                    url:
+                      type: string
+                      description: Address of the console inside Kubernetes.
+                      maxLength: 512
                 storage:
                   type: object
                   description: Volumes of the brokers.

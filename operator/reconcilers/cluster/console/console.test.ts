@@ -167,6 +167,16 @@ describe("the console's security", () => {
     expect(reasonOf(world)).toBe("AuthenticationRequired");
   });
 
+  test("while the spec is not applied, the console is removed only if it allows more than the spec", async () => {
+    const world = await started({ console: { anonymous: "ReadWrite" } });
+    world.edit({ newer: true } as Partial<ClusterSpec>);
+    await world.pass();
+    expect([reasonOf(world), see(world, "Service")?.kind]).toEqual(["NotApplied", "Service"]);
+    world.edit({ console: { anonymous: "ReadOnly" } });
+    await world.pass();
+    expect(see(world, "Service")).toBeNull();
+  });
+
   test("a plaintext console makes a secure Cluster Plaintext", async () => {
     const world = await started({ ...SECURE, console: { plaintext: true } });
     expect(world.condition("Secured")).toMatchObject({ status: "False", reason: "Plaintext" });

@@ -1,5 +1,7 @@
+import type { ConsoleSettings } from "#contract/console-settings.ts";
 import type { ClusterControl } from "../../../ports/cluster-control.ts";
 import { type KubernetesObject, objectNameOf } from "../../../ports/kubernetes.ts";
+import type { ConsoleSpec } from "../../../resources/console.ts";
 import { passwordIn } from "../../../specs/admin-user.ts";
 import { certificateInSecret } from "../../../specs/certificates.ts";
 import {
@@ -73,8 +75,16 @@ export class ReconciledConsole {
     const spec = cluster.spec.console;
     const service = services.find((one) => isConsoleObject(one, cluster.metadata.name));
     if (observed.status?.condition !== "active") this.#sampler.forget();
-    if (control === null || isPaused(cluster) || hold.conditionState !== null || unread.size > 0) {
+    if (control === null || isPaused(cluster)) {
       return spec === undefined && service === undefined ? null : this.#observe(cluster, NOT_APPLIED);
+    }
+    if (spec !== undefined && (hold.conditionState !== null || unread.size > 0)) {
+      const status = await this.#observe(cluster, NOT_APPLIED);
+      // The spec is not applied, but a console that allows more than the spec does is removed.
+      if (service !== undefined && status.running !== null && allowsMore(status.running, spec)) {
+        await this.#run([deletion(service)], { observed, control, found: new Map() });
+      }
+      return status;
     }
     const desired = spec === undefined ? null : desiredConsoleOf(served, spec, settings.domain);
     if (desired === null || "reason" in desired) {
@@ -187,6 +197,9 @@ export class ReconciledConsole {
     return condition("False", "ObjectRefused", `${key}: ${this.#refusals.get(key)}. ${next}`);
   }
 }
+
+const allowsMore = ({ login, isReadOnly }: ConsoleSettings, { anonymous, readOnly }: ConsoleSpec): boolean =>
+  (login === null && anonymous === undefined) || (!isReadOnly && (readOnly === true || anonymous === "ReadOnly"));
 
 const specHashOf = ({ metadata }: KubernetesObject): string | undefined => metadata.annotations?.[SPEC_HASH_ANNOTATION];
 
