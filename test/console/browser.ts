@@ -41,7 +41,7 @@ export class TestBrowser {
       permissions: ["clipboard-read", "clipboard-write"],
     });
     context.setDefaultTimeout(WAIT_MS);
-    context.on("weberror", (fault) => this.#faults.push(String(fault.error().stack)));
+    context.on("weberror", (fault) => void this.#faults.push(String(fault.error().stack)));
     context.on("console", (message) => {
       if (/Content Security Policy|Trusted/.test(message.text())) this.#faults.push(message.text());
     });
@@ -74,7 +74,11 @@ export class TestBrowser {
   }
 
   async close(): Promise<void> {
-    await this.closePages().finally(() => this.#browser.close());
+    try {
+      await this.closePages();
+    } finally {
+      await this.#browser.close();
+    }
   }
 }
 

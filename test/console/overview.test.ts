@@ -93,7 +93,7 @@ test("a killed leader shows in the sentence, on the map and on the timeline; a l
   site.killBroker(leader);
   await expectText(page, `Broker ${leader} is down; 6 partitions are under-replicated; writes continue`);
   const entry = page.getByRole("listitem").filter({ hasText: `Broker ${leader} went down: connection refused` });
-  await expectText(entry, "2 partitions elected a new leader");
+  await expectText(entry, "2 partitions of orders elected a new leader");
   expect(await warningPixels(page)).toBeGreaterThan(0);
   await inspect(page, "overview-failover");
 

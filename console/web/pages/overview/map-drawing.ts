@@ -15,13 +15,13 @@ function paletteOf(canvas: HTMLCanvasElement): Palette {
   };
   const colours = Object.fromEntries(TOKENS.map((token) => [token, resolve(token)]));
   const leaders = Array.from({ length: LEADER_COLOURS }, (_, index) => resolve(`leader-${index}`));
-  return { ...colours, leaders } as Palette;
+  return { ...(colours as Omit<Palette, "leaders">), leaders };
 }
 
 /** A damaged replica may still be in sync, but is trouble all the same. */
-export function shownHealth({ health, damaged = [], isUnreadable = false }: PartitionState): Health {
+export function shownHealth({ health, damaged = [], isUnreadable }: PartitionState): Health {
   if (health === "offline" || health === "under-min-isr") return health;
-  return isUnreadable || damaged.length > 0 ? "under-replicated" : health;
+  return isUnreadable === true || damaged.length > 0 ? "under-replicated" : health;
 }
 
 /** Leaders have colours only while there are few enough to tell apart, and no trouble has to stand out. */

@@ -28,8 +28,8 @@ function Entry({ entry }: { entry: TimelineEntry }): VNode {
     <li {...(partitions.length === 0 ? {} : pointingAt({ partitions }))}>
       <Icon size={16} class={TONES[severity]} aria-hidden="true" />
       <div>
-        <p>{printable(capitalized(cause ?? effect))}</p>
-        {cause !== null && effect !== "" && <p class="timeline-effect">{printable(capitalized(effect))}</p>}
+        <p>{printable(cause === null ? effect : capitalized(cause))}</p>
+        {cause !== null && partitions.length > 0 && <p class="timeline-effect">{printable(effect)}</p>}
         <p class="timeline-meta">
           <Time atMs={atMs} hasDate={Date.now() - atMs > DAY_MS} hasZone={false} />
           {names.length > 0 &&
