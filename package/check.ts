@@ -97,6 +97,14 @@ function checkExamples(folder: string): void {
   process.stdout.write("examples: a cluster started from node:test and from Jest\n");
 }
 
+/** The installed package has no esbuild, so the console must serve the assets that were built. */
+const CONSOLE_CHECK = `
+  const cluster = await (await import("tidemark")).default.startCluster({ console: true });
+  const [, script] = /src="(.+?)"/.exec(await (await fetch(cluster.console)).text());
+  if (!(await fetch(new URL(script, cluster.console))).ok) throw new Error("the console does not serve its script");
+  await cluster.stop();
+`;
+
 const place = mkdtempSync(path.join(tmpdir(), "tidemark-package-"));
 try {
   const packMs = performance.now();
@@ -112,7 +120,7 @@ try {
   env.PATH = pathWith(run("npm", [...oldNode, "-p", "process.execPath"], { cwd: place }).trim());
   const folder = path.join(place, "from-git");
   await check(`git URL, Node ${run("node", ["--version"], { cwd: place }).trim()}`, { source: url, folder });
-  run("node", ["-e", 'require("tidemark").startCluster().then((cluster) => cluster.stop())'], { cwd: folder });
+  run("node", ["--input-type=module", "-e", CONSOLE_CHECK], { cwd: folder });
 } catch (error) {
   process.stdout.write(`package-check: FAILED: ${Error.isError(error) ? error.message : String(error)}\n`);
   process.exitCode = 1;

@@ -71,7 +71,8 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
   const consoleStart = options.console === true ? whenConsoleStarts(cluster) : null;
   const said = await whenReady(cluster);
   const address = await consoleStart;
-  if (Error.isError(address)) {
+  // This module also runs on Node 20, which has no Error.isError.
+  if (address !== null && typeof address !== "string") {
     cluster.stdin.end();
     await gone;
     throw address;
