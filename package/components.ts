@@ -31,6 +31,16 @@ function packageFolder(file: string): string | null {
   return /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? null;
 }
 
+/** For a package without a licence file: the distinct copyright comments at the top of its files. */
+function headerNoticesIn(files: readonly string[]): string[] {
+  const headers = files.flatMap(
+    (file) => /^\/\/ Copyright.*\n(?:\/\/.*\n)*/m.exec(readFileSync(file, "utf8"))?.[0] ?? [],
+  );
+  const notices = headers.map((header) => header.replace(/^\/\/ ?/gm, "").trim());
+  // Comments on the code may follow the last sentence of the Apache notice without an empty line.
+  return [...new Set(notices.map((notice) => notice.replace(/(?<=limitations under the License\.)[^]*/, "")))].sort();
+}
+
 /** Every package of which something is in the modules that were built. */
 export function bundledComponents(root: string, builds: readonly Metafile[]): Component[] {
   const outputs = builds.flatMap((build) => Object.values(build.outputs));
@@ -38,7 +48,13 @@ export function bundledComponents(root: string, builds: readonly Metafile[]): Co
     Object.entries(inputs).flatMap(([file, { bytesInOutput }]) => (bytesInOutput > 0 ? [file] : [])),
   );
   const folders = new Set(files.map(packageFolder).filter((folder) => folder !== null));
-  return inOrder([...folders].map((folder) => componentIn(path.join(root, folder))));
+  const components = [...folders].map((folder) => {
+    const component = componentIn(path.join(root, folder));
+    if (component.texts.length > 0) return component;
+    const own = files.filter((file) => packageFolder(file) === folder).map((file) => path.join(root, file));
+    return { ...component, texts: headerNoticesIn(own) };
+  });
+  return inOrder(components);
 }
 
 export const inOrder = (components: readonly Component[]): Component[] =>

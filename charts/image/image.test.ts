@@ -75,6 +75,10 @@ test("the image names every package that it has, with its licence", async () => 
   expect(components.filter(({ licence }) => licence === null)).toEqual([]);
   const texts = String(entries.find(({ path: at }) => at.endsWith("LICENSES-OF-OTHERS.txt"))?.content);
   expect(texts).toContain("winston 3.");
+  // The console's libraries: one of the browser's, and one whose notices are only in its source files.
+  expect(texts).toContain("\npreact 11.");
+  expect(texts).toMatch(/@bufbuild\/protobuf \S+ \(.*\)\n\nCopyright 2008 Google/);
+  expect(names).not.toContain("esbuild");
 });
 
 test("the Dockerfile has whatever the build reads", async () => {
