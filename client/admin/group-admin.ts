@@ -11,6 +11,8 @@ import { alterShareGroupOffsets } from "../../broker/wire/apis/91-alter-share-gr
 import { deleteShareGroupOffsets } from "../../broker/wire/apis/92-delete-share-group-offsets.ts";
 import type { AdminClient, Explain } from "./admin-client.ts";
 import { denialText, KafkaError, throwIfError } from "../errors.ts";
+import type { KafkaClient } from "../kafka-client.ts";
+import type { Address } from "../network/dial.ts";
 import type { Connection } from "../network/connection.ts";
 import { type Committed, commitOffsets, fetchOffsets } from "../group-offsets.ts";
 import { int64Of } from "../messages.ts";
@@ -136,7 +138,7 @@ export class GroupAdmin {
   /** Sends requests to the group's coordinator. Retries connection failures and thrown retriable errors. */
   #withCoordinator<T>(id: string, send: (coordinator: Connection) => Promise<T>, explain?: Explain): Promise<T> {
     return this.#client.call(
-      (kafka) => kafka.withRetries(async () => send(await kafka.connection(await kafka.coordinator("group", id)))),
+      (kafka) => kafka.withRetries(async () => send(await kafka.connection(await coordinatorOf(kafka, id)))),
       explain,
     );
   }
@@ -243,6 +245,17 @@ export class GroupAdmin {
       explained(id),
     );
   }
+}
+
+/** Brokers store offsets for the empty group id, but FindCoordinator may reject it. Its coordinator lists the group. */
+async function coordinatorOf(kafka: KafkaClient, id: string): Promise<Address> {
+  if (id === "") {
+    for (const broker of (await kafka.metadataOnce([])).brokers) {
+      const { groups } = await kafka.send(broker, listGroups, { statesFilter: [], typesFilter: [] });
+      if (groups.some(({ groupId }) => groupId === "")) return broker;
+    }
+  }
+  return kafka.coordinator("group", id);
 }
 
 /** A member of a share group, or of a group with the consumer protocol. */

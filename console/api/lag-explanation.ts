@@ -15,7 +15,7 @@ interface Context {
 }
 
 /** A trend is measured over this time. */
-const TREND_SECONDS = 30;
+export const TREND_SECONDS = 30;
 /** Consumers that commit every few seconds always seem to be that far behind. */
 const KEEPING_UP_MS = 10_000;
 

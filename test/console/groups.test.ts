@@ -3,6 +3,7 @@ import { Kafka, logLevel } from "kafkajs";
 import type { Locator, Page } from "playwright-core";
 import { until } from "../../cli/up/testing/site.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
+import { commitOffsets } from "../../client/group-offsets.ts";
 import type { GroupType } from "../../console/api/groups.ts";
 import { encodeSegment } from "../../console/api/path-segment.ts";
 import type { RunningConsole } from "../../console/server/console-server.ts";
@@ -24,7 +25,8 @@ beforeAll(async () => {
   const topics = { orders: { partitions: 2 }, payments: { partitions: 1 }, secrets: { partitions: 1 } };
   const describing = (type: string, name: string) => ({ resource: { type, name }, operations: ["Describe"] });
   const users = { auditor: { acls: [describing("Topic", "orders"), describing("Group", "audited")] } };
-  [site, browser] = await Promise.all([ConsoleSite.start({ brokers: 1, topics, users }), TestBrowser.launch()]);
+  const config = { "group.initial.rebalance.delay.ms": "0" };
+  [site, browser] = await Promise.all([ConsoleSite.start({ brokers: 1, topics, users, config }), TestBrowser.launch()]);
   running = await site.console();
   groups = new GroupAdmin(site.admin);
   // One batch for each ten records; the record at offset 10 is 50 minutes old.
@@ -114,7 +116,6 @@ test("a classic group: its lag, the record that it is stuck at, a stale preview,
   expect(await committed("billing")).toEqual([12, 30]);
   await button(page, "Preview again").click();
   await expectText(page, "The group repeats about 42 records.");
-  await inspect(page, "group-preview");
   await button(page, "Confirm reset").click();
   await expectText(page, /^The group has no members, and is about 60 records and 1 h.* behind\.$/);
   expect(await committed("billing")).toEqual([0, 0]);
@@ -123,7 +124,7 @@ test("a classic group: its lag, the record that it is stuck at, a stale preview,
   expect(await committed("billing")).toEqual([12, 30]);
 });
 
-test("a consumer group: its members, a reset of one partition to a time, and an undo that deletes the offset", async () => {
+test("a consumer group: its members, a reset of one partition to a time, and an undo that deletes it", async () => {
   const leave = await join("consumer", "search");
   const page = await openGroup("search");
   await expectText(page, "Consumer group");
@@ -197,7 +198,10 @@ test("an open transaction blocks a group until it is aborted; what it leaves is 
 
 test("any string is a group id, and an offset beyond the log is explained", async () => {
   const ids = ["", "..", "a/b?c#d%", "<img src=x onerror=alert(1)>", "--help"];
-  await Promise.all(ids.map((id) => commit(id, [99])));
+  // FindCoordinator rejects the empty id, but the only broker is its coordinator.
+  const coordinator = await site.admin.call((kafka) => kafka.anyConnection());
+  const offsets = [{ topic: "orders", partition: 0, offset: 99n }];
+  for (const groupId of ids) await commitOffsets(coordinator, { groupId, generationId: -1, memberId: "" }, offsets);
   const page = await browser.open(running, { path: "groups" });
   for (const id of ids) {
     await page.getByRole("link", { name: id || '""', exact: true }).click();

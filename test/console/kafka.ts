@@ -306,7 +306,8 @@ const directory = mkdtempSync(path.join(tmpdir(), "tidemark-console-kafka-"));
 process.once("exit", () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
 // With an authorizer, so that the access page has ACLs. The console's anonymous user is a superuser.
 const kafkaNode = await KafkaNode.start(installed.command, directory, { isClosed: true });
-const failedSteps = await useConsole(kafkaNode).finally(() => kafkaNode.stop());
+const failedSteps = await useConsole(kafkaNode);
+await kafkaNode.stop();
 const total = Object.keys(STEPS).length;
 console.log(`console: ${total - failedSteps} of ${total} steps passed against Apache Kafka ${installed.version}`);
 process.exit(failedSteps === 0 ? 0 : 1);

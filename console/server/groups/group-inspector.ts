@@ -53,14 +53,16 @@ class GroupInspector {
   /** @throws ProblemError if the group does not exist, or the viewer may not describe it. */
   async find(id: string, type = this.#tracked.get(id)?.type): Promise<GroupView> {
     const acls = [{ operation: "DESCRIBE", resource: "group", name: id }] as const;
-    const describe = async () => ((await this.#mayExist()) ? this.groups.describe(id, type) : null);
+    const describe = async () => ((await this.#mayExist(id)) ? this.groups.describe(id, type) : null);
     const group = await needing(this.#viewer, acls, describe);
     if (group !== null) return group;
     throw new ProblemError({ kind: "not-found", message: "the group does not exist; it may have been deleted" });
   }
 
   /** FindCoordinator would create the offsets topic in a cluster that has never had a group. */
-  async #mayExist(): Promise<boolean> {
+  async #mayExist(id: string): Promise<boolean> {
+    // FindCoordinator may reject the empty id.
+    if (id === "") return (await this.groups.list()).some((group) => group.id === "");
     if (this.#hasOffsetsTopic) return true;
     const { topics, denied } = await describeTopics(this.#viewer.admin, [OFFSETS_TOPIC]);
     const exists = topics.size > 0 || (denied.length > 0 && (await this.groups.list()).length > 0);

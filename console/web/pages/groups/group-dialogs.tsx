@@ -1,8 +1,7 @@
 import { signal } from "@preact/signals";
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { printable } from "#base/printable.ts";
-import { counted, exact } from "../../../api/format.ts";
+import { counted, exact, nameText } from "../../../api/format.ts";
 import type { GroupDetail, GroupPartition, OffsetChange, PreviewedChange, ResetPreview } from "../../../api/groups.ts";
 import { placeText } from "../../../api/lag-explanation.ts";
 import { changeCommands, commandOn, previewSummary, resetCommands, reversed } from "../../../api/offset-reset.ts";
@@ -153,7 +152,7 @@ export function ResetDialog(props: DialogProps & { readonly skipped: GroupPartit
   };
   return (
     <FormDialog
-      title={preview === null ? "Reset offsets: choose the target" : "Reset offsets: check and confirm"}
+      title={`Reset ${nameText(id)}: ${preview === null ? "choose the offsets" : "check and confirm"}`}
       submitLabel={isConfirming ? "Confirm reset" : preview === null ? "Preview" : "Preview again"}
       onSubmit={submit}
       onClose={onClose}
@@ -197,7 +196,7 @@ export function UndoDialog({
   };
   return (
     <FormDialog
-      title="Undo the reset"
+      title={`Undo the reset of ${nameText(group.id)}`}
       submitLabel="Restore offsets"
       onSubmit={submit}
       onClose={onClose}
@@ -222,12 +221,12 @@ export function DeleteDialog({ group, onClose }: Omit<DialogProps, "onChanged">)
     await call("groups.delete", { id: group.id });
     rememberReset(group.id, null);
     void refreshCluster();
-    showDone(`Deleted group ${printable(group.id)}`);
+    showDone(`Deleted group ${nameText(group.id)}`);
     navigate(paths.groups, { replaces: true });
   };
   return (
     <FormDialog
-      title="Delete the group"
+      title={`Delete group ${nameText(group.id)}`}
       submitLabel="Delete group"
       onSubmit={submit}
       onClose={onClose}

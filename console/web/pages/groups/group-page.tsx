@@ -15,7 +15,7 @@ import { useState } from "preact/hooks";
 import { printable } from "#base/printable.ts";
 import { counted, exact } from "../../../api/format.ts";
 import type { GroupDetail, GroupPartition } from "../../../api/groups.ts";
-import { explainLag } from "../../../api/lag-explanation.ts";
+import { explainLag, TREND_SECONDS } from "../../../api/lag-explanation.ts";
 import { missingAcl } from "../../../api/missing-acl.ts";
 import type { Problem } from "../../../api/problem.ts";
 import { cluster } from "../../lib/cluster.ts";
@@ -42,8 +42,11 @@ type OpenDialog =
 const whyNot = ({ id }: GroupDetail, operation: string, isAllowed: boolean): Problem | null =>
   whyBlocked({ operation, resource: "group", name: id }, isAllowed ? null : []);
 
-const trendOf = ({ id }: GroupDetail): number | null =>
-  cluster.value?.groups.find((one) => one.id === id)?.lagTrend ?? null;
+/** Null shortly after a reset, whose jump is no trend. */
+function trendOf({ id }: GroupDetail): number | null {
+  if (Date.now() - (latestReset(id)?.atMs ?? 0) < TREND_SECONDS * 1000) return null;
+  return cluster.value?.groups.find((one) => one.id === id)?.lagTrend ?? null;
+}
 
 interface PartProps {
   readonly group: GroupDetail;

@@ -131,7 +131,9 @@ function Topics({ input, onChange }: FormProps): VNode {
   const isInvalid = (one: TopicChoice): boolean => one.isChosen && partitionsIn(one.partitions) === undefined;
   return (
     <fieldset class="reset-topics">
-      <legend>Topics and partitions</legend>
+      <legend>
+        Topics and partitions <span class="unit">(such as 0-3, 7)</span>
+      </legend>
       {topics.map((one) => (
         <div key={one.topic} class="reset-topic">
           <Checkbox label={one.topic} isChecked={one.isChosen} onChange={(isChosen) => update({ ...one, isChosen })} />
@@ -139,7 +141,7 @@ function Topics({ input, onChange }: FormProps): VNode {
             type="text"
             aria-label={`Partitions of ${one.topic}`}
             aria-invalid={isInvalid(one)}
-            placeholder="All, or such as 0-3, 7"
+            placeholder="All partitions"
             value={one.partitions}
             disabled={!one.isChosen}
             autocomplete="off"
