@@ -10,8 +10,8 @@ import { expectText, inspect, TestBrowser } from "./browser.ts";
 import { ConsoleSite } from "./harness.ts";
 import { openShop, SHOP_TOPICS } from "./shop.ts";
 
-/** Enough history to fill the plots. */
-const HISTORY_MS = 70_000;
+/** Enough to fill the plots, and for a consumer to count as stuck. */
+const HISTORY_MS = 95_000;
 const OTHER_PAGES = [
   ...["topics", "topics/orders/partitions", "topics/orders/groups", "topics/orders/settings"],
   ...["groups", "transactions", "brokers", "brokers/0", "access"],
@@ -36,7 +36,7 @@ async function shoot(page: Page, name: string, colorScheme: "light" | "dark"): P
 }
 
 const users = { billing: { access: [{ topics: ["orders"], groups: ["billing"], roles: ["Consumer"] }] } };
-const site = await ConsoleSite.start({ brokers: 3, topics: SHOP_TOPICS, users, args: ["--no-restart"] });
+const site = await ConsoleSite.start({ brokers: 5, topics: SHOP_TOPICS, users, args: ["--no-restart"] });
 const browser = await TestBrowser.launch();
 try {
   const closeShop = await openShop(site);
@@ -44,10 +44,9 @@ try {
   const overview = await browser.open(running);
   const history = pause(HISTORY_MS);
 
-  const page = await browser.open(running, { path: "groups/billing" });
-  await expectText(page, /stuck/);
-  await shoot(page, "group", "light");
-  await page.goto(`${running.url}topics/orders`);
+  const group = await browser.open(running, { path: "groups/billing" });
+  await pause(10_000);
+  const page = await browser.open(running, { path: "topics/orders" });
   await page.locator("[data-filter]").fill("declined");
   await page.keyboard.press("Enter");
   await pause(1000);
@@ -65,6 +64,8 @@ try {
   await page.close();
 
   await history;
+  await expectText(group, /stuck/);
+  await shoot(group, "group", "light");
   await shoot(overview, "overview", "light");
   site.killBroker(2);
   await expectText(overview, "Broker 2 went down");

@@ -13,7 +13,6 @@ export const SHOP_TOPICS = {
   "orders-dead-letters": { partitions: 3 },
   payments: { partitions: 12 },
   returns: { partitions: 6 },
-  "search-queries": { partitions: 18 },
   shipments: { partitions: 6 },
 };
 

@@ -46,7 +46,9 @@ function labelled(topics: readonly TopicState[], order: readonly number[], width
     // Internal topics have many partitions and are of less interest.
     const size = isInternal ? Math.min(10, cellSize(own)) : cellSize(own);
     const pitch = pitchOf(size);
-    const columns = Math.max(1, Math.min(partitions.length, Math.floor(widthPx / pitch), isInternal ? 25 : Infinity));
+    const columnsMax = Math.max(1, Math.min(Math.floor(widthPx / pitch), isInternal ? 25 : Infinity));
+    // Rows of equal length: 24 cells become two rows of 12, not 23 and 1.
+    const columns = Math.ceil(partitions.length / Math.ceil(partitions.length / columnsMax)) || 1;
     const width = Math.min(widthPx, Math.max(columns * pitch, Math.min(name.length * CHARACTER_PX, 200)));
     const startsInternal = isInternal && topics[order[position - 1] ?? -1]?.isInternal === false;
     if (x > 0 && (x + width > widthPx || startsInternal)) [x, y, lineHeight] = [0, y + lineHeight + 12, 0];
