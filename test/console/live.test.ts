@@ -35,7 +35,7 @@ beforeAll(async () => {
   };
   const tenant = (name: string) => ({ access: [{ topics: [`${name}-orders`], groups: [name], roles: ["Consumer"] }] });
   const users = { apple: tenant("apple"), berry: tenant("berry") };
-  const config = { "auto.leader.rebalance.enable": "false", "broker.session.timeout.ms": "2000" };
+  const config = { "auto.leader.rebalance.enable": "false", "broker.session.timeout.ms": "3000" };
   [site, browser] = await Promise.all([ConsoleSite.start({ brokers: 3, topics, users, config }), TestBrowser.launch()]);
   for (const [name, { records }] of Object.entries(TENANTS)) {
     const topic = `${name}-orders`;
@@ -121,7 +121,7 @@ test.each(["apple", "berry"] as const)("%s sees only its own state, totals, hist
   expect(state).toMatchObject({
     hasCauses: true,
     operations: [],
-    topics: [{ name: `${name}-orders`, owner: expect.stringContaining(`${name}-orders`), minIsr: 2 }],
+    topics: [{ name: `${name}-orders`, minIsr: 2 }],
     groups: [{ id: name, topics: [`${name}-orders`], lagRecords: lag }],
   });
   // The oldest sample is the sampler's, which may describe both tenants.

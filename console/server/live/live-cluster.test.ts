@@ -5,6 +5,8 @@ import { listOffsets } from "../../../broker/wire/apis/02-list-offsets.ts";
 import { metadata } from "../../../broker/wire/apis/03-metadata.ts";
 import { offsetFetch } from "../../../broker/wire/apis/09-offset-fetch.ts";
 import { listGroups } from "../../../broker/wire/apis/16-list-groups.ts";
+import { describeDamage } from "../../../broker/wire/apis/32000-describe-damage.ts";
+import { describeTopicDetails } from "../../../broker/wire/apis/32003-describe-topic-details.ts";
 import { describeLogDirs } from "../../../broker/wire/apis/35-describe-log-dirs.ts";
 import { directDial } from "../../../client/network/dial.ts";
 import { ScriptedBroker } from "../../../client/testing/scripted-broker.ts";
@@ -14,7 +16,7 @@ import { LiveCluster } from "./live-cluster.ts";
 import { SampledHistory } from "./sampled-history.ts";
 import { topicMetadata } from "./testing/topics.ts";
 
-/* The brokers here have none of Tidemark's own APIs, like Apache Kafka. Broker 0 leads the only partition. */
+/* By default the brokers have none of Tidemark's own APIs, like Apache Kafka. Broker 0 leads the only partition. */
 
 const GROUPS = 450;
 
@@ -107,6 +109,30 @@ test("metadata is sent first, and figures follow from batched requests", async (
   });
   expect(state.groups.filter(({ lagRecords }) => lagRecords === 5)).toHaveLength(GROUPS);
   expect(countOf("OffsetFetch")).toBe(3);
+});
+
+test("a broker with Tidemark's APIs reports owner, min ISR, size and damage, until it is repaired", async () => {
+  let damagedPartitions = [0];
+  const ledPartitions = [{ partition: 0, sizeBytes: 9 }];
+  const ranges = [{ from: 1, to: 2 }];
+  const replicas = [{ broker: 1, state: "noIntactCopy", ranges }];
+  brokers[0]!.on(describeTopicDetails, () => ({
+    throttleTimeMs: 0,
+    topics: [{ name: "orders", owner: "shop/orders", minIsr: 2, damagedPartitions, ledPartitions }],
+  }));
+  brokers[0]!.on(describeDamage, () => ({
+    throttleTimeMs: 0,
+    partitions: damagedPartitions.map((partition) => ({ topic: "orders", partition, replicas, noIntactCopy: ranges })),
+  }));
+  const page = openPage();
+  expect((await page.until(({ isMeasured }) => isMeasured)).topics).toMatchObject([
+    { owner: "shop/orders", minIsr: 2, sizeBytes: 9, partitions: [{ damaged: [1], isUnreadable: true }] },
+  ]);
+  damagedPartitions = [];
+  await live.refresh();
+  await settle();
+  expect(page.states.at(-1)?.topics[0]?.partitions[0]).not.toHaveProperty("damaged");
+  expect(countOf("DescribeLogDirs")).toBe(0);
 });
 
 test("pages share one poll, which ends with the last page and resumes with the next", async () => {

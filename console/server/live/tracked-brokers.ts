@@ -21,7 +21,7 @@ interface BrokerSources {
 
 const addressOf = ({ host, port }: ListedBroker): string => `${host.includes(":") ? `[${host}]` : host}:${port}`;
 
-/** The listed brokers and all that hold replicas, by id. A replica counts with the size of its leader's log. */
+/** The listed brokers and all that hold replicas, by id. A replica has its leader's size, once it is added. */
 export function brokerStates(
   before: readonly BrokerState[],
   { listed, topics, sinceMs }: BrokerSources,
@@ -30,9 +30,9 @@ export function brokerStates(
   const byId = new Map(listed.map((broker) => [broker.id, broker]));
   const sizes = new Map(listed.map(({ id }) => [id, 0]));
   let hasSizes = topics.size === 0;
-  for (const { replicas, sizeBytes } of allPartitions(topics)) {
+  for (const { replicas, adding, sizeBytes } of allPartitions(topics)) {
     hasSizes ||= sizeBytes !== null;
-    for (const id of replicas) sizes.set(id, (sizes.get(id) ?? 0) + (sizeBytes ?? 0));
+    for (const id of replicas) sizes.set(id, (sizes.get(id) ?? 0) + (adding.includes(id) ? 0 : (sizeBytes ?? 0)));
   }
   const states = Array.from(sizes, ([id, sizeBytes]) => {
     const [old, now] = [known.get(id), byId.get(id)];

@@ -28,7 +28,7 @@ export class TrackedPartition {
   leaderEpoch = -1;
   replicas = NONE;
   isr = NONE;
-  #adding = NONE;
+  adding = NONE;
   damaged = NONE;
   isUnreadable = false;
   sizeBytes: number | null = null;
@@ -47,13 +47,13 @@ export class TrackedPartition {
     if (leaderId < 0) this.recordsPerSecond = null;
     // Only a reassignment adds replicas, so the console recognizes one without an ACL on the cluster.
     const isReassigned = before !== NONE && before !== this.replicas;
-    if (isReassigned) this.setAdding([...this.#adding, ...replicaNodes.filter((id) => !before.includes(id))]);
-    else if (this.#adding.length > 0) this.setAdding(this.#adding);
+    if (isReassigned) this.setAdding([...this.adding, ...replicaNodes.filter((id) => !before.includes(id))]);
+    else if (this.adding.length > 0) this.setAdding(this.adding);
   }
 
   setAdding(brokers: readonly number[]): void {
     const adding = this.replicas.filter((id) => brokers.includes(id) && !this.isr.includes(id));
-    this.#adding = keptList(this.#adding, adding);
+    this.adding = keptList(this.adding, adding);
   }
 
   /**
@@ -94,7 +94,7 @@ export class TrackedPartition {
       replicas,
       isr,
       health: this.#health(minIsr),
-      ...(this.#adding.length > 0 && { adding: this.#adding }),
+      ...(this.adding.length > 0 && { adding: this.adding }),
       ...(damaged.length > 0 && { damaged }),
       ...(this.isUnreadable && { isUnreadable: true }),
     });
@@ -103,8 +103,8 @@ export class TrackedPartition {
 
   #health(minIsr: number | null): Health {
     if (this.leader < 0) return "offline";
-    const expected = this.replicas.length - this.#adding.length;
-    if (this.isr.length >= expected) return this.#adding.length > 0 ? "reassigning" : "healthy";
+    const expected = this.replicas.length - this.adding.length;
+    if (this.isr.length >= expected) return this.adding.length > 0 ? "reassigning" : "healthy";
     return this.isr.length < (minIsr ?? 0) ? "under-min-isr" : "under-replicated";
   }
 }

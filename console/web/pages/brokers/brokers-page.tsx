@@ -30,11 +30,11 @@ function columnsFor(loads: readonly BrokerLoad[]): Column<BrokerLoad>[] {
         <Unknown />
       ) : (
         <span class="balance">
-          {shown(value)}
           <Bar share={value / most} />
+          {shown(value)}
         </span>
       );
-    return { label, isNumeric: true, widthRem: 10, sortBy: (load) => load[figure], cell };
+    return { label, widthRem: 12.5, sortBy: (load) => load[figure], cell };
   };
   const text = (label: string, field: "rack" | "address"): Column<BrokerLoad> => ({
     label,
@@ -54,11 +54,11 @@ function columnsFor(loads: readonly BrokerLoad[]): Column<BrokerLoad>[] {
       sortBy: ({ isAlive, outOfSync }) => (isAlive ? -outOfSync : -Number.MAX_VALUE),
       cell: (load) => <BrokerStatus broker={load} />,
     },
-    text("Address", "address"),
-    ...(loads.some(({ rack }) => rack !== null) ? [{ ...text("Rack", "rack"), widthRem: 8 }] : []),
     balance("Leaders", "leaders", exact),
     balance("Replicas", "replicas", exact),
     balance("Size", "sizeBytes", (value) => <Bytes value={value} />),
+    ...(loads.some(({ rack }) => rack !== null) ? [{ ...text("Rack", "rack"), widthRem: 8 }] : []),
+    text("Address", "address"),
   ];
 }
 

@@ -55,7 +55,7 @@ const COLUMNS: readonly Column<Row>[] = [
   {
     label: "Done",
     isNumeric: true,
-    widthRem: 10,
+    widthRem: 11.5,
     sortBy: doneShare,
     cell: (row) => <Progress share={doneShare(row)} />,
   },
