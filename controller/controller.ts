@@ -271,6 +271,7 @@ export class Controller {
       submit: (event, done) => queue.submit(event, done),
       review: () => queue.review(),
       knownEnds: () => comparison.known(),
+      publishEvents: (events) => sessions.publishEvents(events),
       askEnd: (broker, partition) => comparison.askEnd(broker, partition),
       hasSession: (broker) => sessions.holder(broker) !== null,
       send: (broker, message) => sessions.send(broker, message),
@@ -408,7 +409,12 @@ export class Controller {
     active.preferredLeaders.onCommitted(changes, { before, after: state });
     this.#options.onChange?.(delta.rows);
     // Last, so that describing a failover does not delay it.
-    active.sessions.publishEvents(eventsOf(before, steps));
+    try {
+      active.sessions.publishEvents(eventsOf(before, steps));
+    } catch (error) {
+      // The commit is complete, and a gap in the timeline is no reason to stop electing leaders.
+      this.#ports.logger.error("recording cluster events failed", { error: String(error) });
+    }
   }
 
   #report({ elected, offline, unclean }: ElectionCounts): void {

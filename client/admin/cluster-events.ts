@@ -22,7 +22,7 @@ interface EventPage {
 }
 
 /**
- * The events after the cursor, or with null all that the broker has. The broker responds immediately.
+ * The events after the cursor, or with null the newest 2,000. The broker responds immediately.
  * @returns null if the broker or its controller does not support events.
  */
 export async function clusterEvents(connection: Connection, after: EventCursor | null): Promise<EventPage | null> {

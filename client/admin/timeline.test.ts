@@ -49,6 +49,16 @@ test("a broker that fails twice within seconds has two items", () => {
   expect(items.map(({ id }) => id)).toEqual(["1-2", "1-1", "1-0"]);
 });
 
+test("a recreated topic has three items", () => {
+  const causes = ["topic-created", "topic-deleted", "topic-created"] as const;
+  expect(timelineOf(causes.map((cause, atMs) => event(atMs, cause, { brokers: [] })))).toHaveLength(3);
+});
+
+test("a cause that keeps repeating gets a new item every minute", () => {
+  const events = Array.from({ length: 100 }, (_, at) => event(at * 1000, "follower-lagging"));
+  expect(timelineOf(events).map(({ atMs }) => atMs)).toEqual([61_000, 0]);
+});
+
 test("a large event counts all its partitions, and lists the first", () => {
   const partitions = Array.from({ length: 3000 }, (_, at) => at);
   const changes = [change("elected", "a", ...partitions), change("elected", "b", 0)];

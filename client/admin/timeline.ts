@@ -20,6 +20,8 @@ type Run = [ClusterEvent, ...ClusterEvent[]];
 
 /** A shutdown or a catch-up takes many commits. A longer pause between them starts a new item. */
 const PAUSE_MS_MAX = 5000;
+/** A cause that keeps repeating must not sink below newer items. */
+const RUN_MS_MAX = 60_000;
 const LISTED_MAX = 2000;
 const SEVERITIES: readonly Severity[] = ["info", "warning", "error"];
 
@@ -37,7 +39,8 @@ function runsOf(events: readonly ClusterEvent[]): Run[] {
   const open = new Map<string, Run>();
   for (const event of events) {
     const key = `${event.cause} ${event.brokers.join()}`;
-    if (event.isClusterWide) closeOthers(open, event);
+    for (const [other, [first]] of open)
+      if (interrupts(event, first) || event.atMs - first.atMs > RUN_MS_MAX) open.delete(other);
     const run = open.get(key);
     if (run !== undefined && event.atMs - run.at(-1)!.atMs <= PAUSE_MS_MAX) run.push(event);
     else {
@@ -49,11 +52,11 @@ function runsOf(events: readonly ClusterEvent[]): Run[] {
   return runs;
 }
 
-/** A broker that fails, restarts and fails again within seconds gets three items, in that order. */
-function closeOthers(open: Map<string, Run>, { cause, brokers }: ClusterEvent): void {
-  for (const [key, [first]] of open) {
-    if (first.cause !== cause && first.brokers.some((broker) => brokers.includes(broker))) open.delete(key);
-  }
+/** A broker that fails, restarts and fails again within seconds gets three items, and so does a recreated topic. */
+function interrupts({ cause, brokers, isClusterWide }: ClusterEvent, earlier: ClusterEvent): boolean {
+  if (earlier.cause === cause) return false;
+  if (isClusterWide) return earlier.brokers.some((broker) => brokers.includes(broker));
+  return cause.startsWith("topic-") && earlier.cause.startsWith("topic-");
 }
 
 function itemOf(run: Run): TimelineItem {

@@ -6,6 +6,7 @@ import { REPORTED_RANGES_MAX, type SkipDamaged } from "#contract/damage.ts";
 import { damageOf, hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { partitionOf, type State, topicByName } from "../machine/state.ts";
+import type { UntimedEvent } from "../timeline/commit-events.ts";
 
 type Response = Extract<AdminResponse, { kind: "skipDamaged" }>;
 
@@ -14,6 +15,7 @@ export interface SkipLinks {
   hasSession(broker: BrokerId): boolean;
   askEnd(broker: BrokerId, partition: PartitionName): Promise<Offset | null>;
   send(broker: BrokerId, message: SkipDamaged): boolean;
+  publishEvents(events: readonly UntimedEvent[]): void;
 }
 
 const rejected = (errorCode: number, errorMessage: string): Response => ({
@@ -64,7 +66,11 @@ export async function skipDamaged(
     return rejected(kafkaErrors.INVALID_REQUEST, problem);
   }
   const message: SkipDamaged = { type: "skipDamaged", ...name, ranges };
-  if (!request.validateOnly) for (const broker of row.replicas) links.send(broker, message);
+  if (!request.validateOnly) {
+    for (const broker of row.replicas) links.send(broker, message);
+    const changes = [{ topic: request.topic, effect: "records-discarded", partitions: [row.partition] }] as const;
+    links.publishEvents([{ cause: "damage-skipped", brokers: [], isClusterWide: false, isPartial: false, changes }]);
+  }
   return { kind: "skipDamaged", errorCode: kafkaErrors.NONE, errorMessage: null, ranges };
 }
 

@@ -19,6 +19,7 @@ export function effectsOf(revision: Revision): EventEffect[] {
   if (after.leader !== before.leader) effects.push(hasLeader(after) ? "elected" : "offline");
   if (isLossy(revision)) effects.push("possible-loss");
   if (hasLeader(before) && hasLeader(after)) effects.push(...isrEffects(revision));
+  else if (hasLeader(after) && isUnderMinIsr(after)) effects.push("under-min-isr");
   const reassignment = reassignmentEffect(revision);
   if (reassignment !== null) effects.push(reassignment);
   if (after.damaged !== before.damaged) effects.push(...damageEffects(revision));

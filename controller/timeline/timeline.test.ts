@@ -113,6 +113,13 @@ describe("an offline partition", () => {
     expect((await eventsDuring(cluster, () => restart(cluster, 1))).at(-1)).toBe("replica-available(1): elected t[0]");
   });
 
+  test("that elects one of its replicas is still below min ISR", async () => {
+    const cluster = await started([1, 2]);
+    await kill(cluster, 2, 1);
+    const lines = await eventsDuring(cluster, () => restart(cluster, 1));
+    expect(lines.at(-1)).toBe("replica-available(1): elected t[0], under-min-isr t[0]");
+  });
+
   test("compares logs after a power loss", async () => {
     const cluster = await started([1]);
     await kill(cluster, 1);
@@ -187,6 +194,17 @@ test("damage moves leadership, and a repair moves it back", async () => {
   expect(await eventsDuring(cluster, report({ failure: "x" }))).toEqual([
     "replica-failed(1): elected t[0], isr-shrank t[0], damaged t[0]",
   ]);
+});
+
+test("skipping damaged records is recorded, but its dry run is not", async () => {
+  const cluster = await started([1]);
+  const { topicId, partition } = cluster.row();
+  cluster.broker(1).logEnd = 10;
+  cluster.broker(1).say({ type: "replicaDamage", topicId, partition, ranges: [{ from: 1, to: 2 }] });
+  const skip = (validateOnly: boolean) => () =>
+    cluster.admin({ kind: "skipDamaged", topic: "t", partition, validateOnly });
+  expect(await eventsDuring(cluster, skip(true))).toEqual([]);
+  expect(await eventsDuring(cluster, skip(false))).toEqual(["damage-skipped(): records-discarded t[0]"]);
 });
 
 test("a reassignment starts, is cancelled, and completes in a drain", async () => {

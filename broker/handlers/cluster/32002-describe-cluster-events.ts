@@ -14,22 +14,27 @@ import { type Call, handler } from "../handler.ts";
  * Only a client that may describe the cluster learns that an event is partial, because that reveals its size.
  */
 
+/** A client without a cursor gets only the newest events, so that its first page is quick. */
+const FIRST_EVENTS_MAX = 2000;
+
 function describe(
   request: DescribeClusterEventsRequest,
   call: Call<DescribeClusterEventsResponse>,
   { events: history, clusterId }: BrokerContext,
 ): void {
-  const cursor = { controllerEpoch: request.afterControllerEpoch, atMs: request.afterMs };
+  const position = { controllerEpoch: request.afterControllerEpoch, atMs: request.afterMs };
+  const cursor = request.clusterId === clusterId ? position : null;
   const verdicts = new Map<string, boolean>();
   const isVisible = ({ topic }: { topic: string }): boolean => {
     if (!verdicts.has(topic)) verdicts.set(topic, call.sees("DESCRIBE", "TOPIC", topic));
     return verdicts.get(topic)!;
   };
-  const events = history.after(request.clusterId === clusterId ? cursor : null).flatMap((event) => {
+  const visible = history.after(cursor).flatMap((event) => {
     const changes = event.changes.filter(isVisible);
     if (changes.length === 0 && !event.isClusterWide) return [];
     return [{ ...event, changes, isPartial: event.isPartial && call.sees("DESCRIBE", "CLUSTER", CLUSTER_NAME) }];
   });
+  const events = cursor === null ? visible.slice(-FIRST_EVENTS_MAX) : visible;
   call.answer({ throttleTimeMs: 0, clusterId, isRecording: history.isRecording, events });
 }
 

@@ -43,6 +43,12 @@ describe("DescribeClusterEvents", () => {
     expect(await after(0)).toEqual([event(1, [], { isClusterWide: true, isPartial: true })]);
   });
 
+  test("starts with the newest 2,000 events that the client may see", async () => {
+    for (let atMs = 1; atMs <= 5000; atMs++) broker.context.events.add(event(atMs, [atMs % 2 ? "secret" : "open"]));
+    const events = await after(0, null);
+    expect([events.length, events.at(-1)?.atMs]).toEqual([2000, 5000]);
+  });
+
   test("continues after a cursor, unless the cursor is of another cluster", async () => {
     for (const atMs of [1, 2, 3]) broker.context.events.add(event(atMs, ["open"]));
     expect((await after(2)).map(({ atMs }) => atMs)).toEqual([3]);

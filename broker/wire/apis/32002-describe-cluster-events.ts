@@ -8,7 +8,7 @@ import { array, boolean, int32, int64, string } from "../schema.ts";
  */
 
 const request = {
-  /** The next two fields apply only if this is the broker's cluster. Null asks for all events. */
+  /** The next two fields apply only if this is the broker's cluster. Null asks for the newest events. */
   clusterId: string.nullable(),
   /** The position of the last event that the client has. */
   afterControllerEpoch: int32,
