@@ -62,7 +62,7 @@ test("ISR changes of consecutive polls are merged, and a fall below min ISR is a
   expect(poll([{ isr: [0, 1] }, { leader: 2 }])).toMatchObject({ kind: "isr", severity: "warning" });
   expect(poll([{ isr: [0, 1] }, { isr: [2] }])).toMatchObject({
     severity: "error",
-    effect: "orders-1 fell below min.insync.replicas; 2 partitions of orders lost an in-sync replica",
+    effect: "orders-1 is below min.insync.replicas; 2 partitions of orders lost an in-sync replica",
   });
   expect(log.entries).toHaveLength(1);
 });
