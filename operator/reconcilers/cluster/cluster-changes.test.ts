@@ -223,7 +223,8 @@ describe("scaling", () => {
     expect(world.condition("Progressing")?.message).toContain("4 partitions remain");
     // Whatever the schema declares is said by somebody.
     const status = world.kubernetes.see("Cluster", "shop")?.["status"] as Record<string, unknown>;
-    expect(Object.keys(status).sort()).toEqual(Object.keys(clusterStatusSchema.properties).sort());
+    // console/console.test.ts covers `console`.
+    expect([...Object.keys(status), "console"].sort()).toEqual(Object.keys(clusterStatusSchema.properties).sort());
     const spread = partitions.map((row, index) => ({
       ...row,
       replicas: [index % 5, (index + 1) % 5].map(brokerId),

@@ -124,6 +124,9 @@ async function checkSessions(kube: Kube): Promise<void> {
 async function checkPod(kube: Kube): Promise<void> {
   const [pod, ...others] = await kube.pods(NAMESPACE, SELECTOR);
   assert(pod?.metadata?.name !== undefined && others.length === 0, "the console must have one pod");
+  const log = await kubectl(kube, "logs", pod.metadata.name);
+  const isSampling = log.lastIndexOf("history sampling failed") <= log.lastIndexOf("history sampling resumed");
+  assert(isSampling && !log.includes('"level":"error"'), `the console has logged a failure: ${log}`);
   const script = `console.log(fs.globSync(["/etc/tidemark*/*", "/run/secrets/*", "/var/run/secrets/*"]).sort().join())`;
   const files = await kubectl(kube, "exec", pod.metadata.name, "--", "node", "-e", script);
   const own = ["ca.crt", "password", "tls.crt", "tls.key"].map((file) => `/etc/tidemark-console/${file}`);
