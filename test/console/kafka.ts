@@ -3,10 +3,11 @@
  * Maven and Chromium. With CONSOLE_SHOTS=DIR, it writes a screenshot after each step.
  */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import type { Locator, Page } from "playwright-core";
+import { javaArguments, kafkaJars } from "../../bench/systems/jars.ts";
 import { produce } from "../../broker/wire/apis/00-produce.ts";
 import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
 import { Run } from "../../cli/up/testing/site.ts";
@@ -14,10 +15,10 @@ import type { BrokerAccess } from "../../client/access.ts";
 import { AdminClient } from "../../client/admin/admin-client.ts";
 import { alterConfigs, configsOf } from "../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
+import { commitOffsets } from "../../client/group-offsets.ts";
 import { directDial } from "../../client/network/dial.ts";
 import { RetryBudget } from "../../client/retry-budget.ts";
 import { until } from "../conformance/cluster.ts";
-import { java } from "../conformance/installers.ts";
 import { KafkaNode } from "../conformance/kafka-node.ts";
 import { killStarted } from "../conformance/program.ts";
 import { expectText, TestBrowser } from "./browser.ts";
@@ -166,6 +167,15 @@ const groupOfType =
     await submit(page, "Delete group");
   };
 
+async function emptyGroupId({ page, go, admin }: Setting): Promise<void> {
+  const committer = { groupId: "", generationId: -1, memberId: "" };
+  const offsets = [{ topic: "orders", partition: 0, offset: 290n }];
+  await admin.call(async (kafka) => commitOffsets(await kafka.anyConnection(), committer, offsets));
+  await go("groups");
+  await page.getByRole("link", { name: '""', exact: true }).click();
+  await expectText(page, /^The group has no members, and is about 10 records/);
+}
+
 async function openTransaction({ page, go, node, access, admin }: Setting): Promise<void> {
   await new GroupAdmin(admin).commit("ledger", "classic", [{ topic: "payments", partition: 0, offset: 0n }]);
   const leave = await joinGroup(access, { type: "classic", group: "ledger", topic: "payments", clientId: "ledger-1" });
@@ -240,6 +250,7 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
   "classic group": groupOfType("classic"),
   "consumer group": groupOfType("consumer"),
   "share group": groupOfType("share"),
+  "empty group id": emptyGroupId,
   "open transaction": openTransaction,
   "hanging transaction": hangingTransaction,
   brokers,
@@ -300,14 +311,17 @@ async function useConsole(node: KafkaNode): Promise<number> {
 process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
 process.once("exit", killStarted);
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
-const installed = await java();
-if (!installed.ok) throw new Error(`Apache Kafka is not available: ${installed.reason}`);
+// The benchmark's Kafka is newer than that of the conformance tests.
+const jars = await kafkaJars();
+if (!jars.ok) throw new Error(`Apache Kafka is not available: ${jars.reason}`);
+const version = /kafka-clients-([\d.]+)\.jar/.exec(readdirSync(jars.folder).join())?.[1];
+const java = { file: "java", args: ["-XX:TieredStopAtLevel=1", ...javaArguments(jars.folder, "512m")] };
 const directory = mkdtempSync(path.join(tmpdir(), "tidemark-console-kafka-"));
 process.once("exit", () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
 // With an authorizer, so that the access page has ACLs. The console's anonymous user is a superuser.
-const kafkaNode = await KafkaNode.start(installed.command, directory, { isClosed: true });
+const kafkaNode = await KafkaNode.start(java, directory, { isClosed: true });
 const failedSteps = await useConsole(kafkaNode);
 await kafkaNode.stop();
 const total = Object.keys(STEPS).length;
-console.log(`console: ${total - failedSteps} of ${total} steps passed against Apache Kafka ${installed.version}`);
+console.log(`console: ${total - failedSteps} of ${total} steps passed against Apache Kafka ${version}`);
 process.exit(failedSteps === 0 ? 0 : 1);

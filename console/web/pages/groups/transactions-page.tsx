@@ -1,4 +1,4 @@
-import { CircleCheck, RefreshCw } from "lucide-preact";
+import { RefreshCw } from "lucide-preact";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { OutputOf } from "../../../api/api.ts";
@@ -16,7 +16,7 @@ import { type Column, DataTable } from "../../ui/data-table.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { Checkbox } from "../../ui/fields.tsx";
 import { Facts, Page, Section } from "../../ui/page.tsx";
-import { Empty, Loaded, Notice } from "../../ui/states.tsx";
+import { Loaded, Notice } from "../../ui/states.tsx";
 import { showDone } from "../../ui/toast-store.ts";
 import { Ago, Duration, Name, Time } from "../../ui/values.tsx";
 import { Digits, GroupTabs } from "./shared.tsx";
@@ -110,12 +110,10 @@ function OpenTransactions(): VNode {
       <Loaded from={loaded} rows={3}>
         {({ atMs, transactions }) =>
           transactions.length === 0 ? (
-            <Empty icon={CircleCheck} title="No open transactions">
-              <p>
-                Until a transaction commits or aborts, it blocks the <code>read_committed</code> consumers of its
-                partitions.
-              </p>
-            </Empty>
+            <p class="card muted">
+              No coordinator has an open transaction. Until one commits or aborts, it blocks the{" "}
+              <code>read_committed</code> consumers of its partitions.
+            </p>
           ) : (
             <DataTable
               label="Open transactions"
