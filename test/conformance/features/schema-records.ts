@@ -17,6 +17,8 @@ export interface SchemaRegistry {
 const avroRecord = (name: string, field: { readonly name: string; readonly type: string }): string =>
   JSON.stringify({ type: "record", name, namespace: "sea", fields: [field] });
 
+/** Apicurio rejects a JSON Schema without `$schema`. */
+const JSON_SCHEMA = '{"$schema":"http://json-schema.org/draft-07/schema#","type":"object"}';
 const PLACE_PROTO = 'syntax = "proto3"; package sea; message Place { string name = 1; }';
 const TIDE_PROTO = `syntax = "proto3"; package sea;
   import "place.proto"; import "google/protobuf/timestamp.proto";
@@ -53,7 +55,7 @@ const SAMPLES: readonly (readonly [Registration, string, string])[] = [
     "000805",
     '{"millimeters":5}',
   ],
-  [{ schemaType: "JSON", schema: '{"type":"object"}' }, Buffer.from('{"a": 1}').toString("hex"), '{"a":1}'],
+  [{ schemaType: "JSON", schema: JSON_SCHEMA }, Buffer.from('{"a": 1}').toString("hex"), '{"a":1}'],
 ];
 
 /** `tidemark consume` decodes records of every format, with the schemas and references that the registry returns. */
