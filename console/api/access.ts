@@ -1,6 +1,6 @@
 import type { AclRow } from "#contract/acls.ts";
 import type { QuotaChange, QuotaRow } from "#contract/quotas.ts";
-import type { NoInput } from "./api.ts";
+import type { NoInput } from "./no-input.ts";
 
 export const PASSWORD_LENGTH_MAX = 1024;
 

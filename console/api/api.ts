@@ -21,8 +21,6 @@ export type InputOf<N extends keyof Api> = Api[N] extends { input: infer Input }
 export type OutputOf<N extends CallName> = Api[N] extends { output: infer Output } ? Output : never;
 export type EventOf<N extends StreamName> = Api[N] extends { event: infer Event } ? Event : never;
 
-export type NoInput = Record<string, never>;
-
 /** One line of a stream. A `problem` or `end` is the last line; `{}` only shows that the server is alive. */
 export interface StreamLine<Event> {
   readonly event?: Event;

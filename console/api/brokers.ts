@@ -1,4 +1,4 @@
-import type { NoInput } from "./api.ts";
+import type { NoInput } from "./no-input.ts";
 
 export interface ReassignmentProgress {
   readonly topic: string;

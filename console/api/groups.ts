@@ -1,5 +1,5 @@
 /* Groups and transactions. Offsets and producer ids are decimal text; times are milliseconds since the epoch. */
-import type { NoInput } from "./api.ts";
+import type { NoInput } from "./no-input.ts";
 import type { GroupState } from "./cluster-state.ts";
 
 export type GroupType = GroupState["type"];

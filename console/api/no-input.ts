@@ -1,0 +1,1 @@
+export type NoInput = Record<string, never>;
