@@ -46,8 +46,8 @@ async function read(log: readonly Buffer[], range: OffsetRange, reading: Reading
     const window = scan.onResponse(piece);
     if (window === "empty") throw new Error(`no batch at ${scan.nextFetch.offset}`);
     if (window === "partial") continue;
-    const [scanned] = await runner.run(scanJob([{ ...window, matchesMax: 2 * limit }], reading));
-    scan.onScanned(scanned!.steps);
+    const { scanned } = await runner.run(scanJob([{ ...window, matchesMax: 2 * limit }], reading));
+    scan.onScanned(scanned[0]!.steps);
   }
   return { offsets: offsetsOf(steps), steps, remaining: scan.remaining, fetches, fetchedBytes };
 }
@@ -116,8 +116,8 @@ describe.each([true, false])("with isBackward %s", (isBackward) => {
     const pieces = [{ partition: 0, batches, aborted: [{ producerId: 7, firstOffset: 0 }] }];
     const steps: Step[] = [];
     for (let range = { partition: 0, from: 0, to: 7 }; range.from < range.to; ) {
-      const [scanned] = await runner.run(scanJob([{ ...range, pieces, matchesMax: 10 }], { isBackward }));
-      steps.push(...scanned!.steps);
+      const { scanned } = await runner.run(scanJob([{ ...range, pieces, matchesMax: 10 }], { isBackward }));
+      steps.push(...scanned[0]!.steps);
       range = { ...range, [isBackward ? "to" : "from"]: steps.at(-1)!.reached };
     }
     expect(offsetsOf(steps)).toEqual(inOrder([2, 6]));

@@ -110,7 +110,9 @@ export class PartitionScan {
       return { partition, from, to: this.#to, pieces };
     }
     if (bytesPerOffset * (this.#to - from) <= 2 * this.#maxBytes) {
-      this.#partial = { from, next: extent.next, sizeBytes, pieces };
+      // The response's memory goes to a worker with the windows of other partitions.
+      const kept = { ...piece, batches: new Uint8Array(piece.batches) };
+      this.#partial = { from, next: extent.next, sizeBytes, pieces: pieces.with(-1, kept) };
     } else {
       this.#span = fittingSpan;
       this.#boundary = extent.next;

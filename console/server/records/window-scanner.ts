@@ -20,20 +20,13 @@ export class WindowScanner {
     await runJob(this.#context, { kind: "scan", ...this.#settings, windows: [] });
   }
 
-  /** Calls `onSlice` after each time slice, with the steps by partition. */
+  /** Calls `onSlice` after each time slice, with the steps by partition. The windows' responses become unusable. */
   scan(windows: ScanJob["windows"], onSlice: (steps: Map<number, readonly Step[]>) => Promise<void> | void) {
     return this.#turn.pass(async () => {
       for (let left = windows; left.length > 0; ) {
-        const scanned = await runJob(this.#context, { kind: "scan", ...this.#settings, windows: left });
-        await onSlice(new Map(scanned.map(({ steps }, at) => [left[at]!.partition, steps])));
-        const { steps, end } = scanned.at(-1)!;
-        const window = left[scanned.length - 1]!;
-        const rest = {
-          ...window,
-          [this.#settings.isBackward ? "to" : "from"]: steps.at(-1)!.reached,
-          matchesMax: window.matchesMax - (steps.length - 1),
-        };
-        left = [...(end === "paused" && rest.from < rest.to ? [rest] : []), ...left.slice(scanned.length)];
+        const result = await runJob(this.#context, { kind: "scan", ...this.#settings, windows: left });
+        await onSlice(new Map(result.scanned.map(({ steps }, at) => [left[at]!.partition, steps])));
+        left = result.left;
       }
     });
   }

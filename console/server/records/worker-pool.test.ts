@@ -21,8 +21,8 @@ test("endless filters of one owner leave a worker for other owners, and end with
   const stuck = Array.from({ length: 4 }, () =>
     scan(greedy, endless).catch((error: Error) => void outcomes.push(error.message)),
   );
-  const [scanned] = await scan({}, null);
-  expect(scanned?.steps[0]?.match).toMatchObject({ offset: 40, value: { text: "a" } });
+  const { scanned } = await scan({}, null);
+  expect(scanned[0]?.steps[0]?.match).toMatchObject({ offset: 40, value: { text: "a" } });
   expect(outcomes).toEqual([]);
   pool.close();
   await Promise.all(stuck);

@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import type { RegistrySettings } from "../../../client/schemas/registry-settings.ts";
 import { ProblemError } from "../../api/problem.ts";
-import { type Job, LOADING, type Reply, type ResultOf, type WorkerSetup } from "./worker/jobs.ts";
+import { type Job, LOADING, type Reply, type ResultOf, transferredWith, type WorkerSetup } from "./worker/jobs.ts";
 
 /** Two workers evaluate CEL about as fast as the console fetches. The third is left for other owners. */
 const WORKERS_MAX = { all: 3, owner: 2 };
@@ -51,7 +51,7 @@ class Thread {
 
   start(task: Task): void {
     this.#task = task;
-    this.#worker.postMessage(task.job);
+    this.#worker.postMessage(task.job, task.job.kind === "scan" ? transferredWith(task.job.windows) : []);
     const startedAtMs = performance.now();
     let firstCpuMs: number | null = null;
     const checkCpu = ({ user, system }: NodeJS.CpuUsage): void => {

@@ -60,8 +60,8 @@ interface RecordJob {
 }
 
 export interface Jobs {
-  /** The result covers the first windows: all, unless the last of them is `paused`. */
-  scan: { job: ScanJob; result: ScannedWindow[] };
+  /** `scanned` covers the first windows. `left` has the rest if the last of them is `paused`. */
+  scan: { job: ScanJob; result: { scanned: ScannedWindow[]; left: ScanJob["windows"] } };
   /** The result is null while a schema is being loaded. */
   describe: { job: RecordJob & { readonly kind: "describe" }; result: RecordDetail | null };
   bytes: { job: RecordJob & { readonly kind: "bytes"; readonly part: "key" | "value" }; result: Uint8Array };
@@ -72,3 +72,12 @@ export interface Jobs {
 export type Job = Jobs[keyof Jobs]["job"];
 export type ResultOf<J extends Job> = Jobs[J["kind"]]["result"];
 export type Reply = { readonly result: unknown } | { readonly problem: Problem };
+
+/** A smaller response may share its memory with other responses of its connection. */
+const TRANSFERRED_BYTES_MIN = 128 * 1024;
+
+/** The memory that moves to the other thread with these windows, instead of being copied. The sender loses it. */
+export function transferredWith(windows: readonly Window[]): ArrayBuffer[] {
+  const buffers = windows.flatMap(({ pieces }) => pieces.map(({ batches }) => batches.buffer as ArrayBuffer));
+  return [...new Set(buffers)].filter(({ byteLength }) => byteLength >= TRANSFERRED_BYTES_MIN);
+}

@@ -3,7 +3,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { lowerThreadPriority } from "#adapters/thread-priority.ts";
 import { assert } from "#base/assert.ts";
 import { isProblemError } from "../../../api/problem.ts";
-import type { Job, Reply, WorkerSetup } from "./jobs.ts";
+import { type Job, type Reply, transferredWith, type WorkerSetup } from "./jobs.ts";
 import { JobRunner } from "./job-runner.ts";
 
 const port = parentPort;
@@ -13,14 +13,16 @@ lowerThreadPriority();
 Error.stackTraceLimit = 0;
 const runner = new JobRunner(workerData as WorkerSetup);
 
-async function replyTo(job: Job): Promise<Reply> {
+async function replyTo(job: Job): Promise<[Reply, transferred: ArrayBuffer[]]> {
   try {
-    return { result: await runner.run(job) };
+    if (job.kind !== "scan") return [{ result: await runner.run(job) }, []];
+    const result = await runner.run(job);
+    return [{ result }, transferredWith(result.left)];
   } catch (error) {
-    if (isProblemError(error)) return { problem: error.problem };
+    if (isProblemError(error)) return [{ problem: error.problem }, []];
     throw error;
   }
 }
 
 // Any other error is a bug. As an unhandled rejection it ends the thread, and reaches the main thread's log.
-port.on("message", (job: Job) => void replyTo(job).then((reply) => port.postMessage(reply)));
+port.on("message", (job: Job) => void replyTo(job).then((reply) => port.postMessage(...reply)));

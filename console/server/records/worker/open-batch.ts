@@ -14,6 +14,8 @@ import type { ReadRecord } from "../../../../client/consumer/read-record.ts";
 const DECOMPRESSED_MIB_MAX = 64;
 /** Length, attributes, two deltas, and the lengths of key, value and headers. */
 const RECORD_BYTES_MIN = 7;
+/** Of `__key_schema_id` and `__value_schema_id`. */
+const SCHEMA_HEADER_END = Buffer.from("_schema_id");
 
 /** The decompressed records of a batch, which are parsed singly and in any order. Methods throw MalformedError. */
 export class OpenBatch {
@@ -51,6 +53,27 @@ export class OpenBatch {
       else high = middle;
     }
     return low;
+  }
+
+  /** False if no key or value has a schema id. Unlike `record`, it creates no objects. */
+  mayNameSchema(): boolean {
+    const { bytes } = this;
+    if (bytes.includes(SCHEMA_HEADER_END)) return true;
+    const reader = new Reader(bytes);
+    for (let left = this.count; left > 0; left--) {
+      const end = reader.varint() + reader.at;
+      reader.int8();
+      reader.varlong();
+      reader.varint();
+      const keyBytes = reader.varint();
+      if (keyBytes > 0 && bytes[reader.at] === 0) return true;
+      reader.at += Math.max(0, keyBytes);
+      if (reader.varint() > 0 && bytes[reader.at] === 0) return true;
+      // Parsing reports the wrong length.
+      if (end < reader.at) return true;
+      reader.at = end;
+    }
+    return false;
   }
 
   #findStarts(): Int32Array {

@@ -6,7 +6,7 @@ import type { ReadRecord } from "../../../../client/consumer/read-record.ts";
 import { NO_TALLY } from "../../../api/records.ts";
 import { type Decoder, PLAIN } from "./decoder.ts";
 import type { Filter } from "./filter.ts";
-import type { ScanJob, ScannedWindow, Step } from "./jobs.ts";
+import type { ResultOf, ScanJob, ScannedWindow, Step } from "./jobs.ts";
 import { OpenBatch, unreadableText } from "./open-batch.ts";
 import { lineOf, rowOf } from "./views.ts";
 
@@ -40,14 +40,18 @@ class Slice {
 }
 
 /** Scans the job's windows in their order, for one time slice. */
-export function scanSlice(job: ScanJob, tools: Tools): ScannedWindow[] {
+export function scanSlice(job: ScanJob, tools: Tools): ResultOf<ScanJob> {
   const slice = new Slice();
   const scanned: ScannedWindow[] = [];
   for (const window of job.windows) {
-    scanned.push(new WindowScan(job, window, tools, slice).run());
-    if (scanned.at(-1)!.end === "paused") break;
+    const { steps, end } = new WindowScan(job, window, tools, slice).run();
+    scanned.push({ steps, end });
+    if (end !== "paused") continue;
+    const matchesMax = window.matchesMax - (steps.length - 1);
+    const rest = { ...window, [job.isBackward ? "to" : "from"]: steps.at(-1)!.reached, matchesMax };
+    return { scanned, left: [...(rest.from < rest.to ? [rest] : []), ...job.windows.slice(scanned.length)] };
   }
-  return scanned;
+  return { scanned, left: [] };
 }
 
 type Interruption = Exclude<ScannedWindow["end"], "complete"> | null;
@@ -140,7 +144,7 @@ class WindowScan {
     const first = batch.from >= from ? 0 : open.indexOf(from);
     const end = batch.to <= to ? open.count : open.indexOf(to);
     const mayMatch = filter?.mayMatch(open.bytes) ?? true;
-    if (!mayMatch && !decoder.hasRegistry) {
+    if (!mayMatch && !(decoder.hasRegistry && open.mayNameSchema())) {
       this.#tally.records += Math.max(0, end - first);
       if (open.count > 0) this.#timestampMs = maxTimestampOf(batch.bytes, 0);
       return null;
