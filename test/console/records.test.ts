@@ -306,7 +306,8 @@ describe("in the browser", () => {
     value.write("the needle", LARGE_BYTES - 100);
     const producer = await TopicProducer.connected(site.access, { topic: "large", acks: 1, compression: "zstd" });
     const bomb = { key: null, value: Buffer.alloc(100_000_000), headers: [], partition: 0, timestampMs: null };
-    await producer.send(0, [bomb]).finally(() => producer.close());
+    await producer.send(0, [bomb]);
+    await producer.close();
     await site.write("large", [{ value }]);
     const page = await browser.open(running, { path: "topics/large?q=needle" });
     await expectText(
@@ -348,10 +349,8 @@ describe("on the server", () => {
     const cut = new RouteCaller(recordsRoutes, { ...site.access, dial });
     const lost = partitions.filter(({ leader }) => leader === deadId).map(({ partition }) => partition);
     const ranges = [{ partition: 2, from: 0, to: 10 }];
-    const [, whole, continued, none, written] = await Promise.all([
-      expect(read("odd", { filter: { kind: "cel", source: ENDLESS } })).rejects.toThrow(
-        "the filter was stopped at offset 3 of partition 0, because it needed more than 3 s of CPU time",
-      ),
+    const [endless, whole, continued, none, written] = await Promise.all([
+      read("odd", { filter: { kind: "cel", source: ENDLESS } }).catch(String),
       read("orders", {}, cut),
       read("orders", { extent: { kind: "ranges", ranges } }, cut),
       read("orders", { partitions: [2] }, cut).catch(String),
@@ -360,6 +359,7 @@ describe("on the server", () => {
       cut.close();
       dead.close();
     });
+    expect(endless).toContain("was stopped at offset 3 of partition 0, because it needed more than 3 s of CPU time");
     expect(whole.notes).toEqual([expect.stringContaining(`${lost.join(", ")} could not be read`)]);
     expect(whole.rows.length).toBe(range(ORDERS).filter((n) => !lost.includes(order(n).partition!)).length);
     expect(continued).toMatchObject({ rows: [], remaining: ranges });

@@ -36,7 +36,7 @@ export function CopyButton({ text, label, children }: { text: string; label: str
     <Button
       kind={children === undefined ? "quiet" : "plain"}
       icon={isCopied ? Check : Copy}
-      label={isCopied ? "Copied" : label}
+      label={isCopied ? `${label}: copied` : label}
       onClick={click}
     >
       {children}

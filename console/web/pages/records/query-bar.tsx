@@ -181,7 +181,7 @@ export function QueryBar(props: { view: View; isLive: boolean; partitionCount: n
           <Button type="submit" icon={Search} label="Search" />
         </form>
         <Button icon={Radio} isPressed={isLive} onClick={toggleLive}>
-          Live
+          <span class="records-label">Live</span>
         </Button>
       </div>
       {mode === "cel" && <CelHelp />}

@@ -6,7 +6,7 @@ import { printable } from "#base/printable.ts";
 import { counted } from "../../../api/format.ts";
 import type { FieldPath, RecordPosition, RecordRow } from "../../../api/records.ts";
 import { setParameters, withParameters } from "../../lib/location.ts";
-import { zoneName } from "../../lib/time.ts";
+import { timeText, zoneName } from "../../lib/time.ts";
 import { useVirtualRows } from "../../lib/use-virtual-rows.ts";
 import { Button } from "../../ui/button.tsx";
 import { Time } from "../../ui/values.tsx";
@@ -14,8 +14,6 @@ import { celPath } from "./cel-text.ts";
 import { FieldPreview, Marked } from "./field-preview.tsx";
 import type { RecordFeed } from "./record-feed.ts";
 import { columnsParameter, positionText, type View } from "./view.ts";
-
-const FIXED_COLUMNS = 5;
 
 export const markedText = ({ query: { filter } }: View): string | null =>
   filter?.kind === "text" ? printable(filter.source) : null;
@@ -59,7 +57,8 @@ function Row(props: { row: RecordRow; index: number; isOpen: boolean; marked: st
   return (
     <tr aria-rowindex={props.index + 2} aria-current={props.isOpen || undefined} data-record={positionText(row)}>
       <td class="records-time muted">
-        <Time atMs={row.timestampMs < 0 ? null : row.timestampMs} hasMs hasZone={false} />
+        <span class="records-date number">{row.timestampMs >= 0 && /^\S+ /.exec(timeText(row.timestampMs))?.[0]}</span>
+        <Time atMs={row.timestampMs < 0 ? null : row.timestampMs} hasMs hasDate={false} hasZone={false} />
       </td>
       <td class="numeric records-partition">{row.partition}</td>
       <td class="numeric">
@@ -80,11 +79,11 @@ function Row(props: { row: RecordRow; index: number; isOpen: boolean; marked: st
   );
 }
 
-function Spacer({ heightPx, span }: { heightPx: number; span: number }): VNode | null {
+function Spacer({ heightPx }: { heightPx: number }): VNode | null {
   if (heightPx === 0) return null;
   return (
     <tr class="spacer" aria-hidden="true">
-      <td colSpan={span} style={{ height: `${heightPx}px` }} />
+      <td style={{ height: `${heightPx}px` }} />
     </tr>
   );
 }
@@ -125,7 +124,7 @@ export function RecordList({ feed, open }: { feed: RecordFeed; open: RecordPosit
     scroller.current?.focus();
     setParameters({ record: null });
   };
-  const [marked, span] = [markedText(view), FIXED_COLUMNS + view.columns.length];
+  const marked = markedText(view);
   return (
     <div class="records-list" data-version={feed.version.value}>
       {feed.live.held.length > 0 && (
@@ -153,12 +152,12 @@ export function RecordList({ feed, open }: { feed: RecordFeed; open: RecordPosit
         >
           <Head columns={view.columns} />
           <tbody>
-            <Spacer heightPx={spaceBeforePx} span={span} />
+            <Spacer heightPx={spaceBeforePx} />
             {rows.slice(start, end).map((row, at) => {
               const isOpen = row.partition === open?.partition && row.offset === open.offset;
               return <Row key={positionText(row)} row={row} index={start + at} isOpen={isOpen} marked={marked} />;
             })}
-            <Spacer heightPx={spaceAfterPx} span={span} />
+            <Spacer heightPx={spaceAfterPx} />
           </tbody>
         </table>
       </div>

@@ -86,7 +86,7 @@ export function RecordsTab({ topic }: { topic: string }): VNode {
           <Checkbox label="Include uncommitted" isChecked={!view.query.isCommittedOnly} onChange={setUncommitted} />
           <Button icon={RotateCw} label="Refresh" onClick={() => feed.load()} />
           <Button icon={Download} onClick={() => setDialog("export")}>
-            Export
+            <span class="records-label">Export</span>
           </Button>
           {state?.isInternal !== true && (
             <Button
@@ -94,7 +94,7 @@ export function RecordsTab({ topic }: { topic: string }): VNode {
               blocked={whyBlocked({ operation: "WRITE", resource: "topic", name: topic }, state?.operations)}
               onClick={() => setDialog("produce")}
             >
-              Produce
+              <span class="records-label">Produce</span>
             </Button>
           )}
         </div>
