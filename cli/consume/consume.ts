@@ -80,7 +80,7 @@ class Printer {
   bytes = 0;
   /** How many there are to print; null when nobody knows. */
   total: number | null = null;
-  /** Why the next record cannot be decoded. Reading ends as usual first, so that a group commits the printed records. */
+  /** Why the next record cannot be decoded. It is reported after a group has committed the printed records. */
   failure: TidemarkError | null = null;
 
   constructor(format: Formatter, decoder: RecordDecoder | null, recordsMax: number) {

@@ -85,7 +85,7 @@ function part(token: string): Field {
   return () => bytes;
 }
 
-/** A decoded key or value is nested as JSON. Its bytes follow in base64, so `tidemark produce` can write the line back. */
+/** A decoded key or value is nested as JSON. Its bytes follow in base64, for `tidemark produce` to write back. */
 function decodedLine(record: ReadRecord, how: Encodings, decodings: Decodings): string {
   const members = new Map(
     Object.entries(jsonFields(record, how)).map(([name, value]) => [name, JSON.stringify(value)]),
