@@ -50,7 +50,6 @@ import {
   statusOf,
 } from "./status.ts";
 import { type TakenOver, Takeover } from "./takeover.ts";
-import { eventsOf } from "./timeline/commit-events.ts";
 import { EventFeed } from "./timeline/event-feed.ts";
 import { type ControllerView, viewOf } from "./view.ts";
 
@@ -109,6 +108,7 @@ const NAMED_MAX = 20;
 interface Active {
   readonly queue: DecisionQueue;
   readonly sessions: BrokerSessions;
+  readonly events: EventFeed;
   readonly detector: FailureDetector;
   readonly handOvers: HandOvers;
   readonly comparison: LogComparison;
@@ -271,7 +271,7 @@ export class Controller {
       submit: (event, done) => queue.submit(event, done),
       review: () => queue.review(),
       knownEnds: () => comparison.known(),
-      publishEvents: (events) => sessions.publishEvents(events),
+      publishEvent: (event) => active.events.publish(event),
       askEnd: (broker, partition) => comparison.askEnd(broker, partition),
       hasSession: (broker) => sessions.holder(broker) !== null,
       send: (broker, message) => sessions.send(broker, message),
@@ -316,12 +316,14 @@ export class Controller {
       { clock },
       { submit, state: () => queue.state, send: (broker, message) => void sessions.send(broker, message) },
     );
+    const { controllerEpoch } = state.version;
+    const events: EventFeed = new EventFeed(this.#ports, { controllerEpoch, receivers: () => sessions.registered() });
     const sessions = new BrokerSessions(
       { clock, logger },
       {
         queue,
         feed: new MetadataFeed({ clock }, { changes: index, writer: this.#committer.writer }),
-        events: new EventFeed({ clock }, state.version),
+        events,
         detector,
         handOvers,
         comparison,
@@ -344,7 +346,7 @@ export class Controller {
     const silenceMs = (broker: BrokerId): number | null => detector.silenceMs(broker);
     const damagedLeaders = new DamagedLeaders({ clock, logger }, { ...links, submit, silenceMs });
     const movers = { handOvers, preferredLeaders, damagedLeaders, reassigner };
-    this.#begin({ queue, sessions, detector, comparison, timers, ...movers }, state);
+    this.#begin({ queue, sessions, events, detector, comparison, timers, ...movers }, state);
   }
 
   #begin(active: Active, state: State): void {
@@ -408,13 +410,7 @@ export class Controller {
     active.damagedLeaders.onCommitted(changes);
     active.preferredLeaders.onCommitted(changes, { before, after: state });
     this.#options.onChange?.(delta.rows);
-    // Last, so that describing a failover does not delay it.
-    try {
-      active.sessions.publishEvents(eventsOf(before, steps));
-    } catch (error) {
-      // The commit is complete, and a gap in the timeline is no reason to stop electing leaders.
-      this.#ports.logger.error("recording cluster events failed", { error: String(error) });
-    }
+    active.events.onCommitted(before, steps);
   }
 
   #report({ elected, offline, unclean }: ElectionCounts): void {
@@ -439,6 +435,7 @@ export class Controller {
     if (active === null) return;
     const { version } = active.queue.state;
     active.sessions.broadcast(encodeLine({ type: "controllerHeartbeat", version }));
+    active.events.flush();
   }
 
   /** Checks the claim on the store periodically: a paused predecessor must notice a takeover even when it is idle. */

@@ -15,7 +15,7 @@ export interface SkipLinks {
   hasSession(broker: BrokerId): boolean;
   askEnd(broker: BrokerId, partition: PartitionName): Promise<Offset | null>;
   send(broker: BrokerId, message: SkipDamaged): boolean;
-  publishEvents(events: readonly UntimedEvent[]): void;
+  publishEvent(event: UntimedEvent): void;
 }
 
 const rejected = (errorCode: number, errorMessage: string): Response => ({
@@ -69,7 +69,7 @@ export async function skipDamaged(
   if (!request.validateOnly) {
     for (const broker of row.replicas) links.send(broker, message);
     const changes = [{ topic: request.topic, effect: "records-discarded", partitions: [row.partition] }] as const;
-    links.publishEvents([{ cause: "damage-skipped", brokers: [], isClusterWide: false, isPartial: false, changes }]);
+    links.publishEvent({ cause: "damage-skipped", brokers: [], isClusterWide: false, isPartial: false, changes });
   }
   return { kind: "skipDamaged", errorCode: kafkaErrors.NONE, errorMessage: null, ranges };
 }

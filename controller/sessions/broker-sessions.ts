@@ -26,7 +26,6 @@ import { type BrokerRecord, partitionsWhere } from "../machine/state.ts";
 import type { HandOvers } from "../moves/hand-overs.ts";
 import type { LogComparison } from "../recovery/log-comparison.ts";
 import { type ConflictLinks, onConflictChecked, onConflictReported } from "../recovery/log-conflicts.ts";
-import type { UntimedEvent } from "../timeline/commit-events.ts";
 import type { EventFeed } from "../timeline/event-feed.ts";
 import type { FailureDetector } from "./failure-detector.ts";
 import type { MetadataFeed } from "./metadata-feed.ts";
@@ -101,8 +100,8 @@ export class BrokerSessions {
     this.#options.feed.publish(delta, changes, this.#sessions.values());
   }
 
-  publishEvents(events: readonly UntimedEvent[]): void {
-    this.#options.events.publish(events, this.#sessions.values());
+  registered(): Iterable<Session> {
+    return this.#sessions.values();
   }
 
   /** Brokers that have a session, or wait for the answer to their registration. */

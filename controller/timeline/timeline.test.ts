@@ -265,12 +265,28 @@ test("a broker of an earlier version gets no events", async () => {
   expect([old.isConnected, old.events]).toEqual([true, []]);
 });
 
+test("a large failover is described after its delta has been sent, with its own time and in order", async () => {
+  const cluster = await started();
+  await cluster.createTopic(
+    "u",
+    Array.from({ length: 300 }, () => [1, 2, 3]),
+  );
+  await cluster.pass(1000);
+  const fail = (): void => cluster.broker(1).say({ type: "storageFailed" });
+  const failedAtMs = cluster.clock.now();
+  expect(await eventsDuring(cluster, fail, 100)).toEqual([]);
+  expect(cluster.row().leader).toBe(2);
+  const lines = await eventsDuring(cluster, () => cluster.createTopic("v", [[2]]), 1000);
+  expect(lines.map((line) => line.split(":")[0])).toEqual(["disk-failed(1)", "topic-created()"]);
+  expect(cluster.broker(WITNESS).events.at(-2)?.atMs).toBe(failedAtMs);
+});
+
 test("an event of very many topics is bounded, and marked as partial", async () => {
   const cluster = await started();
   const topic = { partitionCount: 1, replicationFactor: 1, assignments: null, config: {} };
   const topics = Array.from({ length: 6000 }, (_, at) => ({ ...topic, name: String(at).padEnd(240, "x") }));
   await cluster.admin({ kind: "createTopics", topics, validateOnly: false });
-  await cluster.pass(50);
+  await cluster.pass(1000);
   const event = cluster.broker(WITNESS).events.at(-1)!;
   expect([event.cause, event.isPartial]).toEqual(["topic-created", true]);
   expect(eventBytes(event) / EVENT_BYTES_MAX).toBeCloseTo(1, 2);
