@@ -187,5 +187,4 @@ test("the brokers pages show a reassignment, elect preferred leaders, and show s
   process.kill(site.clusterFile().brokers[0]!.pid!, "SIGSTOP");
   await expectText(rowOf(page, "Broker 0"), "Down");
   await expectText(page, "2 of 3");
-  await inspect(page, "brokers-down");
 });

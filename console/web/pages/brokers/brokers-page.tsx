@@ -22,6 +22,8 @@ type Figure = "leaders" | "replicas" | "sizeBytes" | "electable";
 const sum = (loads: readonly BrokerLoad[], figure: Figure): number =>
   loads.reduce((total, load) => total + (load[figure] ?? 0), 0);
 
+const isCalm = ({ isAlive, outOfSync, damaged }: BrokerLoad): boolean => isAlive && outOfSync + damaged === 0;
+
 function columnsFor(loads: readonly BrokerLoad[]): Column<BrokerLoad>[] {
   const balance = (label: string, figure: Figure, shown: (value: number) => ComponentChildren): Column<BrokerLoad> => {
     const most = Math.max(1, ...loads.map((load) => load[figure] ?? 0));
@@ -44,13 +46,13 @@ function columnsFor(loads: readonly BrokerLoad[]): Column<BrokerLoad>[] {
   return [
     {
       label: "Broker",
-      widthRem: 7.5,
+      widthRem: 7,
       sortBy: ({ id }) => id,
       cell: ({ id }) => <a href={paths.broker(id)}>Broker {id}</a>,
     },
     {
       label: "State",
-      widthRem: 13,
+      widthRem: loads.every(isCalm) ? 4.5 : 13,
       sortBy: ({ isAlive, outOfSync }) => (isAlive ? -outOfSync : -Number.MAX_VALUE),
       cell: (load) => <BrokerStatus broker={load} />,
     },
