@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { parse } from "yaml";
+import { parse, stringify } from "yaml";
 import { topicConfigKeys } from "#contract/config-keys.ts";
 import { validateTopicConfig } from "#contract/config-validation.ts";
 import { readResources } from "../../operator/resources/read.ts";
@@ -13,7 +13,9 @@ const own = (key: string, value: string) => ({ key, value, source: "topic" as co
 
 /** Reads the YAML as `tidemark up -f` does, with the schema from which the CRD is generated. */
 function applied(yaml: string, cluster = "shop") {
-  const text = `apiVersion: tidemark.dev/v1alpha1\nkind: Cluster\nmetadata: {name: ${cluster}}\nspec: {}\n---\n${yaml}`;
+  const spec = { replicas: 3, storage: { size: "1Gi" } };
+  const resource = { apiVersion: "tidemark.dev/v1alpha1", kind: "Cluster", metadata: { name: cluster }, spec };
+  const text = `${stringify(resource)}---\n${yaml}`;
   const rules = { names: [...topicConfigKeys.keys()], validate: validateTopicConfig };
   return readResources([{ name: "topic.yaml", text }], { Cluster: rules, Topic: rules }).topics[0]!;
 }
