@@ -1,6 +1,8 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "@jest/globals";
 import type { Locator, Page } from "playwright-core";
 import type { AclRow } from "#contract/acls.ts";
+import { controllerOf } from "../../cli/client/running.ts";
+import { requestController } from "../../cli/local/controller-client.ts";
 import { aclsOf, storeAcls } from "../../client/admin/acl-requests.ts";
 import { configsOf } from "../../client/admin/config-requests.ts";
 import { GroupAdmin } from "../../client/admin/group-admin.ts";
@@ -27,6 +29,10 @@ beforeAll(async () => {
     Array.from({ length: 25 }, (_, n) => ({ value: `order ${n}`, partition: n < 20 ? 0 : 1 })),
   );
   await site.write("payments", [{ value: "a" }, { value: "b" }]);
+  // On Kubernetes, the operator sends this request for a Topic resource.
+  const { topicId } = (await site.status())!.topics.find(({ name }) => name === "orders")!;
+  const owner = { namespace: "sales", name: "orders", uid: "1", deletionPolicy: "Retain" } as const;
+  await requestController(controllerOf(site.folder), { kind: "ownTopics", topics: [{ topicId, owner }] });
   await new GroupAdmin(site.admin).commit(MARKUP, "classic", [
     { topic: "orders", partition: 0, offset: 3n },
     { topic: "payments", partition: 0, offset: 0n },
@@ -87,7 +93,7 @@ describe("topics", () => {
     await expectText(section(page, "Topic resource"), 'retention.ms: "86400000"');
     await inspect(page, "topic-settings");
     await button(page, "Edit retention.ms").click();
-    await expectText(page.getByRole("dialog"), "It will undo this change");
+    await expectText(page.getByRole("dialog"), "sales/orders manages this topic. It will undo this change");
   });
 
   test("a topic is created, configured, grown and deleted", async () => {

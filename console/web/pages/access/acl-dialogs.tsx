@@ -116,7 +116,7 @@ export function AddAclDialog({ acls, onChanged, onClose, ...props }: AclDialogPr
   const isComplete = user !== "" && shared.resourceName !== "" && added.length > 0;
   const names = useNameConsent([
     ["User", user, user === EVERY_NAME ? null : userProblem(user)],
-    ["Name", shared.resourceName, resourceProblem(shared, "the match Prefix")],
+    ["Name", shared.resourceName, resourceProblem(shared, "Match: Prefix")],
     ["Host", shared.host, aclHostProblem(shared.host)],
   ]);
   const access = { acls, principal: session.principal };

@@ -38,26 +38,19 @@ function Replicas({ row }: { row: Row }): VNode {
   return <span class="replicas">{row.replicas.map(replica)}</span>;
 }
 
-function Leader({ row: { leader, replicas } }: { row: Row }): VNode {
-  if (leader < 0) return <span class="bad">none</span>;
-  return (
-    <>
-      <a href={paths.broker(leader)}>Broker {leader}</a>
-      {leader !== replicas[0] && <span class="muted"> (prefers {replicas[0]})</span>}
-    </>
-  );
-}
+const Leader = ({ id }: { id: number }): VNode =>
+  id < 0 ? <span class="bad">None</span> : <a href={paths.broker(id)}>Broker {id}</a>;
 
 const offsetColumn = (label: string, key: "startOffset" | "endOffset"): Column<Row> => ({
   label,
   isNumeric: true,
-  widthRem: 8.5,
+  widthRem: 8,
   sortBy: (row) => row[key],
   cell: (row) => <Offset value={row[key]} />,
 });
 
 const COLUMNS: readonly Column<Row>[] = [
-  { label: "Partition", widthRem: 6, sortBy: (row) => row.partition, cell: (row) => row.partition },
+  { label: "Partition", widthRem: 6.75, sortBy: (row) => row.partition, cell: (row) => row.partition },
   {
     label: "State",
     widthRem: 10,
@@ -65,7 +58,7 @@ const COLUMNS: readonly Column<Row>[] = [
     cell: (row) =>
       row.isUnreadable ? <Badge tone="bad">Unreadable records</Badge> : <HealthBadge health={row.health} />,
   },
-  { label: "Leader", widthRem: 10.5, sortBy: (row) => row.leader, cell: (row) => <Leader row={row} /> },
+  { label: "Leader", widthRem: 6.5, sortBy: (row) => row.leader, cell: (row) => <Leader id={row.leader} /> },
   { label: "Replicas", cell: (row) => <Replicas row={row} /> },
   {
     label: "ISR",
@@ -80,7 +73,7 @@ const COLUMNS: readonly Column<Row>[] = [
   {
     label: "Records",
     isNumeric: true,
-    widthRem: 6,
+    widthRem: 6.25,
     sortBy: recordsOf,
     cell: (row) => <Count value={recordsOf(row)} />,
   },

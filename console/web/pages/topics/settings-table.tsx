@@ -19,6 +19,8 @@ import { SettingDialog, type SettingEdit } from "./setting-dialog.tsx";
 import { SettingValue, SOURCE_LABELS } from "./setting-value.tsx";
 
 const REFRESH_MS = 5000;
+/** The settings that people look for most. They lead the defaults, which are otherwise sorted by key. */
+const COMMON = /^(log\.)?(cleanup\.policy|retention\.(ms|bytes)|min\.insync\.replicas|max\.message\.bytes)$/;
 
 interface ListProps {
   readonly resource: SettingsResource;
@@ -62,9 +64,10 @@ function SettingLists({ settings, ...props }: ListProps & { settings: readonly S
   const own = ownSourceOf(props.resource);
   const found = settings.filter(({ key, value }) => matches(`${key} ${value ?? ""}`));
   const changed = found.filter(({ source }) => source !== "default");
+  const defaults = found.filter(({ source }) => source === "default");
   const lists = [
     ["Changed", changed.toSorted((a, b) => Number(b.source === own) - Number(a.source === own))],
-    ["Defaults", found.filter(({ source }) => source === "default")],
+    ["Defaults", defaults.toSorted((a, b) => Number(COMMON.test(b.key)) - Number(COMMON.test(a.key)))],
   ] as const;
   return (
     <div class="stack">

@@ -27,7 +27,7 @@ const numeric = (label: string, sortBy: (row: Row) => number | null, cell: (valu
   sortBy,
   cell: (row: Row) => cell(sortBy(row)),
   isNumeric: true,
-  widthRem: 6.5,
+  widthRem: 7.25,
 });
 const count = (value: number | null): VNode => <Count value={value} />;
 
