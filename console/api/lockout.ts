@@ -39,3 +39,7 @@ export function additionLocksOut(added: readonly AclRow[], { acls, principal }: 
   if (acls.some(isOnCluster)) return acls.some(grants) && added.some(denies);
   return principal !== ADMIN_PRINCIPAL && added.some(isOnCluster) && !added.some(grants);
 }
+
+/** Whether brokers allow the viewer to manage ACLs although no ACL does. `operations` are those on the cluster. */
+export const isSuperuser = (operations: readonly string[], { acls, principal }: Access): boolean =>
+  operations.includes("ALTER") && !acls.some((acl) => grantsAlter(acl, principal));

@@ -174,6 +174,7 @@ describe("access", () => {
     expect(await quotasOf(site.admin)).toEqual([{ entity: { user: MARKUP }, values: { producer_byte_rate: 1e7 } }]);
     await page.getByRole("main").getByRole("link", { name: "Access", exact: true }).click();
     await expectText(section(page, "Users"), "reader");
+    await expectText(section(page, "Users"), "You, superuser");
     await inspect(page, "access");
 
     await button(page, `Remove ${MARKUP}: allow write on topics that start with eu-`).click();
@@ -213,7 +214,7 @@ describe("access", () => {
       path: "access",
       user: { username: "ops", password: "s3cond secret" },
     });
-    await expectText(section(again, "Users"), "reader");
+    await expectText(section(again, "Users"), /^You$/);
   });
 });
 

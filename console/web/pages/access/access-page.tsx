@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import { EVERY_USER } from "#contract/acls.ts";
+import { isSuperuser } from "../../../api/lockout.ts";
 import { type PrincipalRow, principalLabel, principalRows } from "../../../api/principals.ts";
 import { cluster } from "../../lib/cluster.ts";
 import { matcherFor } from "../../lib/filter.ts";
@@ -10,8 +11,8 @@ import { currentSession, whyBlocked } from "../../lib/session.ts";
 import { useCall } from "../../lib/use-call.ts";
 import { FilterInput } from "../../ui/fields.tsx";
 import { Page } from "../../ui/page.tsx";
-import { Badge } from "../../ui/values.tsx";
 import { AclsSection } from "./acls-section.tsx";
+import { ViewerBadge } from "./parts.tsx";
 import { QuotasSection } from "./quotas-section.tsx";
 import { UsersSection } from "./users-section.tsx";
 
@@ -33,21 +34,27 @@ export function AccessPage(): VNode {
   // Without DESCRIBE on the cluster, brokers report no operations at all.
   const quotaOperations = quotas.data !== null && operations?.length === 0 ? null : operations;
   const quotasBlocked = whyBlocked({ operation: "ALTER_CONFIGS", resource: "cluster" }, quotaOperations);
+  const [viewer, all] = [currentSession().principal, acls.data?.acls ?? null];
+  const badge = (
+    <ViewerBadge isSuperuser={all !== null && isSuperuser(operations ?? [], { acls: all, principal: viewer })} />
+  );
   const heading =
     principal === null
       ? { title: "Access" }
       : { title: principalLabel(principal), parent: { label: "Access", href: paths.access } };
   return (
-    <Page
-      key={principal}
-      {...heading}
-      badges={principal === currentSession().principal && <Badge tone="accent">You</Badge>}
-    >
+    <Page key={principal} {...heading} badges={principal === viewer && badge}>
       <div class="row">
         <FilterInput label="Filter by user or resource" value={query} onChange={(q) => setParameters({ q })} />
       </div>
       {principal !== EVERY_USER && (
-        <UsersSection users={users} principals={principals} selection={selection} blocked={alterBlocked} />
+        <UsersSection
+          badge={badge}
+          users={users}
+          principals={principals}
+          selection={selection}
+          blocked={alterBlocked}
+        />
       )}
       <AclsSection acls={acls} selection={selection} blocked={alterBlocked} />
       <QuotasSection quotas={quotas} selection={selection} blocked={quotasBlocked} />

@@ -8,7 +8,7 @@ import type { Problem } from "../../../api/problem.ts";
 import { paths } from "../../lib/paths.ts";
 import { Checkbox } from "../../ui/fields.tsx";
 import { Notice } from "../../ui/states.tsx";
-import { Name } from "../../ui/values.tsx";
+import { Badge, Name } from "../../ui/values.tsx";
 
 export interface SectionProps {
   readonly selection: {
@@ -23,6 +23,11 @@ export interface SectionProps {
 
 export const PrincipalLink = ({ principal }: { principal: string }): VNode => (
   <Name text={principalLabel(principal)} href={`${paths.access}?${new URLSearchParams({ user: principal })}`} />
+);
+
+/** Marks the viewer. A superuser has no ACLs, which would otherwise look like having no permissions. */
+export const ViewerBadge = ({ isSuperuser }: { isSuperuser: boolean }): VNode => (
+  <Badge tone="accent">{isSuperuser ? "You, superuser" : "You"}</Badge>
 );
 
 /** The empty state of a section. It is one line, so that the other sections stay in view. */

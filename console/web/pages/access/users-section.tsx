@@ -10,13 +10,15 @@ import { Button } from "../../ui/button.tsx";
 import { type Column, DataTable } from "../../ui/data-table.tsx";
 import { Section } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
-import { Badge, Count } from "../../ui/values.tsx";
+import { Count } from "../../ui/values.tsx";
 import { NoRows, PrincipalLink, type SectionProps } from "./parts.tsx";
 import { DeleteUserDialog, PasswordDialog } from "./user-dialogs.tsx";
 
 interface UsersSectionProps extends SectionProps {
   readonly users: Loadable<readonly PasswordUser[]>;
   readonly principals: readonly PrincipalRow[];
+  /** Shown after the viewer's name. */
+  readonly badge: VNode;
 }
 
 type Edit = { readonly kind: "create" | "renew" | "delete"; readonly user: string };
@@ -24,17 +26,17 @@ type Edit = { readonly kind: "create" | "renew" | "delete"; readonly user: strin
 const hasPassword = (row: PrincipalRow | undefined): boolean => (row?.mechanisms?.length ?? 0) > 0;
 const NO_PASSWORD = "No password; may authenticate with a certificate or a token";
 
+const userColumn = (badge: VNode): Column<PrincipalRow> => ({
+  label: "User",
+  sortBy: ({ principal }) => principalLabel(principal),
+  cell: ({ principal }) => (
+    <>
+      <PrincipalLink principal={principal} /> {principal === currentSession().principal && badge}
+    </>
+  ),
+});
+
 const COLUMNS: readonly Column<PrincipalRow>[] = [
-  {
-    label: "User",
-    sortBy: ({ principal }) => principalLabel(principal),
-    cell: ({ principal }) => (
-      <>
-        <PrincipalLink principal={principal} />{" "}
-        {principal === currentSession().principal && <Badge tone="accent">You</Badge>}
-      </>
-    ),
-  },
   {
     label: "Password",
     widthRem: 17,
@@ -70,7 +72,14 @@ function UserTable(props: Omit<UsersSectionProps, "users"> & { onEdit: (edit: Ed
     widthRem: 6.5,
     cell: (row) => hasPassword(row) && buttons(row),
   };
-  return <DataTable label="All users" columns={[...COLUMNS, actions]} rows={rows} keyOf={(row) => row.principal} />;
+  return (
+    <DataTable
+      label="All users"
+      columns={[userColumn(props.badge), ...COLUMNS, actions]}
+      rows={rows}
+      keyOf={(row) => row.principal}
+    />
+  );
 }
 
 export function UsersSection({ users, ...props }: UsersSectionProps): VNode {

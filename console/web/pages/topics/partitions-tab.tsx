@@ -2,7 +2,6 @@ import "./topics.css";
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import { HEALTHS, type PartitionState, type TopicState } from "../../../api/cluster-state.ts";
-import { exact } from "../../../api/format.ts";
 import type { PartitionDetail } from "../../../api/topics.ts";
 import { cluster } from "../../lib/cluster.ts";
 import { paths } from "../../lib/paths.ts";
@@ -23,7 +22,7 @@ interface Row extends PartitionState, PartitionDetail {
 const recordsOf = ({ startOffset, endOffset }: Row): number | null =>
   startOffset === null || endOffset === null ? null : Math.max(0, endOffset - startOffset);
 
-const Offset = ({ value }: { value: number | null }): VNode => (value === null ? <Unknown /> : <>{exact(value)}</>);
+const Offset = ({ value }: { value: number | null }): VNode => (value === null ? <Unknown /> : <>{value}</>);
 
 function Replicas({ row }: { row: Row }): VNode {
   const replica = (id: number): VNode => {
