@@ -223,7 +223,7 @@ describe("scaling", () => {
     expect(world.condition("Progressing")?.message).toContain("4 partitions remain");
     // Whatever the schema declares is said by somebody.
     const status = world.kubernetes.see("Cluster", "shop")?.["status"] as Record<string, unknown>;
-    // console/console.test.ts covers `console`.
+    // Only a Cluster with a console has `console`.
     expect([...Object.keys(status), "console"].sort()).toEqual(Object.keys(clusterStatusSchema.properties).sort());
     const spread = partitions.map((row, index) => ({
       ...row,
