@@ -58,8 +58,9 @@ beforeAll(async () => {
     large: { ...single, config: { "max.message.bytes": "60000000" } },
     compacted: { ...single, config: compaction },
   };
+  const users = { writer: { access: [{ topics: ["orders"], roles: ["Producer"] }] } };
   [site, browser, registry] = await Promise.all([
-    ConsoleSite.start({ brokers: 2, topics }),
+    ConsoleSite.start({ brokers: 2, topics, users }),
     TestBrowser.launch(),
     FakeRegistry.start(),
   ]);
@@ -175,7 +176,6 @@ describe("in the browser", () => {
     await search(page, "value.statsu == 1");
     await expectText(page, "field not found: statsu");
     await expectText(page, "No record matches");
-    await inspect(page, "records-nothing");
     await search(page, "value.status ==");
     await expectText(page, "The filter is not valid CEL: column");
   });
@@ -244,7 +244,6 @@ describe("in the browser", () => {
 
     await page.goto(`${running.url}topics/copies`);
     await button(page, "Export").click();
-    await inspect(page, "records-export");
     const lines = String(await downloaded(page, button(dialog, "Export"))).split("\n");
     const records = lines.slice(0, -1).map((line) => recordOfJson(Buffer.from(line), { key: "utf8", value: "utf8" }));
     expect(records.map(({ key, value, headers }) => [key, value, headers.map(String)])).toEqual([
@@ -299,6 +298,14 @@ describe("in the browser", () => {
     await page.goto(`${running.url}topics/avro?record=0:3`);
     await expectText(panel(page), "Cannot load schema 98: the registry is unreachable");
     await expectText(row(page, "0:3"), "undecodable");
+  });
+
+  test("a user who may only write gets no record, and is told the missing ACL", async () => {
+    const user = site.credentials("writer");
+    const page = await browser.open(await site.loginConsole(), { path: "topics/orders?record=0:0", user });
+    await expectText(panel(page), "this needs an ACL that allows READ on topic orders");
+    await expectText(page.locator(".records-notices"), "tidemark acls add User:writer read --topic=orders");
+    expect(await page.getByText("order-").count()).toBe(0);
   });
 
   test("a 50 MB record has a preview and a download, and a compression bomb is skipped with a message", async () => {
@@ -369,7 +376,9 @@ describe("on the server", () => {
   });
 
   test("aborted and open transactions are listed only on request", async () => {
-    const kafka = new Kafka({ brokers: [...site.access.brokers], logLevel: logLevel.NOTHING });
+    const { username, password } = site.credentials("admin");
+    const sasl = { mechanism: "scram-sha-512", username, password } as const;
+    const kafka = new Kafka({ brokers: [...site.access.brokers], sasl, logLevel: logLevel.NOTHING });
     const options = { transactionalId: "ledger", createPartitioner: Partitioners.DefaultPartitioner };
     const producer = kafka.producer({ ...options, idempotent: true, maxInFlightRequests: 1 });
     await producer.connect();
