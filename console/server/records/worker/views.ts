@@ -11,8 +11,8 @@ import type { Filter } from "./filter.ts";
 const KEY_PREVIEW_BYTES = 120;
 const VALUE_PREVIEW_BYTES = 400;
 /** A match that starts later may not be visible in a row, so the preview starts shortly before it. */
-const MATCH_VISIBLE_BYTES = 60;
-const MATCH_CONTEXT_BYTES = 30;
+const MATCH_VISIBLE_BYTES = 30;
+const MATCH_CONTEXT_BYTES = 14;
 const CELL_LENGTH_MAX = 200;
 /** A larger key or value has no columns, and is exported as base64 only: as JSON text it may take 12 times its size. */
 const LARGE_BYTES = 1024 * 1024;

@@ -18,6 +18,10 @@ import { columnsParameter, positionText, type View } from "./view.ts";
 export const markedText = ({ query: { filter } }: View): string | null =>
   filter?.kind === "text" ? printable(filter.source) : null;
 
+/** With the space that follows it. */
+const dateOf = (row: RecordRow | undefined): string =>
+  row === undefined || row.timestampMs < 0 ? "" : (/^\S+ /.exec(timeText(row.timestampMs))?.[0] ?? "");
+
 function Head({ columns }: { columns: readonly FieldPath[] }): VNode {
   const remove = (at: number): void => setParameters({ columns: columnsParameter(columns.toSpliced(at, 1)) });
   return (
@@ -57,7 +61,7 @@ function Row(props: { row: RecordRow; index: number; isOpen: boolean; marked: st
   return (
     <tr aria-rowindex={props.index + 2} aria-current={props.isOpen || undefined} data-record={positionText(row)}>
       <td class="records-time muted">
-        <span class="records-date number">{row.timestampMs >= 0 && /^\S+ /.exec(timeText(row.timestampMs))?.[0]}</span>
+        <span class="records-date number">{dateOf(row)}</span>
         <Time atMs={row.timestampMs < 0 ? null : row.timestampMs} hasMs hasDate={false} hasZone={false} />
       </td>
       <td class="numeric records-partition">{row.partition}</td>
@@ -125,6 +129,8 @@ export function RecordList({ feed, open }: { feed: RecordFeed; open: RecordPosit
     setParameters({ record: null });
   };
   const marked = markedText(view);
+  const digits = String(rows.reduce((greatest, { offset }) => Math.max(greatest, offset), 0)).length;
+  const isOneDay = dateOf(rows[0]) === dateOf(rows.at(-1));
   return (
     <div class="records-list" data-version={feed.version.value}>
       {feed.live.held.length > 0 && (
@@ -144,10 +150,10 @@ export function RecordList({ feed, open }: { feed: RecordFeed; open: RecordPosit
         onScroll={(event) => setScrolled(event.currentTarget.scrollTop > 0)}
       >
         <table
-          class="table"
+          class={isOneDay ? "table records-one-day" : "table"}
           aria-label="Records"
           aria-rowcount={rows.length + 1}
-          style={{ "--columns": view.columns.length }}
+          style={{ "--columns": view.columns.length, "--digits": digits }}
           onClick={openRow}
         >
           <Head columns={view.columns} />
