@@ -4,6 +4,8 @@ export interface BrokerState {
   readonly id: number;
   /** False for a broker that is fenced, or is only known from the replica lists of partitions. */
   readonly isAlive: boolean;
+  /** Metadata lists it as alive, but it did not respond to the latest round of requests. */
+  readonly isUnreachable?: boolean;
   readonly address: string | null;
   readonly rack: string | null;
   /** When `isAlive` was seen to change. */

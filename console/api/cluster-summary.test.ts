@@ -5,7 +5,7 @@ import { summaryOf } from "./cluster-summary.ts";
 function summary(partitions: Partial<PartitionState>[], { down = [] as number[], minIsr = 2 as number | null } = {}) {
   const brokers = [0, 1, 2].map((id) => ({ id, isAlive: !down.includes(id) }) as BrokerState);
   const topics = partitions.map(({ health = "healthy", ...rest }) => {
-    return { health, minIsr, partitions: [{ health, ...rest }] } as unknown as TopicState;
+    return { health, minIsr, partitions: [{ health, isr: [0, 1], ...rest }] } as unknown as TopicState;
   });
   const { tone, sentence } = summaryOf({ failure: null, brokers, topics });
   return `${tone}: ${sentence}`;
@@ -22,10 +22,12 @@ test("a healthy cluster is described by its partitions, or by its brokers while 
 test("it says that writes continue only where that is known", () => {
   const degraded = [{ health: "under-replicated" }, {}] as const;
   expect(summary([...degraded], { down: [2] })).toBe(
-    "warning: Broker 2 is down; 1 partition is under-replicated; writes continue",
+    "warning: Broker 2 is down; 1 partition is under-replicated; writes continue, but another failure can stop them",
   );
+  expect(summary([...degraded], { minIsr: 1 })).toMatch(/writes continue$/);
+  expect(summary([], { down: [2] })).toBe("warning: Broker 2 is down");
   expect(summary([...degraded], { minIsr: null })).toMatch(/writes continue where min ISR is met$/);
-  expect(summaryOf({ failure: "ECONNREFUSED", brokers: [], topics: [] }).sentence).toMatch(/not known whether writes/);
+  expect(summaryOf({ failure: "ECONNREFUSED", brokers: [], topics: [] }).sentence).toMatch(/may or may not continue/);
 });
 
 test("it says which requests fail", () => {

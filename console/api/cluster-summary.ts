@@ -7,12 +7,11 @@ export interface ClusterSummary {
   readonly sentence: string;
 }
 
-function downBrokers(brokers: readonly BrokerState[]): string | null {
-  const ids = brokers.filter(({ isAlive }) => !isAlive).map(({ id }) => id);
-  if (ids.length <= 1) return ids.length === 0 ? null : `broker ${ids[0]} is down`;
-  return ids.length > 3
-    ? `${ids.length} brokers are down`
-    : `brokers ${ids.slice(0, -1).join(", ")} and ${ids.at(-1)} are down`;
+/** "broker 2 is down", "brokers 1 and 2 are down"; null for none. */
+function brokersThat(brokers: readonly BrokerState[], [singular, plural]: readonly [string, string]): string | null {
+  const ids = brokers.map(({ id }) => id);
+  if (ids.length <= 1) return ids.length === 0 ? null : `broker ${ids[0]} ${singular}`;
+  return `${ids.length > 3 ? `${ids.length} brokers` : `brokers ${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`} ${plural}`;
 }
 
 function partitionsThat(topics: readonly TopicState[], test: (partition: PartitionState) => boolean): number {
@@ -30,33 +29,53 @@ const HAS = ["has", "have"] as const;
 
 const sentenceOf = (clauses: readonly (string | null)[]): string => capitalized(clauses.filter(Boolean).join("; "));
 
+/** For topics of which every partition has a leader, and is not known to be below min ISR. */
+function outlookOf(topics: readonly TopicState[]): string | null {
+  if (topics.length === 0) return null;
+  const degraded = topics.filter(({ health }) => health === "under-replicated");
+  if (degraded.some(({ minIsr }) => minIsr === null)) return "writes continue where min ISR is met";
+  const isAtMinIsr = degraded.some(({ partitions, minIsr }) =>
+    partitions.some(({ health, isr }) => health === "under-replicated" && isr.length === minIsr),
+  );
+  return isAtMinIsr ? "writes continue, but another failure can stop them" : "writes continue";
+}
+
 export function summaryOf(state: Pick<ClusterState, "failure" | "brokers" | "topics">): ClusterSummary {
   const { failure, brokers, topics } = state;
-  if (failure !== null) return { tone: "bad", sentence: "No broker responds; it is not known whether writes continue" };
+  if (failure !== null)
+    return { tone: "bad", sentence: "The console cannot read the cluster; writes may or may not continue" };
   const withHealth = (health: PartitionState["health"]): number => partitionsThat(topics, (p) => p.health === health);
-  const down = downBrokers(brokers);
+  const down = brokersThat(
+    brokers.filter(({ isAlive }) => !isAlive),
+    ["is down", "are down"],
+  );
+  // Without a controller, metadata goes on listing a dead broker as a leader and as in sync.
+  const silent = brokersThat(
+    brokers.filter(({ isUnreachable }) => isUnreachable),
+    ["does not respond", "do not respond"],
+  );
+  const total = partitionsThat(topics, () => true);
   const failing = [
     clause(withHealth("offline"), HAS, "no leader, so reads and writes fail there"),
     clause(withHealth("under-min-isr"), IS, "below min ISR, so writes with acks=all fail there"),
   ];
   const unreadable = partitionsThat(topics, ({ isUnreadable }) => isUnreadable === true);
   const loss = clause(unreadable, HAS, "records that are damaged on every replica");
-  if (failing.some(Boolean)) return { tone: "bad", sentence: sentenceOf([down, ...failing, loss]) };
+  if (failing.some(Boolean)) return { tone: "bad", sentence: sentenceOf([down, silent, ...failing, loss]) };
 
   const damaged = partitionsThat(topics, ({ damaged = [], isUnreadable }) => damaged.length > 0 && !isUnreadable);
   const trouble = [
     down,
+    silent,
     clause(withHealth("under-replicated"), IS, "under-replicated"),
     clause(damaged, HAS, "a damaged replica"),
     loss,
   ];
   if (trouble.some(Boolean)) {
-    const isUncertain = topics.some(({ health, minIsr }) => health === "under-replicated" && minIsr === null);
-    const writes = isUncertain ? "writes continue where min ISR is met" : "writes continue";
+    const writes = silent === null ? outlookOf(topics) : "writes may fail until the controller reacts";
     return { tone: loss === null ? "warning" : "bad", sentence: sentenceOf([...trouble, writes]) };
   }
 
-  const total = partitionsThat(topics, () => true);
   const [count, noun, condition] = total === 0 ? [brokers.length, "broker", "up"] : [total, "partition", "in sync"];
   const well = count === 1 ? `the ${noun} is ${condition}` : `all ${exact(count)} ${noun}s are ${condition}`;
   return { tone: "good", sentence: sentenceOf([well, clause(withHealth("reassigning"), IS, "being reassigned")]) };

@@ -101,7 +101,7 @@ export class ConsoleSite extends LiveSite {
       clusterName: CLUSTER,
       version: "0.0.0",
       access: this.access,
-      authentication: { kind: "address", renewCommand: "tidemark console address" },
+      authentication: { kind: "address", renewCommand: "tidemark console --new-address" },
       sampler: null,
       registry: null,
       isReadOnly: false,

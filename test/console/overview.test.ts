@@ -62,7 +62,7 @@ test("an address starts one session, and its token leaves the address bar", asyn
   await page.reload();
   await expectText(page, "All 6 partitions are in sync");
 
-  await expectText(await browser.visit(address), "tidemark console address");
+  await expectText(await browser.visit(address), "tidemark console --new-address");
 });
 
 test("the keyboard finds a topic by name, and reaches a page's filter", async () => {
@@ -103,6 +103,20 @@ test("a killed leader shows in the sentence, on the map and on the timeline; a l
 
   await running.close();
   await expectText(page, "The console's server does not respond. Reconnecting.");
-  await expectText(page, "6 partitions are under-replicated");
+  await expectText(page, /^Last known: .*6 partitions are under-replicated/);
   await inspect(page, "overview-disconnected");
+});
+
+test("a dead broker that the controller cannot fence is not reported as healthy", async () => {
+  const page = await browser.open(await site.console());
+  await expectText(page, /writes continue/);
+  process.kill(site.clusterFile().controller.pid!, "SIGSTOP");
+  const leader = await page
+    .getByRole("link", { name: /^Broker \d leads/ })
+    .first()
+    .locator("strong")
+    .innerText();
+  site.killBroker(Number(leader.slice(-1)));
+  await expectText(page, `${leader.toLowerCase()} does not respond`);
+  await expectText(page, "writes may fail until the controller reacts");
 });

@@ -34,6 +34,7 @@ type Ask = <T>(broker: Address, lane: string, requests: (connection: Connection)
 
 const CLIENT_OPTIONS = { clientId: "tidemark-console", requestTimeoutMs: 5000 };
 const FENCED_BROKERS_SINCE = 2;
+const ONLY_BROKERS = { topics: [], includeClusterAuthorizedOperations: false, includeTopicAuthorizedOperations: false };
 
 /** Reads the cluster with one principal's credentials, and keeps the results. It has no timers of its own. */
 export class ClusterPoller {
@@ -46,8 +47,8 @@ export class ClusterPoller {
   #topicStates: ClusterState["topics"] = [];
   #brokers: readonly ListedBroker[] = [];
   #operations: ClusterState["operations"] = null;
+  #unreachable: ReadonlySet<number> = new Set();
   #hasDamage = false;
-  #rounds = 0;
   /** The client opens no further connections, although those that it has may still work. */
   #isRefused = false;
 
@@ -64,6 +65,11 @@ export class ClusterPoller {
 
   get brokers(): readonly ListedBroker[] {
     return this.#brokers;
+  }
+
+  /** The ids of the live brokers that did not respond in the latest `measure`. */
+  get unreachable(): ReadonlySet<number> {
+    return this.#unreachable;
   }
 
   get operations(): ClusterState["operations"] {
@@ -152,15 +158,16 @@ export class ClusterPoller {
       kafka.connection(broker, lane).then((connection) => requests(connection).catch(asUnknown), refused);
     const live = this.#brokers.filter(({ isAlive }) => isAlive);
     const nowMs = this.#clock.monotonic();
-    const [listings] = await Promise.all([
+    const [listings, views] = await Promise.all([
       Promise.all(live.map((to) => ask(to, "groups", (c) => readGroups(c, (all) => this.groups.due(all, nowMs))))),
+      Promise.all(live.map((to) => ask(to, "", (connection) => connection.send(metadata, ONLY_BROKERS)))),
       this.#measureLeaders(ask, live),
       ask(this.#selector.current, "", (connection) => readMinIsr(connection, this.#topics, nowMs)),
       this.#findReassignments(ask),
-      this.#checkView(ask, live),
     ]);
     if (this.#kafka !== kafka) return false;
     this.#isRefused = isRefused;
+    this.#compareViews(live, views);
     const readings = listings.flatMap((listing) => listing ?? []);
     const isComplete = !listings.includes(null);
     this.groups.apply(readings, { topics: this.#topics, isComplete, nowMs: this.#clock.monotonic() });
@@ -200,15 +207,14 @@ export class ClusterPoller {
 
   /**
    * A broker that is cut off from the controller still responds, with metadata in which all is well. Each round
-   * therefore asks another broker, and changes to it if it has lost a broker that the polled one lists as alive.
+   * therefore asks every broker, and changes to one that has lost a broker which the polled one lists as alive.
    */
-  async #checkView(ask: Ask, live: readonly ListedBroker[]): Promise<void> {
-    if (live.length < 2) return;
-    const witness = live[this.#rounds++ % live.length]!;
-    const request = { topics: [], includeClusterAuthorizedOperations: false, includeTopicAuthorizedOperations: false };
-    const view = await ask(witness, "", (connection) => connection.send(metadata, request));
-    const isListed = ({ id }: ListedBroker): boolean => view?.brokers.some(({ nodeId }) => nodeId === id) ?? true;
-    if (!live.every(isListed)) this.#selector.prefer(witness);
+  #compareViews(live: readonly ListedBroker[], views: readonly (ClusterMetadata | null)[]): void {
+    this.#unreachable = new Set(live.filter((_, index) => views[index] === null).map(({ id }) => id));
+    const hasLostOne = (view: ClusterMetadata | null): boolean =>
+      view !== null && !live.every(({ id }) => view.brokers.some(({ nodeId }) => nodeId === id));
+    const witness = live[views.findIndex(hasLostOne)];
+    if (witness !== undefined) this.#selector.prefer(witness);
   }
 }
 

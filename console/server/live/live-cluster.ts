@@ -180,6 +180,7 @@ export class LiveCluster {
   #topology(changedAtMs: number | null): Pick<ClusterState, "brokers" | "topics"> {
     const brokers = brokerStates(this.#state.brokers, {
       listed: this.#poller.brokers,
+      unreachable: this.#poller.unreachable,
       topics: this.#poller.topics,
       sinceMs: (id, isAlive, hasChanged) =>
         (hasChanged ? changedAtMs : null) ?? (isAlive ? null : this.#timeline.downAtMs(id)),

@@ -14,6 +14,7 @@ export interface ListedBroker {
 interface BrokerSources {
   /** If a broker is listed twice, the later entry applies. */
   readonly listed: readonly ListedBroker[];
+  readonly unreachable: ReadonlySet<number>;
   readonly topics: TrackedTopics;
   /** When the change of a broker's liveness happened; null if that is not known. */
   readonly sinceMs: (id: number, isAlive: boolean, hasChanged: boolean) => number | null;
@@ -24,7 +25,7 @@ const addressOf = ({ host, port }: ListedBroker): string => `${host.includes(":"
 /** The listed brokers and all that hold replicas, by id. A replica has its leader's size, once it is added. */
 export function brokerStates(
   before: readonly BrokerState[],
-  { listed, topics, sinceMs }: BrokerSources,
+  { listed, unreachable, topics, sinceMs }: BrokerSources,
 ): readonly BrokerState[] {
   const known = new Map(before.map((broker) => [broker.id, broker]));
   const byId = new Map(listed.map((broker) => [broker.id, broker]));
@@ -41,6 +42,7 @@ export function brokerStates(
     return kept<BrokerState>(old, {
       id,
       isAlive,
+      isUnreachable: isAlive && unreachable.has(id),
       address: now === undefined ? (old?.address ?? null) : addressOf(now),
       rack: (now ?? old)?.rack ?? null,
       sinceMs: (hasChanged ? null : old?.sinceMs) ?? sinceMs(id, isAlive, hasChanged),

@@ -27,8 +27,9 @@ export const sessionProblem = signal<Problem | null>(null);
 export const problemOf = (error: unknown): Problem =>
   isProblemError(error) ? error.problem : { kind: "internal", message: `unexpected error: ${String(error)}` };
 
-function failure(problem: Problem): ProblemError {
-  if (problem.kind === "no-session") sessionProblem.value = problem;
+/** @param secret  That of the request. A late response for an earlier session does not end the current one. */
+function failure(problem: Problem, secret: string | null): ProblemError {
+  if (problem.kind === "no-session" && secret === stored(SECRET_KEY)) sessionProblem.value = problem;
   return new ProblemError(problem);
 }
 
@@ -43,9 +44,10 @@ async function connected<T>(step: Promise<T>, signal: AbortSignal | undefined): 
 }
 
 async function post(name: string, input: unknown, signal: AbortSignal | undefined): Promise<Response> {
+  const secret = stored(SECRET_KEY);
   const request = fetch(`${BASE_PATH}api/${name}`, {
     method: "POST",
-    headers: { "content-type": "application/json", [SESSION_HEADER]: stored(SECRET_KEY) ?? "" },
+    headers: { "content-type": "application/json", [SESSION_HEADER]: secret ?? "" },
     body: JSON.stringify(input),
     signal: signal ?? null,
   });
@@ -53,7 +55,7 @@ async function post(name: string, input: unknown, signal: AbortSignal | undefine
   if (response.ok) return response;
   // A proxy's error page is not a Problem.
   const body = (await response.json().catch(() => null)) as Partial<Problem> | null;
-  if (typeof body?.kind === "string" && typeof body.message === "string") throw failure(body as Problem);
+  if (typeof body?.kind === "string" && typeof body.message === "string") throw failure(body as Problem, secret);
   throw new ProblemError({ ...DISCONNECTED, message: `HTTP ${response.status}: ${DISCONNECTED.message}` });
 }
 
@@ -67,6 +69,7 @@ export async function follow<N extends StreamName>(
   input: InputOf<N>,
   { signal, onEvent }: { readonly signal: AbortSignal; readonly onEvent: (event: EventOf<N>) => void },
 ): Promise<void> {
+  const secret = stored(SECRET_KEY);
   const { body } = await post(name, input, signal);
   const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
   const cancel = (): void => void reader.cancel().catch(() => {});
@@ -82,7 +85,7 @@ export async function follow<N extends StreamName>(
       for (const text of lines) {
         signal.throwIfAborted();
         const line = JSON.parse(text) as StreamLine<EventOf<N>>;
-        if (line.problem !== undefined) throw failure(line.problem);
+        if (line.problem !== undefined) throw failure(line.problem, secret);
         if (line.end === true) return;
         if (line.event !== undefined) onEvent(line.event);
       }

@@ -4,7 +4,7 @@ import { BASE_PATH } from "./paths.ts";
 const fallback = new Map<string, string | null>();
 
 /** Several consoles may share one origin under different base paths. */
-const keyOf = (name: string): string => `tidemark${BASE_PATH}${name}`;
+export const keyOf = (name: string): string => `tidemark${BASE_PATH}${name}`;
 
 export function stored(name: string): string | null {
   try {

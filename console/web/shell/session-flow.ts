@@ -5,8 +5,7 @@ import type { Credentials, LoginMethod } from "../../api/session.ts";
 import { navigate } from "../lib/location.ts";
 import { call, problemOf, SECRET_KEY, sessionProblem } from "../lib/server.ts";
 import { session } from "../lib/session.ts";
-import { store } from "../lib/storage.ts";
-import { showProblem } from "../ui/toast-store.ts";
+import { keyOf, store } from "../lib/storage.ts";
 
 /** Null until the server has responded. */
 export const loginMethod = signal<LoginMethod | null>(null);
@@ -50,13 +49,10 @@ function forgetSession(problem: Problem | null): void {
 }
 
 export async function logOut(): Promise<void> {
-  try {
-    await call("session.logout", {});
-    store(SECRET_KEY, null);
-    forgetSession(null);
-  } catch (error) {
-    showProblem(problemOf(error));
-  }
+  const problem = await call("session.logout", {}).then(() => null, problemOf);
+  // Without its secret the session is unusable, even if the server did not get the request.
+  store(SECRET_KEY, null);
+  forgetSession(problem);
 }
 
 /** Removes the token from the address, so that it is in no history entry or copied link. */
@@ -83,7 +79,7 @@ export function startSession(): void {
   addEventListener("hashchange", () => void resumeSession(takeToken()));
   // Another tab has logged in or out, perhaps as another user.
   addEventListener("storage", ({ key }) => {
-    if (key?.endsWith(SECRET_KEY) !== true) return;
+    if (key !== keyOf(SECRET_KEY)) return;
     forgetSession(null);
     void resumeSession();
   });

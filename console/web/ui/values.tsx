@@ -1,9 +1,9 @@
 /* Single values. Null is shown as a dash: the value is not known. */
 import "./values.css";
-import { ArrowRightLeft, CircleSlash, CircleX, TriangleAlert } from "lucide-preact";
+import { ArrowRightLeft, CircleSlash, CircleX, TriangleAlert, Wrench } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
-import type { Health } from "../../api/cluster-state.ts";
 import { bytesParts, countParts, durationText, exact, nameText } from "../../api/format.ts";
+import type { ShownHealth } from "../../api/shown-health.ts";
 import { clockTick, timeText, zoneName } from "../lib/time.ts";
 
 export const Unknown = (): VNode => (
@@ -76,13 +76,15 @@ export function Badge({ tone = "plain", children }: { tone?: Tone; children: Com
 const HEALTH_BADGES = {
   reassigning: { label: "Reassigning", tone: "accent", Icon: ArrowRightLeft },
   "under-replicated": { label: "Under-replicated", tone: "warning", Icon: TriangleAlert },
+  damaged: { label: "Damaged", tone: "warning", Icon: Wrench },
   "under-min-isr": { label: "Below min ISR", tone: "bad", Icon: CircleSlash },
   offline: { label: "Offline", tone: "bad", Icon: CircleX },
 } as const;
 
-export const healthLabel = (health: Health): string => (health === "healthy" ? "In sync" : HEALTH_BADGES[health].label);
+export const healthLabel = (health: ShownHealth): string =>
+  health === "healthy" ? "In sync" : HEALTH_BADGES[health].label;
 
-export function HealthBadge({ health }: { health: Health }): VNode {
+export function HealthBadge({ health }: { health: ShownHealth }): VNode {
   if (health === "healthy") return <span class="muted">{healthLabel(health)}</span>;
   const { label, tone, Icon } = HEALTH_BADGES[health];
   return (

@@ -1,6 +1,7 @@
 /* The totals of the cluster, with their history. */
 import { signal } from "@preact/signals";
 import type { ComponentChildren, VNode } from "preact";
+import { useEffect } from "preact/hooks";
 import type { ClusterState, GroupState, Sample } from "../../../api/cluster-state.ts";
 import { bytesText, countText, durationText } from "../../../api/format.ts";
 import { paths } from "../../lib/paths.ts";
@@ -90,13 +91,16 @@ function Figure({ label, plot, series, detail }: FigureProps): VNode {
       <Sparkline plot={plot} series={series} highest={highest} />
       <div class="figure-range">
         <span>Last {durationText(Math.round(spanMs / 60_000) * 60_000)}</span>
-        <span>Peak {isBytes ? bytesText(highest) : countText(highest)}</span>
+        {history.some((one) => one[series] !== null) && (
+          <span>Peak {isBytes ? bytesText(highest) : countText(highest)}</span>
+        )}
       </div>
     </div>
   );
 }
 
 export function Figures({ state: { history, groups } }: { state: ClusterState }): VNode {
+  useEffect(() => () => void (cursorMs.value = null), []);
   const toMs = history.at(-1)?.atMs ?? 0;
   const spanMs = Math.max(SPAN_MIN_MS, toMs - (history[0]?.atMs ?? 0));
   const plot = { history, fromMs: toMs - spanMs, spanMs };

@@ -1,5 +1,6 @@
 /* Draws the partition map. Every state has a shape as well as a colour. */
-import type { BrokerState, Health, PartitionState, TopicState } from "../../../api/cluster-state.ts";
+import type { BrokerState, PartitionState, TopicState } from "../../../api/cluster-state.ts";
+import { type ShownHealth, shownHealth, worstHealth } from "../../../api/shown-health.ts";
 import { type Cell, LABEL_PX, type MapLayout } from "./map-layout.ts";
 
 const TOKENS = ["cell", "text", "muted", "surface", "accent", "warning-fill", "on-warning", "bad"] as const;
@@ -16,12 +17,6 @@ function paletteOf(canvas: HTMLCanvasElement): Palette {
   const colours = Object.fromEntries(TOKENS.map((token) => [token, resolve(token)]));
   const leaders = Array.from({ length: LEADER_COLOURS }, (_, index) => resolve(`leader-${index}`));
   return { ...(colours as Omit<Palette, "leaders">), leaders };
-}
-
-/** A damaged replica may still be in sync, but is trouble all the same. */
-export function shownHealth({ health, damaged = [], isUnreadable }: PartitionState): Health {
-  if (health === "offline" || health === "under-min-isr") return health;
-  return isUnreadable === true || damaged.length > 0 ? "under-replicated" : health;
 }
 
 /** Leaders have colours only while there are few enough to tell apart, and no trouble has to stand out. */
@@ -43,7 +38,7 @@ export interface MapScene {
 
 type Context = CanvasRenderingContext2D;
 
-function drawShape(context: Context, { x, y, size }: Cell, health: Health): void {
+function drawShape(context: Context, { x, y, size }: Cell, health: ShownHealth): void {
   const lines = (...paths: readonly (readonly [number, number, number, number])[]): void => {
     context.beginPath();
     for (const [fromX, fromY, toX, toY] of paths) {
@@ -56,7 +51,7 @@ function drawShape(context: Context, { x, y, size }: Cell, health: Health): void
   if (health === "offline") lines([0.27, 0.27, 0.73, 0.73], [0.73, 0.27, 0.27, 0.73]);
   else if (health === "under-min-isr" && size < 20) lines([0, 1, 1, 0]);
   else if (health === "under-min-isr") lines([0, 0.3, 0.3, 0], [0.7, 0, 1, 0.3]);
-  else if (health === "under-replicated") {
+  else if (health === "under-replicated" || health === "damaged") {
     context.fill(new Path2D(`M${x + size} ${y}v${Math.max(3, size * 0.3)}L${x + size - Math.max(3, size * 0.3)} ${y}`));
   }
 }
@@ -97,12 +92,13 @@ interface Style {
 
 function drawCell(context: Context, cell: Cell, topic: TopicState, { palette, leaderColours }: Style): void {
   const partition = cell.partition === null ? undefined : topic.partitions[cell.partition];
-  const health = partition === undefined ? topic.health : shownHealth(partition);
+  const health = partition === undefined ? worstHealth(topic) : shownHealth(partition);
   const calm = (topic.isInternal ? undefined : leaderColours.get(partition?.leader ?? -1)) ?? palette.cell;
   const [fill, ink] = {
     healthy: [calm, palette.text],
     reassigning: [palette.accent, palette.surface],
     "under-replicated": [palette["warning-fill"], palette["on-warning"]],
+    damaged: [palette["warning-fill"], palette["on-warning"]],
     "under-min-isr": [palette.bad, palette.surface],
     offline: [palette.bad, palette.surface],
   }[health] as [string, string];

@@ -93,3 +93,9 @@ export const cellAt = ({ cells }: MapLayout, point: { x: number; y: number }): C
     const pitch = pitchOf(size);
     return point.x >= x && point.x < x + pitch && point.y >= y && point.y < y + pitch;
   });
+
+export const labelAt = (
+  { labels }: MapLayout,
+  point: { x: number; y: number },
+): MapLayout["labels"][number] | undefined =>
+  labels.find(({ x, y, width }) => point.x >= x && point.x < x + width && point.y >= y && point.y < y + LABEL_PX);

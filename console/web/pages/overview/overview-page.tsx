@@ -1,9 +1,9 @@
 import "./overview.css";
-import { CircleAlert, CircleCheck, Plus, TriangleAlert } from "lucide-preact";
+import { CircleAlert, CircleCheck, CircleDashed, Plus, TriangleAlert } from "lucide-preact";
 import type { VNode } from "preact";
 import type { ClusterState } from "../../../api/cluster-state.ts";
 import { summaryOf } from "../../../api/cluster-summary.ts";
-import { cluster } from "../../lib/cluster.ts";
+import { cluster, connection } from "../../lib/cluster.ts";
 import { paths } from "../../lib/paths.ts";
 import { commandFor, currentSession } from "../../lib/session.ts";
 import { Button } from "../../ui/button.tsx";
@@ -40,13 +40,14 @@ function FirstSteps(): VNode {
 
 function Overview({ state }: { state: ClusterState }): VNode {
   const { tone, sentence } = summaryOf(state);
-  const Icon = ICONS[tone];
+  const isOld = connection.value !== "live";
+  const Icon = isOld ? CircleDashed : ICONS[tone];
   useTitle("Overview");
   return (
     <>
-      <div class={`summary summary-${tone}`} role="status">
+      <div class={`summary summary-${isOld ? "old" : tone}`} role="status">
         <Icon size={24} aria-hidden="true" />
-        <h1>{sentence}</h1>
+        <h1>{isOld ? `Last known: ${sentence}` : sentence}</h1>
       </div>
       {state.brokers.length > 0 && (
         <>

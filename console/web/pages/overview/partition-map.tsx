@@ -3,12 +3,13 @@ import type { RefObject, VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { ClusterState, TimelineEntry, TopicState } from "../../../api/cluster-state.ts";
 import { counted } from "../../../api/format.ts";
+import { shownHealth, worstHealth } from "../../../api/shown-health.ts";
 import { navigate } from "../../lib/location.ts";
 import { paths } from "../../lib/paths.ts";
 import { theme } from "../../lib/preferences.ts";
 import { HealthBadge, Name } from "../../ui/values.tsx";
 import { drawMap, type MapScene } from "./map-drawing.ts";
-import { type Cell, cellAt, layoutOf } from "./map-layout.ts";
+import { type Cell, cellAt, labelAt, layoutOf } from "./map-layout.ts";
 
 /** What the user points at: the map then fades all other partitions. */
 export const pointedAt = signal<{ readonly leader: number } | Pick<TimelineEntry, "partitions"> | null>(null);
@@ -34,6 +35,17 @@ function markerOf(topics: readonly TopicState[], target: typeof pointedAt.value)
     const marked = byTopic.get(topics[topic]!.name);
     return marked !== undefined && (partition === null || marked.has(partition));
   };
+}
+
+/** Returns the same array until partitions change, so that new rates and sizes do not redraw the map. */
+function useDrawnTopics(topics: readonly TopicState[]): readonly TopicState[] {
+  const drawn = useRef(topics);
+  const isSame = ({ name, partitions }: TopicState, index: number): boolean =>
+    drawn.current[index]?.name === name && drawn.current[index].partitions === partitions;
+  return useMemo(() => {
+    if (topics.length !== drawn.current.length || !topics.every(isSame)) drawn.current = topics;
+    return drawn.current;
+  }, [topics]);
 }
 
 /** The partitions whose leader has just changed, by topic. */
@@ -88,7 +100,7 @@ function Tooltip({ cell, topic, widthPx }: { cell: Cell; topic: TopicState; widt
       <strong>
         <Name text={partition === undefined ? topic.name : `${topic.name}-${cell.partition}`} />
       </strong>
-      <HealthBadge health={(partition ?? topic).health} />
+      <HealthBadge health={partition === undefined ? worstHealth(topic) : shownHealth(partition)} />
       {partition === undefined ? (
         counted(topic.partitions.length, "partition")
       ) : (
@@ -105,13 +117,14 @@ function Tooltip({ cell, topic, widthPx }: { cell: Cell; topic: TopicState; widt
 }
 
 export function PartitionMap({ state, label }: { state: ClusterState; label: string }): VNode {
-  const { topics, brokers } = state;
+  const topics = useDrawnTopics(state.topics);
+  const { brokers } = state;
   const [frame, canvas] = [useRef<HTMLDivElement | null>(null), useRef<HTMLCanvasElement | null>(null)];
   const { widthPx, isSystemDark } = useSurface(frame);
-  const shape = topics.map(({ name, partitions }) => `${name} ${partitions.length}`).join();
-  const layout = useMemo(() => layoutOf(topics, widthPx), [shape, widthPx]);
+  const layout = useMemo(() => layoutOf(topics, widthPx), [topics, widthPx]);
   const [point, setPoint] = useState<{ x: number; y: number } | null>(null);
   const hovered = point === null ? undefined : cellAt(layout, point);
+  const isOverLink = point !== null && (hovered ?? labelAt(layout, point)) !== undefined;
   const newLeaders = useNewLeaders(topics);
   const target = pointedAt.value;
   useEffect(() => () => void (pointedAt.value = null), []);
@@ -120,10 +133,11 @@ export function PartitionMap({ state, label }: { state: ClusterState; label: str
     const isOutlined = ({ topic, partition }: Cell): boolean =>
       newLeaders.size > 0 && (newLeaders.get(topics[topic]!.name)?.has(partition ?? -1) ?? false);
     drawMap(canvas.current!, { layout, widthPx, topics, brokers, isMarked: markerOf(topics, target), isOutlined });
-  }, [layout, topics, brokers, target, newLeaders, isSystemDark, theme.value]);
+  }, [layout, brokers.map(({ id }) => id).join(), target, newLeaders, isSystemDark, theme.value]);
   const open = ({ offsetX: x, offsetY: y }: MouseEvent): void => {
-    const cell = cellAt(layout, { x, y });
+    const [cell, label] = [cellAt(layout, { x, y }), labelAt(layout, { x, y })];
     if (cell !== undefined) navigate(paths.topic(topics[cell.topic]!.name, "partitions"));
+    else if (label !== undefined) navigate(paths.topic(topics[label.topic]!.name));
   };
   return (
     <div ref={frame} class="map">
@@ -131,7 +145,7 @@ export function PartitionMap({ state, label }: { state: ClusterState; label: str
         ref={canvas}
         role="img"
         aria-label={label}
-        style={{ height: `${widthPx === 0 ? 0 : layout.height}px`, cursor: hovered === undefined ? "auto" : "pointer" }}
+        style={{ height: `${widthPx === 0 ? 0 : layout.height}px`, cursor: isOverLink ? "pointer" : "auto" }}
         onPointerMove={({ offsetX: x, offsetY: y }) => setPoint({ x, y })}
         onPointerLeave={() => setPoint(null)}
         onClick={open}

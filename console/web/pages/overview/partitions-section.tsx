@@ -1,7 +1,8 @@
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import { type ClusterState, HEALTHS, type PartitionState } from "../../../api/cluster-state.ts";
+import type { ClusterState, PartitionState } from "../../../api/cluster-state.ts";
 import { counted, exact } from "../../../api/format.ts";
+import { SHOWN_HEALTHS, shownHealth } from "../../../api/shown-health.ts";
 import { parameter, setParameters } from "../../lib/location.ts";
 import { paths } from "../../lib/paths.ts";
 import { type Column, DataTable } from "../../ui/data-table.tsx";
@@ -25,8 +26,8 @@ const COLUMNS: readonly Column<Row>[] = [
   { label: "Partition", cell: ({ partition }) => partition, isNumeric: true, widthRem: 6 },
   {
     label: "State",
-    cell: ({ health }) => <HealthBadge health={health} />,
-    sortBy: ({ health }) => HEALTHS.indexOf(health),
+    cell: (row) => <HealthBadge health={shownHealth(row)} />,
+    sortBy: (row) => SHOWN_HEALTHS.indexOf(shownHealth(row)),
     widthRem: 11,
   },
   {
@@ -68,12 +69,18 @@ function BrokerStrip({ state: { brokers, topics } }: { state: ClusterState }): V
   const isCompact = brokers.length > 12;
   return (
     <ul class="broker-strip" aria-label="Brokers">
-      {brokers.map(({ id, isAlive, sinceMs }, index) => (
+      {brokers.map(({ id, isAlive, isUnreachable, sinceMs }, index) => (
         <li key={id}>
-          <a href={paths.broker(id)} class={isAlive ? undefined : "is-down"} {...pointingAt({ leader: id })}>
+          <a
+            href={paths.broker(id)}
+            class={isAlive && isUnreachable !== true ? undefined : "is-down"}
+            {...pointingAt({ leader: id })}
+          >
             {isColoured && isAlive && <span class="swatch" style={{ background: `var(--leader-${index})` }} />}
             <strong>{isCompact ? id : `Broker ${id}`}</strong>
-            {isAlive ? (
+            {isUnreachable === true ? (
+              <span>does not respond</span>
+            ) : isAlive ? (
               !isCompact && <span class="muted">leads {exact(leaders.get(id) ?? 0)}</span>
             ) : (
               <span>
@@ -100,9 +107,9 @@ const VIEWS = [
 
 export function PartitionsSection({ state }: { state: ClusterState }): VNode {
   const view = parameter("view") === "table" ? "table" : "map";
-  const counts = new Map(HEALTHS.map((health) => [health, 0]));
+  const counts = new Map(SHOWN_HEALTHS.map((health) => [health, 0]));
   for (const { partitions } of state.topics) {
-    for (const { health } of partitions) counts.set(health, counts.get(health)! + 1);
+    for (const health of partitions.map(shownHealth)) counts.set(health, counts.get(health)! + 1);
   }
   const present = [...counts].filter(([, count]) => count > 0);
   const label = present.map(([health, count]) => `${healthLabel(health)}: ${counted(count, "partition")}`).join(". ");
@@ -122,7 +129,7 @@ export function PartitionsSection({ state }: { state: ClusterState }): VNode {
                 {healthLabel(health)} <strong class="number">{exact(count)}</strong>
               </span>
             ))}
-            <span class="push">A large cell shows the leader, and a dot per replica: hollow if out of sync</span>
+            <span class="push">Number: leader. Hollow dot: replica out of sync. Outline: new leader.</span>
           </div>
         </div>
       )}
