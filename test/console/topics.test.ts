@@ -115,7 +115,7 @@ describe("topics", () => {
     await openTab(page, "Settings");
     await button(page, "Edit retention.bytes").click();
     await field(page, "Value").fill("1 GB");
-    await expectText(page, "Brokers may delete records");
+    await expectText(page, "exceeds 1.00 GB will be deleted");
     await submit(page, "Save");
     await expectText(section(page, "Changed"), "1000000000");
     await button(page, "Reset retention.ms").click();

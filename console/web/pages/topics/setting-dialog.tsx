@@ -58,6 +58,14 @@ function Fallback({ setting: { key, fallback } }: { setting: Setting }): VNode {
   );
 }
 
+function deletionText(key: string, next: string | null): string {
+  const limit = next === null ? null : readableValue(key, next);
+  if (limit === null) return "Existing records may be deleted.";
+  return quantityOf(key) === "duration"
+    ? `Records older than ${limit} will be deleted.`
+    : `The oldest records of a partition that exceeds ${limit} will be deleted.`;
+}
+
 export function SettingDialog({ setting, isReset, resource, topic, onChanged, onClose }: SettingDialogProps): VNode {
   const { key, fallback } = setting;
   const [text, setText] = useState(setting.value ?? "");
@@ -83,7 +91,7 @@ export function SettingDialog({ setting, isReset, resource, topic, onChanged, on
       {setting.documentation !== null && <p class="muted">{printable(setting.documentation)}</p>}
       {isReset ? <Fallback setting={setting} /> : <ValueField setting={setting} value={text} onChange={setText} />}
       {mayDeleteRecords(key, { from: setting.value, to: next }) && (
-        <Notice tone="warning">Brokers may delete records that they retain now. That cannot be undone.</Notice>
+        <Notice tone="warning">{deletionText(key, next)} That cannot be undone.</Notice>
       )}
       {topic?.isInternal === true && (
         <Notice tone="warning">
