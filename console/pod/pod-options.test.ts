@@ -20,7 +20,7 @@ const SETTINGS: ConsoleSettings = {
   hosts: ["kafka.example.org"],
   basePath: "/",
   idleTimeoutMs: 60_000,
-  registryUrl: "https://registry.example.org",
+  registryUrl: "https://schemas.example.org",
 };
 const OWN = { "tls.crt": "certificate 1", "tls.key": "key 1", password: "password 1" };
 

@@ -30,7 +30,7 @@ const registrySchema = closed(
     url: Type.String({
       minLength: 1,
       maxLength: 1024,
-      description: "Base URL of the registry, such as https://registry.example.org/apis/ccompat/v7.",
+      description: "Base URL of the registry, such as https://schemas.example.org/apis/ccompat/v7.",
       ...matching(
         "^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/[A-Za-z0-9._~%/-]*)?$",
         "be an http:// or https:// URL without credentials or a query; put credentials into the Secret",
@@ -62,7 +62,7 @@ export const consoleSchema = closed(
       Type.Enum(["ReadOnly", "ReadWrite"], {
         type: "string",
         description:
-          "Admits everybody without a login, as User:ANONYMOUS; requires a listener without authentication. If " +
+          "Admits every visitor without a login, as User:ANONYMOUS; requires a listener without authentication. If " +
           "omitted, people log in with their Kafka password or token.",
       }),
     ),

@@ -70,10 +70,10 @@ function listenerFor(cluster: ClusterResource, { listener: name, anonymous }: Co
     return { reason: "AnonymousNotAccepted", message: `${subject} clients without authentication. ${next}` };
   }
   const next = candidates.some(acceptsAnonymous)
-    ? "Secure the Cluster, or admit everybody with spec.console.anonymous: ReadOnly or ReadWrite."
+    ? "Secure the Cluster, or admit every visitor with spec.console.anonymous: ReadOnly or ReadWrite."
     : "Add a listener with authentication: {}.";
   const says = `${subject} a password or token${candidates.some(requiresCertificate) ? " alone" : ""}`;
-  return { reason: "AuthenticationRequired", message: `${says}, so nobody could log in to the console. ${next}` };
+  return { reason: "AuthenticationRequired", message: `${says}, so no user could log in to the console. ${next}` };
 }
 
 /** Without enforced ACLs, the sampler's password would allow every operation. */

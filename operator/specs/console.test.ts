@@ -70,18 +70,18 @@ describe("the console's listener", () => {
 
 test("the console's settings follow its spec", () => {
   const spec = { readOnly: true, hosts: ["kafka.example.org"], basePath: "/a/b", idleTimeoutSeconds: 60 };
-  expect(desired({ ...spec, schemaRegistry: { url: "http://registry:8080/v7/" } }).settings).toMatchObject({
+  expect(desired({ ...spec, schemaRegistry: { url: "http://schemas:8080/v7/" } }).settings).toMatchObject({
     isReadOnly: true,
     hasTls: true,
     hosts: expect.arrayContaining(["kafka.example.org", "shop-console", "shop-console.apps.svc.cluster.local"]),
     basePath: "/a/b/",
     idleTimeoutMs: 60_000,
-    registryUrl: "http://registry:8080/v7",
+    registryUrl: "http://schemas:8080/v7",
   });
 });
 
 describe("the console's pod", () => {
-  const one = desired({ schemaRegistry: { url: "https://registry", secretName: "registry" } });
+  const one = desired({ schemaRegistry: { url: "https://schemas", secretName: "registry" } });
   const deployment = consoleDeploymentOf(one, consoleServiceOf(one), {
     image: "i",
     hasPlatformUser: false,
@@ -131,7 +131,7 @@ describe("NetworkPolicies", () => {
       { ports: expect.arrayContaining([{ port: 53, protocol: "UDP" }]) },
     ]);
     expect(networkPolicyOf(one.cluster, "system")).toHaveProperty("spec.ingress.0", { ports: listener });
-    for (const other of [desired({}, [outside]), desired({ schemaRegistry: { url: "https://registry" } })]) {
+    for (const other of [desired({}, [outside]), desired({ schemaRegistry: { url: "https://schemas" } })]) {
       expect(policyOf(other)).toHaveProperty("policyTypes", ["Ingress"]);
     }
   });

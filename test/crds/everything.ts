@@ -81,7 +81,7 @@ export const wholeCluster: Value = {
     hosts: ["kafka.example.org"],
     basePath: "/kafka",
     idleTimeoutSeconds: 600,
-    schemaRegistry: { url: "https://registry.example.org", secretName: "registry" },
+    schemaRegistry: { url: "https://schemas.example.org", secretName: "registry" },
     networkPolicyPeers: [{ namespaceSelector: selector, podSelector: selector }],
     resources: { requests: least, limits: most },
   },

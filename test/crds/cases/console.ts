@@ -22,8 +22,8 @@ export const consoleCases: readonly CreateCase[] = [
   ...["*.example.org", "example.org:443", "https://example.org"].map((host) =>
     create(`the host ${host}`, { hosts: [host] }, "without a port or a wildcard"),
   ),
-  create("a registry", { schemaRegistry: { url: "http://registry.apps.svc:8080/apis/ccompat/v7" } }),
-  ...["registry:8080", "https://alice:secret@registry", "https://registry?a=b"].map((url) =>
+  create("a registry", { schemaRegistry: { url: "http://schemas.apps.svc:8080/apis/ccompat/v7" } }),
+  ...["registry:8080", "https://alice:secret@schemas", "https://schemas?a=b"].map((url) =>
     create(`the registry ${url}`, { schemaRegistry: { url } }, "must be an http:// or https:// URL"),
   ),
   create("peers in all namespaces", { networkPolicyPeers: [{ namespaceSelector: {} }] }),

@@ -628,7 +628,7 @@ spec:
                       maxLength: 12
                     anonymous:
                       type: string
-                      description: Admits everybody without a login, as User:ANONYMOUS; requires a listener without authentication. If
+                      description: Admits every visitor without a login, as User:ANONYMOUS; requires a listener without authentication. If
                         omitted, people log in with their Kafka password or token.
                       enum:
                         - ReadOnly
@@ -736,7 +736,7 @@ spec:
                       properties:
                         url:
                           type: string
-                          description: Base URL of the registry, such as https://registry.example.org/apis/ccompat/v7.
+                          description: Base URL of the registry, such as https://schemas.example.org/apis/ccompat/v7.
                           minLength: 1
                           maxLength: 1024
                           x-kubernetes-validations:

@@ -56,7 +56,7 @@ export function securedWithConsole(brokers: ConditionState, running: ConsoleSett
   const access = running.isReadOnly ? "ReadOnly" : "ReadWrite";
   const sentences = [
     ...(brokers.status === "False" ? [brokers.message] : []),
-    ...(running.login === null ? [`The console admits everybody without a login (anonymous: ${access}).`] : []),
+    ...(running.login === null ? [`The console admits every visitor without a login (anonymous: ${access}).`] : []),
     ...(running.hasTls ? [] : ["The console serves plaintext HTTP."]),
   ];
   const isOpen = running.login === null || brokers.reason === "Open";

@@ -136,7 +136,7 @@ describe("spec.console", () => {
   });
 
   test("reports a missing or incomplete Secret of the schema registry", async () => {
-    const schemaRegistry = { url: "https://registry.example.org/", secretName: "registry" };
+    const schemaRegistry = { url: "https://schemas.example.org/", secretName: "registry" };
     const world = await started({ ...SECURE, console: { schemaRegistry } });
     const reasons = [reasonOf(world)];
     for (const files of [{ username: "a" }, { username: "a", password: "b" }]) {
