@@ -8,7 +8,7 @@ import { registrySettings } from "./registry-options.ts";
 const directory = mkdtempSync(path.join(tmpdir(), "tidemark-registry-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const schemaRegistry = "https://registry.example";
+const schemaRegistry = "https://schemas.example";
 
 function fileOf(content: string | Buffer): string {
   const file = path.join(directory, "file");
@@ -27,8 +27,8 @@ test("the registry's URL keeps its path, without a final slash", () => {
 
 test.each([
   ["localhost:8081", "must be an http or https URL, such as http://localhost:8081"],
-  ["https://alice:secret@registry.example", "must not contain credentials; use --schema-registry-auth-file"],
-  ["https://registry.example?token=secret", "must not have a query or a fragment"],
+  ["https://alice:secret@schemas.example", "must not contain credentials; use --schema-registry-auth-file"],
+  ["https://schemas.example?token=secret", "must not have a query or a fragment"],
   ["http://a:8081,http://b:8081", "must be a single URL"],
 ])("the URL %s is rejected without being quoted", (url, problem) => {
   expect(() => registrySettings({ schemaRegistry: url })).toThrow(new RegExp(`^--schema-registry ${problem}$`));

@@ -11,7 +11,8 @@ export interface ClusterSummary {
 function brokersThat(brokers: readonly BrokerState[], [singular, plural]: readonly [string, string]): string | null {
   const ids = brokers.map(({ id }) => id);
   if (ids.length <= 1) return ids.length === 0 ? null : `broker ${ids[0]} ${singular}`;
-  return `${ids.length > 3 ? `${ids.length} brokers` : `brokers ${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`} ${plural}`;
+  if (ids.length > 3) return `${ids.length} brokers ${plural}`;
+  return `brokers ${ids.slice(0, -1).join(", ")} and ${ids.at(-1)} ${plural}`;
 }
 
 function partitionsThat(topics: readonly TopicState[], test: (partition: PartitionState) => boolean): number {

@@ -151,7 +151,7 @@ test("a tenant's brokers page names the missing ACLs, and the server denies the 
   });
 });
 
-test("the brokers pages show a reassignment, elect preferred leaders, and show settings and a lost broker", async () => {
+test("the brokers pages show a reassignment, preferred leaders, settings and a lost broker", async () => {
   const admin = new ReassignAdmin(site.admin);
   // More than a leader sends at once, so that a throttled copy does not end.
   for (let batch = 0; batch < 6; batch++) await site.write("archive", [{ value: Buffer.alloc(900_000) }]);

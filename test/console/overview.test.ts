@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { pipeline } from "node:stream";
 import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/globals";
 import type { Page } from "playwright-core";
 import { until } from "../../cli/up/testing/site.ts";
@@ -21,6 +24,27 @@ beforeAll(async () => {
 });
 afterEach(() => browser.closePages());
 afterAll(() => Promise.all([browser.close(), site.dispose()]));
+
+/** Forwards connections to a port of loopback, except while it is cut. */
+async function cuttableProxy(target: number) {
+  const sockets = new Set<Socket>();
+  let isCut = false;
+  const server = createServer((client) => {
+    if (isCut) return void client.destroy();
+    sockets.add(client);
+    pipeline(client, connect(target, "127.0.0.1"), client, () => sockets.delete(client));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const setCut = (cut: boolean): void => {
+    isCut = cut;
+    if (cut) for (const socket of sockets) socket.destroy();
+  };
+  const close = async (): Promise<void> => {
+    setCut(true);
+    await once(server.close(), "close");
+  };
+  return { port: (server.address() as AddressInfo).port, setCut, [Symbol.asyncDispose]: close };
+}
 
 /** The pixels of the partition map that have the light theme's warning colour. */
 const warningPixels = (page: Page): Promise<number> =>
@@ -82,9 +106,10 @@ test("the keyboard finds a topic by name, and reaches a page's filter", async ()
   expect(await page.evaluate("document.activeElement.type")).toBe("search");
 });
 
-test("a killed leader shows in the sentence, on the map and on the timeline; a lost server keeps the data", async () => {
+test("a killed leader shows in the sentence, on the map and on the timeline; data outlasts a cut", async () => {
   const running = await site.console();
-  const page = await browser.open(running);
+  await using network = await cuttableProxy(running.port);
+  const page = await browser.visit(running.newAddress().replace(`:${running.port}/`, `:${network.port}/`));
   await expectText(page, "All 6 partitions are in sync");
   await inspect(page, "overview");
   expect(await warningPixels(page)).toBe(0);
@@ -101,10 +126,12 @@ test("a killed leader shows in the sentence, on the map and on the timeline; a l
   const cells = await page.getByRole("row").nth(1).getByRole("cell").allInnerTexts();
   expect(cells.slice(0, 4)).toEqual(["orders", "0", "Under-replicated", String(await site.leaderOf("orders"))]);
 
-  await running.close();
+  network.setCut(true);
   await expectText(page, "The console's server does not respond. Reconnecting.");
   await expectText(page, /^Last known: .*6 partitions are under-replicated/);
   await inspect(page, "overview-disconnected");
+  network.setCut(false);
+  await expectText(page, /^Live$/);
 });
 
 test("a dead broker that the controller cannot fence is not reported as healthy", async () => {

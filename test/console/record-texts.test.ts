@@ -13,7 +13,8 @@ const AWKWARD = `it's "$(exit 1)" \`x\` \\n\n\u0007😀`;
 
 test("a click on any field gives a filter that matches its record", () => {
   const numbers = '"max":9223372036854775807,"min":-9223372036854775808,"u":18446744073709551615,"f":1.50,"e":1E+30';
-  const json = `{${numbers},"huge":1${"0".repeat(30)},"in":null,"a-b":true,${JSON.stringify(AWKWARD)}:${JSON.stringify(AWKWARD)}}`;
+  const awkward = JSON.stringify(AWKWARD);
+  const json = `{${numbers},"huge":1${"0".repeat(30)},"in":null,"a-b":true,${awkward}:${awkward}}`;
   const record = { topic: "t", partition: 0, offset: 0n, timestampMs: 0n, key: null, headers: [] };
   for (const { name, node } of jsonTree(json)!.children) {
     const source = `${celPath(["value", 0, name])} == ${celLiteral(node)}`;

@@ -37,7 +37,8 @@ export class FakeRegistry implements AsyncDisposable {
   static async start(): Promise<FakeRegistry> {
     const registry = new FakeRegistry();
     await once(registry.#server.listen(0, "127.0.0.1"), "listening");
-    registry.#url = `http://127.0.0.1:${(registry.#server.address() as AddressInfo).port}`;
+    const { port } = registry.#server.address() as AddressInfo;
+    registry.#url = `http://127.0.0.1:${port}`;
     return registry;
   }
 

@@ -14,7 +14,7 @@ let before: ReturnType<typeof topology>;
 function topology(alive: readonly number[], topics: readonly TrackedTopic[]) {
   const listed = alive.map((id) => ({ id, host: "broker", port: id, rack: null, isAlive: true }));
   const byName = new Map(topics.map((topic) => [topic.name, topic]));
-  const brokers = brokerStates([], { listed, topics: byName, sinceMs: () => null });
+  const brokers = brokerStates([], { listed, unreachable: new Set(), topics: byName, sinceMs: () => null });
   return { brokers, topics: topics.map((topic) => topic.state()) };
 }
 

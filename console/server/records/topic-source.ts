@@ -200,7 +200,7 @@ export function failureTexts(failures: Iterable<readonly [partition: number, rea
     Map.groupBy(failures, ([, reason]) => reason),
     ([reason, group]) => {
       const numbers = group.map(([partition]) => partition).sort((a, b) => a - b);
-      const named = `${numbers.slice(0, 10).join(", ")}${numbers.length > 10 ? ` and ${numbers.length - 10} more` : ""}`;
+      const named = numbers.slice(0, 10).join(", ") + (numbers.length > 10 ? ` and ${numbers.length - 10} more` : "");
       return `${numbers.length === 1 ? "partition" : "partitions"} ${named} could not be read: ${reason}`;
     },
   );

@@ -103,7 +103,8 @@ export function FeedNotices({ feed }: { feed: RecordFeed }): VNode {
       {unevaluated > 0 && (
         <Notice>
           <p>
-            {`The filter has no result for ${counted(unevaluated, "record")}, which ${unevaluated === 1 ? "is" : "are"} `}
+            {`The filter has no result for ${counted(unevaluated, "record")}, `}
+            {`which ${unevaluated === 1 ? "is" : "are"} `}
             not listed. The first error: <code>{printable(coverage.filterError ?? "")}</code>
           </p>
         </Notice>

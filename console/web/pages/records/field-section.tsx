@@ -60,7 +60,8 @@ function FieldNotes({ field }: { field: FieldDetail }): VNode {
       {error !== undefined && <Notice tone="warning">{printable(capitalized(error))}</Notice>}
       {unusedSchemaId !== null && (
         <Notice>
-          {`These bytes may be encoded with schema ${unusedSchemaId}. Start the console with a schema registry to decode them.`}
+          These bytes may be encoded with schema {unusedSchemaId}. Start the console with a schema registry to decode
+          them.
         </Notice>
       )}
     </>

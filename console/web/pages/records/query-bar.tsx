@@ -134,9 +134,9 @@ function PartitionControl({ view, count }: { view: View; count: number }): VNode
 function CelHelp(): VNode {
   return (
     <p class="records-help muted">
-      Use <code>key</code>, <code>value</code>, <code>headers</code>, <code>partition</code>, <code>offset</code> and{" "}
-      <code>timestamp</code>, as in <code>key.startsWith("eu-")</code>, <code>has(value.error)</code> or{" "}
-      <code>headers["source"] == "web"</code>. Or open a record and click a field.
+      Use <code>key, value, headers, partition, offset</code> and <code>timestamp</code>, as in{" "}
+      <code>key.startsWith("eu-")</code>, <code>has(value.error)</code> or <code>headers["source"] == "web"</code>. Or
+      open a record and click a field.
     </p>
   );
 }

@@ -106,6 +106,16 @@ function moveFocus(event: KeyboardEvent, hasPanel: boolean): void {
   if (hasPanel) setParameters({ record: next?.getAttribute("data-record") ?? null });
 }
 
+/** Home and End jump at once, whether or not the latest rows have been painted. */
+function jumpToEdge(event: KeyboardEvent): void {
+  if (event.key !== "Home" && event.key !== "End") return;
+  event.preventDefault();
+  const scroller = event.currentTarget as HTMLElement;
+  // A focused row would be removed as it leaves the view.
+  scroller.focus({ preventScroll: true });
+  scroller.scrollTop = event.key === "Home" ? 0 : scroller.scrollHeight;
+}
+
 function openRow({ target }: MouseEvent): void {
   if (!(target instanceof Element) || target.closest("a") !== null || getSelection()?.isCollapsed === false) return;
   const link = target.closest("tbody tr")?.querySelector("a");
@@ -146,7 +156,7 @@ export function RecordList({ feed, open }: { feed: RecordFeed; open: RecordPosit
         role="group"
         aria-label="Records"
         tabIndex={0}
-        onKeyDown={(event) => moveFocus(event, open !== null)}
+        onKeyDown={(event) => (event.key.startsWith("Arrow") ? moveFocus(event, open !== null) : jumpToEdge(event))}
         onScroll={(event) => setScrolled(event.currentTarget.scrollTop > 0)}
       >
         <table
