@@ -26,16 +26,18 @@ export async function logIn(credentials: Credentials): Promise<void> {
 /** Uses `token`, or else the session that the browser has, or anonymous access. */
 export async function resumeSession(token: string | null = null): Promise<void> {
   try {
-    const found = await call("session.describe", {});
-    try {
-      // The token is used even beside a session, so that the printed address does not stay valid.
-      if (token !== null) await logIn({ kind: "address", token });
-      else if (found.session === null && found.login.kind === "anonymous") await logIn({ kind: "anonymous" });
-    } finally {
-      // Only now, so that the login page does not appear for a moment.
+    // The token is used even beside a session, so that the printed address does not stay valid.
+    const [found, rejection] = await Promise.all([
+      call("session.describe", {}),
+      token === null ? null : logIn({ kind: "address", token }).then(() => null, problemOf),
+    ]);
+    const hasSession = (session.value ?? found.session) !== null;
+    if (!hasSession && found.login.kind === "anonymous") await logIn({ kind: "anonymous" });
+    batch(() => {
       session.value ??= found.session;
       loginMethod.value = found.login;
-    }
+      if (rejection !== null && !hasSession) loginProblem.value = rejection;
+    });
   } catch (error) {
     loginProblem.value = problemOf(error);
   }

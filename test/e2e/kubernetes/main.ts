@@ -22,7 +22,7 @@ const RELEASE = "tidemark";
 const INSTALL_LIMIT_MS = 120_000;
 
 /** Those that guard the core, in about six minutes. */
-const CORE = ["1", "2", "4", "5", "6", "7", "8", "12", "14", "28"];
+const CORE = ["1", "2", "4", "5", "6", "7", "8", "12", "14", "28", "47"];
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const wordsOf = (error: unknown): string => {
