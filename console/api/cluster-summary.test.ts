@@ -22,7 +22,7 @@ test("a healthy cluster is described by its partitions, or by its brokers while 
 test("it says that writes continue only where that is known", () => {
   const degraded = [{ health: "under-replicated" }, {}] as const;
   expect(summary([...degraded], { down: [2] })).toBe(
-    "warning: Broker 2 is down; 1 partition is under-replicated; writes continue, but another failure can stop them",
+    "warning: Broker 2 is down; 1 partition is under-replicated; writes continue at min ISR",
   );
   expect(summary([...degraded], { minIsr: 1 })).toMatch(/writes continue$/);
   expect(summary([], { down: [2] })).toBe("warning: Broker 2 is down");

@@ -38,7 +38,7 @@ function outlookOf(topics: readonly TopicState[]): string | null {
   const isAtMinIsr = degraded.some(({ partitions, minIsr }) =>
     partitions.some(({ health, isr }) => health === "under-replicated" && isr.length === minIsr),
   );
-  return isAtMinIsr ? "writes continue, but another failure can stop them" : "writes continue";
+  return isAtMinIsr ? "writes continue at min ISR" : "writes continue";
 }
 
 export function summaryOf(state: Pick<ClusterState, "failure" | "brokers" | "topics">): ClusterSummary {
