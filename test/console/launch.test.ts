@@ -81,7 +81,8 @@ test("the console of up keeps its port while that is free, is restarted, and exi
   const pid = consolePid(site);
   site.clusterFile();
   first.process.kill("SIGKILL");
-  await until(() => !isAlive(pid));
+  // A process is a zombie once its main thread has exited, but its sockets stay open until its last thread has.
+  await until(async () => !isAlive(pid) && (await isPortFree("127.0.0.1", port)));
 
   const squatter = createServer().listen(port, "127.0.0.1");
   await once(squatter, "listening");
