@@ -45,7 +45,7 @@ describe("where a group's offsets are reset to", () => {
 
   test("is no time in milliseconds, which would skip all that there is", () => {
     expect(() => at("1795867200000")).toThrow(
-      "offset 1795867200000: the partition's end offset is 100; " +
+      "--to 1795867200000: the partition's end offset is 100; " +
         "if you meant a time in milliseconds, write 2026-11-28T12:00:00.000Z",
     );
     expect(at("1795867200000", { end: 1_800_000_000_000n })).toBe(1_795_867_200_000n);

@@ -10,7 +10,7 @@ import { momentOf } from "../terminal/times.ts";
 export function resetTarget(text: string, nowMs: number): ResetTarget {
   if (text === "beginning" || text === "earliest") return { kind: "earliest" };
   if (text === "end" || text === "latest") return { kind: "latest" };
-  if (/^[0-9]{1,18}$/.test(text)) return { kind: "offset", offset: BigInt(text) };
+  if (/^[0-9]{1,18}$/.test(text)) return { kind: "offset", offset: BigInt(text), label: "--to" };
   if (/^[+-][0-9]{1,18}$/.test(text)) return { kind: "shift", by: BigInt(text) };
   const timestampMs = momentOf(text, nowMs);
   if (timestampMs !== null) return { kind: "time", timestampMs: BigInt(Math.max(0, timestampMs)) };

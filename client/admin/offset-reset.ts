@@ -4,7 +4,8 @@ import type { GroupAdmin, GroupKind } from "./group-admin.ts";
 
 export type ResetTarget =
   | { readonly kind: "earliest" | "latest" }
-  | { readonly kind: "offset"; readonly offset: bigint }
+  /** `label` precedes the offset in an error, and names the option or field that it came from. */
+  | { readonly kind: "offset"; readonly offset: bigint; readonly label: string }
   /** From the committed offset or, without one, from the log start offset. */
   | { readonly kind: "shift"; readonly by: bigint }
   /** At least 0: ListOffsets gives negative timestamps other meanings. */
@@ -42,16 +43,16 @@ export function targetOffset(target: ResetTarget, { beginning, end, committed, a
     case "time":
       return within(atTime);
     case "offset":
-      if (target.offset >= LIKE_A_TIME && target.offset > end) throw timeAsOffset(target.offset, end);
+      if (target.offset >= LIKE_A_TIME && target.offset > end) throw timeAsOffset(target, end);
       return within(target.offset);
   }
 }
 
-function timeAsOffset(offset: bigint, end: bigint): TidemarkError {
+function timeAsOffset({ offset, label }: Extract<ResetTarget, { kind: "offset" }>, end: bigint): TidemarkError {
   const time = new Date(Number(offset));
   const meant = Number.isNaN(time.getTime()) ? "2026-11-28T12:00:00Z" : time.toISOString();
   const says = `the partition's end offset is ${end}; if you meant a time in milliseconds, write ${meant}`;
-  return new TidemarkError("BAD_INPUT", `offset ${offset}: ${says}`);
+  return new TidemarkError("BAD_INPUT", `${label} ${offset}: ${says}`);
 }
 
 /** These partitions of a topic, or all (null). @throws TidemarkError BAD_INPUT for one that does not exist. */

@@ -23,7 +23,7 @@ import { allows, describeTopics } from "./partition-logs.ts";
 
 function resetTargetOf(target: OffsetTarget): ResetTarget {
   if (target.kind === "time") return { kind: "time", timestampMs: BigInt(target.timestampMs) };
-  if (target.kind === "offset") return { kind: "offset", offset: BigInt(target.offset) };
+  if (target.kind === "offset") return { kind: "offset", offset: BigInt(target.offset), label: "offset" };
   return target.kind === "shift" ? { kind: "shift", by: BigInt(target.by) } : target;
 }
 
