@@ -10,6 +10,8 @@ const WIDE = { width: 1440, height: 900 };
 const NARROW = { width: 390, height: 844 };
 /** Only a failure waits this long. */
 const WAIT_MS = 30_000;
+/** A name that no console accepts. The browser resolves it to 127.0.0.1, without DNS. */
+export const FOREIGN_HOST = "foreign.test";
 
 interface OpenOptions {
   /** Below the base path, without a leading slash. */
@@ -28,7 +30,8 @@ export class TestBrowser {
   }
 
   static async launch(): Promise<TestBrowser> {
-    const args = ["--disable-gpu", "--no-proxy-server", "--font-render-hinting=none"];
+    const resolver = `--host-resolver-rules=MAP ${FOREIGN_HOST} 127.0.0.1`;
+    const args = ["--disable-gpu", "--no-proxy-server", "--font-render-hinting=none", resolver];
     return new TestBrowser(await chromium.launch({ executablePath: chromiumPath(), args }));
   }
 

@@ -1,10 +1,12 @@
 import { once } from "node:events";
+import { createServer as createHttpServer, request as httpRequest } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { afterAll, afterEach, beforeAll, expect, jest, test } from "@jest/globals";
 import type { Page } from "playwright-core";
 import { until } from "../../cli/up/testing/site.ts";
-import { expectText, inspect, TestBrowser } from "./browser.ts";
+import { FakeRegistry, withSchemaId } from "../../client/schemas/testing/fake-registry.ts";
+import { expectText, FOREIGN_HOST, inspect, TestBrowser } from "./browser.ts";
 import { ConsoleSite } from "./harness.ts";
 
 jest.setTimeout(120_000);
@@ -44,6 +46,22 @@ async function cuttableProxy(target: number) {
     await once(server.close(), "close");
   };
   return { port: (server.address() as AddressInfo).port, setCut, [Symbol.asyncDispose]: close };
+}
+
+/** Forwards requests to a port of loopback with that port as the Host, so the browser's Origin no longer matches. */
+async function hostRewritingProxy(target: number) {
+  const server = createHttpServer((request, response) => {
+    const headers = { ...request.headers, host: `127.0.0.1:${target}` };
+    const options = { host: "127.0.0.1", port: target, method: request.method, path: request.url, headers };
+    const upstream = httpRequest(options, (reply) => reply.pipe(response.writeHead(reply.statusCode!, reply.headers)));
+    request.pipe(upstream.on("error", () => response.destroy()));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const close = async (): Promise<void> => {
+    server.close().closeAllConnections();
+    await once(server, "close");
+  };
+  return { port: (server.address() as AddressInfo).port, [Symbol.asyncDispose]: close };
 }
 
 /** The pixels of the partition map that have the light theme's warning colour. */
@@ -87,6 +105,42 @@ test("an address starts one session, and its token leaves the address bar", asyn
   await expectText(page, "All 6 partitions are in sync");
 
   await expectText(await browser.visit(address), "tidemark console --new-address");
+});
+
+test("a foreign Host and a foreign Origin are rejected with their remedies, and do not use up the token", async () => {
+  const running = await site.console();
+  const address = running.newAddress();
+  const foreign = await browser.visit(address.replace("127.0.0.1", FOREIGN_HOST));
+  await expectText(foreign, `the console does not accept the host ${FOREIGN_HOST}; use 127.0.0.1 or localhost`);
+
+  await using proxy = await hostRewritingProxy(running.port);
+  const proxied = await browser.visit(address.replace(`:${running.port}/`, `:${proxy.port}/`));
+  await expectText(proxied, "Origin does not match its Host; a proxy must forward the Host header unchanged");
+
+  await expectText(await browser.visit(address), "All 6 partitions are in sync");
+});
+
+test("a hostile schema is explained as text at its record, and other records are still decoded", async () => {
+  await using registry = await FakeRegistry.start();
+  const markup = "<img src=x onerror=alert(1)>";
+  const avro = (type: unknown) => ({ type: "record", name: "Order", fields: [{ name: "next", type }] });
+  const cases = [
+    { schema: `${"[".repeat(10_000)}${"]".repeat(10_000)}`, shown: "nested more than 200 levels deep" },
+    { schema: avro("Order"), shown: "nested more than 200 levels deep" },
+    // The payload says that the array has 2^40 items, and a null takes no bytes.
+    { schema: avro({ type: "array", items: "null" }), shown: "it expands to more than" },
+    { schema: avro(markup), shown: `the type ${markup} is not defined` },
+    { schema: avro("long"), shown: String(2 ** 40) },
+  ];
+  const payload = [0x80, 0x80, 0x80, 0x80, 0x80, 0x40];
+  const records = cases.map(({ schema }) => ({ value: withSchemaId(registry.add({ schema }), payload) }));
+  await site.write("orders", records);
+  const page = await browser.open(await site.console({ registry: registry.settings }), { path: "topics/orders" });
+  for (const [offset, { shown }] of cases.entries()) {
+    await page.locator(`[data-record="0:${offset}"]`).click();
+    await expectText(page.locator(".side-panel"), new RegExp(`schema ${offset + 1}\\b`));
+    await expectText(page.locator(".side-panel"), shown);
+  }
 });
 
 test("the keyboard finds a topic by name, and reaches a page's filter", async () => {
