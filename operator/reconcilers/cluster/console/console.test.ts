@@ -1,5 +1,6 @@
 import { describe, expect, jest, test } from "@jest/globals";
 import { type ConsoleSettings, SAMPLER_USER } from "#contract/console-settings.ts";
+import { checkedOperations } from "#contract/matchable.ts";
 import { isPasswordOf } from "#contract/verifier.ts";
 import type { Kind, KubernetesObject } from "../../../ports/kubernetes.ts";
 import type { ClusterSpec } from "../../../resources/cluster.ts";
@@ -250,6 +251,16 @@ describe("the console's sampler user", () => {
     const after = sampler(world)!.verifiers;
     expect(isPasswordOf(after, "rotated")).toBe(true);
     expect(after["SCRAM-SHA-256"]?.previous?.storedKey).toBe(before["SCRAM-SHA-256"]?.storedKey);
+  });
+
+  test("is denied every other operation that brokers check, so an ACL for User:* cannot allow it", async () => {
+    const denials = samplerAcls(await started(SECURE)).filter(({ permission }) => permission === "DENY");
+    const denied = new Set(denials.map(({ resourceType, operation }) => `${operation} ${resourceType}`));
+    const undenied = Object.entries(checkedOperations)
+      .filter(([type]) => !denied.has(`ALL ${type}`))
+      .flatMap(([type, operations]) => operations.map((operation) => `${operation} ${type}`))
+      .filter((one) => !one.startsWith("DESCRIBE") && !denied.has(one));
+    expect(undenied).toEqual([]);
   });
 
   test("exists only while every broker enforces ACLs", async () => {

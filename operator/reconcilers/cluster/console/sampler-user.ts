@@ -35,7 +35,7 @@ const samplerAcls = (): AclRow[] => [
   ...acls("CLUSTER", "ALLOW", ["DESCRIBE"]),
   ...acls("TOPIC", "DENY", ["READ", "WRITE", "CREATE", "DELETE", "ALTER", "ALTER_CONFIGS"]),
   ...acls("GROUP", "DENY", ["READ", "DELETE", "ALTER_CONFIGS"]),
-  ...acls("CLUSTER", "DENY", ["CREATE", "ALTER", "ALTER_CONFIGS", "CLUSTER_ACTION", "IDEMPOTENT_WRITE"]),
+  ...acls("CLUSTER", "DENY", ["CREATE", "DELETE", "ALTER", "ALTER_CONFIGS", "CLUSTER_ACTION", "IDEMPOTENT_WRITE"]),
   ...acls("TRANSACTIONAL_ID", "DENY", ["ALL"]),
 ];
 
