@@ -183,6 +183,16 @@ describe("the console's security", () => {
     expect(world.condition("Secured")).toMatchObject({ status: "False", reason: "Plaintext" });
   });
 
+  test("a console that allows more than the spec is removed, even if one of its objects cannot be read", async () => {
+    const world = await started({ networkPolicy: { enabled: false }, console: { anonymous: "ReadWrite" } });
+    world.kubernetes.failures.set("get NetworkPolicy", FORBIDDEN);
+    await world.pass(POLL_MS);
+    expect(see(world, "Service")).not.toBeNull();
+    world.edit({ console: { anonymous: "ReadOnly" } });
+    await world.pass();
+    expect([see(world, "Service"), reasonOf(world)]).toEqual([null, "ObjectRefused"]);
+  });
+
   test("the console stops while its NetworkPolicy is rejected", async () => {
     const world = await started(SECURE);
     world.kubernetes.failures.set("apply NetworkPolicy", FORBIDDEN);
@@ -261,6 +271,16 @@ describe("the console's sampler user", () => {
       .flatMap(([type, operations]) => operations.map((operation) => `${operation} ${type}`))
       .filter((one) => !one.startsWith("DESCRIBE") && !denied.has(one));
     expect(undenied).toEqual([]);
+  });
+
+  test("is removed when ACLs are no longer enforced, even if the console's objects cannot be read", async () => {
+    const world = await started(SECURE);
+    world.kubernetes.failures.set("get Deployment", FORBIDDEN);
+    await world.pass(POLL_MS);
+    expect([reasonOf(world), sampler(world)]).toEqual(["ObjectRefused", expect.anything()]);
+    world.edit({ authorization: { mode: "Report" } });
+    await world.pass(1000);
+    expect(sampler(world)).toBeUndefined();
   });
 
   test("exists only while every broker enforces ACLs", async () => {

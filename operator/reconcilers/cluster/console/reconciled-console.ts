@@ -80,10 +80,7 @@ export class ReconciledConsole {
     }
     if (spec !== undefined && (hold.conditionState !== null || unread.size > 0)) {
       const status = await this.#observe(cluster, NOT_APPLIED);
-      // The spec is not applied, but a console that allows more than the spec does is removed.
-      if (service !== undefined && status.running !== null && allowsMore(status.running, spec)) {
-        await this.#run([deletion(service)], { observed, control, found: new Map() });
-      }
+      await this.#restrict(spec, { service, running: status.running }, { observed, control, found: new Map() });
       return status;
     }
     const desired = spec === undefined ? null : desiredConsoleOf(served, spec, settings.domain);
@@ -97,8 +94,22 @@ export class ReconciledConsole {
     }
     const { found, problem } = await this.#reader.objects(objectNameOf(cluster));
     const running = runningIn(found);
-    if (problem !== null) return { ready: problem, running, certificate: null };
-    return { ...(await this.#apply(desired, { observed, control, found })), running };
+    const pass: Pass = { observed, control, found };
+    if (problem === null) return { ...(await this.#apply(desired, pass)), running };
+    await this.#restrict(desired.spec, { service, running }, pass);
+    return { ready: problem, running, certificate: null };
+  }
+
+  /** While the spec cannot be applied, removes a console that allows more than it, and a sampler without limits. */
+  async #restrict(
+    spec: ConsoleSpec,
+    { service, running }: { service: KubernetesObject | undefined; running: ConsoleStatus["running"] },
+    pass: Pass,
+  ): Promise<void> {
+    if (service !== undefined && running !== null && allowsMore(running, spec)) {
+      await this.#run([deletion(service)], pass);
+    }
+    if (!enforcesAcls(pass.observed)) await this.#sampler.remove(pass.control);
   }
 
   /** The status of a console that the operator cannot change. */
@@ -165,8 +176,7 @@ export class ReconciledConsole {
 
   /** The user exists only while every running broker enforces its ACLs. */
   async #ensureSampler(password: string | null, { observed, control }: Pass): Promise<ConditionState | null> {
-    const isLimited = observed.hold.running.groups.every(({ protection }) => protection?.authorization === "Enforce");
-    if (password === null || !isLimited) {
+    if (password === null || !enforcesAcls(observed)) {
       await this.#sampler.remove(control);
       return null;
     }
@@ -197,6 +207,9 @@ export class ReconciledConsole {
     return condition("False", "ObjectRefused", `${key}: ${this.#refusals.get(key)}. ${next}`);
   }
 }
+
+const enforcesAcls = ({ hold }: ClusterObserved): boolean =>
+  hold.running.groups.every(({ protection }) => protection?.authorization === "Enforce");
 
 const allowsMore = ({ login, isReadOnly }: ConsoleSettings, { anonymous, readOnly }: ConsoleSpec): boolean =>
   (login === null && anonymous === undefined) || (!isReadOnly && (readOnly === true || anonymous === "ReadOnly"));
