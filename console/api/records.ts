@@ -118,6 +118,8 @@ export interface ScanProgress extends Findings {
   readonly remaining: readonly OffsetRange[];
   /** The time that every partition has been read to. */
   readonly reachedMs: number | null;
+  /** Of the whole topic, when the extent was determined. */
+  readonly partitionCount: number;
 }
 
 export interface TailEvent extends Findings {
@@ -157,9 +159,14 @@ export interface RecordsApi {
     };
     event: ScanProgress & { readonly rows: readonly RecordRow[] };
   };
-  /** Starts at `from`, and at the end of partitions that it does not list. */
+  /** Starts at `from`. A partition that it does not list starts at its end, or at its log start if it is new. */
   "records.tail": {
-    input: RecordQuery & { readonly from: readonly RecordPosition[]; readonly columns: readonly FieldPath[] };
+    input: RecordQuery & {
+      readonly from: readonly RecordPosition[];
+      /** As the first read reported it. Partitions from this number on are new. */
+      readonly partitionCount: number;
+      readonly columns: readonly FieldPath[];
+    };
     event: TailEvent;
   };
   /** The texts add up to lines for `tidemark produce --format json`, oldest first within each partition. */

@@ -4,10 +4,12 @@ import { type AddressInfo, createServer } from "node:net";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "@jest/globals";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import type { Locator, Page } from "playwright-core";
+import { metadata } from "../../broker/wire/apis/03-metadata.ts";
 import { deleteRecords } from "../../broker/wire/apis/21-delete-records.ts";
 import { recordOfJson } from "../../cli/produce/json-record.ts";
 import { until } from "../../cli/up/testing/site.ts";
 import { alterConfigs } from "../../client/admin/config-requests.ts";
+import { requestPartitions } from "../../client/admin/topic-requests.ts";
 import type { Address } from "../../client/network/dial.ts";
 import { TopicProducer } from "../../client/producer/topic-producer.ts";
 import { FakeRegistry, withSchemaId } from "../../client/schemas/testing/fake-registry.ts";
@@ -53,7 +55,9 @@ beforeAll(async () => {
   const single = { partitions: 1, replicationFactor: 1 };
   const compaction = { "cleanup.policy": "compact", "segment.bytes": "2048", "min.cleanable.dirty.ratio": "0.01" };
   const topics = {
-    ...Object.fromEntries(["odd", "copies", "live", "avro", "ledger", "aging"].map((name) => [name, single])),
+    ...Object.fromEntries(
+      ["odd", "copies", "live", "avro", "ledger", "aging", "growing"].map((name) => [name, single]),
+    ),
     orders: { partitions: 3, replicationFactor: 1 },
     large: { ...single, config: { "max.message.bytes": "60000000" } },
     compacted: { ...single, config: compaction },
@@ -281,6 +285,25 @@ describe("in the browser", () => {
     await expectText(page, "403 records, 700 skipped because they arrived too fast");
   });
 
+  test("the live tail shows the records of a partition that was added while it was not connected", async () => {
+    const page = await browser.open(running, { path: "topics/growing" });
+    await expectText(page, "No records yet");
+    await requestPartitions(site.admin, "growing", 2);
+    const hasGrown = async (broker: Address): Promise<boolean> => {
+      const request = {
+        topics: [{ name: "growing" }],
+        includeClusterAuthorizedOperations: false,
+        includeTopicAuthorizedOperations: false,
+      };
+      const { topics } = await site.admin.call((kafka) => kafka.request(metadata, request, broker));
+      return topics[0]!.partitions.length === 2;
+    };
+    for (const broker of (await site.admin.cluster([])).brokers.values()) await until(() => hasGrown(broker));
+    await site.write("growing", [{ value: "early", partition: 1 }]);
+    await button(page, "Live").click();
+    await expectText(row(page, "1:0"), "early");
+  });
+
   test("records are decoded and searched by their schemas, and a dead registry is named", async () => {
     const fields = [{ name: "id", type: "long" }];
     const id = registry.add({ schema: { type: "record", name: "Payment", fields } });
@@ -436,7 +459,7 @@ describe("on the server", () => {
   });
 
   test("a live tail with a filter sees every record, and reading creates no topic", async () => {
-    const query = { topic: "aging", partitions: null, isCommittedOnly: true, columns: [], from: [] };
+    const query = { topic: "aging", partitions: null, isCommittedOnly: true, columns: [], from: [], partitionCount: 1 };
     const records = range(3000).map((n) => ({ value: `late ${n}.` }));
     const events = await server.stream(
       "records.tail",

@@ -44,7 +44,8 @@ class LiveTail {
     this.#source = source;
     this.#scanner = scanner;
     const given = new Map(input.from.map(({ partition, offset }) => [partition, offset]));
-    this.#positions = new Map(source.partitions(input.partitions).map((at) => [at, given.get(at) ?? null]));
+    const startOf = (at: number): number | null => given.get(at) ?? (at < input.partitionCount ? null : 0);
+    this.#positions = new Map(source.partitions(input.partitions).map((at) => [at, startOf(at)]));
     this.#changed = new Set(this.#positions.keys());
   }
 

@@ -86,7 +86,7 @@ export const recordsRoutes: readonly Route[] = [
   stream("records.read", object({ ...queryFields, extent, isNewestFirst: flag, columns, limit }), limited(read)),
   stream(
     "records.tail",
-    object({ ...queryFields, columns, from: upTo(PARTITIONS_MAX, list(object(position))) }),
+    object({ ...queryFields, columns, partitionCount: index, from: upTo(PARTITIONS_MAX, list(object(position))) }),
     limited(tailTopic),
   ),
   stream("records.export", object({ ...queryFields, extent }), limited(exportLines)),

@@ -30,9 +30,9 @@ export async function scanTopic(context: RequestContext, request: ScanRequest): 
   const scanner = new WindowScanner(context, { topic, filter, isBackward, output, countsSurplus: false });
   const locate = async () => {
     const source = await TopicSource.open(context, request);
-    return { source, ...(await rangesOf(source, request)) };
+    return { source, partitionCount: source.leaders.length, ...(await rangesOf(source, request)) };
   };
-  const [{ source, ranges, notes }] = await Promise.all([locate(), scanner.prepare()]);
+  const [{ source, partitionCount, ranges, notes }] = await Promise.all([locate(), scanner.prepare()]);
   const count = Math.max(1, ranges.filter(({ from, to }) => from < to).length);
   const first = {
     isBackward,
@@ -40,13 +40,14 @@ export async function scanTopic(context: RequestContext, request: ScanRequest): 
     maxBytes: Math.max(FIRST_BYTES.min, Math.min(FIRST_BYTES.max, Math.floor(FETCH_BYTES_MAX / count))),
   };
   const scans = ranges.map((range) => new PartitionScan(range, first));
-  await new TopicScan({ source, scanner, request }, scans).run(notes);
+  await new TopicScan({ source, scanner, request, partitionCount }, scans).run(notes);
 }
 
 class TopicScan {
   readonly #source: TopicSource;
   readonly #scanner: WindowScanner;
   readonly #request: ScanRequest;
+  readonly #partitionCount: number;
   /** The partitions that have offsets left, and have not been given up. */
   readonly #scans: Map<number, PartitionScan>;
   readonly #changed: Set<PartitionScan>;
@@ -57,10 +58,14 @@ class TopicScan {
   #wanted: number;
   #reportedAtMs = 0;
 
-  constructor(parts: { source: TopicSource; scanner: WindowScanner; request: ScanRequest }, scans: PartitionScan[]) {
+  constructor(
+    parts: { source: TopicSource; scanner: WindowScanner; request: ScanRequest; partitionCount: number },
+    scans: PartitionScan[],
+  ) {
     this.#source = parts.source;
     this.#scanner = parts.scanner;
     this.#request = parts.request;
+    this.#partitionCount = parts.partitionCount;
     this.#scans = new Map(scans.map((scan) => [scan.partition, scan]));
     this.#changed = new Set(scans);
     this.#wanted = parts.request.limit ?? Number.POSITIVE_INFINITY;
@@ -127,6 +132,7 @@ class TopicScan {
       ...this.#findings.take(waitingFor),
       remaining: Array.from(this.#changed, ({ remaining }) => remaining),
       reachedMs: this.#first()?.timestampMs ?? null,
+      partitionCount: this.#partitionCount,
     };
     const matches = this.#matches;
     this.#matches = [];

@@ -48,6 +48,8 @@ export class RecordFeed {
   #isStale = false;
   /** Where the live tail resumes; null until the first read has reported the ends of the partitions. */
   #positions: Map<number, number> | null = null;
+  /** The topic's partition count at the first read. */
+  #partitionCount = 0;
 
   constructor(view: View) {
     this.view = view;
@@ -124,6 +126,7 @@ export class RecordFeed {
           received += event.rows.length;
           if (event.rows.length > 0) this.#show(event.rows);
           this.coverage.add(event);
+          if (this.#positions === null) this.#partitionCount = event.partitionCount;
           this.#positions ??= new Map(event.remaining.map(({ partition, to }) => [partition, to]));
           this.#updateTail();
           this.#changed();
@@ -152,8 +155,9 @@ export class RecordFeed {
     const { query, columns } = this.view;
     while (!signal.aborted) {
       const from = Array.from(this.#positions ?? [], ([partition, offset]) => ({ partition, offset }));
+      const input = { ...query, columns, from, partitionCount: this.#partitionCount };
       try {
-        await follow("records.tail", { ...query, columns, from }, { signal, onEvent: (event) => this.#onTail(event) });
+        await follow("records.tail", input, { signal, onEvent: (event) => this.#onTail(event) });
       } catch (error) {
         if (signal.aborted) return;
         const problem = problemOf(error);
