@@ -283,6 +283,9 @@ describe("in the browser", () => {
     await setHidden(false);
     await expectText(firstRow(page), "event 1102");
     await expectText(page, "403 records, 700 skipped because they arrived too fast");
+    await button(page, "Export").click();
+    await expectText(page.getByRole("dialog"), "Saves one JSON line");
+    expect(await page.getByText("listed records").count()).toBe(0);
   });
 
   test("the live tail shows the records of a partition that was added while it was not connected", async () => {

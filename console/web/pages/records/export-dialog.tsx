@@ -33,6 +33,7 @@ function omissionsOf({ notes, tally, filterError }: Coverage): string[] {
 
 interface ExportProps {
   readonly query: RecordQuery;
+  /** The listed records. They are exported as offset ranges, so the list must have no gaps. */
   readonly rows: readonly RecordPosition[];
   readonly onClose: () => void;
 }

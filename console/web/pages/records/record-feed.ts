@@ -59,6 +59,11 @@ export class RecordFeed {
     return this.status !== "reading" && this.status !== "trimmed" && this.coverage.remaining.length > 0;
   }
 
+  /** Whether records may be missing between the rows. The skips among the rows from before a reload are not known. */
+  get mayHaveGaps(): boolean {
+    return this.live.skipped > 0 || this.#isStale;
+  }
+
   load(): void {
     [this.coverage, this.live, this.liveTally] = [new Coverage(), newLiveState(), NO_TALLY];
     [this.#positions, this.#isStale] = [null, true];
