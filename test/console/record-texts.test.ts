@@ -6,7 +6,7 @@ import { jsonTree } from "../../console/api/json-tree.ts";
 import { celFilter } from "../../console/server/records/worker/cel-filter.ts";
 import { PLAIN } from "../../console/server/records/worker/decoder.ts";
 import { celLiteral, celPath, narrowed } from "../../console/web/pages/records/cel-text.ts";
-import { produceCommand } from "../../console/web/pages/records/commands.ts";
+import { exportCommand, produceCommand } from "../../console/web/pages/records/commands.ts";
 import { partitionsOf, positionOf, viewOf } from "../../console/web/pages/records/view.ts";
 
 const AWKWARD = `it's "$(exit 1)" \`x\` \\n\n\u0007😀`;
@@ -44,6 +44,12 @@ test("a shell passes the record of the produce form to the command unchanged", (
     partition: 2,
     timestampMs: null,
   });
+});
+
+test("an export has an equivalent command only without a filter", () => {
+  const query = { topic: "t", partitions: null, isCommittedOnly: true, filter: null };
+  expect(exportCommand(query, [])).toBe("tidemark consume t --format json > 't.jsonl'");
+  expect(exportCommand({ ...query, filter: { kind: "text", source: "offset" } }, [])).toBeNull();
 });
 
 test("malformed parameters count as absent", () => {

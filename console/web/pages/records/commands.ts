@@ -36,18 +36,19 @@ export function resendCommand({ from, to }: InputOf<"records.resend">, options: 
   ].join(" | ");
 }
 
-/** Null if `tidemark consume` cannot select the same records. */
+/**
+ * Null if `tidemark consume` cannot select the same records. `grep` is no substitute for a text filter: it also matches
+ * the other fields of a line, and misses text that is escaped or encoded.
+ */
 export function exportCommand(query: RecordQuery, options: readonly string[]): string | null {
   const { topic, partitions, filter } = query;
-  if (filter?.kind === "cel" || (partitions?.length ?? 0) > 1) return null;
+  if (filter !== null || (partitions?.length ?? 0) > 1) return null;
   const selection = [
     ...(partitions === null ? [] : ["--partition", String(partitions[0])]),
     ...(query.isCommittedOnly ? [] : ["--uncommitted"]),
   ];
-  // Keys and values are JSON strings in the lines.
-  const grep = filter === null ? "" : ` | grep -iFe ${quoted(JSON.stringify(filter.source).slice(1, -1))}`;
   const consume = shellCommand(["consume", topic, ...selection, "--format", "json", ...options]);
-  return `${consume}${grep} > ${quoted(exportName(topic))}`;
+  return `${consume} > ${quoted(exportName(topic))}`;
 }
 
 export const exportName = (topic: string): string => `${topic}.jsonl`;
