@@ -334,6 +334,17 @@ describe("in the browser", () => {
     expect(await page.getByText("order-").count()).toBe(0);
   });
 
+  test("a logout removes the search from the address of every tab", async () => {
+    const [login, path] = [await site.loginConsole(), "topics/odd?q=private"];
+    const page = await browser.open(login, { path, user: site.credentials("admin") });
+    const other = await page.context().newPage();
+    await other.goto(login.url + path);
+    await other.locator(".shell").waitFor();
+    await button(page, "Log out").click();
+    for (const tab of [page, other]) await tab.getByLabel("Username").waitFor();
+    expect([page.url(), other.url()]).toEqual([login.url, login.url]);
+  });
+
   test("a 50 MB record has a preview and a download, and a compression bomb is skipped with a message", async () => {
     const value = Buffer.alloc(LARGE_BYTES, "large ");
     value.write("the needle", LARGE_BYTES - 100);

@@ -3,6 +3,7 @@ import { batch, signal } from "@preact/signals";
 import type { Problem } from "../../api/problem.ts";
 import type { Credentials, LoginMethod } from "../../api/session.ts";
 import { navigate } from "../lib/location.ts";
+import { paths } from "../lib/paths.ts";
 import { call, problemOf, SECRET_KEY, sessionProblem } from "../lib/server.ts";
 import { session } from "../lib/session.ts";
 import { keyOf, store } from "../lib/storage.ts";
@@ -50,11 +51,19 @@ function forgetSession(problem: Problem | null): void {
   });
 }
 
+/** The address may hold a topic name or a search text, which the next user must not see. */
+function leaveSession(problem: Problem | null): void {
+  batch(() => {
+    forgetSession(problem);
+    navigate(paths.overview, { replaces: true });
+  });
+}
+
 export async function logOut(): Promise<void> {
   const problem = await call("session.logout", {}).then(() => null, problemOf);
   // Without its secret the session is unusable, even if the server did not get the request.
   store(SECRET_KEY, null);
-  forgetSession(problem);
+  leaveSession(problem);
 }
 
 /** Removes the token from the address, so that it is in no history entry or copied link. */
@@ -80,9 +89,10 @@ export function startSession(): void {
   // A new address that is pasted into an open tab differs only in its fragment, and loads no page.
   addEventListener("hashchange", () => void resumeSession(takeToken()));
   // Another tab has logged in or out, perhaps as another user.
-  addEventListener("storage", ({ key }) => {
+  addEventListener("storage", ({ key, newValue }) => {
     if (key !== keyOf(SECRET_KEY)) return;
-    forgetSession(null);
+    if (newValue === null) leaveSession(null);
+    else forgetSession(null);
     void resumeSession();
   });
   sessionProblem.subscribe((problem) => {
