@@ -307,6 +307,19 @@ describe("in the browser", () => {
     await expectText(row(page, "1:0"), "early");
   });
 
+  test("a denied read or live tail removes the listed records", async () => {
+    const page = await browser.open(running, { path: "topics/odd" });
+    const denial = { status: 403, json: { kind: "denied", message: "the ACL was deleted" } };
+    for (const [name, control] of Object.entries({ read: "Refresh", tail: "Live" })) {
+      await row(page, "0:0").waitFor();
+      await page.route(`**/records.${name}`, (route) => route.fulfill(denial), { times: 1 });
+      await button(page, control).click();
+      await expectText(page, "The ACL was deleted");
+      expect(await firstRow(page).count()).toBe(0);
+      await button(page, "Refresh").click();
+    }
+  });
+
   test("records are decoded and searched by their schemas, and a dead registry is named", async () => {
     const fields = [{ name: "id", type: "long" }];
     const id = registry.add({ schema: { type: "record", name: "Payment", fields } });

@@ -65,9 +65,7 @@ export class RecordFeed {
   }
 
   load(): void {
-    [this.coverage, this.live, this.liveTally] = [new Coverage(), newLiveState(), NO_TALLY];
-    [this.#positions, this.#isStale] = [null, true];
-    this.#updateTail();
+    this.#reset();
     void this.#read(extentOf(this.view), PAGE_ROWS.first);
   }
 
@@ -96,6 +94,13 @@ export class RecordFeed {
     if (isPaused || this.live.held.length === 0) return;
     this.#showHeld();
     this.#changed();
+  }
+
+  /** Forgets what has been read, and ends the live tail. The next `#show` replaces the rows. */
+  #reset(): void {
+    [this.coverage, this.live, this.liveTally] = [new Coverage(), newLiveState(), NO_TALLY];
+    [this.#positions, this.#isStale] = [null, true];
+    this.#updateTail();
   }
 
   #changed(): void {
@@ -140,9 +145,19 @@ export class RecordFeed {
       this.#finish(received === limit ? "limited" : "ended");
     } catch (error) {
       if (signal.aborted) return;
-      [this.status, this.problem] = ["stopped", problemOf(error)];
+      const problem = problemOf(error);
+      if (problem.kind === "denied") return this.#onDenied(problem);
+      [this.status, this.problem] = ["stopped", problem];
       this.#changed();
     }
+  }
+
+  /** Drops the rows, because the user may no longer read them. */
+  #onDenied(problem: Problem): void {
+    this.#reading?.abort();
+    this.#reset();
+    this.problem = problem;
+    this.#finish("stopped");
   }
 
   #updateTail(): void {
@@ -166,6 +181,7 @@ export class RecordFeed {
       } catch (error) {
         if (signal.aborted) return;
         const problem = problemOf(error);
+        if (problem.kind === "denied") return this.#onDenied(problem);
         this.live = { ...this.live, isConnected: false, problem };
         this.#changed();
         if (problem.kind !== "disconnected" && problem.kind !== "unavailable") return;
