@@ -485,6 +485,20 @@ describe("on the server", () => {
     );
   });
 
+  test("live tails that have reached their limit leave room for reads", async () => {
+    const input = { topic: "odd", partitions: null, isCommittedOnly: true, filter: null, columns: [], from: [] };
+    const { promise: closing, resolve: close } = Promise.withResolvers<"close">();
+    const tail = () => server.stream("records.tail", { ...input, partitionCount: 1 }, () => closing);
+    const tails = range(16).map(tail);
+    try {
+      await expect(tail()).rejects.toThrow("too many live views");
+      expect((await read("odd")).rows).toHaveLength(4);
+    } finally {
+      close("close");
+      await Promise.all(tails);
+    }
+  });
+
   test("a live tail with a filter sees every record, and reading creates no topic", async () => {
     const query = { topic: "aging", partitions: null, isCommittedOnly: true, columns: [], from: [], partitionCount: 1 };
     const records = range(3000).map((n) => ({ value: `late ${n}.` }));

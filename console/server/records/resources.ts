@@ -8,14 +8,19 @@ import { WorkerPool } from "./worker-pool.ts";
 
 const FETCH_BYTES_PER_SECOND = 50_000_000;
 const REQUEST_TIMEOUT_MS = 15_000;
-/** Each request holds fetched batches in memory. */
+/** In each budget. Each request holds fetched batches in memory. */
 const REQUESTS_MAX = { viewer: 16, console: 48 };
+
+/** Live tails never end, so they have a budget of their own and cannot starve the other requests. */
+type Budget = "reads" | "tails";
+const BUDGET_NAMES: Readonly<Record<Budget, string>> = { reads: "searches and downloads", tails: "live views" };
+const noRequests = (): Record<Budget, number> => ({ reads: 0, tails: 0 });
 
 /** What all viewers of a console share. */
 export function consoleResources({ options }: ConsoleScope) {
   const workers = new WorkerPool(options.registry);
   const pacer = new FetchPacer(options.fetchBytesPerSecond ?? FETCH_BYTES_PER_SECOND);
-  return { workers, pacer, requests: 0, close: () => workers.close() };
+  return { workers, pacer, requests: noRequests(), close: () => workers.close() };
 }
 
 /** The Kafka client with which a viewer reads and writes records. */
@@ -27,7 +32,7 @@ export function viewerResources({ access }: Viewer) {
     if (!gates.has(brokerId)) gates.set(brokerId, new Semaphore(1));
     return gates.get(brokerId)!;
   };
-  return { kafka, gateOf, requests: 0, close: () => kafka.close() };
+  return { kafka, gateOf, requests: noRequests(), close: () => kafka.close() };
 }
 
 export const runJob = <J extends Job>({ viewer, signal }: RequestContext, job: J): Promise<ResultOf<J>> =>
@@ -37,21 +42,21 @@ export const runJob = <J extends Job>({ viewer, signal }: RequestContext, job: J
 export const limited =
   <Input, Context extends RequestContext, Output>(
     handle: (input: Input, context: Context) => Promise<Output>,
-    { weight = 1 } = {},
+    { weight = 1, budget = "reads" }: { weight?: number; budget?: Budget } = {},
   ) =>
   async (input: Input, context: Context): Promise<Output> => {
-    const own = context.viewer.instance(viewerResources);
-    const all = context.viewer.console.instance(consoleResources);
-    if (own.requests + weight > REQUESTS_MAX.viewer || all.requests + weight > REQUESTS_MAX.console) {
-      const message = "too many searches, live views and downloads are running; stop one, or retry later";
+    const own = context.viewer.instance(viewerResources).requests;
+    const all = context.viewer.console.instance(consoleResources).requests;
+    if (own[budget] + weight > REQUESTS_MAX.viewer || all[budget] + weight > REQUESTS_MAX.console) {
+      const message = `too many ${BUDGET_NAMES[budget]} are running; stop one, or retry later`;
       throw new ProblemError({ kind: "limit", message });
     }
-    own.requests += weight;
-    all.requests += weight;
+    own[budget] += weight;
+    all[budget] += weight;
     try {
       return await handle(input, context);
     } finally {
-      own.requests -= weight;
-      all.requests -= weight;
+      own[budget] -= weight;
+      all[budget] -= weight;
     }
   };

@@ -87,7 +87,7 @@ export const recordsRoutes: readonly Route[] = [
   stream(
     "records.tail",
     object({ ...queryFields, columns, partitionCount: index, from: upTo(PARTITIONS_MAX, list(object(position))) }),
-    limited(tailTopic),
+    limited(tailTopic, { budget: "tails" }),
   ),
   stream("records.export", object({ ...queryFields, extent }), limited(exportLines)),
   query("records.describe", object({ topic, ...position }), limited(describeRecord)),
