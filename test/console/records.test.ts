@@ -196,6 +196,19 @@ describe("in the browser", () => {
     await button(page, "Search further").waitFor();
   });
 
+  test("a search that is stopped before its first progress can be continued", async () => {
+    const page = await browser.open(running, { path: "topics/odd" });
+    await row(page, "0:0").waitFor();
+    const { promise: held, resolve: hold } = Promise.withResolvers();
+    await page.route("**/records.read", hold, { times: 1 });
+    await search(page, "null");
+    await held;
+    await button(page, "Stop").click();
+    await expectText(page, "No record has matched so far");
+    await button(page, "Search further back").click();
+    await expectText(page, "1 found");
+  });
+
   test("markup stays text, numbers stay exact, and null, empty and binary look different", async () => {
     const page = await browser.open(running, { path: "topics/odd?record=0:0" });
     await expectText(panel(page), "9223372036854775807");

@@ -56,6 +56,8 @@ export class RecordFeed {
   }
 
   get canContinue(): boolean {
+    // The user has stopped the first read before it reported its extent.
+    if (this.#positions === null) return this.status === "stopped" && this.problem === null;
     return this.status !== "reading" && this.status !== "trimmed" && this.coverage.remaining.length > 0;
   }
 
@@ -70,7 +72,9 @@ export class RecordFeed {
   }
 
   continue(): void {
-    if (this.canContinue) void this.#read({ kind: "ranges", ranges: this.coverage.remaining }, PAGE_ROWS.next);
+    if (!this.canContinue) return;
+    if (this.#positions === null) this.load();
+    else void this.#read({ kind: "ranges", ranges: this.coverage.remaining }, PAGE_ROWS.next);
   }
 
   stop(): void {
