@@ -177,6 +177,12 @@ describe("in the browser", () => {
     await button(page, "Filter by this").click();
     await expectText(page, "in 3 partitions: 12 found");
     expect(await page.getByRole("searchbox", { name: "Filter" }).inputValue()).toBe('value.status == "failed"');
+    await page.getByRole("radio", { name: "Text" }).check();
+    await firstRow(page).click();
+    await button(panel(page), /^id:/).click();
+    await button(page, "Filter by this").click();
+    await expectText(page, "in 3 partitions: 1 found");
+    expect(await page.getByRole("radio", { name: "CEL" }).isChecked()).toBe(true);
     await search(page, "value.statsu == 1");
     await expectText(page, "field not found: statsu");
     await expectText(page, "No record matches");

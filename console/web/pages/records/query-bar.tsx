@@ -25,10 +25,10 @@ const QUARTER_HOUR_MS = 15 * 60_000;
 
 const change = (changes: Readonly<Record<string, string | null>>): void => setParameters(changes, { isStep: true });
 
-/** State that the user edits, and that follows the address when that changes. */
-function useDraft<T>(applied: T): [T, (draft: T) => void] {
+/** State that the user edits, and that follows the address when `applied` or `related` changes. */
+function useDraft<T>(applied: T, related?: unknown): [T, (draft: T) => void] {
   const [draft, setDraft] = useState(applied);
-  useLayoutEffect(() => setDraft(applied), [applied]);
+  useLayoutEffect(() => setDraft(applied), [applied, related]);
   return [draft, setDraft];
 }
 
@@ -145,7 +145,7 @@ export function QueryBar(props: { view: View; isLive: boolean; partitionCount: n
   const { view, isLive } = props;
   const applied = view.query.filter?.source ?? "";
   const [source, setSource] = useDraft(applied);
-  const [mode, setMode] = useDraft<"text" | "cel">(parameter("cel") === null ? "text" : "cel");
+  const [mode, setMode] = useDraft<"text" | "cel">(parameter("cel") === null ? "text" : "cel", applied);
   const search = (text: string): void => change({ q: text, cel: mode === "cel" ? "1" : null });
   const submit = (event: Event): void => {
     event.preventDefault();
