@@ -56,7 +56,7 @@ beforeAll(async () => {
   const compaction = { "cleanup.policy": "compact", "segment.bytes": "2048", "min.cleanable.dirty.ratio": "0.01" };
   const topics = {
     ...Object.fromEntries(
-      ["odd", "copies", "live", "avro", "ledger", "aging", "growing"].map((name) => [name, single]),
+      ["odd", "copies", "live", "avro", "ledger", "aging", "growing", "fields"].map((name) => [name, single]),
     ),
     orders: { partitions: 3, replicationFactor: 1 },
     large: { ...single, config: { "max.message.bytes": "60000000" } },
@@ -337,6 +337,22 @@ describe("in the browser", () => {
       expect(await firstRow(page).count()).toBe(0);
       await button(page, "Refresh").click();
     }
+  });
+
+  test("the panel offers no overlong filter, takes keys beside a selection, and keeps errors apart", async () => {
+    await site.write("fields", [{ value: "other" }, { value: JSON.stringify({ long: "x".repeat(2000) }) }]);
+    const page = await browser.open(running, { path: "topics/fields?record=0:1" });
+    await button(panel(page), /^long:/).focus();
+    await page.evaluate("getSelection().selectAllChildren(document.activeElement)");
+    await page.keyboard.press("Enter");
+    await button(page, "Add column").waitFor();
+    expect(await button(page, "Filter by this").count()).toBe(0);
+    await page.route("**/records.download", (route) => route.abort());
+    await button(page, "Download the value").click();
+    await expectText(panel(page), "does not respond");
+    await button(page, "Next record").click();
+    await expectText(panel(page), "other");
+    expect(await panel(page).getByText("does not respond").count()).toBe(0);
   });
 
   test("records are decoded and searched by their schemas, and a dead registry is named", async () => {

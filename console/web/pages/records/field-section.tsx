@@ -16,6 +16,7 @@ import { celString } from "./cel-text.ts";
 import { FieldPreview, Marked } from "./field-preview.tsx";
 import { type FieldActions, JsonView } from "./json-view.tsx";
 import { saveFile } from "./save-file.ts";
+import { positionText } from "./view.ts";
 
 type Form = "tree" | "text" | "hex";
 type Part = InputOf<"records.download">;
@@ -48,6 +49,17 @@ async function download(part: Part): Promise<void> {
   saveFile(`${part.topic}-${part.partition}-${part.offset}-${part.part}.bin`, pieces);
 }
 
+/** The panel keeps its sections for the next record, so a problem is returned only for the record that had it. */
+function useDownload(part: Part) {
+  const { run, isBusy, problem } = useAction();
+  const [startedFor, setStartedFor] = useState<string | null>(null);
+  const start = (): void => {
+    setStartedFor(positionText(part));
+    run(() => download(part));
+  };
+  return { start, isBusy, problem: startedFor === positionText(part) ? problem : null };
+}
+
 function FieldNotes({ field }: { field: FieldDetail }): VNode {
   const { schema, error, unusedSchemaId } = field;
   return (
@@ -78,7 +90,7 @@ export function FieldSection(props: { field: FieldDetail; part: Part; actions: F
   const forms: Form[] = [...(tree === null ? [] : ["tree" as const]), ...(isText ? ["text" as const] : []), "hex"];
   const [chosen, choose] = useState<Form | null>(null);
   const form = forms.find((one) => one === chosen) ?? forms[0]!;
-  const saving = useAction();
+  const saving = useDownload(part);
   const name = part.part === "key" ? "Key" : "Value";
   if (kind === "null" || kind === "empty") {
     return (
@@ -108,7 +120,7 @@ export function FieldSection(props: { field: FieldDetail; part: Part; actions: F
             icon={Download}
             label={`Download the ${part.part}`}
             isDisabled={saving.isBusy}
-            onClick={() => saving.run(() => download(part))}
+            onClick={saving.start}
           />
           {forms.length > 1 && (
             <Segmented
@@ -125,7 +137,7 @@ export function FieldSection(props: { field: FieldDetail; part: Part; actions: F
       {(isCut || !isWhole) && <Notice>{`Only the start is shown. Download all ${bytesText(sizeBytes)}.`}</Notice>}
       <div class="record-content" role="group" aria-label={name} tabIndex={0}>
         {form === "tree" && tree !== null ? (
-          <JsonView key={`${part.partition}:${part.offset}`} root={tree} part={part.part} actions={actions} />
+          <JsonView key={positionText(part)} root={tree} part={part.part} actions={actions} />
         ) : (
           <pre>
             <Marked text={shown} marked={form === "hex" ? null : actions.marked} />

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { printable } from "#base/printable.ts";
 import { counted, exact } from "../../../api/format.ts";
 import { type JsonNode, plainText } from "../../../api/json-tree.ts";
-import type { FieldPath } from "../../../api/records.ts";
+import { FILTER_LENGTH_MAX, type FieldPath } from "../../../api/records.ts";
 import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/code.tsx";
 import { celLiteral, celPath } from "./cel-text.ts";
@@ -39,8 +39,10 @@ function Leaf({ node, path, actions, selection: [selected, select] }: NodeProps)
   const isSelected = selected === name;
   const isScalar = node.kind !== "object" && node.kind !== "array";
   const text = node.kind === "string" ? JSON.stringify(plainText(node)) : node.source;
-  const toggle = (): void => {
-    if (getSelection()?.isCollapsed !== false) select(isSelected ? null : name);
+  const condition = isSelected && isScalar ? `${name} == ${celLiteral(node)}` : null;
+  const toggle = ({ detail: clickCount }: MouseEvent): void => {
+    // A drag that selects text ends with a click. A key press has no click count.
+    if (clickCount === 0 || getSelection()?.isCollapsed !== false) select(isSelected ? null : name);
   };
   return (
     <>
@@ -52,8 +54,8 @@ function Leaf({ node, path, actions, selection: [selected, select] }: NodeProps)
       </button>
       {isSelected && (
         <div class="row json-actions">
-          {isScalar && (
-            <Button icon={ListFilter} onClick={() => actions.onFilter(`${name} == ${celLiteral(node)}`)}>
+          {condition !== null && condition.length <= FILTER_LENGTH_MAX && (
+            <Button icon={ListFilter} onClick={() => actions.onFilter(condition)}>
               Filter by this
             </Button>
           )}
