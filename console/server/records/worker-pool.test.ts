@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from "@jest/globals";
+import { FakeRegistry, withSchemaId } from "../../../client/schemas/testing/fake-registry.ts";
 import type { RecordFilter } from "../../api/records.ts";
 import { storedBatch } from "./testing/stored-log.ts";
 import { WorkerPool } from "./worker-pool.ts";
@@ -6,11 +7,11 @@ import { WorkerPool } from "./worker-pool.ts";
 const pool = new WorkerPool(null);
 afterAll(() => pool.close());
 
-function scan(owner: object, filter: RecordFilter | null) {
-  const pieces = [{ partition: 2, batches: storedBatch(40, ["a"]), aborted: [] }];
+function scan(owner: object, filter: RecordFilter | null, { workers = pool, value = Buffer.from("a") } = {}) {
+  const pieces = [{ partition: 2, batches: storedBatch(40, [value]), aborted: [] }];
   const windows = [{ partition: 2, from: 40, to: 41, pieces, matchesMax: 10 }];
   const settings = { topic: "t", filter, isBackward: false, output: { columns: [] }, countsSurplus: false };
-  return pool.run({ kind: "scan", ...settings, windows }, { owner, signal: new AbortController().signal });
+  return workers.run({ kind: "scan", ...settings, windows }, { owner, signal: new AbortController().signal });
 }
 
 test("endless filters of one owner leave a worker for other owners, and end with the pool", async () => {
@@ -27,4 +28,20 @@ test("endless filters of one owner leave a worker for other owners, and end with
   pool.close();
   await Promise.all(stuck);
   expect(outcomes).toEqual(stuck.map(() => "the console is stopping"));
+});
+
+test("a job uses the registry's rotated credentials", async () => {
+  await using registry = await FakeRegistry.start();
+  const settings = { ...registry.settings, authorization: "Bearer old" };
+  const workers = new WorkerPool(settings);
+  const decodeWithNewSchema = async () => {
+    const value = withSchemaId(registry.add({ schema: '"int"' }), [2]);
+    const requests = registry.requests.length;
+    while (registry.requests.length === requests) await scan({}, null, { workers, value });
+  };
+  await decodeWithNewSchema();
+  settings.authorization = "Bearer new";
+  await decodeWithNewSchema();
+  workers.close();
+  expect(registry.requests.map(({ authorization }) => authorization)).toEqual(["Bearer old", "Bearer new"]);
 });

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { Worker } from "node:worker_threads";
 import type { RegistrySettings } from "../../../client/schemas/registry-settings.ts";
 import { ProblemError } from "../../api/problem.ts";
@@ -28,9 +29,13 @@ class Thread {
   #task: Task | null = null;
   /** Watches the current job, or ends the idle worker. */
   #timer: NodeJS.Timeout | undefined;
+  /** The worker's copy of the settings. */
+  readonly #registry: RegistrySettings | null;
+  #isRetired = false;
   hasEnded = false;
 
   constructor(registry: RegistrySettings | null, onFree: () => void) {
+    this.#registry = registry;
     this.#onFree = onFree;
     this.#worker = new Worker(new URL("./worker/main.ts", import.meta.url), {
       workerData: { registry, position: this.#position } satisfies WorkerSetup,
@@ -69,6 +74,13 @@ class Thread {
     }, WATCH_MS);
   }
 
+  /** Ends the worker after its current job, unless it has these settings. */
+  retireUnless(registry: RegistrySettings | null): void {
+    if (isDeepStrictEqual(registry, this.#registry)) return;
+    this.#isRetired = true;
+    if (this.#task === null) this.end(retired());
+  }
+
   /** Terminates the worker, and fails its job with `error`. */
   end(error: Error): void {
     if (this.hasEnded) return;
@@ -87,7 +99,8 @@ class Thread {
     this.#timer = setTimeout(() => this.end(new Error("the worker is idle")), IDLE_MS).unref();
     if ("problem" in reply) done.reject(new ProblemError(reply.problem));
     else done.resolve(reply.result);
-    this.#onFree();
+    if (this.#isRetired) this.end(retired());
+    else this.#onFree();
   }
 
   #overrun(limit: string): ProblemError {
@@ -116,6 +129,8 @@ export class WorkerPool {
 
   /** A job that has started runs to its end even if `signal` is aborted. @throws ProblemError */
   run<J extends Job>(job: J, { owner, signal }: { owner: object; signal: AbortSignal }): Promise<ResultOf<J>> {
+    const registry = this.#currentRegistry();
+    for (const thread of this.#threads) thread.retireUnless(registry);
     const done = Promise.withResolvers<unknown>();
     this.#waiting.set(owner, [...(this.#waiting.get(owner) ?? []), { job, owner, signal, done }]);
     this.#dispatch();
@@ -142,11 +157,17 @@ export class WorkerPool {
     }
   }
 
+  /** In a pod, the settings read their Secret on each access, so that credentials rotate without a restart. */
+  #currentRegistry(): RegistrySettings | null {
+    return this.#registry === null ? null : { ...this.#registry };
+  }
+
   #newThread(): Thread {
-    const thread = new Thread(this.#registry, () => this.#dispatch());
+    const thread = new Thread(this.#currentRegistry(), () => this.#dispatch());
     this.#threads.push(thread);
     return thread;
   }
 }
 
+const retired = (): Error => new Error("the registry's credentials have changed");
 const stopping = (): ProblemError => new ProblemError({ kind: "unavailable", message: "the console is stopping" });
