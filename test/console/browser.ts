@@ -7,6 +7,8 @@ import { chromiumPath } from "../../bench/systems/chromium.ts";
 import type { RunningConsole } from "../../console/server/console-server.ts";
 
 const WIDE = { width: 1440, height: 900 };
+/** The wide window at 200 % zoom. */
+const ZOOMED = { width: WIDE.width / 2, height: WIDE.height / 2 };
 const NARROW = { width: 390, height: 844 };
 /** Only a failure waits this long. */
 const WAIT_MS = 30_000;
@@ -105,8 +107,8 @@ async function axeFindings(page: Page, rules?: string[]): Promise<string[]> {
 }
 
 /**
- * Checks that axe has no findings in either theme, and that the page does not scroll sideways at a phone's width.
- * With CONSOLE_SHOTS=DIR, also writes `DIR/NAME-{light,dark}-{wide,narrow}.png`.
+ * Checks that axe has no findings in either theme, and that the page does not scroll sideways at a phone's width
+ * or at 200 % zoom. With CONSOLE_SHOTS=DIR, also writes `DIR/NAME-{light,dark}-{wide,narrow}.png`.
  */
 export async function inspect(page: Page, name: string): Promise<void> {
   const directory = process.env["CONSOLE_SHOTS"];
@@ -130,8 +132,12 @@ export async function inspect(page: Page, name: string): Promise<void> {
   await shoot("dark-narrow");
   await page.emulateMedia({ colorScheme: "light" });
   await shoot("light-narrow");
-  const widthPx = await page.evaluate<number>("document.documentElement.scrollWidth");
-  if (widthPx > NARROW.width) findings.push(`the page is ${widthPx} px wide in a window of ${NARROW.width} px`);
+  for (const size of [NARROW, ZOOMED]) {
+    await page.setViewportSize(size);
+    await painted();
+    const widthPx = await page.evaluate<number>("document.documentElement.scrollWidth");
+    if (widthPx > size.width) findings.push(`the page is ${widthPx} px wide in a window of ${size.width} px`);
+  }
   await page.setViewportSize(WIDE);
   if (findings.length > 0) throw new Error(`${name}:\n${findings.join("\n")}`);
 }
