@@ -12,6 +12,8 @@ function isHandOver({ leader, removing }: PartitionRow, after: PartitionRow): bo
 export function handOversLoseNothing(facts: Facts): Invariant {
   /** By partition: records by offset that were acked with acks=1 in its leader epoch of now. */
   const acked = new Map<PartitionFacts, Map<number, number>>();
+  /** By partition: the last leader epoch in which the leader reported that its replica has failed. */
+  const failedIn = new Map<PartitionFacts, number>();
 
   const check = ({ partition, before, after }: RowChange & { before: PartitionRow }): void => {
     const heir = partition.mirrors.get(after.leader);
@@ -34,11 +36,18 @@ export function handOversLoseNothing(facts: Facts): Invariant {
         if (leader?.idAt(baseOffset + place) === id) known.set(baseOffset + place, id);
       }
     },
+    brokerSaid(broker, message) {
+      if (message.type !== "replicaDamage" || message.failure === undefined) return;
+      const partition = facts.partition(message.topicId, message.partition);
+      // The commit that replaces a failed leader can also complete its removal, so the row looks like a hand-over.
+      if (partition.row?.leader === broker) failedIn.set(partition, partition.row.leaderEpoch);
+    },
     rowCommitted(change) {
       const { partition, before, after } = change;
       if (before === null || after.leaderEpoch === before.leaderEpoch) return;
       const isSettled = !facts.isUnsettled(partition, after.leader) && !partition.hasRetention;
-      if (isSettled && isHandOver(before, after)) check({ ...change, before });
+      const hasFailed = failedIn.get(partition) === before.leaderEpoch;
+      if (isSettled && !hasFailed && isHandOver(before, after)) check({ ...change, before });
       acked.delete(partition);
     },
   };
