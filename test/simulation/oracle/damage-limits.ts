@@ -86,7 +86,8 @@ export function discardsLastCopy(
   if (damage === undefined || partition.isDeleted) return false;
   if ((damage.firstMissingFrom(mirror.start) ?? Number.POSITIVE_INFINITY) > fromOffset) return false;
   const { broker, folder } = mirror;
-  const isTailDoubtful = damage.isTailDoubtful || partition.torn.has(broker) || facts.damagedBrokers.has(broker);
+  const isBrokerDoubtful = facts.damagedBrokers.has(broker) || facts.failedBrokers.has(broker);
+  const isTailDoubtful = damage.isTailDoubtful || partition.torn.has(broker) || isBrokerDoubtful;
   if (!isTailDoubtful && !damage.wasLeftIncomplete) return false;
   // Recovery has stored that the replica is incomplete, and the registration will report it.
   if (folder.entries.has(DAMAGE_NAME) && partition.members.includes(broker)) facts.unsettled.add(broker);
