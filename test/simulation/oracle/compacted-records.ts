@@ -133,10 +133,20 @@ function nextOfKey(
   partition: PartitionFacts,
   { mirror, key, offset }: { mirror: ReplicaMirror; key: string; offset: number },
 ): number | undefined {
-  for (const record of everWritten(partition, mirror, offset + 1)) {
-    if (facts.contents.record(record.id)?.key === key && counts(partition, record)) return record.offset;
+  const isNext = (record: WrittenRecord): boolean =>
+    facts.contents.record(record.id)?.key === key && counts(partition, record);
+  return (everWritten(partition, mirror, offset + 1).find(isNext) ?? destroyedEnd(partition, mirror).find(isNext))
+    ?.offset;
+}
+
+/** The records that a fault has destroyed at the end of a replica's log. A mirror lists only those between batches. */
+function* destroyedEnd(partition: PartitionFacts, { broker, end }: ReplicaMirror): Generator<WrittenRecord> {
+  for (let offset = end; ; offset++) {
+    const leaderEpoch = partition.damage.get(broker)?.epochOfMissing(offset);
+    if (leaderEpoch === undefined) return;
+    const id = partition.written.idAt(leaderEpoch, offset);
+    if (id !== undefined) yield { offset, leaderEpoch, id };
   }
-  return undefined;
 }
 
 /** What lies below was on all who must have it; what was lost, or given up, says nothing of that any more. */

@@ -85,6 +85,11 @@ export class DamagedRecords {
     return this.#records.get(offset)?.isMissing === true;
   }
 
+  /** The leader epoch of a missing record; undefined if the record is not missing. */
+  epochOfMissing(offset: number): number | undefined {
+    return this.isMissing(offset) ? this.#records.get(offset)?.batch.leaderEpoch : undefined;
+  }
+
   /** The first missing record at or above `offset`; null if there is none. */
   firstMissingFrom(offset: number): number | null {
     for (let at = offset; at < this.#end; at++) if (this.isMissing(at)) return at;
