@@ -29,4 +29,5 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 8507, isDense: true, story: "three failed reads of the checkpoints lost the last copy of a topic id" },
   { seed: 9094, isDense: true, story: "a flipped epoch was adopted after a power loss took the unsynced epochs" },
   { seed: 9123, isDense: true, story: "an older copy of the epochs made recovery truncate intact batches" },
+  { seed: 20039, isDense: true, story: "a lost first segment became the log start after an unverified checkpoint" },
 ];

@@ -1,11 +1,15 @@
 import { FIRST_OFFSET, lowerOffset, type Offset } from "#base/ids.ts";
 import type { PartitionLog } from "../partition-log.ts";
+import type { Checkpoint } from "../recovery/log-recovery.ts";
 import type { PartitionCheckpoint } from "./checkpoint-format.ts";
 
 /** What recovery is given. An unverified offset is dropped if nothing in the log could show that it is wrong. */
-export function checkpointForRecovery(stored: PartitionCheckpoint): PartitionCheckpoint {
+export function checkpointForRecovery(stored: PartitionCheckpoint): Checkpoint {
   if (stored.isVerified) return stored;
-  return { ...stored, logStart: hasImpossibleStart(stored) ? FIRST_OFFSET : stored.logStart, cleanedEnd: FIRST_OFFSET };
+  const logStart = hasImpossibleStart(stored) ? FIRST_OFFSET : stored.logStart;
+  // The topic id is known only if no older version has changed this partition's offsets.
+  const isStartVerified = stored.isStartConfirmed && stored.topicId !== null;
+  return { ...stored, logStart, cleanedEnd: FIRST_OFFSET, isStartVerified };
 }
 
 /** A replica hides only committed records, and stores a log start only after a flush. */

@@ -54,6 +54,8 @@ export interface Checkpoint {
    * that have to be checked against the log. Omitted: false.
    */
   readonly isVerified?: boolean;
+  /** The offsets are unverified, but a checkpoint with a checksum has the same log start. Omitted: false. */
+  readonly isStartVerified?: boolean;
 }
 
 export interface RecoveryOptions {
@@ -238,13 +240,20 @@ class LogRecovery {
     return start === null || (cut !== null && cut.cutAt < start && start <= cut.logStart) ? null : start;
   }
 
-  /** The log start is never inferred from missing files. */
-  async #restoreFirstSegment({ checkpoint, copy }: StoredEpochs): Promise<void> {
+  /** No record from this offset on was deleted, unless the leader epochs start later. Null if that is unknown. */
+  #expectedStart({ hasEpochsCopy }: { hasEpochsCopy: boolean }): Offset | null {
+    const { checkpoint, isNewerThanCheckpoint = false, isOfThisVersion = false } = this.#options;
     // A log start is checkpointed before records are deleted, so a log that is newer than the checkpoint has none.
     // Older versions do not keep that order, and write no copy of the epochs.
-    const { isNewerThanCheckpoint = false, isOfThisVersion = false } = this.#options;
-    const isNew = isNewerThanCheckpoint && (isOfThisVersion || copy !== null);
-    const start = isNew ? FIRST_OFFSET : this.#options.checkpoint?.isVerified === true ? this.#storedStart : null;
+    if (isNewerThanCheckpoint) return isOfThisVersion || hasEpochsCopy ? FIRST_OFFSET : null;
+    if (checkpoint?.isVerified === true || checkpoint?.isStartVerified === true) return this.#storedStart;
+    // Both copies of the checkpoint are damaged, so only the leader epochs say where the log began.
+    return isOfThisVersion && hasEpochsCopy ? FIRST_OFFSET : null;
+  }
+
+  /** The log start is never inferred from missing files. */
+  async #restoreFirstSegment({ checkpoint, copy }: StoredEpochs): Promise<void> {
+    const start = this.#expectedStart({ hasEpochsCopy: copy !== null });
     if (start === null || start >= this.#firstOffset) return;
     // A follower that restarts its log at its leader's log start first empties its epochs, and checkpoints later.
     const epochs = checkpoint ?? copy;
