@@ -31,7 +31,10 @@ export class FileMirror {
   readonly start: number;
   readonly batches: MirroredBatch[] = [];
   readonly ids: number[] = [];
-  /** A batch at or above this offset belongs to a later segment, and a misdirected write has copied it here. */
+  /**
+   * A batch at or above this offset belongs to a later segment. A misdirected write has copied it here, or recovery has
+   * ended this segment within a gap, and left the bytes after the gap for repair to remove.
+   */
   readonly endLimit: number;
   parsedBytes = 0;
   #seenChanges = -1;

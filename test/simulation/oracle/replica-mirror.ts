@@ -167,10 +167,10 @@ export class ReplicaMirror {
   #listFiles(): FileMirror[] {
     const files = [...this.folder.entries.values()].filter((node) => node instanceof FileNode);
     const segments = files.filter(({ name }) => isLog(name)).sort((a, b) => startOf(a) - startOf(b));
-    const hasMisplacedBatch = this.#damage()?.hasMisplacedBatch === true;
+    const isDamaged = this.#damage() !== null;
     let logs = segments.map((file, at) => {
       const next = segments[at + 1];
-      return this.#parse(file, hasMisplacedBatch && next !== undefined ? startOf(next) : undefined);
+      return this.#parse(file, isDamaged && next !== undefined ? startOf(next) : undefined);
     });
     for (const file of files.filter(({ name }) => isSwap(name))) {
       const swap = this.#parse(file);
