@@ -133,9 +133,9 @@ describe("a leader that has lost committed records", () => {
   });
 
   test.each([
-    ["resigns for a follower in the ELR", [2], ["resigned"], ALL],
-    ["has any other follower truncate", [], [], ["0:a@1"]],
-  ])("%s if the records are older than a lossy election", async (_, elr, expected, content) => {
+    ["in the ELR", [2]],
+    ["that is out of sync", []],
+  ])("resigns for a follower %s if the records are older than a lossy election", async (_, elr) => {
     await committed();
     for (const id of [2, 3]) await cluster.kill(id);
     setCheckpoint(2, 0);
@@ -143,7 +143,7 @@ describe("a leader that has lost committed records", () => {
     await cluster.commit({ elr: elr as BrokerId[], lossyEpoch: 2 as LeaderEpoch });
     await cluster.startBroker(2);
     await cluster.clock.advance(500);
-    expect([verdicts(), cluster.log(2).content]).toEqual([expected, content]);
+    expect([verdicts(), cluster.log(2).content]).toEqual([["resigned"], ALL]);
   });
 
   test("names the replicas that have followed it when it resigns", async () => {

@@ -8,7 +8,6 @@ import {
   type TopicId,
 } from "#base/ids.ts";
 import type { TruncateLog } from "#contract/log-conflict.ts";
-import type { PartitionRow } from "#contract/rows.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "../../storage/log-config.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
@@ -30,7 +29,6 @@ export interface FollowedPartition {
   readonly config: LogConfig;
   readonly producerLimit: ProducerGate;
   readonly highWatermark: Offset;
-  readonly row: PartitionRow;
   /** See completeness.ts. */
   completeFromEpoch: LeaderEpoch;
   /** The leader says what is committed, and where its log begins. */

@@ -12,7 +12,6 @@ import type { Logger } from "#base/logging.ts";
 import { covers } from "#base/offset-ranges.ts";
 import { DAMAGE_FEATURE } from "#contract/features.ts";
 import type { LogConflict } from "#contract/log-conflict.ts";
-import type { PartitionRow } from "#contract/rows.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { ControllerLink } from "../cluster-view.ts";
 import { isCompleteIn } from "../completeness.ts";
@@ -35,7 +34,6 @@ export interface GuardedPartition {
   readonly topic: string;
   readonly topicId: TopicId;
   readonly partition: PartitionIndex;
-  readonly row: PartitionRow;
   readonly log: PartitionLog;
   readonly start: Pick<ReplicaStart, "advance" | "save">;
   readonly highWatermark: Offset;
@@ -68,20 +66,15 @@ export class TruncationGuard {
    */
   mayTruncate(from: Offset, leader: LeaderClaim | undefined): boolean {
     if (leader === undefined || !this.#ports.controller.hasFeature(DAMAGE_FEATURE)) return true;
-    const { log, highWatermark, row, start, completeFromEpoch, topicId, partition } = this.#partition;
+    const { log, highWatermark, start, completeFromEpoch, topicId, partition } = this.#partition;
     const first = higherOffset(from, log.copyStart);
     if (first >= log.logEnd || from === this.#allowedFrom) return true;
     // Nothing readable is removed, and the leader epochs of a damaged end may be wrong.
     if (covers(log.damage.ranges, { from: first, to: log.logEnd })) return true;
     const [firstEpoch, lastEpoch] = [log.epochAt(first), epochBefore(log, log.logEnd)];
     const isCommitted = highWatermark > first;
-    if (!isCommitted) {
-      // An ISR or ELR member may hold records that survived the lossy election and were committed afterwards.
-      const isEligible = completeFromEpoch >= 0;
-      const isDiscarded = !isEligible && (row.lossyEpoch ?? -1) > lastEpoch;
-      // A follower that is behind the leader's log start could not hide the deleted records if it were elected.
-      if (isCompleteIn(firstEpoch, leader) || isDiscarded || highWatermark < leader.logStart) return true;
-    }
+    // A follower that is behind the leader's log start could not hide the deleted records if it were elected.
+    if (!isCommitted && (isCompleteIn(firstEpoch, leader) || highWatermark < leader.logStart)) return true;
     // The report may get this replica elected, and a restart must then find the records.
     if (log.writtenEnd < log.logEnd) return false;
     start.advance(lowerOffset(leader.logStart, from));
