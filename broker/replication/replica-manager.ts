@@ -23,6 +23,7 @@ import type {
   QueryLogEnds,
 } from "#contract/control.ts";
 import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
+import { awaitedReplicas } from "#contract/partition-damage.ts";
 import type { DeletionRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { LogConfig } from "../storage/log-config.ts";
@@ -573,10 +574,11 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       if (replica !== undefined && replica.damageReport.failure === undefined) {
         return [{ topicId, partition, ...logTailOf(replica) }];
       }
-      // A directory that cannot be opened may hold committed records, if this broker was in the ISR. Without a
-      // response, the controller repeats the query and elects no leader.
-      const mayHoldAll = this.cluster.partition(topicId, partition)?.lost.includes(this.me) === true;
-      return mayHoldAll ? [] : [{ topicId, partition, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET }];
+      // A directory that cannot be opened may hold committed records, so it counts like a broker that is down.
+      // Without a response, the controller neither elects a leader nor skips damaged offsets.
+      const row = this.cluster.partition(topicId, partition);
+      const isAwaited = row !== undefined && (row.leader < 0 ? awaitedReplicas(row) : row.replicas).includes(this.me);
+      return isAwaited ? [] : [{ topicId, partition, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET }];
     });
     return { type: "logEnds", query: query.query, ends };
   }

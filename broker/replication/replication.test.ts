@@ -496,21 +496,26 @@ describe("a hosted partition", () => {
     });
   });
 
-  test("reports no log end while a directory that may hold committed records cannot be opened", async () => {
+  test.each([
+    ["it was last in sync", { leader: -1, isr: [], lost: [2] }, false],
+    ["the last in-sync replica is incomplete", { leader: -1, isr: [], lost: [1], incomplete: [1] }, false],
+    ["the partition has a leader", { leader: 1, isr: [1] }, false],
+    ["log comparison does not wait for it", { leader: -1, isr: [], lost: [1] }, true],
+  ])("reports a directory that cannot be opened as empty only if it is not needed: %s", async (_, row, isEmpty) => {
     cluster = new TestCluster([1, 2], { minIsr: 1 });
     const store = cluster.stores.get(2)!;
     const open = store.open.bind(store);
     store.open = async () => {
       throw new TidemarkError("FILE_REFUSED", "not permitted");
     };
-    cluster.row = { ...cluster.row, leader: -1 as BrokerId, isr: [], lost: [2 as BrokerId] };
+    cluster.row = { ...cluster.row, ...(row as object) };
     await cluster.start();
     const { topicId, partition } = cluster.row;
     const ask = (): unknown => {
       cluster.manager(2).onDirective({ type: "queryLogEnds", query: 4, partitions: [{ topicId, partition }] });
       return cluster.said.at(-1)?.message;
     };
-    expect(ask()).toEqual({ type: "logEnds", query: 4, ends: [] });
+    expect(ask()).toMatchObject({ type: "logEnds", ends: isEmpty ? [{ logEnd: 0 }] : [] });
     store.open = open;
     await cluster.clock.advance(30_000);
     expect(ask()).toMatchObject({ ends: [{ topicId, partition, logEnd: 0 }] });

@@ -47,7 +47,8 @@ export async function skipDamaged(
   if (row === null) return NO_PARTITION;
   if (row.damaged === undefined)
     return rejected(kafkaErrors.INVALID_REQUEST, "No replica of the partition reports damage.");
-  const absent = row.replicas.find((broker) => !links.hasSession(broker) || ends.get(broker) === null);
+  const isSilent = (broker: BrokerId): boolean => ends.get(broker) === null && !hasFailed(row, broker);
+  const absent = row.replicas.find((broker) => !links.hasSession(broker) || isSilent(broker));
   if (absent !== undefined) {
     const problem = `Broker ${absent} is unavailable and may have an intact copy.`;
     return rejected(
