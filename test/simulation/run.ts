@@ -5,6 +5,7 @@ import { Faults } from "./faults.ts";
 import { classicGroups, newGroups, SimulatedGroups } from "./groups.ts";
 import { type Counters, Facts, type Loss, type Violation } from "./oracle/facts.ts";
 import { checkAtEnd, notHealed } from "./oracle/at-end.ts";
+import { CoordinatorCommits } from "./oracle/coordinator-commits.ts";
 import { WorkGoesOn } from "./oracle/invariant-18-work-goes-on.ts";
 import { Oracle } from "./oracle/oracle.ts";
 import { type DamageMode, planOf, type RunPlan } from "./plan.ts";
@@ -56,6 +57,7 @@ export class Run {
   readonly #facts: Facts;
   readonly #oracle: Oracle;
   readonly #cluster: SimulatedCluster;
+  readonly #coordinatorCommits: CoordinatorCommits;
   readonly #client: SimulatedClient;
   readonly #faults: Faults;
   readonly #topicChanges: TopicChanges;
@@ -82,6 +84,7 @@ export class Run {
     const network = new SimulatedNetwork(scheduler, random.split("network"));
     const world = { scheduler, network, oracle: this.#oracle, random: random.split("cluster") };
     this.#cluster = new SimulatedCluster(world, this.#plan.cluster);
+    this.#coordinatorCommits = new CoordinatorCommits(this.#facts, this.#cluster.brokers);
     const { trace } = options;
     if (trace !== null) {
       const say = (text: string): void => trace(`${(scheduler.nowUs / 1000).toFixed(3).padStart(10)} ${text}`);
@@ -163,6 +166,7 @@ export class Run {
   #until(isDone: () => boolean, goOn: () => boolean): void {
     while (!isDone() && goOn() && this.#scheduler.executed < EVENTS_MAX) {
       if (!this.#scheduler.step()) return;
+      this.#coordinatorCommits.poll();
     }
     if (this.#scheduler.executed >= EVENTS_MAX) this.#facts.fail(0, `over ${EVENTS_MAX} events: something spins`);
   }

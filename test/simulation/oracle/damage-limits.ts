@@ -107,7 +107,7 @@ export function discardsLastCopy(
 export function leadsWithOnlyCopyDamaged(facts: Facts, { partition, after }: RowChange): boolean {
   const ranges = after.damaged?.find(({ broker }) => broker === after.leader)?.ranges ?? [];
   if (ranges.length === 0 || after.isr.length > 1) return false;
-  // The oracle does not know which records a coordinator has committed.
+  // In an internal topic this would stop the coordinator, so the run fails.
   if (facts.nameOf(partition.topicId)?.startsWith("__") !== false) return false;
   const others = [...partition.mirrors.values()].filter(({ broker }) => broker !== after.leader);
   const isLast = (from: number): boolean =>
