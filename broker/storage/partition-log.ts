@@ -1,4 +1,5 @@
 import { StateFiles } from "./damage/state-files.ts";
+import { unlessFull } from "./files/unless-full.ts";
 import type { LogDamage } from "./damage/log-damage.ts";
 import { assert } from "#base/assert.ts";
 import {
@@ -83,7 +84,11 @@ export class PartitionLog {
       const fields = { folder: folder.path, offsets: describeRanges(ranges), foundBy: "recovery" };
       options.logger.error("replica has damaged records", fields);
     }
-    if (mustSync(options.config) && log.recoveryPoint < log.logEnd) await log.flush();
+    if (log.recoveryPoint < log.logEnd) {
+      if (mustSync(options.config)) await log.flush();
+      // The next write would save the epochs too, but an idle log would depend on one unsynced file until then.
+      else if (loaded.areEpochsDirty) await unlessFull(log.#core.persistence.saveEpochs());
+    }
     return { log, recovery: loaded.recovery };
   }
 

@@ -75,6 +75,18 @@ test("an older copy with a truncated epoch costs no batch of the epoch that repl
   expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 2], damaged: [] });
 });
 
+test("recovery saves an epoch that the last process did not, so that damage to the copy costs no batch", async () => {
+  const fixture = await logOf([0, 0]);
+  const older = contentOf(fixture, EPOCHS_NAME);
+  await append(fixture, [2]);
+  fixture.disk.crash({ losesPageCache: false });
+  await putFile(fixture.disk, EPOCHS_NAME, older);
+  await recover(fixture, { hasPageCache: true });
+  fixture.disk.crash({ losesPageCache: false });
+  fixture.disk.corrupt(`${FOLDER}/${COPY}`, 0);
+  expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 2], damaged: [] });
+});
+
 test("with flush.messages=1 the first batch of an epoch survives a power loss once it is acknowledged", async () => {
   const fixture = await logOf([0], { flushMessages: 1 });
   // Other logs keep the background save waiting.
