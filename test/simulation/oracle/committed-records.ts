@@ -98,6 +98,7 @@ export function checkMember(facts: Facts, partition: PartitionFacts, broker: num
 /** Forgets what nobody kept: from `offset` on nothing is committed any more. */
 export function excuse(facts: Facts, partition: PartitionFacts, offset: number): void {
   const gone = partition.committed.slice(offset);
+  partition.emptiedCount++;
   for (const mirror of partition.mirrors.values()) {
     partition.deletedBeforeLoss = Math.max(partition.deletedBeforeLoss, expectedFrom(partition, mirror));
   }

@@ -43,7 +43,6 @@ export function excuseUndetectableLoss(
   const lostFrom = undetectableLoss(partition, after);
   if (lostFrom === null) return;
   facts.counters.undetectableLosses++;
-  partition.emptiedCount++;
   excuse(facts, partition, lostFrom);
   tell?.(partition, lostFrom);
 }
