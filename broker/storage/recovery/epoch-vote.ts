@@ -61,7 +61,7 @@ export function voteOnEpochs(stretches: readonly Stretch[], evidence: EpochEvide
     if (epoch === null || epoch < epochs.latest) continue;
     const verdict = judge({ ...stretch, epoch }, evidence, {
       previous: epochs.latest,
-      next: () => stretches.find((one, at) => at > index && one.epoch !== null && one.epoch >= epochs.latest)?.epoch,
+      next: () => stretches.find((one, at) => at > index && one.epoch !== null && one.epoch >= epochs.latest),
     });
     if (verdict === "wrong" || (verdict === "doubtful" && rules.wasDamaged(stretch))) continue;
     if (keptCount < index) {
@@ -84,14 +84,16 @@ export function voteOnEpochs(stretches: readonly Stretch[], evidence: EpochEvide
 function judge(
   { epoch, from, to, batches }: Stretch & { epoch: LeaderEpoch },
   { recorded, other, isChecked, recordedEnd, reliableFrom }: EpochEvidence,
-  neighbours: { previous: LeaderEpoch; next(): LeaderEpoch | null | undefined },
+  neighbours: { previous: LeaderEpoch; next(): Stretch | undefined },
 ): "right" | "doubtful" | "wrong" {
-  // Damage does not change two batches in the same way.
-  if (batches > 1 || recorded?.epochAt(from) === epoch) return "right";
+  if (recorded?.epochAt(from) === epoch) return "right";
+  const { epoch: next = null, batches: nextBatches = 0 } = neighbours.next() ?? {};
+  // Damage rarely changes two batches in the same way. If the epoch falls after them, it has: the record decides.
+  const isContradicted = nextBatches > 1 && next !== null && next < epoch && next === recorded?.epochAt(from);
+  if (batches > 1) return isContradicted ? "wrong" : "right";
   // A file that is out of date continues the previous epoch, so it can only confirm the start of an epoch.
   if (epoch !== neighbours.previous && other?.epochAt(from) === epoch) return "right";
   if (from >= reliableFrom) return "wrong";
-  const next = neighbours.next() ?? null;
   // An epoch begins at the same offset in every log, so a record of the next batch's epoch is not out of date.
   if (isChecked && next !== null && next !== epoch && recorded?.epochAt(from) === next) return "wrong";
   // Damage to an unchecked record would hardly move the start of the epoch by exactly one batch.

@@ -56,6 +56,13 @@ test.each([
   expect(await recover(fixture)).toEqual({ epochs: epochs.slice(0, batch), damaged: [] });
 });
 
+test("the same flipped epoch in two adjacent batches is not adopted, and costs no later batch", async () => {
+  const fixture = await logOf([0, 0, 0, 0, 0]);
+  fixture.disk.crash({ losesPageCache: false });
+  for (const batch of [1, 2]) flipEpoch(fixture, batch);
+  expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 0, 0, 0], damaged: [1] });
+});
+
 test.each([[[2]], [[2, 4]]])("an older copy of the epochs costs no batch of the epochs %j", async (later) => {
   const fixture = await logOf([0, 0]);
   const older = contentOf(fixture, COPY);
