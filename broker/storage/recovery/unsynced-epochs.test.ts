@@ -56,6 +56,13 @@ test.each([
   expect(await recover(fixture)).toEqual({ epochs: epochs.slice(0, batch), damaged: [] });
 });
 
+test("the same flipped epoch in two adjacent batches is not adopted, and costs no later batch", async () => {
+  const fixture = await logOf([0, 0, 0, 0, 0]);
+  fixture.disk.crash({ losesPageCache: false });
+  for (const batch of [1, 2]) flipEpoch(fixture, batch);
+  expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 0, 0, 0], damaged: [1] });
+});
+
 test.each([[[2]], [[2, 4]]])("an older copy of the epochs costs no batch of the epochs %j", async (later) => {
   const fixture = await logOf([0, 0]);
   const older = contentOf(fixture, COPY);
@@ -72,6 +79,18 @@ test("an older copy with a truncated epoch costs no batch of the epoch that repl
   await append(fixture, [2]);
   fixture.disk.crash({ losesPageCache: false });
   await putFile(fixture.disk, COPY, older);
+  expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 2], damaged: [] });
+});
+
+test("recovery saves an epoch that the last process did not, so that damage to the copy costs no batch", async () => {
+  const fixture = await logOf([0, 0]);
+  const older = contentOf(fixture, EPOCHS_NAME);
+  await append(fixture, [2]);
+  fixture.disk.crash({ losesPageCache: false });
+  await putFile(fixture.disk, EPOCHS_NAME, older);
+  await recover(fixture, { hasPageCache: true });
+  fixture.disk.crash({ losesPageCache: false });
+  fixture.disk.corrupt(`${FOLDER}/${COPY}`, 0);
   expect(await recover(fixture, { hasPageCache: true })).toEqual({ epochs: [0, 0, 2], damaged: [] });
 });
 

@@ -43,7 +43,6 @@ export function excuseUndetectableLoss(
   const lostFrom = undetectableLoss(partition, after);
   if (lostFrom === null) return;
   facts.counters.undetectableLosses++;
-  partition.emptiedCount++;
   excuse(facts, partition, lostFrom);
   tell?.(partition, lostFrom);
 }
@@ -86,7 +85,8 @@ export function discardsLastCopy(
   if (damage === undefined || partition.isDeleted) return false;
   if ((damage.firstMissingFrom(mirror.start) ?? Number.POSITIVE_INFINITY) > fromOffset) return false;
   const { broker, folder } = mirror;
-  const isTailDoubtful = damage.isTailDoubtful || partition.torn.has(broker) || facts.damagedBrokers.has(broker);
+  const isBrokerDoubtful = facts.damagedBrokers.has(broker) || facts.failedBrokers.has(broker);
+  const isTailDoubtful = damage.isTailDoubtful || partition.torn.has(broker) || isBrokerDoubtful;
   if (!isTailDoubtful && !damage.wasLeftIncomplete) return false;
   // Recovery has stored that the replica is incomplete, and the registration will report it.
   if (folder.entries.has(DAMAGE_NAME) && partition.members.includes(broker)) facts.unsettled.add(broker);
@@ -106,7 +106,7 @@ export function discardsLastCopy(
 export function leadsWithOnlyCopyDamaged(facts: Facts, { partition, after }: RowChange): boolean {
   const ranges = after.damaged?.find(({ broker }) => broker === after.leader)?.ranges ?? [];
   if (ranges.length === 0 || after.isr.length > 1) return false;
-  // The oracle does not know which records a coordinator has committed.
+  // In an internal topic this would stop the coordinator, so the run fails.
   if (facts.nameOf(partition.topicId)?.startsWith("__") !== false) return false;
   const others = [...partition.mirrors.values()].filter(({ broker }) => broker !== after.leader);
   const isLast = (from: number): boolean =>
