@@ -28,7 +28,10 @@ export class DamagedRecords {
   hasMisplacedBatch = false;
   /** The replica has had a failed write or fsync, after which recovery does not trust the unsynced records. */
   isTailDoubtful = false;
-  /** The previous process found the replica possibly incomplete, and ended before it could report that. */
+  /**
+   * The previous process found the replica possibly incomplete and ended before it could report that, or it ended in a
+   * write directly after a gap.
+   */
   wasLeftIncomplete = false;
   /** The log started here when it was damaged. An older copy starts earlier. */
   logStart = 0;

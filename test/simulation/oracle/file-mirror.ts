@@ -1,5 +1,5 @@
 import { baseOffsetOf, batchEnd, hasValidCrc, MAGIC_V2, magicOf } from "../../../broker/wire/records/record-batch.ts";
-import type { FileNode } from "../world/disk-nodes.ts";
+import { type FileNode, PAGE_BYTES } from "../world/disk-nodes.ts";
 import { type DamagedRecords, headerOf } from "./damaged-records.ts";
 import type { NamesOf } from "./record-names.ts";
 import { type MirroredBatch, mirroredBatch } from "./mirrored-batch.ts";
@@ -52,6 +52,16 @@ export class FileMirror {
   /** The file has not changed since it was parsed. */
   get isCurrent(): boolean {
     return this.#seenChanges === this.file.changeCount;
+  }
+
+  /**
+   * The batches after a gap end within their page, at bytes that are no batch. A page of another partition's batches
+   * looks the same, so recovery cannot keep them.
+   */
+  get isTornAfterGap(): boolean {
+    const resumed = this.batches[this.batches.findLastIndex(({ isIntact }) => !isIntact) + 1];
+    if (resumed === undefined || resumed === this.batches[0] || this.parsedBytes >= this.file.sizeBytes) return false;
+    return this.parsedBytes <= resumed.at - (resumed.at % PAGE_BYTES) + PAGE_BYTES;
   }
 
   parse(namesOf: NamesOf, damage: DamagedRecords | null): void {
