@@ -100,9 +100,7 @@ export function notRepaired(partition: PartitionFacts, row: PartitionRow): strin
 /** A broker that knows of a failed fsync rewrites or discards the dropped pages: a later fsync does not write them. */
 export function checkNoDroppedPages(facts: Facts, partition: PartitionFacts): void {
   for (const mirror of partition.mirrors.values()) {
-    const file = filesOf(mirror).find(({ name, dropped, isDropKnown }) => {
-      return isLog(name) && dropped.length > 0 && isDropKnown;
-    });
+    const file = filesOf(mirror).find((one) => isLog(one.name) && one.isDropKnown && one.lacksDropped);
     if (file === undefined) continue;
     const what = `bytes of ${file.name} that a failed fsync dropped exist only in the page cache`;
     facts.fail(10, `${partition.name} on broker ${mirror.broker}: ${what}`);

@@ -83,6 +83,15 @@ export class FileNode {
     );
   }
 
+  /** The platter lacks some of the dropped bytes. A dropped write may have repeated what the platter had already. */
+  get lacksDropped(): boolean {
+    const platter = this.#platter.subarray(0, this.#platterBytes);
+    const { content } = this;
+    return this.dropped.some(
+      ({ from, to }) => Buffer.compare(content.subarray(from, to), platter.subarray(from, to)) !== 0,
+    );
+  }
+
   isReadable(from: number, to: number): boolean {
     return this.#unreadable.length === 0 || !touches(this.#unreadable, { from, to: Math.min(to, this.sizeBytes) });
   }
