@@ -35,6 +35,8 @@ export class DamagedRecords {
   wasLeftIncomplete = false;
   /** The log started here when it was damaged. An older copy starts earlier. */
   logStart = 0;
+  /** The log end that the replica has reported to the current log comparison. It may not have noticed damage below. */
+  comparedEnd = 0;
   /** The highest leader epoch of a destroyed record. */
   lastEpoch = -1;
   /** The process that was running during a fault may serve damaged record bytes (ADR 20) until this time. */

@@ -22,47 +22,6 @@ import type { GoneRecord, ReplicaMirror } from "./replica-mirror.ts";
  * anything. In a compacted topic the last record of each key counts, on each replica: see compacted-records.ts.
  */
 export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused"]): Invariant {
-  const checkElected = ({ partition, before, after }: RowChange): void => {
-    if (before === null || after.leader < 0 || after.leaderEpoch === before.leaderEpoch) return;
-    const isAlone = after.isr.length === 1 && after.elr.length === 0 && after.lost.length === 0;
-    const isUnclean = facts.allowsUnclean(partition.topicId) && isAlone;
-    const elected = partition.mirrors.get(after.leader);
-    // Also a member may be elected uncleanly: one that lost its page cache left the ISR in the very same commit.
-    const wasMember = before.isr.includes(after.leader) || before.elr.includes(after.leader);
-    if (isUnclean || !wasMember) endWhereRecovered(partition, after.leader);
-    if (!isUnclean && !wasMember) inheritLostEnd(partition, { before, after });
-    const offset = firstLacking(facts, partition, after.leader);
-    if (wasMember && (!isUnclean || offset === null)) return;
-    if (isUnclean) facts.counters.uncleanElections++;
-    // What one elected from outside brings is the log from now on, also what an unclean election had given up.
-    if (isUnclean || partition.unclean !== null) {
-      partition.unclean = { epoch: after.leaderEpoch, broker: after.leader, from: elected?.end ?? 0 };
-    }
-    if (offset === null) return;
-    if (isUnclean) return lose(offset);
-    const keeper = keeperOf(facts, partition, { before, elected, from: offset });
-    if (keeper !== null) {
-      const isAwaited = [...after.elr, ...after.lost].includes(keeper.broker);
-      // The leader lost power after it had reported its log end. Nothing is excused: the next election is checked.
-      if (facts.unsettled.has(after.leader) && isAwaited) return;
-      facts.fail(
-        1,
-        `${partition.name} elected ${after.leader}, which lacks offset ${keeper.offset}; ${keeper.broker} kept it`,
-      );
-    } else if (facts.counters.powerLosses === 0) {
-      facts.fail(1, `${partition.name} lost offset ${offset} although the power never went`);
-    } else if (elected?.idAt(offset) === GONE) {
-      facts.fail(
-        1,
-        `${partition.name} elected ${after.leader}, which compacted offset ${offset} and lost what took its place`,
-      );
-    } else lose(offset);
-
-    function lose(from: number): void {
-      excuse(facts, partition, from);
-      tellExcused?.(partition, from);
-    }
-  };
   return {
     acked(partition, ack) {
       if (ack.acks !== -1 || ack.baseOffset < 0 || facts.isVolatile(partition.topicId)) return;
@@ -71,9 +30,17 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
         commit(facts, partition, { offset: ack.baseOffset + place, id, isAcked: true });
       }
     },
+    brokerSaid(broker, message) {
+      for (const { topicId, partition, logEnd } of message.type === "logEnds" ? message.ends : []) {
+        const known = facts.partition(topicId, partition);
+        const damage = known.damage.get(broker);
+        if (damage !== undefined && known.row?.leader === -1) damage.comparedEnd = logEnd;
+      }
+    },
     rowCommitted(change) {
       endOverwritten(change.partition);
-      checkElected(change);
+      checkElected(facts, change, tellExcused);
+      if (change.after.leader >= 0) for (const damage of change.partition.damage.values()) damage.comparedEnd = 0;
       excuseUndetectableLoss(facts, change, tellExcused);
       checkMembers(facts, change.partition);
       if (leadsWithOnlyCopyDamaged(facts, change)) facts.leaveFaultModel();
@@ -89,12 +56,54 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
   };
 }
 
+function checkElected(facts: Facts, { partition, before, after }: RowChange, tellExcused: Invariant["excused"]): void {
+  if (before === null || after.leader < 0 || after.leaderEpoch === before.leaderEpoch) return;
+  const isAlone = after.isr.length === 1 && after.elr.length === 0 && after.lost.length === 0;
+  const isUnclean = facts.allowsUnclean(partition.topicId) && isAlone;
+  const elected = partition.mirrors.get(after.leader);
+  // Also a member may be elected uncleanly: one that lost its page cache left the ISR in the very same commit.
+  const wasMember = before.isr.includes(after.leader) || before.elr.includes(after.leader);
+  if (isUnclean || !wasMember) endWhereRecovered(partition, after.leader);
+  if (!isUnclean && !wasMember) inheritLostEnd(partition, { before, after });
+  const offset = firstLacking(facts, partition, after.leader);
+  if (wasMember && (!isUnclean || offset === null)) return;
+  if (isUnclean) facts.counters.uncleanElections++;
+  // What one elected from outside brings is the log from now on, also what an unclean election had given up.
+  if (isUnclean || partition.unclean !== null) {
+    partition.unclean = { epoch: after.leaderEpoch, broker: after.leader, from: elected?.end ?? 0 };
+  }
+  if (offset === null) return;
+  if (isUnclean) return lose(offset);
+  const keeper = keeperOf(facts, partition, { before, elected, from: offset });
+  if (keeper !== null) {
+    const isAwaited = [...after.elr, ...after.lost].includes(keeper.broker);
+    // The leader lost power after it had reported its log end. Nothing is excused: the next election is checked.
+    if (facts.unsettled.has(after.leader) && isAwaited) return;
+    facts.fail(
+      1,
+      `${partition.name} elected ${after.leader}, which lacks offset ${keeper.offset}; ${keeper.broker} kept it`,
+    );
+  } else if (facts.counters.powerLosses === 0) {
+    facts.fail(1, `${partition.name} lost offset ${offset} although the power never went`);
+  } else if (elected?.idAt(offset) === GONE) {
+    facts.fail(
+      1,
+      `${partition.name} elected ${after.leader}, which compacted offset ${offset} and lost what took its place`,
+    );
+  } else lose(offset);
+
+  function lose(from: number): void {
+    excuse(facts, partition, from);
+    tellExcused?.(partition, from);
+  }
+}
+
 /** A replica that restarted after the end of its log was destroyed leads with the log that it has recovered. */
 function endWhereRecovered(partition: PartitionFacts, broker: number): void {
   const damage = partition.damage.get(broker);
   if (damage?.hasRecovered !== true) return;
   const reported = partition.row?.damaged?.find((one) => one.broker === broker)?.ranges.at(-1)?.to ?? 0;
-  damage.endAt(Math.max(partition.mirrors.get(broker)?.end ?? 0, reported));
+  damage.endAt(Math.max(partition.mirrors.get(broker)?.end ?? 0, reported, damage.comparedEnd));
 }
 
 /** A last known member that has a committed record which the elected replica lacks. */
