@@ -32,4 +32,5 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 20039, isDense: true, story: "a lost first segment became the log start after an unverified checkpoint" },
   { seed: 20753, isDense: true, story: "an idle log kept an out-of-date epoch checkpoint after its recovery" },
   { seed: 21615, isDense: true, story: "the same flipped epoch in two adjacent batches was adopted" },
+  { seed: 21658, isDense: true, story: "recovery accepted a flipped base offset in a last batch after a gap" },
 ];

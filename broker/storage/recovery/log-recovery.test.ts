@@ -109,6 +109,25 @@ describe("damage in the unflushed tail", () => {
     expect(stateOf(fixture)).toEqual({ end: 5, damaged: [[2, 3]], isIncomplete: false });
   });
 
+  test.each([
+    ["is dropped if its base offset is damaged", [6], 0, { end: 2, damaged: [], isIncomplete: true }],
+    ["is kept if the high watermark confirms it", [], 5, { end: 5, damaged: [[2, 4]], isIncomplete: false }],
+  ])("a last batch after two damaged batches %s", async (_, bytes, highWatermark, expected) => {
+    const fixture = await logOf(5);
+    flip(fixture, 2, RECORD_BYTE);
+    flip(fixture, 3, RECORD_BYTE);
+    for (const byte of bytes) flip(fixture, 4, byte);
+    await afterKill(fixture, verified(0, { highWatermark: offset(highWatermark) }));
+    expect(stateOf(fixture)).toEqual(expected);
+  });
+
+  test("a last batch is kept if the header of its damaged predecessor confirms it", async () => {
+    const fixture = await logOf(5);
+    flip(fixture, 3, RECORD_BYTE);
+    await afterKill(fixture);
+    expect(stateOf(fixture)).toEqual({ end: 5, damaged: [[3, 4]], isIncomplete: false });
+  });
+
   test("ends the log after a power loss, and the rest is kept aside", async () => {
     const fixture = await logOf(5);
     flip(fixture, 2, RECORD_BYTE);

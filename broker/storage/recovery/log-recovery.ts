@@ -306,7 +306,10 @@ class LogRecovery {
   async #recoverTail(evidence: Evidence): Promise<void> {
     const wasDamaged = (range: OffsetRange): boolean => covers(this.#storedDamaged, range);
     const canKeep = (range: OffsetRange): boolean => range.to <= this.#durableEnd || wasDamaged(range);
-    const scan = await this.#scan({ from: evidence.knownEnd, evidence, canKeep }, this.#trusted);
+    const ends = [this.#trusted, this.#options.checkpoint?.highWatermark, this.#flushedEnd];
+    const confirms = ({ from, to }: OffsetRange): boolean =>
+      ends.includes(to) || this.#storedDamaged.some((range) => range.to === from);
+    const scan = await this.#scan({ from: evidence.knownEnd, evidence, canKeep, confirms }, this.#trusted);
     const vote = voteOnEpochs(scan.stretches, evidence, { canKeep, wasDamaged });
     this.#epochs = vote.epochs;
     const cut = scan.stretches[vote.keptCount];
@@ -327,7 +330,7 @@ class LogRecovery {
     const settled = { known: this.#epochs, knownEnd: NO_END, recorded: null };
     const logEnd = isEndDamaged ? this.#trusted : end;
     const again = await this.#scan(
-      { from, evidence: settled, canKeep: () => true },
+      { from, evidence: settled, canKeep: () => true, confirms: () => true },
       lowerOffset(this.#trusted, logEnd),
     );
     this.#addDamaged(again.damaged);
@@ -338,7 +341,10 @@ class LogRecovery {
     this.#cutBytes += await truncateFile(this.#folder, lost.segment, lost.position);
   }
 
-  async #scan(options: Pick<ScanOptions, "from" | "evidence" | "canKeep">, snapshotEnd: Offset): Promise<ScanResult> {
+  async #scan(
+    options: Pick<ScanOptions, "from" | "evidence" | "canKeep" | "confirms">,
+    snapshotEnd: Offset,
+  ): Promise<ScanResult> {
     const { config, clock } = this.#options;
     await this.#loadProducers(snapshotEnd);
     const scan = await scanTail(this.#folder, this.#segments, {

@@ -6,9 +6,11 @@ import {
   BATCH_HEADER_BYTES,
   baseOffsetOf,
   hasValidCrc,
+  lastOffsetDeltaOf,
   lastOffsetOf,
   leaderEpochOf,
   newestTimestampOf,
+  recordsCountOf,
   sizeBytesOf,
 } from "../../wire/records/record-batch.ts";
 import { BATCH_BYTES_MAX } from "../read/batch-scan.ts";
@@ -36,6 +38,8 @@ export interface ScanOptions {
   readonly nowMs: number;
   /** Whether the log may continue after these unreadable offsets. */
   canKeep(range: OffsetRange): boolean;
+  /** Whether another file confirms the offsets of a last batch that follows a gap. */
+  confirms(batch: OffsetRange): boolean;
 }
 
 /** A stretch, and where it begins. */
@@ -160,7 +164,7 @@ class TailScan {
         const gap = await nextGap(retryingReads(file), { start: place, expected }, hooks);
         if (gap === null) return true;
         const range = { from: gap.start.offset, to: gap.end.offset };
-        const hasEnd = endOffset !== null || (range.to > range.from && !(await isTornWrite(file, gap)));
+        const hasEnd = endOffset !== null || (await this.#resumesAfter(file, gap));
         const isKept = hasEnd && this.#options.canKeep(range);
         const { position } = gap.start;
         if (isKept && range.to === range.from) surplusAt = position;
@@ -175,6 +179,20 @@ class TailScan {
     segment.writtenBytes = segment.sizeBytes;
     segment.syncedBytes = Math.min(start.position, segment.sizeBytes);
     return isComplete;
+  }
+
+  /** Whether the last segment has a batch after the gap, and the offsets of that batch can be trusted. */
+  async #resumesAfter(file: DiskFile, gap: Gap): Promise<boolean> {
+    const { start, end } = gap;
+    if (end.offset === start.offset) return false;
+    const damaged = await headerAt(file, start.position);
+    if (await isTornWrite(file, gap, damaged)) return false;
+    const count = end.offset - start.offset;
+    if (lastOffsetDeltaOf(damaged, 0) + 1 === count || recordsCountOf(damaged, 0) === count) return true;
+    // No CRC covers a base offset. The survey has compared it with that of the next batch, if there is one.
+    const next = await headerAt(file, end.position);
+    if (end.position + sizeBytesOf(next, 0) + BATCH_HEADER_BYTES <= file.sizeBytes) return true;
+    return this.#options.confirms({ from: end.offset, to: plusRecords(lastOffsetOf(next, 0), 1) });
   }
 
   #hooks(segment: Segment, feed: ProducerFeed): SurveyHooks {
@@ -200,20 +218,23 @@ class TailScan {
   }
 }
 
+async function headerAt(file: DiskFile, position: number): Promise<Uint8Array> {
+  const header = new Uint8Array(BATCH_HEADER_BYTES);
+  await zeroingUnreadable(retryingReads(file)).read(header, position);
+  return header;
+}
+
 /**
  * Whether a gap begins with a batch that the file is too short for, and not with a damaged length. What looks like the
  * next intact batch is then part of a record's value.
  */
-async function isTornWrite(file: DiskFile, { start, end }: Gap): Promise<boolean> {
-  const readable = zeroingUnreadable(retryingReads(file));
-  const header = new Uint8Array(BATCH_HEADER_BYTES);
-  await readable.read(header, start.position);
+async function isTornWrite(file: DiskFile, { start, end }: Gap, header: Uint8Array): Promise<boolean> {
   if (baseOffsetOf(header, 0) !== start.offset || start.position + sizeBytesOf(header, 0) <= file.sizeBytes)
     return false;
   const sizeBytes = end.position - start.position;
   if (sizeBytes < BATCH_HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX) return true;
   const batch = new Uint8Array(sizeBytes);
-  await readable.read(batch, start.position);
+  await zeroingUnreadable(retryingReads(file)).read(batch, start.position);
   new DataView(batch.buffer).setInt32(LENGTH_AT, sizeBytes - LENGTH_END);
   return !hasValidCrc(batch, 0);
 }
