@@ -367,20 +367,33 @@ describe("a partition directory", () => {
     expect([stored!.log.logStart, stored!.log.damage.ranges]).toEqual([0, [{ from: 0, to: 1 }]]);
   });
 
-  test.each([[[CANARY]], [["checkpoints", "checkpoints.crc"]]])(
-    "reports its lost first segment as damage although %j are lost too",
-    async (lost) => {
-      const directory = new Directory();
-      const { logs } = await directory.start();
-      const { log } = await logs.open(nameOf(0), { ...defaultLogConfig, segmentBytes: 100 });
-      for (const value of "abc") log.appendAsLeader(batchOf([value]), { leaderEpoch: leaderEpoch(0), nowMs: 0 });
-      await log.close();
-      await logs.checkpoint([{ ...nameOf(0), log, highWatermark: offset(3) }]);
-      for (const path of [...lost, "t-0/00000000000000000000.log"]) await directory.disk.remove(path);
-      const [stored] = (await directory.start()).stored;
-      expect([stored!.log.logStart, stored!.log.damage.ranges]).toEqual([0, [{ from: 0, to: 1 }]]);
-    },
-  );
+  /** Three segments of one record each, checkpointed by a process that then crashes. */
+  async function withSegments({ logStart }: { logStart: number }): Promise<Directory> {
+    const directory = new Directory();
+    const { logs } = await directory.start();
+    const { log } = await logs.open(nameOf(0), { ...defaultLogConfig, segmentBytes: 100, fileDeleteDelayMs: 0 });
+    for (const value of "abc") log.appendAsLeader(batchOf([value]), { leaderEpoch: leaderEpoch(0), nowMs: 0 });
+    log.advanceLogStart(offset(logStart));
+    await log.flush();
+    await logs.checkpoint([{ ...nameOf(0), log, highWatermark: offset(3) }]);
+    await log.removeSegmentsBelow(offset(logStart));
+    await log.close();
+    return directory;
+  }
+
+  test("reports its lost first segment as damage although an older version may have run", async () => {
+    const directory = await withSegments({ logStart: 0 });
+    for (const path of [CANARY, "t-0/00000000000000000000.log"]) await directory.disk.remove(path);
+    const [stored] = (await directory.start()).stored;
+    expect([stored!.log.logStart, stored!.log.damage.ranges]).toEqual([0, [{ from: 0, to: 1 }]]);
+  });
+
+  test("does not report deleted segments as damage if both checkpoints are lost", async () => {
+    const directory = await withSegments({ logStart: 2 });
+    for (const path of ["checkpoints", "checkpoints.crc"]) await directory.disk.remove(path);
+    const [stored] = (await directory.start()).stored;
+    expect([stored!.log.logStart, stored!.log.damage.ranges]).toEqual([2, []]);
+  });
 
   test("that is opened late and has lost records gets a lower high watermark before any append", async () => {
     const directory = await Directory.written();

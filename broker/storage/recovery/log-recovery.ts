@@ -246,9 +246,7 @@ class LogRecovery {
     // A log start is checkpointed before records are deleted, so a log that is newer than the checkpoint has none.
     // Older versions do not keep that order, and write no copy of the epochs.
     if (isNewerThanCheckpoint) return isOfThisVersion || hasEpochsCopy ? FIRST_OFFSET : null;
-    if (checkpoint?.isVerified === true || checkpoint?.isStartVerified === true) return this.#storedStart;
-    // Both copies of the checkpoint are damaged, so only the leader epochs say where the log began.
-    return isOfThisVersion && hasEpochsCopy ? FIRST_OFFSET : null;
+    return checkpoint?.isVerified === true || checkpoint?.isStartVerified === true ? this.#storedStart : null;
   }
 
   /** The log start is never inferred from missing files. */
