@@ -89,6 +89,18 @@ export class ReplicaMirror {
     return fileBytes !== this.batches.reduce((sum, batch) => sum + (batch.isIntact ? batch.sizeBytes : 0), 0);
   }
 
+  /**
+   * See `FileMirror.isTornAfterGap`. Below the recovery point, recovery adds these batches to the damaged range. A
+   * truncation within that range removes their bytes, and repair must then restore them like destroyed records.
+   */
+  rememberTornAfterGap(): void {
+    const last = this.files.at(-1);
+    if (last?.isTornAfterGap !== true) return;
+    for (const batch of last.batches.slice(last.batches.findLastIndex(({ isIntact }) => !isIntact) + 1)) {
+      this.#damage()?.add(batch, this.idsOf(batch), { isMissing: false });
+    }
+  }
+
   /** Which batch holds `offset`; the number of all when it lies behind them. */
   batchIndexOf(offset: number): number {
     return batchIndexOf(this.batches, offset);

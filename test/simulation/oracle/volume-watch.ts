@@ -78,6 +78,7 @@ export class VolumeWatch implements VolumeListener {
       if (mirror === null) continue;
       mirror.rebuild();
       this.#compareDamage(mirror, mirror.start);
+      mirror.rememberTornAfterGap();
       const old = [...before.values()].find((one) => one.folder === node);
       if (old !== undefined && old.end > mirror.end) this.#events.changed(mirror, mirror.end, true);
       if (mirror.end > mirror.start) this.#events.grew(mirror, mirror.start);
