@@ -194,6 +194,18 @@ describe("a member", () => {
     expect(one.ask({ memberEpoch: 9 }).errorCode).toBe(kafkaErrors.FENCED_MEMBER_EPOCH);
   });
 
+  test("gets an assignment that changed within its epoch until it reports the partitions", () => {
+    const scene = new Scene();
+    const [one, two] = [scene.member("one"), scene.member("two")];
+    scene.settle(one);
+    for (const member of [two, one, one]) member.beat();
+    const { memberEpoch, assignment } = two.ask({ owned: null });
+    expect([memberEpoch, assignment?.size]).toEqual([two.epoch, 1]);
+    expect(two.ask({ owned: null }).assignment).toEqual(assignment);
+    two.beat();
+    expect([two.ask().assignment, two.ask({ owned: null }).assignment]).toEqual([null, null]);
+  });
+
   test("must send all required fields when it joins", () => {
     const scene = new Scene();
     const member = scene.member("one");

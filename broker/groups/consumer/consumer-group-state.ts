@@ -75,6 +75,11 @@ export class ConsumerGroup {
   readonly #waits = new CompactMap<string, Waits>();
   /** Deadlines that may have changed since `#firstEndMs` was computed. */
   readonly #changedWaits = new Set<Waits>();
+  /**
+   * Assignments that changed within a member epoch, and that the member has not reported yet. The response may have
+   * gone to a delayed heartbeat that the member no longer waits for, so every response repeats them.
+   */
+  readonly #unconfirmed = new WeakSet<CurrentAssignment>();
   /** A lower bound of all deadlines except those in `#changedWaits`. */
   #firstEndMs = NEVER;
   #changes: ConsumerGroupChange[] = [];
@@ -167,8 +172,10 @@ export class ConsumerGroup {
     const heartbeatIntervalMs = Math.ceil(this.limits.heartbeatIntervalMs / (isWaiting ? WAITING_SPEEDUP : 1));
     // A member that is still in its previous epoch has missed a response, which may have had its assignment.
     const isBehind = memberEpoch !== before?.epoch;
-    const sendsAssignment =
-      memberEpoch === JOINS || isBehind || isFullHeartbeat(request) || !isSame(before?.assigned, after.assigned);
+    const wasUnconfirmed = before !== undefined && this.#unconfirmed.delete(before);
+    const isNews = !isSame(before?.assigned, after.assigned) || (wasUnconfirmed && !isOwner(owned, after));
+    if (isNews && after.epoch === before?.epoch) this.#unconfirmed.add(after);
+    const sendsAssignment = memberEpoch === JOINS || isBehind || isFullHeartbeat(request) || isNews;
     return answerOf({
       memberEpoch: after.epoch,
       assignment: sendsAssignment ? after.assigned : null,
@@ -565,6 +572,9 @@ function hasSame(before: readonly string[], topics: readonly string[]): boolean 
   const named = new Set(topics);
   return named.size === before.length && before.every((topic) => named.has(topic));
 }
+
+const isOwner = (owned: Partitions | null, { assigned }: CurrentAssignment): boolean =>
+  owned !== null && isSame(owned, assigned);
 
 const isSame = (before: Partitions | HeldPartitions | undefined, after: Partitions | HeldPartitions): boolean =>
   before === after ||
