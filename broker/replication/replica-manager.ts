@@ -45,8 +45,9 @@ import { Upkeep, type UpkeepOptions } from "./cleanup/upkeep.ts";
 
 const TICK_MS = 500;
 const COPY_PROGRESS_MS = 2000;
-/** A directory that could not be opened is retried after this time: an administrator may have repaired it. */
-const OPEN_AGAIN_MS = 30_000;
+/** The backoff for a directory that could not be opened: the error may pass, or an administrator may correct it. */
+const OPEN_AGAIN_MS_MIN = 1000;
+const OPEN_AGAIN_MS_MAX = 30_000;
 /** Directories that are created, closed or removed concurrently. Thousands at once would only use up memory. */
 const FOLDERS_AT_ONCE = 128;
 
@@ -92,7 +93,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly #folderTurns = new Semaphore(FOLDERS_AT_ONCE);
   readonly #beingOpened = new Map<string, StoredName>();
   /** Retry timers of the directories that could not be opened. */
-  readonly #retries = new Map<string, Timer>();
+  readonly #retries = new Map<string, { timer: Timer; delayMs: number }>();
   readonly #removals = new Map<TopicId, "running" | "done">();
   /** Partitions that this broker was removed from, and whose row does not reflect the deletion of its data yet. */
   readonly #removed = new Map<string, PartitionName>();
@@ -389,6 +390,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     if (row === undefined || this.#table.get(name.topicId, name.partition) !== undefined) return;
     const stored = await this.#openOrWait(name);
     if (stored === null) return;
+    this.#retries.get(partitionKey(name))?.timer.cancel();
+    this.#retries.delete(partitionKey(name));
     const replica = this.#add(stored);
     const newest = this.#wantedRow(name);
     if (newest !== undefined) return this.#applyRow(replica, newest);
@@ -410,12 +413,14 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       this.logger.error("cannot open a partition; retrying", { topic, partition, why: error.message });
       const key = partitionKey(name);
       // Every new row triggers a retry too.
-      this.#retries.get(key)?.cancel();
+      const last = this.#retries.get(key);
+      last?.timer.cancel();
       const again = (): void => {
-        this.#retries.delete(key);
-        if (this.#wantedRow(name) !== undefined) this.#openLater(name);
+        if (this.#wantedRow(name) === undefined) this.#retries.delete(key);
+        else this.#openLater(name);
       };
-      this.#retries.set(key, this.clock.after(OPEN_AGAIN_MS, again));
+      const delayMs = last === undefined ? OPEN_AGAIN_MS_MIN : Math.min(2 * last.delayMs, OPEN_AGAIN_MS_MAX);
+      this.#retries.set(key, { timer: this.clock.after(delayMs, again), delayMs });
       return null;
     }
   }
