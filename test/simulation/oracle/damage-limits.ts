@@ -87,7 +87,7 @@ export function discardsLastCopy(
   const { broker, folder } = mirror;
   const isBrokerDoubtful = facts.damagedBrokers.has(broker) || facts.failedBrokers.has(broker);
   const isTailDoubtful = damage.isTailDoubtful || partition.torn.has(broker) || isBrokerDoubtful;
-  if (!isTailDoubtful && !damage.wasLeftIncomplete) return false;
+  if (!isTailDoubtful && !damage.wasLeftIncomplete && !mirror.hadUnconfirmedEnd) return false;
   // Recovery has stored that the replica is incomplete, and the registration will report it.
   if (folder.entries.has(DAMAGE_NAME) && partition.members.includes(broker)) facts.unsettled.add(broker);
   if (!isTailDoubtful) return false;

@@ -43,6 +43,8 @@ export class ReplicaMirror {
   verifiedTo = 0;
   /** The end before the files were last read again. */
   endBefore = 0;
+  /** At that time one batch followed the last gap of the last segment, so no successor confirmed its base offset. */
+  hadUnconfirmedEnd = false;
   /** Another one after each change. */
   version = 0;
   /** The segment files that the batches were read from. */
@@ -125,6 +127,7 @@ export class ReplicaMirror {
   rebuild(): Rebuilt {
     const before = { start: this.start, ids: this.ids, batches: this.batches };
     this.endBefore = this.end;
+    this.hadUnconfirmedEnd = this.files.at(-1)?.batches.at(-2)?.isIntact === false;
     this.#readAll();
     if (this.start > this.endBefore) this.copiedFrom = this.start;
     const gone: GoneRecord[] = [];
