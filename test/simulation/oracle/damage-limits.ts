@@ -3,6 +3,7 @@ import { DAMAGE_NAME } from "../../../broker/storage/files/file-names.ts";
 import { excuse } from "./committed-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
+import { GONE } from "./record-names.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 
 /* The documented cases in which damage loses records although it left an intact copy when it happened. */
@@ -16,7 +17,8 @@ export function endOverwritten(partition: PartitionFacts): void {
 
 /**
  * An out-of-sync follower replaces a leader that has lost its log end, and has only some of the lost records. Like
- * that leader it cannot know of the rest, and may lack a record while an awaited replica has it.
+ * that leader it cannot know of the rest, and may lack a record while an awaited replica has it. It may have
+ * uncommitted records in their place.
  */
 export function inheritLostEnd(
   partition: PartitionFacts,
@@ -25,9 +27,11 @@ export function inheritLostEnd(
   const resigned = partition.damage.get(before.leader);
   if (resigned === undefined) return;
   const awaited = [...partition.members, ...after.lost];
-  for (let offset = partition.leaderEnd; offset < partition.committed.length; offset++) {
+  const elected = partition.mirrors.get(after.leader);
+  for (let offset = elected?.start ?? 0; offset < partition.committed.length; offset++) {
     const id = partition.committed[offset];
-    if (id === undefined || !(resigned.isMissing(offset) || resigned.overwritten.get(offset) === id)) continue;
+    if (id === undefined || elected?.idAt(offset) === id || elected?.idAt(offset) === GONE) continue;
+    if (!(resigned.isMissing(offset) || resigned.overwritten.get(offset) === id)) continue;
     if (!awaited.some((broker) => partition.mirrors.get(broker)?.idAt(offset) === id)) continue;
     const damage = partition.damageOf(after.leader);
     damage.overwritten.set(offset, id);
@@ -61,10 +65,14 @@ function undetectableLoss(partition: PartitionFacts, row: PartitionRow): number 
     ...[...damage.overwritten].flatMap(([offset, id]) => (partition.committed[offset] === id ? offset : [])),
   );
   if (from === Number.POSITIVE_INFINITY) return null;
-  const hasLonger = (broker: number): boolean => {
+  const epochOn = (broker: number): number | undefined => {
     const mirror = partition.mirrors.get(broker);
-    const epoch = mirror?.batches[mirror.batchIndexOf(from)]?.leaderEpoch;
-    return epoch !== undefined && epoch <= damage.lastEpoch;
+    return mirror?.batches[mirror.batchIndexOf(from)]?.leaderEpoch;
+  };
+  const hasLonger = (broker: number): boolean => {
+    const epoch = epochOn(broker);
+    // The leader's record in place of a lost one may be of an earlier epoch; see `inheritLostEnd`.
+    return epoch !== undefined && epoch <= damage.lastEpoch && epoch !== epochOn(row.leader);
   };
   if (row.isr.some((broker) => broker !== row.leader && hasLonger(broker))) return null;
   damage.endAt(end);
