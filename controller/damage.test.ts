@@ -174,17 +174,22 @@ test("a log conflict goes to the leader, and a loss is recorded before the follo
   expect(cluster.controller.status().uncleanElections).toBe(1);
 });
 
-test("a restarted member that has committed records in conflict has acknowledged no later epoch", async () => {
-  const cluster = await started();
+test.each([
+  ["a restarted member", true, false, 1],
+  ["a restarted member whose high watermark lags", false, false, 1],
+  ["an incomplete member", true, true, 1],
+  ["an incomplete member, but only if they are committed", false, true, -1],
+])("records in conflict rule out later commits for %s", async (_, isCommitted, isIncomplete, from) => {
+  const cluster = await started([1, 2, 3], { "min.insync.replicas": "2" });
+  if (isIncomplete) {
+    for (const broker of [2, 3]) await report(cluster, broker, { failure: "1.1" });
+    await report(cluster, 3, {});
+  }
   const { topicId, partition, leaderEpoch } = cluster.row();
   const epochs = { leaderEpoch, epochBefore: 0, firstEpoch: 0, lastEpoch: 0, completeFromEpoch: -1 };
-  for (const [isCommitted, completeFromEpoch] of [
-    [true, 1],
-    [false, -1],
-  ] as const) {
-    const conflict = { topicId, partition, from: 5, logStart: 0, isCommitted, ...epochs };
-    cluster.broker(3).say({ type: "logConflict", conflict });
-    await settle();
-    expect(cluster.broker(1).received.at(-1)).toMatchObject({ type: "checkConflict", conflict: { completeFromEpoch } });
-  }
+  const conflict = { topicId, partition, from: 5, logStart: 0, isCommitted, ...epochs };
+  cluster.broker(3).say({ type: "logConflict", conflict });
+  await settle();
+  const asked = cluster.broker(1).received.at(-1);
+  expect(asked).toMatchObject({ type: "checkConflict", conflict: { completeFromEpoch: from } });
 });

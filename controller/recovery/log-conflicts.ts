@@ -3,6 +3,7 @@ import type { Logger } from "#base/logging.ts";
 import type { CheckConflict, ConflictChecked, LogConflict, TruncateLog } from "#contract/log-conflict.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { EventResult } from "../machine/decision.ts";
+import { isIncomplete } from "../machine/elr.ts";
 import type { Event } from "../machine/events.ts";
 import { partitionOf, type State } from "../machine/state.ts";
 import type { SessionHolder } from "../sessions/session.ts";
@@ -33,7 +34,9 @@ function completeFromEpochOf(row: PartitionRow, follower: BrokerId, conflict: Lo
   const isEligible = row.isr.includes(follower) || row.elr.includes(follower);
   const reported = isEligible ? conflict.completeFromEpoch : NO_EPOCH;
   const isDiscarded = (row.lossyEpoch ?? -1) > conflict.lastEpoch;
-  if (!(isEligible || row.lost.includes(follower)) || !conflict.isCommitted || isDiscarded) return reported;
+  // An older copy of a directory may have uncommitted records that the follower has truncated since.
+  const mayBeStale = !conflict.isCommitted && isIncomplete(row, follower);
+  if (!(isEligible || row.lost.includes(follower)) || mayBeStale || isDiscarded) return reported;
   // Nothing was committed without this follower, and it would have truncated its records to acknowledge later ones.
   const next = (conflict.firstEpoch + 1) as LeaderEpoch;
   return reported >= 0 && reported < next ? reported : next;
