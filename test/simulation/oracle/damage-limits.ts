@@ -75,7 +75,8 @@ function undetectableLoss(partition: PartitionFacts, row: PartitionRow): number 
     return epoch !== undefined && epoch <= damage.lastEpoch && epoch !== epochOn(row.leader);
   };
   if (row.isr.some((broker) => broker !== row.leader && hasLonger(broker))) return null;
-  damage.endAt(end);
+  // The process still counts the records that were destroyed while it ran, although the files end before them.
+  damage.endAt(Math.max(end, from));
   return from;
 }
 
