@@ -8,8 +8,9 @@ export type Standing = "counts" | "nothing" | "open";
 /** Notes how the transactions have ended whose markers a replica has from `fromOffset` on. */
 export function noteOutcomes(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): void {
   for (let at = mirror.batchIndexOf(fromOffset); at < mirror.batches.length; at++) {
-    const { isCommit, producerId } = mirror.batches[at] as MirroredBatch;
-    if (isCommit === null) continue;
+    const marker = mirror.batches[at] as MirroredBatch;
+    const { isCommit, producerId } = marker;
+    if (isCommit === null || isReplaced(partition, marker)) continue;
     for (let before = at - 1; before >= 0; before--) {
       const batch = mirror.batches[before] as MirroredBatch;
       if (batch.producerId !== producerId) continue;
@@ -17,6 +18,14 @@ export function noteOutcomes(partition: PartitionFacts, mirror: ReplicaMirror, f
       if (batch.isTransactional) partition.outcomes.set(placeOf(batch), isCommit);
     }
   }
+}
+
+/** After a listed loss, a replica may still have a marker in whose place a later leader has committed a record. */
+function isReplaced(partition: PartitionFacts, { baseOffset, leaderEpoch }: MirroredBatch): boolean {
+  const id = partition.committed[baseOffset];
+  if (!partition.hasLost || id === undefined) return false;
+  const holder = [...partition.mirrors.values()].find((mirror) => mirror.idAt(baseOffset) === id);
+  return (holder?.batches[holder.batchIndexOf(baseOffset)]?.leaderEpoch ?? -1) > leaderEpoch;
 }
 
 /** Of the record that was written at `offset` in an epoch, in a compacted partition. */
