@@ -7,7 +7,7 @@ import { WorkerPool } from "./worker-pool.ts";
 const pool = new WorkerPool(null);
 afterAll(() => pool.close());
 
-function scan(owner: object, filter: RecordFilter | null, { workers = pool, value = Buffer.from("a") } = {}) {
+function scan(owner: object, filter: RecordFilter | null, { workers = pool, value = "a" as string | Buffer } = {}) {
   const pieces = [{ partition: 2, batches: storedBatch(40, [value]), aborted: [] }];
   const windows = [{ partition: 2, from: 40, to: 41, pieces, matchesMax: 10 }];
   const settings = { topic: "t", filter, isBackward: false, output: { columns: [] }, countsSurplus: false };
