@@ -121,6 +121,13 @@ describe("damage in the unflushed tail", () => {
     expect(stateOf(fixture)).toEqual(expected);
   });
 
+  test("a header that is overwritten from its length on is no torn write", async () => {
+    const fixture = await logOf(5);
+    for (let byte = 9; byte <= 21; byte++) flip(fixture, 1, byte);
+    await afterKill(fixture);
+    expect(stateOf(fixture)).toEqual({ end: 5, damaged: [[1, 2]], isIncomplete: false });
+  });
+
   test("a last batch is kept if the header of its damaged predecessor confirms it", async () => {
     const fixture = await logOf(5);
     flip(fixture, 3, RECORD_BYTE);

@@ -9,6 +9,8 @@ import {
   lastOffsetDeltaOf,
   lastOffsetOf,
   leaderEpochOf,
+  MAGIC_V2,
+  magicOf,
   newestTimestampOf,
   recordsCountOf,
   sizeBytesOf,
@@ -229,8 +231,9 @@ async function headerAt(file: DiskFile, position: number): Promise<Uint8Array> {
  * next intact batch is then part of a record's value.
  */
 async function isTornWrite(file: DiskFile, { start, end }: Gap, header: Uint8Array): Promise<boolean> {
-  if (baseOffsetOf(header, 0) !== start.offset || start.position + sizeBytesOf(header, 0) <= file.sizeBytes)
-    return false;
+  // A write that ends after the header has written it correctly. Damage can begin between base offset and length.
+  if (baseOffsetOf(header, 0) !== start.offset || magicOf(header, 0) !== MAGIC_V2) return false;
+  if (start.position + sizeBytesOf(header, 0) <= file.sizeBytes) return false;
   const sizeBytes = end.position - start.position;
   if (sizeBytes < BATCH_HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX) return true;
   const batch = new Uint8Array(sizeBytes);
