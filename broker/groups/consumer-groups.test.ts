@@ -162,6 +162,20 @@ describe("a group of KIP-848", () => {
     await life.settle(one);
     expect([one.partitions.length, one.owned.size]).toEqual([8, 2]);
   });
+
+  test("assigns partitions that were added while the log rejected appends", async () => {
+    const life = await ConsumerLife.begin();
+    const one = life.member("one");
+    await life.settle(one);
+    life.replica.refusal = kafkaErrors.NOT_ENOUGH_REPLICAS;
+    life.topics.set(TOPIC, 8);
+    life.partition.onTopicsChanged(new Set([TOPIC]));
+    await life.clock.advance(1500);
+    life.replica.refusal = 0;
+    await life.clock.advance(1500);
+    await life.settle(one);
+    expect(one.partitions).toHaveLength(8);
+  });
 });
 
 test("a member gives up a topic that it does not read any more before partitions are shared out anew", async () => {

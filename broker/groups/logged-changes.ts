@@ -39,6 +39,9 @@ export interface WrittenBefore {
 const RETRY_MS = 1000;
 const NOTHING: WrittenBefore = { records: [], onAppended: () => {}, onRefused: () => {} };
 
+/** For a change that no client retries: `onRefused` is called if the log rejects it. */
+export const ifRefused = (onRefused: () => void): WrittenBefore => ({ ...NOTHING, onRefused });
+
 /**
  * Writes the changes of a group. The group's state always matches the log, including uncommitted records: a change is
  * appended immediately, before anything else can change the group. So requests need not wait for each other. Only their

@@ -37,4 +37,5 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 21761, isDense: true, story: "a transient error at the opening of a log kept a partition offline for 30 s" },
   { seed: 23069, isDense: true, story: "a member with a lagging high watermark truncated committed records" },
   { seed: 23505, isDense: true, story: "damage that began in a length field was taken for a torn write" },
+  { seed: 23872, isDense: true, story: "a group ignored partitions that were added while its log was below min ISR" },
 ];

@@ -7,7 +7,7 @@ import { type JoinAnswer, joinRefusal, type SyncAnswer, syncRefusal } from "../c
 import { type AdmitsGrowth, GROUP_BYTES } from "../group-memory.ts";
 import { groupRecord } from "../group-records.ts";
 import type { GroupStore } from "../group-store.ts";
-import { LoggedChanges, type WrittenBefore } from "../logged-changes.ts";
+import { ifRefused, LoggedChanges, type WrittenBefore } from "../logged-changes.ts";
 import type { Commits, Committer, HostedGroup } from "../hosted-group.ts";
 import { ClassicMembers } from "./classic-members-state.ts";
 import type { ConsumerGroupChange } from "./group-changes.ts";
@@ -52,6 +52,8 @@ export class HostedConsumerGroup implements HostedGroup {
   #emptySinceMs: number | null;
   /** What it becomes once its records are in the log. */
   #turning: GroupMetadata | null = null;
+  /** The log has rejected the reaction to a change of topics. */
+  #isRefreshDue = false;
   #hasEnded = false;
 
   constructor(id: string, ports: HostedConsumerPorts) {
@@ -72,7 +74,10 @@ export class HostedConsumerGroup implements HostedGroup {
     this.#regexes = new RegexResolution({
       clock: ports.clock,
       topicNames: () => ports.cluster.topicNames(),
-      onResolved: (found) => this.inTurn(() => this.group.resolve(found, this.#nowMs())),
+      onResolved: (found) => {
+        const resolveAgain = ifRefused(() => this.#regexes.onTopicsChanged());
+        this.inTurn(() => this.group.resolve(found, this.#nowMs()), resolveAgain);
+      },
     });
   }
 
@@ -110,11 +115,12 @@ export class HostedConsumerGroup implements HostedGroup {
   }
 
   get nextDeadlineMs(): number {
-    return Math.max(this.group.nextDeadlineMs, this.#changes.retryAtMs);
+    return Math.max(this.#isRefreshDue ? 0 : this.group.nextDeadlineMs, this.#changes.retryAtMs);
   }
 
   /** Has time pass, in turn. */
   advance(): void {
+    if (this.#isRefreshDue) this.#refresh();
     this.inTurn(() => this.group.advance(this.#nowMs()));
   }
 
@@ -125,7 +131,9 @@ export class HostedConsumerGroup implements HostedGroup {
   }
 
   #refresh(): void {
-    this.inTurn(() => this.group.refresh(this.#nowMs()));
+    this.#isRefreshDue = false;
+    const refreshAgain = ifRefused(() => (this.#isRefreshDue = true));
+    this.inTurn(() => this.group.refresh(this.#nowMs()), refreshAgain);
   }
 
   /** A heartbeat comes, in turn. */
@@ -174,9 +182,9 @@ export class HostedConsumerGroup implements HostedGroup {
     this.change(() => this.group.remove([member]), reply);
   }
 
-  inTurn(act: () => void): void {
+  inTurn(act: () => void, before?: WrittenBefore): void {
     this.#ports.store.inTurn((errorCode) => {
-      if (errorCode === 0 && !this.#hasEnded) this.change(act, () => {});
+      if (errorCode === 0 && !this.#hasEnded) this.change(act, () => {}, before);
     });
   }
 

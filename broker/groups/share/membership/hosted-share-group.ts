@@ -5,7 +5,7 @@ import { FIRST_OFFSET, type LeaderEpoch, NO_EPOCH, NO_OFFSET, type Offset, type 
 import { type AdmitsGrowth, GROUP_BYTES } from "../../group-memory.ts";
 import type { GroupStore } from "../../group-store.ts";
 import type { HostedGroup } from "../../hosted-group.ts";
-import { LoggedChanges } from "../../logged-changes.ts";
+import { ifRefused, LoggedChanges, type WrittenBefore } from "../../logged-changes.ts";
 import { without, withDeleting } from "./kept-partitions.ts";
 import type { NamedPartitions, ShareGroupChange } from "./share-group-changes.ts";
 import { shareGroupRecord } from "./share-group-records.ts";
@@ -70,6 +70,8 @@ export class HostedShareGroup implements HostedGroup {
   /** Callbacks that wait for the deletion of a topic's state. */
   readonly #deletions = new CompactMap<TopicId, ((errorCode: number) => void)[]>();
   #asksAgainAtMs = NEVER;
+  /** The log has rejected the reaction to a change of topics. */
+  #isRefreshDue = false;
   #hasEnded = false;
 
   constructor(id: string, ports: HostedSharePorts) {
@@ -119,18 +121,22 @@ export class HostedShareGroup implements HostedGroup {
   }
 
   get nextDeadlineMs(): number {
-    return Math.min(Math.max(this.group.nextDeadlineMs, this.#changes.retryAtMs), this.#asksAgainAtMs);
+    const dueMs = this.#isRefreshDue ? 0 : this.group.nextDeadlineMs;
+    return Math.min(Math.max(dueMs, this.#changes.retryAtMs), this.#asksAgainAtMs);
   }
 
   /** Handles due deadlines, once the log accepts appends. */
   advance(): void {
     if (this.#nowMs() >= this.#asksAgainAtMs) this.#asksAgainAtMs = NEVER;
+    if (this.#isRefreshDue) this.refresh();
     this.#inTurn(() => this.group.advance(this.#nowMs()));
   }
 
   /** Topics have changed. */
   refresh(): void {
-    this.#inTurn(() => this.group.refresh(this.#nowMs()));
+    this.#isRefreshDue = false;
+    const refreshAgain = ifRefused(() => (this.#isRefreshDue = true));
+    this.#inTurn(() => this.group.refresh(this.#nowMs()), refreshAgain);
   }
 
   /** Topics may have been deleted. */
@@ -138,9 +144,9 @@ export class HostedShareGroup implements HostedGroup {
     this.#inTurn(() => this.group.forget(isGone));
   }
 
-  #inTurn(act: () => void): void {
+  #inTurn(act: () => void, before?: WrittenBefore): void {
     this.#ports.store.inTurn((errorCode) => {
-      if (errorCode === 0 && !this.#hasEnded) this.#change(act, () => {});
+      if (errorCode === 0 && !this.#hasEnded) this.#change(act, () => {}, before);
     });
   }
 
@@ -152,13 +158,14 @@ export class HostedShareGroup implements HostedGroup {
     );
   }
 
-  #change<T>(act: () => T, done: (errorCode: number, result: T) => void): void {
-    this.#changes.change(act, (errorCode, result) => {
+  #change<T>(act: () => T, done: (errorCode: number, result: T) => void, before?: WrittenBefore): void {
+    const onDone = (errorCode: number, result: T): void => {
       const { initializing, deleting } = this.group.kept;
       if (errorCode === 0) this.#askForStates();
       else if (initializing.size + deleting.size > 0) this.#askLater();
       done(errorCode, result);
-    });
+    };
+    this.#changes.change(act, onDone, before);
   }
 
   /**
