@@ -148,12 +148,21 @@ export class VolumeWatch implements VolumeListener {
 
   #rebuild(mirror: ReplicaMirror, isPowerLoss: boolean): void {
     const [startBefore, endBefore] = [mirror.start, mirror.end];
+    const [first] = mirror.files;
     const { same, gone } = mirror.rebuild();
+    if (first !== undefined && mirror.files[0]?.start !== first.start) this.#noteDeleted(mirror, first.end);
     if (mirror.start > startBefore && same === endBefore) this.#facts.counters.retired++;
     if (gone.length > 0) this.#events.cleaned(mirror, gone);
     this.#compareDamage(mirror, mirror.start);
     if (same < endBefore) this.#events.changed(mirror, same, isPowerLoss);
     if (same < mirror.end) this.#grew(mirror, same);
+  }
+
+  /** The broker has removed its first segment. If a fault has taken the next one, no file shows the new log start. */
+  #noteDeleted({ topicId, partition }: ReplicaMirror, end: number): void {
+    const { damage, goneTo } = this.#facts.partition(topicId, partition);
+    const own = damage.get(this.#broker);
+    if (own?.isMissing(end) === true && end <= goneTo) own.logStart = Math.max(own.logStart, end);
   }
 
   #grew(mirror: ReplicaMirror, fromOffset: number): void {
