@@ -130,8 +130,10 @@ function checkRemoved(
   what: { mirror: ReplicaMirror; gone: GoneRecord },
 ): void {
   const { offset, batch } = what.gone;
-  // Repair fills destroyed offsets below the log start with placeholders, also in a compacted log.
-  const isDeleted = partition.isMissing(what.mirror.broker, offset) && partition.isDeletedAt(offset);
+  // Repair fills destroyed offsets below the log start with placeholders, also in a compacted log. Before that, it
+  // resolves the transactions that are open at the gap, whose earlier records are below the log start too.
+  const gapAt = partition.damage.get(what.mirror.broker)?.firstMissingFrom(offset) ?? null;
+  const isDeleted = gapAt !== null && (gapAt === offset || batch.isTransactional) && partition.isDeletedAt(gapAt);
   if (partition.isCompacted && !isDeleted) {
     // A repair copies what another replica has compacted, and that replica was checked.
     const isCopied = partition.isMissing(what.mirror.broker, offset) && partition.goneIn[offset] !== undefined;
