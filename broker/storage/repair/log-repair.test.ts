@@ -275,6 +275,15 @@ test("a skip removes a transaction whose outcome no replica knows, and logs its 
   logged.mockRestore();
 });
 
+test("a lost marker below the log start is not logged as a loss of records", async () => {
+  const [one] = await withLostMarker({ isCommit: true });
+  const logged = jest.spyOn(one.log.repair.core.logger, "error");
+  one.log.advanceLogStart(offset(3));
+  await one.repairFrom([]);
+  expect([one.log.damage.ranges, logged.mock.calls]).toEqual([[], []]);
+  logged.mockRestore();
+});
+
 test.each([
   { isCommit: true, hasSkipped: false },
   { isCommit: true, hasSkipped: true },

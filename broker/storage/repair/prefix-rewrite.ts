@@ -95,7 +95,8 @@ async function rewritten(job: PrefixRewrite, batch: Uint8Array, { open, removed 
   const elsewhere = await outcomeElsewhere(job, range);
   if (elsewhere !== "unknown") return resolved(live, elsewhere);
   const offsets = { from: range.from, to: plusRecords(lastOffsetOf(batch, 0), 1) };
-  removed.set(producerId, withRange(removed.get(producerId) ?? [], offsets));
+  // Records below the log start are deleted already, so their removal is no loss.
+  if (offsets.to > job.log.ends.logStart) removed.set(producerId, withRange(removed.get(producerId) ?? [], offsets));
   return withoutRecords(live, 0);
 }
 
