@@ -15,13 +15,14 @@ const rowOf = (index: number, changed = {}) => ({
   ...changed,
 });
 
+const TOPICS = [{ topicId: TOPIC, name: "orders", config: { "flush.messages": "1" }, partitionCount: 2 }];
+
 /** A broker that leads two partitions with flush.messages=1. */
 async function leading(features: string[] | null = null) {
   const world = new PlayedController();
   world.features = features;
   const broker = await world.start();
-  const topics = [{ topicId: TOPIC, name: "orders", config: { "flush.messages": "1" }, partitionCount: 2 }];
-  await world.register({ ...EMPTY, topics, partitions: [rowOf(0), rowOf(1)] } as unknown as MetadataRows);
+  await world.register({ ...EMPTY, topics: TOPICS, partitions: [rowOf(0), rowOf(1)] } as unknown as MetadataRows);
   const replica = (index: number) => broker.gateway!.broker.replicas.get(TOPIC, index) as Replica;
   const produce = async (index: number): Promise<number | null> => {
     const result = replica(index).append(batchOf(["value"]), { acks: -1, nowMs: 0 });
@@ -107,6 +108,24 @@ describe("after a failed fsync", () => {
     await confirm();
     await world.clock.advance(10_000);
     expect(world.failures).toEqual([]);
+  });
+
+  test("a failure that was only reported makes the next process write the unsynced records again", async () => {
+    const { world, replica, reports, failSync } = await leading();
+    refuseMarker(world);
+    // The next start syncs the log. A rewrite from that recovery point would skip the pages of this batch.
+    replica(0).append(batchOf(["x".repeat(10_000)]), { acks: -1, nowMs: 0 });
+    await failSync();
+    const damaged = [{ broker: 1, ranges: [], failure: reports().at(-1)!.failure }];
+    world.disk.crash({ losesPageCache: false });
+    await world.start();
+    const steps: string[] = [];
+    world.disk.onStep = (step) => void steps.push(step);
+    const partitions = [rowOf(0, { leader: -1, isr: [], lost: [1], damaged }), rowOf(1)];
+    await world.register({ ...EMPTY, topics: TOPICS, partitions } as unknown as MetadataRows);
+    await world.clock.advance(500);
+    expect(steps).toContain("write orders-0/00000000000000000000.log 0");
+    expect(reports().at(-1)).toEqual({ type: "replicaDamage", topicId: TOPIC, partition: 0, ranges: [] });
   });
 
   test("the broker stops if its controller is of an earlier version", async () => {

@@ -1,6 +1,6 @@
 import type { Clock } from "#base/clock.ts";
 import { isRefusal, isTidemarkError, TidemarkError } from "#base/errors.ts";
-import { FIRST_OFFSET, type TopicId } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset, type TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { TimeSlices } from "#base/time-slices.ts";
 import type { Disk } from "#ports/disk.ts";
@@ -253,6 +253,7 @@ export class LogFolders implements LogStore {
 
   async reopen(name: StoredName, config: LogConfig, options: ReopenOptions = {}): Promise<StoredPartition | null> {
     const folder = folderOf(name.topic, name.partition);
+    if (options.syncedEnd !== undefined) this.#lowerRecoveryPoint(folder, options.syncedEnd);
     let stored: StoredPartition | null = null;
     try {
       stored = await this.#openOrReplace(name, { config, isCleanStart: false, hasFailed: true }, options);
@@ -268,6 +269,13 @@ export class LogFolders implements LogStore {
       this.#ports.logger.error("recovery of a failed replica failed; retrying", { folder, why: error.message });
       return null;
     }
+  }
+
+  #lowerRecoveryPoint(folder: string, syncedEnd: Offset): void {
+    const known = this.#folder.checkpointOf(folder);
+    if (known === null) return;
+    const recoveryPoint = lowerOffset(known.recoveryPoint, higherOffset(syncedEnd, known.logStart));
+    this.#folder.noteCheckpoint(folder, { ...known, recoveryPoint });
   }
 
   async remove(name: StoredName): Promise<void> {

@@ -28,6 +28,8 @@ export interface StoredName {
 export interface ReopenOptions {
   /** Another replica has every committed record: a directory that cannot be opened is replaced with an empty one. */
   readonly mayDiscard?: boolean;
+  /** The recovery point at the time of the failure, if a process that did not know of the failure may have moved it. */
+  readonly syncedEnd?: Offset | undefined;
 }
 
 /** Whether an intact leader has every committed record, and no election depends on the replica of `broker`. */

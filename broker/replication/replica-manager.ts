@@ -6,6 +6,7 @@ import {
   type BrokerEpoch,
   type BrokerId,
   type LeaderEpoch,
+  type Offset,
   type PartitionIndex,
   type TopicId,
   partitionKey,
@@ -293,12 +294,12 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
    * Recovers the log of a failed replica; see `FailedReplicas`. The failed replica stays in the table until it is
    * replaced, so that a deletion still finds its directory.
    */
-  reopen(failed: Replica): Promise<boolean> {
+  reopen(failed: Replica, syncedEnd?: Offset): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     this.#inFolder(failed, async () => {
       if (this.#isStopped || !this.#isHosted(failed)) return resolve(true);
-      const mayDiscard = isRedundant(this.#wantedRow(failed), this.me);
-      const stored = await this.#options.logs.reopen(failed, this.#options.logConfig(failed.topic), { mayDiscard });
+      const options = { mayDiscard: isRedundant(this.#wantedRow(failed), this.me), syncedEnd };
+      const stored = await this.#options.logs.reopen(failed, this.#options.logConfig(failed.topic), options);
       resolve(stored !== null);
       if (stored === null) return;
       if (this.#isStopped || !this.#isHosted(failed)) return await stored.log.close({ isDoomed: true });
@@ -315,6 +316,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   }
 
   #applyRow(replica: Replica, row: PartitionRow): void {
+    this.#failed.adopt(replica, row);
     replica.applyRow(row);
     this.#reports.compare(replica);
     this.#failed.onRow(replica);

@@ -1,9 +1,10 @@
 import type { Clock, Timer } from "#base/clock.ts";
-import { isTidemarkError } from "#base/errors.ts";
-import { type BrokerEpoch, type BrokerId, partitionKey } from "#base/ids.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { type BrokerEpoch, type BrokerId, type Offset, offset, partitionKey } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { DAMAGE_FEATURE } from "#contract/features.ts";
 import { damageOf } from "#contract/partition-damage.ts";
+import type { PartitionRow } from "#contract/rows.ts";
 import type { ClusterView, ControllerLink } from "../cluster-view.ts";
 import type { LogStore } from "../log-store.ts";
 import type { Replica } from "../replica.ts";
@@ -23,13 +24,15 @@ interface FailureHost {
   readonly controller: ControllerLink;
   brokerEpoch(): BrokerEpoch;
   /** Replaces the replica by one with a recovered log, unless it was removed. False if the log cannot be opened. */
-  reopen(replica: Replica): Promise<boolean>;
+  reopen(replica: Replica, syncedEnd?: Offset): Promise<boolean>;
   /** Stops the broker. */
   onStorageFailure(error: unknown): void;
 }
 
 interface Failure {
   readonly error: unknown;
+  /** Only for the failure of an earlier process; see `ReopenOptions`. */
+  readonly syncedEnd: Offset | undefined;
   /** Resolves when the log is closed and the attempt to store the failure has ended. */
   readonly settled: Promise<unknown>;
   /** The failure is recorded on disk, so that it survives a restart. */
@@ -43,6 +46,12 @@ interface Failure {
 const concernsOneReplica = (error: unknown): boolean =>
   isTidemarkError(error) && ["DISK_FAILED", "FILE_REFUSED", "LOG_CORRUPT"].includes(error.code);
 
+/** The id of a failure ends with the log's recovery point, for a later process that finds the id in the row. */
+function syncedEndOf(id: string): Offset | undefined {
+  const [, digits] = /@(\d{1,15})$/.exec(id) ?? [];
+  return digits === undefined ? undefined : offset(Number(digits));
+}
+
 /**
  * Replicas whose write or fsync failed. Each goes offline at once, and is recovered from its files only after the
  * controller has recorded that it may lack acknowledged records. The broker's other partitions continue.
@@ -53,6 +62,8 @@ export class FailedReplicas {
   readonly #failures = new Map<Replica, Failure>();
   /** Oldest first, so that a disk with thousands of failed replicas does not cause a scan for each. */
   readonly #backoffs = new Map<string, { delayMs: number; atMs: number }>();
+  /** By partition, the id of the last failure that this process knows of. The row still lists it after the reopen. */
+  readonly #lastIds = new Map<string, string>();
   #count = 0;
   #isStopped = false;
 
@@ -63,21 +74,40 @@ export class FailedReplicas {
 
   add(replica: Replica, error: unknown): void {
     if (this.#failures.has(replica)) return;
-    const { clock, logger } = this.#host;
     if (!this.#canReport || !concernsOneReplica(error)) return this.#host.onStorageFailure(error);
+    const id = `${this.#host.brokerEpoch()}.${++this.#count}@${replica.log.recoveryPoint}`;
+    this.#takeOffline(replica, { id, error });
+  }
+
+  /**
+   * Must see each row before the replica does. The row may list a failure that an earlier process could not store. This
+   * process has then recovered the log from a page cache that the disk may not match, and must recover it again.
+   */
+  adopt(replica: Replica, row: PartitionRow): void {
+    const { failure: id } = damageOf(row, this.#host.me);
+    if (id === undefined || this.#failures.has(replica) || this.#lastIds.get(partitionKey(replica)) === id) return;
+    const error = new TidemarkError("DISK_FAILED", "a write or fsync failed before the broker restarted");
+    this.#takeOffline(replica, { id, error, syncedEnd: syncedEndOf(id) });
+  }
+
+  #takeOffline(replica: Replica, cause: { id: string; error: unknown; syncedEnd?: Offset | undefined }): void {
+    const { id, error, syncedEnd } = cause;
+    const { clock, logger } = this.#host;
     const { topic, partition } = replica;
     logger.error("replica is offline after a storage error", { topic, partition, error: String(error) });
     const stored = this.#logs.markFailed(replica).then(() => (failure.isStored = true));
     const closed = Promise.withResolvers<void>();
     const failure: Failure = {
       error,
+      syncedEnd,
       settled: Promise.allSettled([stored, closed.promise]),
       isStored: false,
       isConfirmed: false,
       timer: clock.after(UNRECORDED_MS_MAX, () => this.#stopUnlessRecorded(failure)),
     };
     this.#failures.set(replica, failure);
-    closed.resolve(replica.fail({ id: `${this.#host.brokerEpoch()}.${++this.#count}`, error }));
+    this.#lastIds.set(partitionKey(replica), id);
+    closed.resolve(replica.fail({ id, error }));
   }
 
   /** A controller of an earlier version learns of a failed replica only if the broker stops. */
@@ -129,7 +159,7 @@ export class FailedReplicas {
 
   async #reopen(replica: Replica, failure: Failure): Promise<void> {
     await failure.settled;
-    if (!this.#isStopped && !(await this.#host.reopen(replica))) this.#reopenLater(replica, failure);
+    if (!this.#isStopped && !(await this.#host.reopen(replica, failure.syncedEnd))) this.#reopenLater(replica, failure);
   }
 
   /** Each failure costs the partition a leader epoch, so a disk that keeps failing is retried less and less often. */

@@ -9,7 +9,13 @@ import { type Decision, decided } from "../decision.ts";
 import { isIncomplete, settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { type Circumstances, elect, revised } from "../partition-election.ts";
-import { hasDiskDamage, leaderEpochAfterRestart, registrationCommits, remainderOf } from "../restart.ts";
+import {
+  hasDiskDamage,
+  leaderEpochAfterRestart,
+  mayMissFailure,
+  registrationCommits,
+  remainderOf,
+} from "../restart.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
 import { isTooOldFor } from "../transactions.ts";
 
@@ -96,8 +102,8 @@ function consequencesOf(state: State, known: BrokerRecord, registration: Registr
 }
 
 /**
- * A new process has recovered its logs, so a failure is over. Damaged ranges stay until the broker reports otherwise,
- * unless its disk is empty.
+ * A failure is over if the new process knew of it when it recovered the log. Otherwise the row tells the broker to
+ * recover the log again. Damaged ranges stay until the broker reports otherwise, unless its disk is empty.
  */
 function damageAfterRestart(
   row: PartitionRow,
@@ -105,8 +111,10 @@ function damageAfterRestart(
   registration: Registration,
 ): PartitionRow["damaged"] {
   if (row.damaged === undefined) return undefined;
+  if (remainderOf(known, registration, row) === "gone") return withDamage(row, known.id, INTACT);
+  if (mayMissFailure(registration, row)) return row.damaged;
   const { failure: _, ...ranges } = damageOf(row, known.id);
-  return withDamage(row, known.id, remainderOf(known, registration, row) === "gone" ? INTACT : ranges);
+  return withDamage(row, known.id, ranges);
 }
 
 function rowAfterRestart(
