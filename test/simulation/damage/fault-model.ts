@@ -61,9 +61,11 @@ export function isPartOf(image: Image, mirror: ReplicaMirror): boolean {
   for (const [name, content] of image) {
     if (isSwap(name)) return false;
     if (!isLog(name) || !(content instanceof Uint8Array)) continue;
-    for (const at of batchPositions(content)) {
+    if ([...batchPositions(content)].some((at) => validBatchAt(content, at) === null)) return false;
+    // A copy from before recovery may have valid batches after a torn write.
+    for (const at of batchCandidates(content, 0)) {
       const old = validBatchAt(content, at);
-      if (old === null) return false;
+      if (old === null) continue;
       const now = mirror.batches[mirror.batchIndexOf(old.baseOffset)];
       if (old.baseOffset >= mirror.start && (now === undefined || headerOf(now) !== headerOf(old))) return false;
     }
