@@ -29,8 +29,8 @@ export class DamagedRecords {
   /** The replica has had a failed write or fsync, after which recovery does not trust the unsynced records. */
   isTailDoubtful = false;
   /**
-   * The previous process found the replica possibly incomplete and ended before it could report that, or it ended in a
-   * write directly after a gap.
+   * The previous process found the replica possibly incomplete and ended before it could report that, or the log ends
+   * in a torn or damaged batch directly after a gap.
    */
   wasLeftIncomplete = false;
   /** The log started here when it was damaged. An older copy starts earlier. */

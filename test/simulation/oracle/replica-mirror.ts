@@ -97,9 +97,11 @@ export class ReplicaMirror {
    */
   rememberTornAfterGap(): void {
     const last = this.files.at(-1);
-    if (last?.isTornAfterGap !== true) return;
+    const damage = this.#damage();
+    if (damage === null || last?.isTornAfterGap !== true) return;
+    damage.wasLeftIncomplete = true;
     for (const batch of last.batches.slice(last.batches.findLastIndex(({ isIntact }) => !isIntact) + 1)) {
-      this.#damage()?.add(batch, this.idsOf(batch), { isMissing: false });
+      damage.add(batch, this.idsOf(batch), { isMissing: false });
     }
   }
 
