@@ -119,9 +119,24 @@ export function checkGone(facts: Facts, partition: PartitionFacts, what: { mirro
     partition.supersededBy.set(place, next);
     return;
   }
+  if (next === undefined && isFromPartialCopy(partition, { mirror, offset, place })) return;
   const follower = next === undefined ? "" : `; the next one, at ${next}, is not committed`;
   const lacks = `broker ${mirror.broker} has no more the record of key ${key} at offset ${offset}`;
   facts.fail(1, `${partition.name}: ${lacks}: ${fault}${follower}`);
+}
+
+/**
+ * A follower that is still copying a compacted log has removals without the records that caused them, and no
+ * `superseded-checkpoint` that says so. Repair passes such a removal on to another follower that is out of sync.
+ */
+function isFromPartialCopy(
+  partition: PartitionFacts,
+  { mirror, offset, place }: { mirror: ReplicaMirror; offset: number; place: string },
+): boolean {
+  const next = partition.supersededBy.get(place);
+  const gapAt = partition.damage.get(mirror.broker)?.firstMissingFrom(offset) ?? null;
+  if (next === undefined || gapAt === null || partition.members.includes(mirror.broker)) return false;
+  return partition.mirrors.values().some((one) => one !== mirror && one.idAt(offset) === GONE && one.end <= next);
 }
 
 /** Whether a record went before its `min.compaction.lag.ms`, by any clock. */
