@@ -35,7 +35,7 @@ export class DamagedRecords {
   wasLeftIncomplete = false;
   /** The log started here when it was damaged. An older copy starts earlier. */
   logStart = 0;
-  /** The log end that the replica has reported to the current log comparison. It may not have noticed damage below. */
+  /** The log end that the replica has claimed since the last election. It may not have noticed damage below it. */
   comparedEnd = 0;
   /** The highest leader epoch of a destroyed record. */
   lastEpoch = -1;

@@ -1,4 +1,5 @@
 import type { BrokerId } from "#base/ids.ts";
+import type { ToController } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { checkMember, checkMembers, commit, excuse, firstLacking } from "./committed-records.ts";
 import { checkGone, holds } from "./compacted-records.ts";
@@ -30,17 +31,13 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
         commit(facts, partition, { offset: ack.baseOffset + place, id, isAcked: true });
       }
     },
-    brokerSaid(broker, message) {
-      for (const { topicId, partition, logEnd } of message.type === "logEnds" ? message.ends : []) {
-        const known = facts.partition(topicId, partition);
-        const damage = known.damage.get(broker);
-        if (damage !== undefined && known.row?.leader === -1) damage.comparedEnd = logEnd;
-      }
-    },
+    brokerSaid: (broker, message) => noteComparedEnds(facts, broker, message),
     rowCommitted(change) {
       endOverwritten(change.partition);
       checkElected(facts, change, tellExcused);
-      if (change.after.leader >= 0) for (const damage of change.partition.damage.values()) damage.comparedEnd = 0;
+      if (change.after.leader >= 0 && change.after.leaderEpoch !== change.before?.leaderEpoch) {
+        for (const damage of change.partition.damage.values()) damage.comparedEnd = 0;
+      }
       excuseUndetectableLoss(facts, change, tellExcused);
       checkMembers(facts, change.partition);
       if (leadsWithOnlyCopyDamaged(facts, change)) facts.leaveFaultModel();
@@ -95,6 +92,20 @@ function checkElected(facts: Facts, { partition, before, after }: RowChange, tel
   function lose(from: number): void {
     excuse(facts, partition, from);
     tellExcused?.(partition, from);
+  }
+}
+
+/** Notes the log ends for which a replica may be elected. A follower with a conflict has the record at `from`. */
+function noteComparedEnds(facts: Facts, broker: number, message: ToController): void {
+  if (message.type === "logConflict") {
+    const { topicId, partition, from } = message.conflict;
+    const damage = facts.partition(topicId, partition).damage.get(broker);
+    if (damage !== undefined) damage.comparedEnd = from + 1;
+  }
+  for (const { topicId, partition, logEnd } of message.type === "logEnds" ? message.ends : []) {
+    const known = facts.partition(topicId, partition);
+    const damage = known.damage.get(broker);
+    if (damage !== undefined && known.row?.leader === -1) damage.comparedEnd = logEnd;
   }
 }
 
