@@ -1,5 +1,6 @@
 import type { PartitionRow } from "#contract/rows.ts";
-import { DAMAGE_NAME } from "../../../broker/storage/files/file-names.ts";
+import { CHECKED_SUFFIX, DAMAGE_NAME, EPOCHS_NAME } from "../../../broker/storage/files/file-names.ts";
+import { FileNode } from "../world/disk-nodes.ts";
 import { excuse } from "./committed-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
@@ -92,13 +93,15 @@ export function discardsLastCopy(
   const { mirror, fromOffset } = what;
   const damage = partition.damage.get(mirror.broker);
   if (damage === undefined || partition.isDeleted) return false;
-  if ((damage.firstMissingFrom(mirror.start) ?? Number.POSITIVE_INFINITY) > fromOffset) return false;
   const { broker, folder } = mirror;
+  // Recovery has stored that the replica is incomplete, and the registration will report it.
+  const isReported = folder.entries.has(DAMAGE_NAME) && partition.members.includes(broker);
+  if (isReported && isEpochUnconfirmed(mirror)) facts.unsettled.add(broker);
+  if ((damage.firstMissingFrom(mirror.start) ?? Number.POSITIVE_INFINITY) > fromOffset) return false;
   const isBrokerDoubtful = facts.damagedBrokers.has(broker) || facts.failedBrokers.has(broker);
   const isTailDoubtful = damage.isTailDoubtful || partition.torn.has(broker) || isBrokerDoubtful;
   if (!isTailDoubtful && !damage.wasLeftIncomplete && !mirror.hadUnconfirmedEnd) return false;
-  // Recovery has stored that the replica is incomplete, and the registration will report it.
-  if (folder.entries.has(DAMAGE_NAME) && partition.members.includes(broker)) facts.unsettled.add(broker);
+  if (isReported) facts.unsettled.add(broker);
   if (!isTailDoubtful) return false;
   const others = [...partition.mirrors.values()].filter((other) => other !== mirror);
   for (let offset = fromOffset; offset < mirror.endBefore; offset++) {
@@ -106,6 +109,18 @@ export function discardsLastCopy(
     if (!hasCopy && !damage.isMissing(offset)) return true;
   }
   return false;
+}
+
+/**
+ * The truncated batch was the only one of its epoch, a fault has damaged the copy of the epochs, and the background
+ * save had not reached the checkpoint. Nothing tells that batch from one with a damaged epoch.
+ */
+function isEpochUnconfirmed({ folder, batches, lastBefore, end }: ReplicaMirror): boolean {
+  if (lastBefore?.baseOffset !== end || lastBefore.leaderEpoch === batches.at(-1)?.leaderEpoch) return false;
+  const [checkpoint, copy] = [EPOCHS_NAME, EPOCHS_NAME + CHECKED_SUFFIX].map((name) => folder.entries.get(name));
+  const entry = `\n${lastBefore.leaderEpoch} ${end}\n`;
+  const isSaved = checkpoint instanceof FileNode && Buffer.from(checkpoint.content).includes(entry);
+  return !isSaved && copy instanceof FileNode && copy.isDamaged;
 }
 
 /**

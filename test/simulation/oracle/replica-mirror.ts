@@ -45,6 +45,8 @@ export class ReplicaMirror {
   endBefore = 0;
   /** At that time one batch followed the last gap of the last segment, so no successor confirmed its base offset. */
   hadUnconfirmedEnd = false;
+  /** The last batch at that time. */
+  lastBefore: MirroredBatch | undefined;
   /** Another one after each change. */
   version = 0;
   /** The segment files that the batches were read from. */
@@ -129,6 +131,7 @@ export class ReplicaMirror {
   rebuild(): Rebuilt {
     const before = { start: this.start, ids: this.ids, batches: this.batches };
     this.endBefore = this.end;
+    this.lastBefore = this.batches.at(-1);
     this.hadUnconfirmedEnd = this.files.at(-1)?.batches.at(-2)?.isIntact === false;
     this.#readAll();
     if (this.start > this.endBefore) this.copiedFrom = this.start;
