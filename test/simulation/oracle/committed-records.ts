@@ -103,6 +103,10 @@ export function excuse(facts: Facts, partition: PartitionFacts, offset: number):
     partition.deletedBeforeLoss = Math.max(partition.deletedBeforeLoss, expectedFrom(partition, mirror));
   }
   partition.committed.length = Math.min(partition.committed.length, offset);
+  // `offset` is the first lost record that is known. Unknown ones between the leader's log end and it are lost too.
+  while (partition.committed.length > partition.leaderEnd && partition.committed.at(-1) === undefined) {
+    partition.committed.pop();
+  }
   partition.acked.length = Math.min(partition.acked.length, offset);
   for (const mirror of partition.mirrors.values()) mirror.verifiedTo = Math.min(mirror.verifiedTo, offset);
   lose(facts, partition, { fromOffset: offset, count: gone.filter((id) => id !== undefined).length });
