@@ -1,5 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
+import type { Incarnation } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { FakeBroker, TestCluster } from "./testing/cluster.ts";
 
@@ -106,6 +107,17 @@ test("log comparison asks a replica again that failed after it had answered", as
   await report(cluster, 2, {});
   await cluster.pass(500);
   expect(cluster.row().leader).toBe(2);
+});
+
+test.each([
+  ["stays in the row", { predecessors: [] }, [{ broker: 1, ranges: [], failure: "a" }]],
+  ["ends if the new process is of an older version", {}, undefined],
+])("after a restart a failure %s", async (_, different, damaged) => {
+  const cluster = await started();
+  await report(cluster, 1, { failure: "a" });
+  cluster.broker(1).die();
+  await cluster.join(new FakeBroker(1, { incarnation: "next" as Incarnation, ...different }));
+  expect(cluster.row().damaged).toEqual(damaged);
 });
 
 describe("skipping damaged offsets", () => {

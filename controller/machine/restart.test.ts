@@ -2,7 +2,7 @@ import { expect, test } from "@jest/globals";
 import { brokerEpoch, type Incarnation } from "#base/ids.ts";
 import { ABILITIES } from "#contract/abilities.ts";
 import type { Registration } from "#contract/control.ts";
-import { mayMissFailure, type Remainder, remainderOf } from "./restart.ts";
+import { type Remainder, remainderOf } from "./restart.ts";
 import type { BrokerRecord } from "./state.ts";
 import { registrationOf } from "./testing/registration.ts";
 import { rowWith } from "./testing/rows.ts";
@@ -43,12 +43,4 @@ test("a process of an older version that was killed is judged by its mount id", 
   const judge = (mountId: string) =>
     remainderOf(ofOlderVersion, registrationOf(1, { predecessors: [{ incarnation: null }], mountId }), rowWith());
   expect([judge("1"), judge("2")]).toEqual(["whole", "notWhole"]);
-});
-
-test("a failure outlasts a restart unless the new process knows of it, or is of an older version", () => {
-  const row = rowWith();
-  const predecessors = cached(registered);
-  const damaged = [{ topicId: row.topicId, partition: row.partition }];
-  const starts = [{ predecessors }, { predecessors, damaged }, { predecessors, hasIoErrorMark: true }, {}];
-  expect(starts.map((start) => mayMissFailure(registrationOf(1, start), row))).toEqual([true, false, false, false]);
 });

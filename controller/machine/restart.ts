@@ -36,13 +36,6 @@ export function hasDiskDamage(record: BrokerRecord, registration: Registration, 
   return (isCleanStop || hasPageCache(record, registration)) && reportsDamage(registration, row);
 }
 
-/**
- * Whether a new process may not know of a failure that its predecessor reported but could not store. A broker of
- * version 0.1.0 could not end the failure, so it is not told.
- */
-export const mayMissFailure = (registration: Registration, row: PartitionRow): boolean =>
-  registration.predecessors !== undefined && !registration.hasIoErrorMark && !reportsDamage(registration, row);
-
 const reportsDamage = ({ damaged }: Registration, row: PartitionRow): boolean =>
   damaged.some(({ topicId, partition }) => topicId === row.topicId && partition === row.partition);
 

@@ -80,8 +80,8 @@ export class FailedReplicas {
   }
 
   /**
-   * Must see each row before the replica does. The row may list a failure that an earlier process could not store. This
-   * process has then recovered the log from a page cache that the disk may not match, and must recover it again.
+   * Must see each row before the replica does. The row may list the failure of an earlier process. If that process
+   * could not store it, this one has trusted a page cache that the disk may not match. So the log is recovered again.
    */
   adopt(replica: Replica, row: PartitionRow): void {
     const { failure: id } = damageOf(row, this.#host.me);

@@ -9,13 +9,7 @@ import { type Decision, decided } from "../decision.ts";
 import { isIncomplete, settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { type Circumstances, elect, revised } from "../partition-election.ts";
-import {
-  hasDiskDamage,
-  leaderEpochAfterRestart,
-  mayMissFailure,
-  registrationCommits,
-  remainderOf,
-} from "../restart.ts";
+import { hasDiskDamage, leaderEpochAfterRestart, registrationCommits, remainderOf } from "../restart.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
 import { isTooOldFor } from "../transactions.ts";
 
@@ -102,8 +96,8 @@ function consequencesOf(state: State, known: BrokerRecord, registration: Registr
 }
 
 /**
- * A failure is over if the new process knew of it when it recovered the log. Otherwise the row tells the broker to
- * recover the log again. Damaged ranges stay until the broker reports otherwise, unless its disk is empty.
+ * Damage stays until the broker reports otherwise, unless its disk is empty. That includes a failure, which the
+ * previous process may have been unable to store. A broker of version 0.1.0 reports nothing, so its failure ends here.
  */
 function damageAfterRestart(
   row: PartitionRow,
@@ -112,7 +106,7 @@ function damageAfterRestart(
 ): PartitionRow["damaged"] {
   if (row.damaged === undefined) return undefined;
   if (remainderOf(known, registration, row) === "gone") return withDamage(row, known.id, INTACT);
-  if (mayMissFailure(registration, row)) return row.damaged;
+  if (registration.predecessors !== undefined) return row.damaged;
   const { failure: _, ...ranges } = damageOf(row, known.id);
   return withDamage(row, known.id, ranges);
 }
