@@ -395,6 +395,18 @@ describe("a partition directory", () => {
     expect([stored!.log.logStart, stored!.log.damage.ranges]).toEqual([2, []]);
   });
 
+  test("counts as opened after a crash, although the last process with a clean stop could not open it", async () => {
+    const directory = await Directory.written();
+    directory.unreadable.add("t-1");
+    await (await directory.start()).stop();
+    directory.unreadable.clear();
+    await directory.start();
+    directory.disk.crash({ losesPageCache: false });
+    const options = { clusterId: "c1", brokerId: brokerId(1), host: HOST, path: "/data", random: seededRandom(0) };
+    const folder = await DataFolder.open({ disk: directory.disk.mount(), ...options });
+    expect(folder.wasOpened("t-1")).toBe(true);
+  });
+
   test("that is opened late and has lost records gets a lower high watermark before any append", async () => {
     const directory = await Directory.written();
     directory.unreadable.add("t-1");

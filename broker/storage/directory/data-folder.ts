@@ -210,8 +210,16 @@ export class DataFolder {
     await this.#disk.remove(CLOSED_LOGS_NAME);
     await this.#disk.syncFolder("");
     if (incarnation !== undefined) this.#noteProcess(incarnation);
+    this.#noteNotOpened();
     this.#checkpoints.isHeld = false;
     await (this.#isMetaCurrent ? this.#checkpoints.save() : this.#saveOwner());
+  }
+
+  /** After a crash too, the next process must know which logs this process had open. */
+  #noteNotOpened(): void {
+    const stored = this.#checkpoints.state.notOpened;
+    const isSame = stored.length === this.#notOpened.size && stored.every((folder) => this.#notOpened.has(folder));
+    if (!isSame) this.#checkpoints.update({ notOpened: [...this.#notOpened] });
   }
 
   #noteProcess(incarnation: Incarnation): void {
@@ -265,8 +273,7 @@ export class DataFolder {
   async markCleanStop(incarnation: Incarnation, logs: Iterable<SummarizedLog> = []): Promise<void> {
     const { state } = this.#checkpoints;
     if (lastIncarnationOf(state) !== incarnation) this.#noteProcess(incarnation);
-    if (state.notOpened.length + this.#notOpened.size > 0)
-      this.#checkpoints.update({ notOpened: [...this.#notOpened] });
+    this.#noteNotOpened();
     await this.#checkpoints.save();
     // Only older versions read this file.
     const notOpened = [...this.#notOpened].map((folder) => `${folder}\n`).join("");
@@ -392,6 +399,7 @@ export class DataFolder {
   /** Writes the checkpoints of the partitions named; what was last said of others stays. */
   async writeCheckpoints(checkpoints: Iterable<readonly [folder: string, PartitionCheckpoint]>): Promise<void> {
     for (const [folder, checkpoint] of checkpoints) this.#checkpoints.set(folder, checkpoint);
+    this.#noteNotOpened();
     await this.#checkpoints.save();
   }
 
