@@ -149,7 +149,8 @@ export class FaultModel {
     for (const batch of destroyed) damage.add(batch, mirror.idsOf(batch), { isMissing: true });
     if (fault.isRevert === true) return;
     // A fault that destroys nothing can still put another log's batches into a damaged range.
-    const genuine = new Set(mirror.batches.map(headerOf));
+    // A misdirected write can copy batches from beyond a torn write in another segment. Other replicas list them.
+    const genuine = new Set([...partition.mirrors.values()].flatMap(({ batches }) => batches.map(headerOf)));
     for (const { file, batches } of mirror.files) {
       const positions = new Map(batches.map((batch) => [headerOf(batch), batch.at]));
       const after = contentAfter(file);
