@@ -40,4 +40,5 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 23872, isDense: true, story: "a group ignored partitions that were added while its log was below min ISR" },
   { seed: 25174, isDense: true, story: "a restart forgot a failed fsync that was reported but could not be stored" },
   { seed: 26537, isDense: true, story: "a directory stayed listed as not opened until the next clean stop" },
+  { seed: 26720, isDense: true, story: "recovery adopted a flipped epoch that both files contradicted" },
 ];

@@ -3,10 +3,18 @@ import { leaderEpoch, offset } from "#base/ids.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import { voteOnEpochs } from "./epoch-vote.ts";
 
+type Starts = Readonly<Record<number, number>>;
+
+function cacheOf(starts: Starts): LeaderEpochCache {
+  const cache = new LeaderEpochCache();
+  for (const [one, start] of Object.entries(starts)) cache.assign(leaderEpoch(Number(one)), offset(start));
+  return cache;
+}
+
 /** Votes on nine batches of epochs 7 and 10. The batch at offset 5 has `epoch`, and the record has no checksum. */
-function voteOn(epoch: number, starts: Readonly<Record<number, number>>) {
-  const recorded = new LeaderEpochCache();
-  for (const [one, start] of Object.entries(starts)) recorded.assign(leaderEpoch(Number(one)), offset(start));
+function voteOn(epoch: number, starts: Starts, otherStarts?: Starts) {
+  const recorded = cacheOf(starts);
+  const other = otherStarts === undefined ? null : cacheOf(otherStarts);
   const stretch = (from: number, to: number, of: number) => ({
     from: offset(from),
     to: offset(to),
@@ -16,7 +24,7 @@ function voteOn(epoch: number, starts: Readonly<Record<number, number>>) {
   const known = { known: new LeaderEpochCache(), knownEnd: offset(0) };
   const { damaged, epochs, isDoubtful } = voteOnEpochs(
     [stretch(0, 5, 7), stretch(5, 6, epoch), stretch(6, 9, 10)],
-    { ...known, recorded, other: null, isChecked: false, recordedEnd: 6, reliableFrom: Infinity },
+    { ...known, recorded, other, isChecked: false, recordedEnd: 6, reliableFrom: Infinity },
     { canKeep: () => true, wasDamaged: () => false },
   );
   return { damaged, starts: Object.fromEntries(epochs.entries()), isDoubtful };
@@ -33,4 +41,9 @@ test.each([
 test("the only batch of an epoch is kept if the record may be what is damaged", () => {
   const kept = { damaged: [], starts: { 7: 0, 8: 5, 10: 6 }, isDoubtful: true };
   expect(voteOn(8, { 7: 0, 9: 5, 10: 6 })).toEqual(kept);
+});
+
+test("the only batch of an epoch is damaged if both files contradict it, although one is out of date", () => {
+  const starts = { 7: 0, 9: 5, 10: 6 };
+  expect(voteOn(7, starts, { 7: 0, 9: 5 })).toEqual({ damaged: [{ from: 5, to: 6 }], starts, isDoubtful: false });
 });

@@ -96,6 +96,9 @@ function judge(
   if (from >= reliableFrom) return "wrong";
   // An epoch begins at the same offset in every log, so a record of the next batch's epoch is not out of date.
   if (isChecked && next !== null && next !== epoch && recorded?.epochAt(from) === next) return "wrong";
+  // Nor is one that has the start of the next epoch. The other file shows that it is not damaged either.
+  const hasNextStart = next !== null && recorded?.startOf(next) === to;
+  if (hasNextStart && other?.epochAt(from) === recorded?.epochAt(from)) return "wrong";
   // Damage to an unchecked record would hardly move the start of the epoch by exactly one batch.
   if (epoch === next && recorded?.startOf(epoch) === to) return "wrong";
   if (epoch === neighbours.previous || epoch === next) return "right";
