@@ -101,6 +101,11 @@ export class SimulatedNetwork implements Wire {
     this.heal(ways);
   }
 
+  /** `heal` leaves a connection half-open if one end closed during the cut. These hosts now receive that end. */
+  endHalfOpen(hosts: readonly number[]): void {
+    for (const half of this.#halves) if (!half.isClosed && hosts.includes(half.host)) half.receiveHeld();
+  }
+
   /** A process ended: what it listened on refuses, what it was connected to breaks. */
   processEnded(process: SimulatedProcess): void {
     for (const [name, listener] of this.#listeners) if (listener.process === process) this.#listeners.delete(name);

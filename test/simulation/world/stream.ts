@@ -172,6 +172,11 @@ export class StreamHalf implements ByteStream {
     this.#wire.scheduler.after(head.atUs - this.#wire.scheduler.nowUs, peer.owner, () => this.#deliver());
   }
 
+  /** Resumes the delivery of what the other end has sent, even if that end is closed. */
+  receiveHeld(): void {
+    this.#peer?.arrive();
+  }
+
   #deliver(): void {
     this.#isArriving = false;
     const peer = this.#peer;
