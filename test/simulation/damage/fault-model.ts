@@ -146,6 +146,8 @@ export class FaultModel {
     const destroyed = destroyedBy(fault);
     if (destroyed.length > 0 && this.#brokers[mirror.broker]?.isUp === true) damage.destroyWhileRunning(destroyed);
     this.#facts.counters.damagedBatches += destroyed.length;
+    // Repair may replace deleted batches with a placeholder, and invariant 5 still has to count their sequences.
+    if (destroyed.length > 0) partition.written.note(mirror, mirror.start);
     for (const batch of destroyed) damage.add(batch, mirror.idsOf(batch), { isMissing: true });
     if (fault.isRevert === true) return;
     // A fault that destroys nothing can still put another log's batches into a damaged range.
