@@ -41,4 +41,5 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 25174, isDense: true, story: "a restart forgot a failed fsync that was reported but could not be stored" },
   { seed: 26537, isDense: true, story: "a directory stayed listed as not opened until the next clean stop" },
   { seed: 26720, isDense: true, story: "recovery adopted a flipped epoch that both files contradicted" },
+  { seed: 28986, isDense: true, story: "recovery moved the start of an epoch that both files recorded" },
 ];

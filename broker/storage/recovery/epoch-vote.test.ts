@@ -47,3 +47,8 @@ test("the only batch of an epoch is damaged if both files contradict it, althoug
   const starts = { 7: 0, 9: 5, 10: 6 };
   expect(voteOn(7, starts, { 7: 0, 9: 5 })).toEqual({ damaged: [{ from: 5, to: 6 }], starts, isDoubtful: false });
 });
+
+test("the first batch of an epoch is damaged if both files contradict it, although one is out of date", () => {
+  const { damaged, starts } = voteOn(7, { 7: 0, 10: 5, 11: 9 }, { 7: 0, 10: 5 });
+  expect([damaged, starts]).toEqual([[{ from: 5, to: 6 }], { 7: 0, 10: 5 }]);
+});

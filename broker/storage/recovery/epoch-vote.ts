@@ -94,11 +94,12 @@ function judge(
   // A file that is out of date continues the previous epoch, so it can only confirm the start of an epoch.
   if (epoch !== neighbours.previous && other?.epochAt(from) === epoch) return "right";
   if (from >= reliableFrom) return "wrong";
+  // Where both files agree, the record is not damaged, even if it has no checksum.
+  const isConfirmed = recorded !== null && other?.epochAt(from) === recorded.epochAt(from);
   // An epoch begins at the same offset in every log, so a record of the next batch's epoch is not out of date.
-  if (isChecked && next !== null && next !== epoch && recorded?.epochAt(from) === next) return "wrong";
-  // Nor is one that has the start of the next epoch. The other file shows that it is not damaged either.
-  const hasNextStart = next !== null && recorded?.startOf(next) === to;
-  if (hasNextStart && other?.epochAt(from) === recorded?.epochAt(from)) return "wrong";
+  if ((isChecked || isConfirmed) && next !== null && next !== epoch && recorded?.epochAt(from) === next) return "wrong";
+  // Nor is a record in which the next epoch begins directly after the batch.
+  if (isConfirmed && next !== null && recorded?.startOf(next) === to) return "wrong";
   // Damage to an unchecked record would hardly move the start of the epoch by exactly one batch.
   if (epoch === next && recorded?.startOf(epoch) === to) return "wrong";
   if (epoch === neighbours.previous || epoch === next) return "right";
