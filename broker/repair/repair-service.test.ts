@@ -120,6 +120,21 @@ test("offsets without a good copy are reported, retried with backoff, and repair
   expect(brokers.cluster.replica(1).damageReport).toEqual({ ranges: [] });
 });
 
+test("deleted offsets without a good copy are given up only once the log start is stored", async () => {
+  const brokers = await Brokers.start();
+  brokers.faults.set(2, "old").set(3, "old");
+  const replica = brokers.cluster.replica(1);
+  const stored = Promise.withResolvers<void>();
+  replica.checkpoint = () => stored.promise;
+  replica.start.advance(offset(2));
+  await brokers.damage(1);
+  await brokers.cluster.clock.advance(10);
+  expect(replica.log.damage.ranges).toEqual([SECOND]);
+  stored.resolve();
+  await brokers.cluster.clock.advance(10);
+  expect(replica.log.damage.ranges).toEqual([]);
+});
+
 test.each([
   ["a replica has returned", [3], VALUES],
   ["no replica has them", [], ["a", "c", "d"]],

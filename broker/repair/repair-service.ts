@@ -159,9 +159,11 @@ export class RepairService {
   async #attempt(replica: Replica, job: Job): Promise<void> {
     const sources = this.#needsRepair(replica) ? this.#sourcesOf(replica) : null;
     if (sources === null) return;
-    const { log, highWatermark } = replica;
+    const { log, highWatermark, start } = replica;
     job.tried = log.damage.ranges;
-    const outcome = await log.repair.attempt({ sources, highWatermark, skip: job.skip });
+    // Repair gives up deleted records only below a stored log start, and a follower may not store one for minutes.
+    if (!start.isSaved && job.tried.some(({ from }) => from < log.logStart)) start.save(() => this.#hurry(job));
+    const outcome = await log.repair.attempt({ sources, highWatermark, deletedEnd: start.propagated, skip: job.skip });
     job.skip = commonRanges(job.skip, log.damage.ranges);
     if (this.#state === "running") this.#report(replica, job, outcome);
   }

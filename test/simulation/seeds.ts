@@ -42,4 +42,5 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 26537, isDense: true, story: "a directory stayed listed as not opened until the next clean stop" },
   { seed: 26720, isDense: true, story: "recovery adopted a flipped epoch that both files contradicted" },
   { seed: 28986, isDense: true, story: "recovery moved the start of an epoch that both files recorded" },
+  { seed: 30213, isDense: true, story: "repair gave up records below a log start that a crash would have undone" },
 ];

@@ -22,6 +22,8 @@ export interface RepairRequest {
   /** All other replicas of the partition, in the order in which they are asked. */
   readonly sources: readonly Source[];
   readonly highWatermark: Offset;
+  /** The records below this offset stay deleted after a crash: the log start is confirmed and stored. Omitted: 0. */
+  readonly deletedEnd?: Offset;
   /** The offsets that an administrator has chosen to skip. */
   readonly skip: OffsetRanges;
 }
@@ -183,8 +185,8 @@ export class RepairAttempt {
   async #skipHoles(): Promise<void> {
     const isEverySourceUp = this.#peers.every(({ isDown }) => !isDown);
     const skip = (isEverySourceUp ? this.#skippedElsewhere : []).reduce(withRange, this.#request.skip);
-    const { logStart } = this.#log.ends;
-    const lost = this.result.unavailable.flatMap((hole) => (hole.to <= logStart ? [hole] : rangesWithin(skip, hole)));
+    const { deletedEnd = 0 } = this.#request;
+    const lost = this.result.unavailable.flatMap((hole) => (hole.to <= deletedEnd ? [hole] : rangesWithin(skip, hole)));
     // All transactions first: a placeholder may invalidate the `.txnindex` that has their outcomes.
     for (const range of lost) await this.#rewritePrefix(range, { isFinal: true });
     for (const range of lost) await this.#writePlaceholders(range);

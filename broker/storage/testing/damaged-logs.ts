@@ -77,7 +77,8 @@ export class DamagedLog extends LogFixture {
 
   repairFrom(others: readonly DamagedLog[], skip: OffsetRanges = []): Promise<RepairOutcome> {
     const sources = others.filter((other) => other !== this).map(({ source }) => source);
-    return this.during(this.log.repair.attempt({ sources, highWatermark: this.log.logEnd, skip }));
+    const { logEnd: highWatermark, logStart: deletedEnd } = this.log;
+    return this.during(this.log.repair.attempt({ sources, highWatermark, deletedEnd, skip }));
   }
 
   /** What a `read_committed` consumer sees, as "offset:value". */
