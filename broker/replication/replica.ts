@@ -34,6 +34,8 @@ export class Replica
 {
   /** The replica's last role was leader, and it ended before the in-sync followers had compared their logs. */
   hasLedUnconfirmed = false;
+  /** The replica's last role was leader, its log end was not known, and it committed no record of its own. */
+  hasLedWithUnknownEnd = false;
   readonly #queue = new SerialQueue(this);
   readonly #syncedReport: SyncedReport;
   #isTicking = false;
@@ -81,7 +83,11 @@ export class Replica
   }
 
   #leaveRole(next: { isStillLeader: boolean }): void {
-    if (this.currentRole.kind !== "opening") this.hasLedUnconfirmed = this.leadership?.isEndConfirmed === false;
+    if (this.currentRole.kind !== "opening") {
+      const { leadership } = this;
+      this.hasLedUnconfirmed = leadership?.isEndConfirmed === false;
+      this.hasLedWithUnknownEnd = leadership?.isEndKnown === false && this.highWatermark <= leadership.epochStart;
+    }
     if (this.currentRole.kind === "follower") {
       this.currentRole.following.end();
       this.host.unfollow(this.currentRole.following);

@@ -101,6 +101,18 @@ describe("a leader that has lost committed records", () => {
     expect(cluster.proposals()).toEqual([]);
   });
 
+  test("admits no out-of-sync follower in its next epoch either, after it has appended records", async () => {
+    await committed();
+    cluster.separate(1, 2);
+    await cluster.kill(3, { logEnd: 1 });
+    await leadsWithShortLog([1, 2]);
+    cluster.produce(1, "later");
+    await cluster.commit({ leaderEpoch: (cluster.row.leaderEpoch + 1) as LeaderEpoch });
+    await cluster.startBroker(3);
+    await cluster.clock.advance(1000);
+    expect(cluster.proposals()).toEqual([]);
+  });
+
   test("makes a producer retry whose previous batch it may have lost", async () => {
     await committed();
     for (const id of [2, 3]) await cluster.kill(id);

@@ -48,6 +48,8 @@ export interface LedPartition {
   readonly highWatermark: Offset;
   readonly completeFromEpoch: LeaderEpoch;
   readonly hasLedUnconfirmed: boolean;
+  /** See Replica.hasLedWithUnknownEnd. */
+  readonly hasLedWithUnknownEnd: boolean;
   raiseHighWatermark(to: Offset): void;
   /** The leader has accepted a follower's ack. */
   onProgress(): void;

@@ -62,7 +62,8 @@ export class Leadership {
     const wasInSync = isCompleteIn((this.epoch - 1) as LeaderEpoch, partition);
     this.#isEndConfirmed = this.epoch === 0 || (wasInSync && !partition.hasLedUnconfirmed);
     const lastEpoch = Math.max(0, epochBefore(partition.log, this.epochStart)) as LeaderEpoch;
-    this.isEndKnown = this.epoch === 0 || isCompleteIn(lastEpoch, partition);
+    // Uncommitted records that this leader appended in its previous epoch may stand in place of lost ones.
+    this.isEndKnown = this.epoch === 0 || (isCompleteIn(lastEpoch, partition) && !partition.hasLedWithUnknownEnd);
     this.#proposals = new IsrProposals(ports, partition, this);
     this.deletion = new RecordDeletion(ports, this, partition.start.confirmed);
     this.#addFollowers();
