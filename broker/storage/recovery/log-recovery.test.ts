@@ -128,6 +128,14 @@ describe("damage in the unflushed tail", () => {
     expect(stateOf(fixture)).toEqual({ end: 5, damaged: [[1, 2]], isIncomplete: false });
   });
 
+  test("a damaged length is no torn write although the next batch is damaged too", async () => {
+    const fixture = await logOf(5);
+    flip(fixture, 1, 9);
+    flip(fixture, 2, RECORD_BYTE);
+    await afterKill(fixture);
+    expect(stateOf(fixture)).toEqual({ end: 5, damaged: [[1, 3]], isIncomplete: false });
+  });
+
   test("a last batch is kept if the header of its damaged predecessor confirms it", async () => {
     const fixture = await logOf(5);
     flip(fixture, 3, RECORD_BYTE);

@@ -234,10 +234,21 @@ async function isTornWrite(file: DiskFile, { start, end }: Gap, header: Uint8Arr
   // A write that ends after the header has written it correctly. Damage can begin between base offset and length.
   if (baseOffsetOf(header, 0) !== start.offset || magicOf(header, 0) !== MAGIC_V2) return false;
   if (start.position + sizeBytesOf(header, 0) <= file.sizeBytes) return false;
-  const sizeBytes = end.position - start.position;
-  if (sizeBytes < BATCH_HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX) return true;
-  const batch = new Uint8Array(sizeBytes);
-  await zeroingUnreadable(retryingReads(file)).read(batch, start.position);
-  new DataView(batch.buffer).setInt32(LENGTH_AT, sizeBytes - LENGTH_END);
-  return !hasValidCrc(batch, 0);
+  const bytes = Buffer.alloc(Math.min(end.position - start.position, BATCH_BYTES_MAX));
+  await zeroingUnreadable(retryingReads(file)).read(bytes, start.position);
+  // The CRC confirms the true length. The batch ends with the gap, unless the gap includes the next batch too.
+  const nextAt = headerPosition(bytes, start.offset + lastOffsetDeltaOf(header, 0) + 1);
+  return ![bytes.length, nextAt].some((sizeBytes) => {
+    if (sizeBytes < BATCH_HEADER_BYTES) return false;
+    bytes.writeInt32BE(sizeBytes - LENGTH_END, LENGTH_AT);
+    return hasValidCrc(bytes, 0);
+  });
+}
+
+/** The position of a later batch header with this base offset; −1 if there is none. */
+function headerPosition(bytes: Uint8Array, baseOffset: number): number {
+  for (let at = BATCH_HEADER_BYTES; at + BATCH_HEADER_BYTES <= bytes.length; at++) {
+    if (magicOf(bytes, at) === MAGIC_V2 && baseOffsetOf(bytes, at) === baseOffset) return at;
+  }
+  return -1;
 }
