@@ -1,3 +1,4 @@
+import { CUT_NAME } from "../../../broker/storage/files/file-names.ts";
 import { holds } from "./compacted-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { GONE } from "./record-names.ts";
@@ -43,8 +44,14 @@ function holdsUnlessDamaged(
   return mirror?.idAt(offset) === GONE && (damage.overwritten.size > 0 || damage.firstMissingFrom(mirror.end) !== null);
 }
 
-const expectedOn = (partition: PartitionFacts, broker: number): number =>
-  Math.max(expectedFrom(partition, partition.mirrors.get(broker)), partition.damage.get(broker)?.logStart ?? 0);
+function expectedOn(partition: PartitionFacts, broker: number): number {
+  const mirror = partition.mirrors.get(broker);
+  // A follower that restarts its log removes deleted records too, the newest first. After a crash, its checkpoint
+  // shows that the log is short.
+  const isCutting = mirror?.folder.entries.has(CUT_NAME) === true;
+  const deletedTo = isCutting ? Math.min(partition.logStartOn.get(broker) ?? 0, partition.goneTo) : 0;
+  return Math.max(expectedFrom(partition, mirror), partition.damage.get(broker)?.logStart ?? 0, deletedTo);
+}
 
 /** First committed offset that the files of a replica lack, apart from injected damage; null if there is none. */
 export function firstLacking(facts: Facts, partition: PartitionFacts, broker: number): number | null {
