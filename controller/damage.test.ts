@@ -166,6 +166,15 @@ describe("skipping damaged offsets", () => {
   });
 });
 
+test("a follower that its leader removes for lost writes does not enter the ELR", async () => {
+  const cluster = await started([1, 2, 3], { "min.insync.replicas": "2" });
+  const { topicId, partition, leaderEpoch, partitionEpoch } = cluster.row();
+  const change = { isr: [{ broker: 1, brokerEpoch: 1 }], incomplete: [3], attempt: 1 };
+  cluster.broker(1).say({ type: "isrProposal", topicId, partition, leaderEpoch, partitionEpoch, ...change });
+  await settle();
+  expect(cluster.row()).toMatchObject({ isr: [1], elr: [2], lost: [3], incomplete: [3] });
+});
+
 test("a log conflict goes to the leader, and a loss is recorded before the follower truncates", async () => {
   const cluster = await started();
   await report(cluster, 1, { ranges: [range(10, 20)] });

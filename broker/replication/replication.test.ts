@@ -254,6 +254,7 @@ describe("a leader change", () => {
     await cluster.startBroker(2);
     await cluster.clock.advance(100);
     expect(cluster.proposals()[0]?.isr.map((one) => one.broker)).toEqual([1]);
+    expect(cluster.proposals()[0]?.incomplete).toEqual([2]);
     expect(cluster.log(2).content).toEqual(["0:a@1", "1:b@1", "2:c@1"]);
   });
 

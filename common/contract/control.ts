@@ -123,6 +123,8 @@ export interface IsrProposal extends PartitionName {
   readonly leaderEpoch: LeaderEpoch;
   readonly partitionEpoch: PartitionEpoch;
   readonly isr: readonly { readonly broker: BrokerId; readonly brokerEpoch: BrokerEpoch }[];
+  /** Removed members that have lost acknowledged records, and must not enter the ELR. Older controllers ignore it. */
+  readonly incomplete?: readonly BrokerId[] | undefined;
   /** Grows by 1 with every message, also when the same ISR is proposed again. A refusal names it. */
   readonly attempt: number;
 }

@@ -167,6 +167,7 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
     leaderEpoch: whole(-1),
     partitionEpoch: whole(0),
     isr: list(object({ broker: whole(0), brokerEpoch: whole(-1) })),
+    incomplete: optional(list(whole(0))),
     attempt: whole(0),
   }),
   logEnds: object({

@@ -45,4 +45,5 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 30213, isDense: true, story: "repair gave up records below a log start that a crash would have undone" },
   { seed: 31286, isDense: true, story: "a leader that had lost its log end trusted it in its next epoch" },
   { seed: 31252, isDense: true, story: "a damaged length before more damage was taken for a torn write" },
+  { seed: 31658, isDense: true, story: "a follower that was removed from the ISR for lost writes entered the ELR" },
 ];

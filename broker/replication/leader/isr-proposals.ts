@@ -13,7 +13,7 @@ import {
   resent,
 } from "./isr-state.ts";
 import type { LeaderPorts, LedPartition } from "./leader-ports.ts";
-import { type FollowerProgress, hasAll, isAwaited, lagMs } from "./progress.ts";
+import { type FollowerProgress, hasAll, isAwaited, isBehindItsAcks, lagMs } from "./progress.ts";
 import type { RecordDeletion } from "./record-deletion.ts";
 
 /** A proposal without a response after this time is sent again. */
@@ -104,7 +104,11 @@ export class IsrProposals {
       .map((progress) => progress.broker);
     const base = { isr, sentAtMs: view.nowMs };
     if (removed.length > 0) {
-      const proposal = this.#proposal(isr.filter((broker) => !removed.includes(broker)));
+      const incomplete = removed.filter((broker) => isBehindItsAcks(this.#leader.progressOf(broker)!));
+      const proposal = {
+        ...this.#proposal(isr.filter((broker) => !removed.includes(broker))),
+        ...(incomplete.length > 0 ? { incomplete } : {}),
+      };
       this.state = { kind: "pendingShrink", ...base, removed, proposal };
       this.#ports.controller.send(proposal);
       return;

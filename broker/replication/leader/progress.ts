@@ -167,6 +167,10 @@ export function lagMs(progress: FollowerProgress, leader: LeaderView): number {
   return leader.nowMs - progress.caughtUpAtMs;
 }
 
+/** Whether an ISR member has lost records that it had acknowledged, and has not caught up since. */
+export const isBehindItsAcks = ({ caughtUpAtMs }: FollowerProgress): boolean =>
+  caughtUpAtMs === Number.NEGATIVE_INFINITY;
+
 /** The follower's log has been a prefix of the leader's in this leader epoch. */
 export const hasFollowed = (progress: FollowerProgress): boolean => progress.isAligned || progress.logEnd !== null;
 

@@ -3,7 +3,7 @@ import type { IsrProposal } from "#contract/control.ts";
 import { hasFailed } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type Decision, decided } from "../decision.ts";
-import { settleMembership } from "../elr.ts";
+import { settleMembership, withIncomplete } from "../elr.ts";
 import type { Event } from "../events.ts";
 import { minInsyncReplicasOf } from "../min-isr.ts";
 import { revised } from "../partition-election.ts";
@@ -29,7 +29,13 @@ export function decideIsrProposed(state: State, event: Extract<Event, { kind: "i
   const isr = proposal.isr.map((member) => member.broker);
   // Once all replicas are in sync, none has records that the lossy election discarded.
   const isComplete = row.lossyEpoch !== undefined && row.replicas.every((replica) => isr.includes(replica));
-  const settled = { ...row, ...settleMembership(row, { isr }), ...(isComplete ? { lossyEpoch: undefined } : {}) };
+  const notWhole = (proposal.incomplete ?? []).filter((member) => !isr.includes(member));
+  const settled = {
+    ...row,
+    ...settleMembership(row, { isr, notWhole }),
+    ...(notWhole.length > 0 ? { incomplete: withIncomplete(row, notWhole) } : {}),
+    ...(isComplete ? { lossyEpoch: undefined } : {}),
+  };
   const next = revised(row, completed(row, settled, minInsyncReplicasOf(state, topic)));
   if (next === row) return refuse("the ISR is unchanged");
   return decided([{ kind: "partition", row: next }]);
