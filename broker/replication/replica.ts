@@ -34,7 +34,7 @@ export class Replica
 {
   /** The replica's last role was leader, and it ended before the in-sync followers had compared their logs. */
   hasLedUnconfirmed = false;
-  /** The replica's last role was leader, its log end was not known, and it committed no record of its own. */
+  /** The replica has led with an unknown log end, committed no record of its own, and has not followed since. */
   hasLedWithUnknownEnd = false;
   readonly #queue = new SerialQueue(this);
   readonly #syncedReport: SyncedReport;
@@ -83,9 +83,9 @@ export class Replica
   }
 
   #leaveRole(next: { isStillLeader: boolean }): void {
-    if (this.currentRole.kind !== "opening") {
-      const { leadership } = this;
-      this.hasLedUnconfirmed = leadership?.isEndConfirmed === false;
+    const { leadership } = this;
+    if (this.currentRole.kind !== "opening") this.hasLedUnconfirmed = leadership?.isEndConfirmed === false;
+    if (this.currentRole.kind === "leader" || this.currentRole.kind === "follower") {
       this.hasLedWithUnknownEnd = leadership?.isEndKnown === false && this.highWatermark <= leadership.epochStart;
     }
     if (this.currentRole.kind === "follower") {

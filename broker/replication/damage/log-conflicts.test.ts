@@ -107,7 +107,8 @@ describe("a leader that has lost committed records", () => {
     await cluster.kill(3, { logEnd: 1 });
     await leadsWithShortLog([1, 2]);
     cluster.produce(1, "later");
-    await cluster.commit({ leaderEpoch: (cluster.row.leaderEpoch + 1) as LeaderEpoch });
+    await cluster.commit({ leader: -1 as BrokerId, leaderEpoch: 4 as LeaderEpoch, isr: [], elr: [1, 2] as BrokerId[] });
+    await cluster.commit({ leader: 1 as BrokerId, leaderEpoch: 5 as LeaderEpoch, isr: [1, 2] as BrokerId[], elr: [] });
     await cluster.startBroker(3);
     await cluster.clock.advance(1000);
     expect(cluster.proposals()).toEqual([]);
