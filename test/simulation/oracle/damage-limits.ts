@@ -25,18 +25,33 @@ export function inheritLostEnd(
   partition: PartitionFacts,
   { before, after }: { before: PartitionRow; after: PartitionRow },
 ): void {
-  const resigned = partition.damage.get(before.leader);
-  if (resigned === undefined) return;
+  inherit(partition, after, { source: before.leader, heir: after.leader });
+}
+
+/**
+ * A follower that joins an ISR below min ISR has copied its leader's log, and lacks the same lost end. Nothing is
+ * committed yet, so the records are not lost while an awaited replica has them.
+ */
+export function shareLostEnd({ partition, before, after }: RowChange): void {
+  if (before?.leaderEpoch !== after.leaderEpoch || after.isr.length >= after.minIsr) return;
+  for (const heir of after.isr) {
+    if (!before.isr.includes(heir)) inherit(partition, after, { source: after.leader, heir });
+  }
+}
+
+function inherit(partition: PartitionFacts, after: PartitionRow, { source, heir }: { source: number; heir: number }) {
+  const lost = partition.damage.get(source);
+  if (lost === undefined) return;
   const awaited = [...partition.members, ...after.lost];
-  const elected = partition.mirrors.get(after.leader);
-  for (let offset = elected?.start ?? 0; offset < partition.committed.length; offset++) {
+  const mirror = partition.mirrors.get(heir);
+  for (let offset = mirror?.start ?? 0; offset < partition.committed.length; offset++) {
     const id = partition.committed[offset];
-    if (id === undefined || elected?.idAt(offset) === id || elected?.idAt(offset) === GONE) continue;
-    if (!(resigned.isMissing(offset) || resigned.overwritten.get(offset) === id)) continue;
+    if (id === undefined || mirror?.idAt(offset) === id || mirror?.idAt(offset) === GONE) continue;
+    if (!(lost.isMissing(offset) || lost.overwritten.get(offset) === id)) continue;
     if (!awaited.some((broker) => partition.mirrors.get(broker)?.idAt(offset) === id)) continue;
-    const damage = partition.damageOf(after.leader);
+    const damage = partition.damageOf(heir);
     damage.overwritten.set(offset, id);
-    damage.lastEpoch = Math.max(damage.lastEpoch, resigned.lastEpoch);
+    damage.lastEpoch = Math.max(damage.lastEpoch, lost.lastEpoch);
   }
 }
 

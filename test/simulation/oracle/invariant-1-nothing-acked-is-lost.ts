@@ -9,6 +9,7 @@ import {
   excuseUndetectableLoss,
   inheritLostEnd,
   leadsWithOnlyCopyDamaged,
+  shareLostEnd,
 } from "./damage-limits.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, RowChange } from "./invariant.ts";
@@ -38,6 +39,7 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
       if (change.after.leader >= 0 && change.after.leaderEpoch !== change.before?.leaderEpoch) {
         for (const damage of change.partition.damage.values()) damage.comparedEnd = 0;
       }
+      shareLostEnd(change);
       excuseUndetectableLoss(facts, change, tellExcused);
       checkMembers(facts, change.partition);
       if (leadsWithOnlyCopyDamaged(facts, change)) facts.leaveFaultModel();
