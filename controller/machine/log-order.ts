@@ -45,8 +45,9 @@ const hasRecord = (tail: LogTail, { epoch, endOffset }: EpochEnd): boolean =>
   epochsOf(tail).some((own) => own.epoch === epoch && own.endOffset >= endOffset);
 
 function lacksCommits(tail: LogTail, { of: other }: { of: LogTail }): boolean {
-  if (tail.highWatermark === undefined || other.highWatermark === undefined) return false;
+  if (other.highWatermark === undefined) return false;
   if (tail.logEnd < other.highWatermark) return true;
+  if (tail.highWatermark === undefined) return false;
   const [own, epoch] = [committedEpochOf(tail), committedEpochOf(other)];
   // A log lists no epoch before that of its last committed record, and none whose records retention has removed.
   if (epoch < 0 || epoch < own || (own < 0 && other.highWatermark <= tail.highWatermark)) return false;

@@ -109,6 +109,10 @@ test("a replica that is out of sync leads with committed records that a damaged 
   expect(electedIn({ lost: ids(1) }, ...ends)).toBe(1);
 });
 
+test("a replica that is out of sync leads with committed records beyond a member's damaged end", () => {
+  expect(electedIn({ lost: ids(1), incomplete: ids(1) }, end(1, 0, 59), log(3, 84, [1, 84]))).toBe(3);
+});
+
 test("of two replicas that are out of sync and continue the member's log, the later epoch wins", () => {
   const ends = [log(1, 470, [8, 500]), log(2, 470, [8, 490], [9, 520]), log(3, 470, [8, 480])];
   expect(electedIn({ lost: ids(3) }, ...ends)).toBe(2);
