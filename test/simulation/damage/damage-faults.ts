@@ -53,7 +53,6 @@ export class DamageFaults {
   }
 
   start(): void {
-    this.#cluster.oracle.onReplicaRemoved = (partition) => this.#model.replaceKeeper(partition);
     this.#next();
     if (this.#plan.destroysAtMs !== null) this.#later(this.#plan.destroysAtMs, () => this.#destroyAllCopies());
   }

@@ -137,17 +137,6 @@ export class FaultModel {
     return true;
   }
 
-  /** A removed replica may have had the only durable copy of destroyed records, so the others are written back. */
-  replaceKeeper(partition: PartitionFacts): void {
-    const replicas = partition.row?.replicas ?? [];
-    const isDamaged = (broker: number): boolean => (partition.damage.get(broker)?.firstMissingFrom(0) ?? null) !== null;
-    for (const broker of replicas) {
-      const mirror = partition.mirrors.get(broker);
-      const isNeeded = replicas.some((other) => other !== broker && isDamaged(other));
-      if (mirror !== undefined && isNeeded) this.#brokers[broker]?.volume.writeBack(mirror.folder);
-    }
-  }
-
   /** Tells the oracle what a fault destroys, whether or not a copy remains. */
   record(fault: ReplicaFault): void {
     const { mirror, contentAfter } = fault;
