@@ -47,4 +47,5 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 31252, isDense: true, story: "a damaged length before more damage was taken for a torn write" },
   { seed: 31658, isDense: true, story: "a follower that was removed from the ISR for lost writes entered the ELR" },
   { seed: 30883, isDense: true, story: "a member with a damaged end won log comparison over a longer committed log" },
+  { seed: 32152, isDense: true, story: "a flipped epoch in the last batch undid an epoch that both files recorded" },
 ];

@@ -100,6 +100,9 @@ function judge(
   if ((isChecked || isConfirmed) && next !== null && next !== epoch && recorded?.epochAt(from) === next) return "wrong";
   // Nor is a record in which the next epoch begins directly after the batch.
   if (isConfirmed && next !== null && recorded?.startOf(next) === to) return "wrong";
+  // Both files begin an epoch with the last batch, so that batch does not continue the previous epoch.
+  const beginsEpoch = isConfirmed && recorded?.startOf(recorded.epochAt(from)) === from;
+  if (beginsEpoch && next === null && epoch === neighbours.previous) return "wrong";
   // Damage to an unchecked record would hardly move the start of the epoch by exactly one batch.
   if (epoch === next && recorded?.startOf(epoch) === to) return "wrong";
   if (epoch === neighbours.previous || epoch === next) return "right";

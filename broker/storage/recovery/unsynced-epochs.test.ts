@@ -56,6 +56,14 @@ test.each([
   expect(await recover(fixture)).toEqual({ epochs: epochs.slice(0, batch), damaged: [] });
 });
 
+test("a last batch cannot undo an epoch that both files record, even if an older version may have run", async () => {
+  const fixture = await logOf([0, 0, 1]);
+  await losePower(fixture);
+  flipEpoch(fixture, 2);
+  const log = await fixture.open({ hasPageCache: false, isOfThisVersion: false });
+  expect(log.logEnd).toBe(2);
+});
+
 test("the same flipped epoch in two adjacent batches is not adopted, and costs no later batch", async () => {
   const fixture = await logOf([0, 0, 0, 0, 0]);
   fixture.disk.crash({ losesPageCache: false });
