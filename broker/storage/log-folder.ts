@@ -32,6 +32,8 @@ export class LogFolder {
   readonly path: string;
   readonly shared: SharedStorage;
   readonly topicId: TopicId;
+  /** The last write of `damaged-ranges` has failed, so the file may lack a range. */
+  hasUnstoredDamage = false;
   /** Whether the topic id is known to be durable: a folder with a segment got there only after that. */
   #isPrepared = false;
   #areEntriesDirty = true;

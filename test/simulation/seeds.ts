@@ -48,4 +48,5 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 31658, isDense: true, story: "a follower that was removed from the ISR for lost writes entered the ELR" },
   { seed: 30883, isDense: true, story: "a member with a damaged end won log comparison over a longer committed log" },
   { seed: 32152, isDense: true, story: "a flipped epoch in the last batch undid an epoch that both files recorded" },
+  { seed: 33493, isDense: true, story: "a repair whose fsync failed was trusted, because its range was not stored" },
 ];

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import { offset } from "#base/ids.ts";
-import { logName } from "../files/file-names.ts";
+import { DAMAGED_RANGES_NAME, logName } from "../files/file-names.ts";
 import { DamagedLog } from "../testing/damaged-logs.ts";
 import { FOLDER } from "../testing/log-fixture.ts";
 
@@ -35,9 +35,16 @@ test("a first segment that is lost before the log's first checkpoint is damage, 
   expect([one.log.logStart, one.log.damage.ranges]).toEqual([0, [{ from: 0, to: endOffset }]]);
 });
 
-test("recovery writes repaired batches again whose fsync has failed", async () => {
+test.each([
+  ["succeeded", false],
+  ["failed", true],
+])("recovery rewrites a repair whose fsync has failed, after storing the range %s", async (_, failsToStore) => {
   const [one, intact] = [await logOf("a", { segmentBytes: 4000 }), await logOf("a", { segmentBytes: 4000 })];
+  one.disk.onStep = (step) => {
+    if (failsToStore && step.startsWith(`write ${FOLDER}/${DAMAGED_RANGES_NAME}`)) one.disk.failNextSync = true;
+  };
   await one.damage(2);
+  await one.during(one.log.flush());
   const { checkpoint } = one;
   const steps: string[] = [];
   one.disk.onStep = (step) => {

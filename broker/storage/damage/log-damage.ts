@@ -80,14 +80,21 @@ export class LogDamage {
   }
 }
 
-/** The file only saves time after a restart: reads and the scrub find the same damage again without it. */
+/** A failure only sets `hasUnstoredDamage`: reads and the scrub find the same damage again without the file. */
 export async function storeDamagedRanges(folder: LogFolder, ranges: OffsetRanges): Promise<void> {
   try {
-    if (ranges.length === 0) await folder.remove(DAMAGED_RANGES_NAME);
-    else await replaceFile(folder.shared.disk, pathIn(folder), encodeCheckedFile(FORMAT, ranges));
+    await writeDamagedRanges(folder, ranges);
   } catch (error) {
     if (!isTidemarkError(error)) throw error;
   }
+}
+
+/** @throws TidemarkError */
+export async function writeDamagedRanges(folder: LogFolder, ranges: OffsetRanges): Promise<void> {
+  folder.hasUnstoredDamage = true;
+  if (ranges.length === 0) await folder.remove(DAMAGED_RANGES_NAME);
+  else await replaceFile(folder.shared.disk, pathIn(folder), encodeCheckedFile(FORMAT, ranges));
+  folder.hasUnstoredDamage = false;
 }
 
 /** Empty if the file is missing or damaged. The ranges may be out of date: repair checks them against the segments. */

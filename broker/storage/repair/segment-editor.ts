@@ -6,6 +6,7 @@ import type { DiskFile } from "#ports/disk.ts";
 import { BATCH_HEADER_BYTES, baseOffsetOf, lastOffsetOf, newestTimestampOf } from "../../wire/records/record-batch.ts";
 import { readEndMarker } from "../../wire/records/end-marker.ts";
 import type { LogCompaction } from "../compaction/log-compaction.ts";
+import { writeDamagedRanges } from "../damage/log-damage.ts";
 import type { Gap, Place } from "../damage/segment-survey.ts";
 import { CLEANED_SUFFIX, indexNames, logName } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
@@ -181,6 +182,9 @@ export class SegmentEditor {
     if (sizeBytes > SEGMENT_BYTES_MAX) throw new TidemarkError("BAD_INPUT", `${segment.path} would exceed 2 GiB`);
     const isWritten = await this.#edit(segment, () =>
       this.#withFile(segment, async (file) => {
+        // If the fsync fails, recovery finds these bytes by the stored ranges and writes them again.
+        const { folder, damage } = this.#log;
+        if (folder.hasUnstoredDamage) await unlessFull(writeDamagedRanges(folder, damage.ranges));
         if (!(await unlessFull(file.write(chunks, position)))) return false;
         if (!isLast) return true;
         await file.truncate(sizeBytes);
