@@ -34,8 +34,9 @@ export function nothingAckedIsLost(facts: Facts, tellExcused: Invariant["excused
     },
     brokerSaid: (broker, message) => noteComparedEnds(facts, broker, message),
     rowCommitted(change) {
-      endOverwritten(change.partition);
       checkElected(facts, change, tellExcused);
+      // The check of the election needs the records that a resigned leader had lost and overwritten.
+      endOverwritten(change.partition);
       if (change.after.leader >= 0 && change.after.leaderEpoch !== change.before?.leaderEpoch) {
         for (const damage of change.partition.damage.values()) damage.comparedEnd = 0;
       }
