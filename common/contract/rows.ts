@@ -14,6 +14,7 @@ import type { ResourceOwner } from "./resource-owner.ts";
 import type { GroupConfigRow } from "./group-settings.ts";
 import type { QuotaRow } from "./quotas.ts";
 import type { SecurityRows } from "./security.ts";
+import type { BrokerStore, TopicTiering } from "./tiering.ts";
 
 /**
  * Everything that the controller has decided about a partition. Only the controller changes rows. Each change adds 1 to
@@ -60,6 +61,11 @@ export interface PartitionRow {
    * or by a log conflict (docs/adr/0043). Absent: none, or all replicas have been in sync since.
    */
   readonly lossyEpoch?: LeaderEpoch | undefined;
+  /**
+   * The topic is tiered, and a leader was elected that may lack records which are in the object store. No leader serves
+   * until it has compared its log with the manifest (`storeChecked`), or an administrator overrides that.
+   */
+  readonly awaitsStore?: true | undefined;
 }
 
 /** The Topic resource that manages a topic. */
@@ -75,6 +81,8 @@ export interface TopicRow {
   readonly owner?: TopicOwner;
   /** Namespace of the Topic that created it. Removed when a Topic of another namespace adopts it. */
   readonly madeIn?: string;
+  /** Absent: the topic has never been tiered. */
+  readonly tiering?: TopicTiering;
 }
 
 /** A deleted topic. The row stays until every replica has deleted its data, or has left the cluster. */
@@ -83,6 +91,8 @@ export interface DeletionRow {
   readonly name: string;
   /** Brokers that have not confirmed that they have deleted the data. */
   readonly waitingFor: readonly BrokerId[];
+  /** Generations whose objects must be deleted (see TopicTiering). The row stays until none is left. */
+  readonly purges?: readonly string[];
 }
 
 /** The address of a broker for the clients of a listener. */
@@ -117,6 +127,8 @@ export interface BrokerRow extends Able {
   readonly isShuttingDown: boolean;
   /** Absent: it has enough space. */
   readonly diskShortage?: DiskShortage;
+  /** Absent: the broker has no object store. */
+  readonly objectStore?: BrokerStore;
 }
 
 /** Dynamic settings of the broker with an id, or of all brokers (""). */

@@ -99,6 +99,11 @@ const broker: readonly Layer[] = [
     hint: "repair moves batches between replicas; broker/storage/repair decides what is written",
   },
   {
+    path: "broker/tiering",
+    may: [base, ports, contract, "broker/storage", "broker/replication", "broker/wire/records"],
+    hint: "tiering moves batches between replicas and the object store; replicas reach it through remote-tier.ts",
+  },
+  {
     path: "broker/coordination",
     may: [base, ports, clientState, "broker/wire", "broker/replication"],
     hint: "code that coordinators share depends on neither groups nor transactions",

@@ -1,0 +1,34 @@
+import type { Offset } from "#base/ids.ts";
+import type { EpochStart, ManifestId } from "../../storage/remote/remote-state.ts";
+
+/** A manifest's entry for one remote segment: an object with record batches, followed by a footer. */
+export interface RemoteSegment {
+  /** The generation whose prefix has the object. Only objects of the topic's current generation may be deleted. */
+  readonly generation: string;
+  /** The last part of the object's key. */
+  readonly name: string;
+  readonly baseOffset: Offset;
+  /** The offset after the last batch. */
+  readonly endOffset: Offset;
+  /** Of the batches; the footer starts at this position. */
+  readonly sizeBytes: number;
+  readonly footerBytes: number;
+  /** −1 if no record has a timestamp. */
+  readonly maxTimestampMs: number;
+  readonly uploadedMs: number;
+}
+
+/** A partition's index in the object store. It is never changed: a leader uploads a new manifest. */
+export interface Manifest {
+  readonly id: ManifestId;
+  readonly tieringEpoch: number;
+  /** The leader's log start when it wrote the manifest. */
+  readonly logStart: Offset;
+  /** Where the next remote segment starts. */
+  readonly endOffset: Offset;
+  /** See `RemoteState.cleanedEnd`. */
+  readonly cleanedEnd: Offset;
+  readonly epochs: readonly EpochStart[];
+  /** Ascending, without gaps or overlaps; the last one ends at `endOffset`. */
+  readonly segments: readonly RemoteSegment[];
+}

@@ -1,0 +1,41 @@
+/** Where a broker finds its S3 credentials. Files are reread, so credentials rotate without a restart. */
+export type StoreCredentials =
+  /** The directory has the files AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally, AWS_SESSION_TOKEN. */
+  | { readonly source: "files"; readonly directory: string }
+  /** The environment variables of those names. */
+  | { readonly source: "environment" }
+  /** A web identity token (IRSA) or a container credentials endpoint (EKS Pod Identity); never the node's role. */
+  | { readonly source: "podIdentity" };
+
+export interface S3Settings {
+  readonly kind: "s3";
+  /** An http or https URL. Absent: Amazon S3 in `region`. */
+  readonly endpoint?: string | undefined;
+  readonly region: string;
+  readonly bucket: string;
+  /** Without a leading or trailing slash; may be empty. */
+  readonly prefix: string;
+  readonly forcePathStyle: boolean;
+  readonly encryption?: { readonly type: "AES256" | "aws:kms"; readonly kmsKeyId?: string | undefined } | undefined;
+  /** A PEM file with the CA certificates of the endpoint. Absent: the system's CAs. */
+  readonly caFile?: string | undefined;
+  readonly credentials: StoreCredentials;
+}
+
+export interface DirectorySettings {
+  readonly kind: "directory";
+  /** Absolute. */
+  readonly path: string;
+}
+
+/** The field `objectStore` of a broker's options. */
+export type ObjectStoreSettings = S3Settings | DirectorySettings;
+
+/**
+ * Identifies the objects of a store. The endpoint is not part of it: the same bucket may get another address, and a
+ * broker's probe notices an endpoint that lacks the cluster's objects.
+ */
+export function storeLocation(settings: DirectorySettings | Pick<S3Settings, "kind" | "bucket" | "prefix">): string {
+  if (settings.kind === "directory") return `file://${settings.path}`;
+  return `s3://${settings.bucket}${settings.prefix === "" ? "" : `/${settings.prefix}`}`;
+}

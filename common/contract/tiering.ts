@@ -1,0 +1,55 @@
+import type { LeaderEpoch, PartitionIndex, TopicId } from "../base/ids.ts";
+
+/** The field `tiering` of a topic's row, from the first time that the topic is tiered (docs/adr/0048). */
+export interface TopicTiering {
+  /** False after tiering was disabled with `remote.log.delete.on.disable`. */
+  readonly isEnabled: boolean;
+  /** Grows when tiering is disabled. Only a higher epoch lets a replica forget its remote segments. */
+  readonly epoch: number;
+  /** The `ObjectStore.location` that has the topic's objects. */
+  readonly location: string;
+  /** A random name, `[0-9a-f]+`. Brokers write and delete the topic's objects under this name only. */
+  readonly generation: string;
+  /** Earlier generations of this `epoch`, newest first. Brokers only read their objects. */
+  readonly inherits: readonly string[];
+  /** Generations whose objects must be deleted, until a broker sends `storePurged`. */
+  readonly purges: readonly string[];
+}
+
+/** A broker's object store, in its registration, its heartbeats and its row. */
+export interface BrokerStore {
+  readonly location: string;
+  /** Absent: the probe succeeded, and requests succeed. `Probing`: the first probe has not ended. */
+  readonly failure?: { readonly reason: string; readonly message: string } | undefined;
+}
+
+/** From the leader of a partition whose row has `awaitsStore`: its log continues the manifest, and it has claimed it. */
+export interface StoreChecked {
+  readonly type: "storeChecked";
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+  readonly leaderEpoch: LeaderEpoch;
+}
+
+/**
+ * From a leader: `generation` has a claim of another writer with `claimedEpoch`, which is not below `leaderEpoch`. If
+ * the partition is still in `leaderEpoch`, a copy of the cluster wrote it, and the topic gets a new generation.
+ */
+export interface StoreConflict {
+  readonly type: "storeConflict";
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+  readonly generation: string;
+  readonly leaderEpoch: LeaderEpoch;
+  readonly claimedEpoch: LeaderEpoch;
+}
+
+/** From the live broker with the lowest id: a generation in `purges` of a topic or deletion has no objects left. */
+export interface StorePurged {
+  readonly type: "storePurged";
+  readonly topicId: TopicId;
+  readonly generation: string;
+}
+
+/** Brokers repeat these messages until the rows show their effect. They need TIERING_FEATURE. */
+export type TieringReport = StoreChecked | StoreConflict | StorePurged;

@@ -1,0 +1,66 @@
+/** The content of an object that is uploaded. */
+export interface ObjectBody {
+  readonly sizeBytes: number;
+  /** The MD5 digest of the content, 16 bytes. The store rejects content that does not match it. */
+  readonly md5: Uint8Array;
+  /** Called once for each attempt. A chunk must not change until the upload has ended. An error fails the upload. */
+  chunks(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+}
+
+/** The bytes from `position` on; `sizeBytes` is at least 1. */
+export interface ByteRange {
+  readonly position: number;
+  readonly sizeBytes: number;
+}
+
+export interface ListedObject {
+  readonly key: string;
+  readonly sizeBytes: number;
+  /** By the store's clock. */
+  readonly modifiedMs: number;
+}
+
+export interface ObjectPage {
+  /** At most 1,000, in ascending order of their keys. */
+  readonly objects: readonly ListedObject[];
+  /** More objects follow the last one. */
+  readonly isTruncated: boolean;
+}
+
+/**
+ * A bucket, or a directory. Keys are relative to the configured prefix, and consist of `[A-Za-z0-9._-]` and `/`.
+ *
+ * A put is atomic, and a list shows every put that has completed. Conditional writes are not required. Every call has
+ * a deadline, and rejects with ObjectStoreError; `put` also rejects with the error of its body. A put or delete that
+ * was rejected may still take effect, even later. Callers retry.
+ */
+export interface ObjectStore {
+  /** Identifies the bucket and prefix, or the directory. It contains no credentials. */
+  readonly location: string;
+  put(key: string, body: ObjectBody): Promise<void>;
+  /** Null if the object does not exist. The result is shorter than `range` if the object ends earlier. */
+  get(key: string, range?: ByteRange): Promise<Uint8Array | null>;
+  /** The objects whose keys start with `prefix` and sort after `after`. */
+  list(prefix: string, options?: { readonly after?: string | undefined }): Promise<ObjectPage>;
+  /** Deletes at most 1,000 objects. An object that does not exist is no error. */
+  delete(keys: readonly string[]): Promise<void>;
+  /** Rejects the calls in progress, and releases all connections. */
+  close(): void;
+}
+
+/** `Unavailable` is transient. The other reasons need an administrator. They are also reasons of a condition. */
+export type ObjectStoreFailure = "Unavailable" | "AccessDenied" | "BucketNotFound" | "Unsuitable";
+
+/** Not a TidemarkError, so that no code can mistake it for a failed disk. The message contains no credentials. */
+export class ObjectStoreError extends Error {
+  override readonly name = "ObjectStoreError";
+  readonly reason: ObjectStoreFailure;
+
+  constructor(reason: ObjectStoreFailure, message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+export const isObjectStoreError = (error: unknown): error is ObjectStoreError =>
+  Error.isError(error) && error.name === "ObjectStoreError";
