@@ -109,10 +109,10 @@ class Verification {
   /** Open files and cached indexes would hide what has happened in the directory. */
   async #reopen(): Promise<void> {
     const { disk, files, indexes } = this.#log.folder.shared;
-    const { path, writtenBytes, isUnsynced } = this.#segment;
-    // A file with unsynced writes stays open, unless it was deleted or replaced by a shorter one.
-    const isReplaced = isUnsynced && (await sizeAt(disk, path)) < writtenBytes;
-    await (isReplaced ? files.forget(path) : files.putAway(path));
+    const { path, writtenBytes } = this.#segment;
+    // A file that is in use or has unsynced writes stays open, unless it was deleted or replaced by a shorter one.
+    const isClosed = await files.putAway(path);
+    if (!isClosed && (await sizeAt(disk, path)) < writtenBytes) await files.forget(path);
     for (const file of this.#segment.indexFiles) {
       indexes.forget(file);
       await files.putAway(file.path);

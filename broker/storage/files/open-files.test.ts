@@ -55,6 +55,13 @@ describe("open files", () => {
     expect(named("active", 50).filter((path) => files.held(path) === null)).toEqual([]);
   });
 
+  test("are not put away while a write is in progress", async () => {
+    const { disk, files, write } = world(8);
+    await files.use("a", { create: true }, async () => undefined);
+    await Promise.all([write("a"), files.putAway("a")]);
+    expect([disk.openCount, files.held("a")?.isUnsynced]).toEqual([1, true]);
+  });
+
   test("are synced before they are closed for others; a failure is told at once, and to who comes back", async () => {
     const { disk, files, write } = world(1);
     const failures: unknown[] = [];

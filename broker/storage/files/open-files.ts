@@ -125,9 +125,16 @@ export class OpenFiles {
     for (const path of paths) if (path.startsWith(`${folder}/`)) await this.forget(path);
   }
 
-  /** Closes the file if it is open and has nothing to sync. */
-  async putAway(path: string): Promise<void> {
-    if (this.#open.get(path)?.file?.isUnsynced === false) await this.forget(path);
+  /**
+   * Closes the file if it has nothing to sync and no user: a write in progress has not marked the file as unsynced yet.
+   * False if the file stays open.
+   */
+  async putAway(path: string): Promise<boolean> {
+    const entry = this.#open.get(path);
+    if (entry === undefined) return true;
+    if (!isIdle(entry) || entry.file.isUnsynced) return false;
+    await this.forget(path);
+    return true;
   }
 
   /**
