@@ -64,7 +64,9 @@ export class ClusterClient {
     if (known === "dialling") return null;
     if (known?.isOpen === true) return known;
     const address = this.#addresses.get(broker);
-    if (address !== undefined) void this.#dial(broker, address);
+    // A response may name a broker that the last metadata did not list, as a preferred read replica.
+    if (address === undefined) this.refreshSoon();
+    else void this.#dial(broker, address);
     return null;
   }
 
