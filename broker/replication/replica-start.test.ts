@@ -70,7 +70,7 @@ test("retention stores the log start before it removes a segment or a follower h
   expect([starts(), cluster.log(1).copyStart]).toEqual([[3, 3, 3], 3]);
 });
 
-test("a log that restarts at a higher offset stores that offset while it is still empty", async () => {
+test("a log that restarts at a higher offset never ends below that offset, and stores it", async () => {
   await withRecords();
   const { start, log } = cluster.replica(2);
   const seen: number[][] = [];
@@ -78,5 +78,5 @@ test("a log that restarts at a higher offset stores that offset while it is stil
     seen.push([start.toStore, log.copyStart, log.logEnd]);
   });
   await start.resetLog(offset(9));
-  expect([seen, log.logStart]).toEqual([[[9, 0, 0]], 9]);
+  expect([seen, log.logStart]).toEqual([[[9, 9, 9]], 9]);
 });

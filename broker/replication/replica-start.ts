@@ -35,8 +35,6 @@ export class ReplicaStart implements CheckpointedStart {
   /** The log start that recovery found. */
   readonly #recovered: Offset;
   #confirmed: Offset;
-  /** The offset at which the emptied log is about to restart; null at all other times. */
-  #restartAt: Offset | null = null;
 
   constructor(replica: StartedReplica, { isConfirmed }: { isConfirmed: boolean }) {
     this.#replica = replica;
@@ -56,7 +54,7 @@ export class ReplicaStart implements CheckpointedStart {
   }
 
   get toStore(): Offset {
-    return this.#restartAt ?? this.#replica.log.keptStart;
+    return this.#replica.log.keptStart;
   }
 
   get isConfirmed(): boolean {
@@ -129,21 +127,14 @@ export class ReplicaStart implements CheckpointedStart {
     this.deleteRecords(agreed, { timeoutMs: CONFIRMED_TIMEOUT_MS }, () => undefined);
   }
 
-  /** Empties the log; its next record gets `offset`. */
+  /** Empties the log; its next record gets `offset`. See PartitionLog.resetTo for what a crash leaves. */
   async resetLog(offset: Offset): Promise<void> {
     const { log } = this.#replica;
-    try {
-      // Recovery treats a first segment above the stored log start as damage, so the log start is stored first. The
-      // records are removed before that: a restart would treat records below the log start as committed.
-      if (offset > log.copyStart) {
-        if (log.logEnd > log.copyStart) await log.resetTo(log.copyStart);
-        this.#restartAt = offset;
-        await this.#replica.checkpoint();
-      }
-      await log.resetTo(offset);
-    } finally {
-      this.#restartAt = null;
-    }
+    const isHigher = offset > log.copyStart;
+    await log.resetTo(offset);
+    // Until the log start is stored, only the leader epochs show recovery that no first segment is missing. The log
+    // start is not stored earlier, because a restart would treat the old records below it as committed.
+    if (isHigher) await this.#replica.checkpoint();
   }
 
   /** The log was truncated, perhaps below its start. */

@@ -350,6 +350,15 @@ export class LogFolder {
     await this.syncEntries();
   }
 
+  /** Creates an empty file durably. */
+  async createMarker(name: string): Promise<void> {
+    const file = await this.shared.disk.open(this.#at(name), { create: true });
+    if (file === null) throw new TidemarkError("DISK_FAILED", `${this.#at(name)} cannot be written`);
+    await file.close();
+    this.#areEntriesDirty = true;
+    await this.syncEntries();
+  }
+
   async removeCut(): Promise<void> {
     await removeMark(this.shared.disk, this.#at(CUT_NAME));
   }

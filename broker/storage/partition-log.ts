@@ -32,6 +32,7 @@ import { LogCore, type LogListener } from "./log-core.ts";
 import type { LogEnds } from "./log-ends.ts";
 import type { ReadLimits } from "./read/log-reader.ts";
 import { type LoadedLog, type Recovery, recoverLog } from "./recovery/log-recovery.ts";
+import { beginReset, endReset } from "./recovery/log-reset.ts";
 import { type LogSummary, restoreLog, summaryOf } from "./recovery/log-summary.ts";
 import {
   type FoundOffset,
@@ -395,13 +396,14 @@ export class PartitionLog {
     });
   }
 
-  /** Empties the log; the next record is `offset`. */
+  /** Empties the log; the next record is `offset`. A crash leaves either the old log or the empty log at `offset`. */
   async resetTo(offset: Offset): Promise<void> {
     await this.#cut(() => this.#startAt(offset));
   }
 
   async #startAt(offset: Offset): Promise<void> {
-    await this.#core.persistence.announceCut(lowerOffset(offset, this.#core.segments[0]!.baseOffset), this.logStart);
+    await this.#core.persistence.announceCut(offset, this.logStart);
+    await beginReset(this.#core.folder, offset);
     await this.#removeFrom(0);
     await this.#core.persistence.dropAllSnapshots();
     this.#core.epochs.clear();
@@ -410,6 +412,7 @@ export class PartitionLog {
     await this.#core.folder.prepare(segment);
     await this.#core.folder.syncEntries();
     await this.compaction.emptied();
+    await endReset(this.#core.folder, offset);
     this.#core.segments = [segment];
     await this.#cutState(offset);
     this.#ends.restartAt(offset);

@@ -49,4 +49,6 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 30883, isDense: true, story: "a member with a damaged end won log comparison over a longer committed log" },
   { seed: 32152, isDense: true, story: "a flipped epoch in the last batch undid an epoch that both files recorded" },
   { seed: 33493, isDense: true, story: "a repair whose fsync failed was trusted, because its range was not stored" },
+  { seed: 34302, isDense: true, story: "the scrub closed a segment file unsynced during a write" },
+  { seed: 32659, isDense: true, story: "a crash during a reset left an ELR member with a short log" },
 ];

@@ -42,11 +42,22 @@ export const SWAP_SUFFIX = ".swap";
 export const CHECKED_SUFFIX = ".checked";
 export const DELETED_SUFFIX = ".deleted";
 export const TEMPORARY_SUFFIX = ".tmp";
+/**
+ * An empty file that marks a reset of the log in progress; its name has the new offset. Older versions remove it as a
+ * temporary file, so it cannot empty a log that they have appended to.
+ */
+export const RESET_SUFFIX = ".reset.tmp";
+export const resetName = (at: Offset): string => digitsOf(at) + RESET_SUFFIX;
+
+const OFFSET_SUFFIXES = [".log", ".index", ".timeindex", ".txnindex", ".snapshot"] as const;
+
+export const isSegmentOrSnapshot = (name: string): boolean =>
+  OFFSET_SUFFIXES.some((suffix) => offsetOfName(name, suffix) !== null);
 
 /** The offset a file is named by, or null when it is not a `suffix` file. */
 export function offsetOfName(
   name: string,
-  suffix: ".log" | ".index" | ".timeindex" | ".txnindex" | ".snapshot",
+  suffix: (typeof OFFSET_SUFFIXES)[number] | typeof RESET_SUFFIX,
 ): Offset | null {
   if (name.length !== DIGITS + suffix.length || !name.endsWith(suffix)) return null;
   const digits = name.slice(0, DIGITS);

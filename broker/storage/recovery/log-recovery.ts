@@ -33,6 +33,7 @@ import { ProducerStates } from "../producers/producer-state.ts";
 import { type EpochEvidence, voteOnEpochs } from "./epoch-vote.ts";
 import { createLostSegment, createSegment, loadLogFiles, putFilesAway } from "./log-files.ts";
 import { type Cut, readSuperseded } from "./log-marks.ts";
+import { finishReset } from "./log-reset.ts";
 import { gapsAtEnd, truncateFile } from "./segment-end.ts";
 import { epochEvidence, epochsWithin, readStoredEpochs, type StoredEpochs } from "./stored-epochs.ts";
 import { rewriteTail } from "./tail-rewrite.ts";
@@ -159,7 +160,8 @@ class LogRecovery {
 
   async run(): Promise<LoadedLog> {
     const folder = this.#folder;
-    const names = await finishSwaps(folder, await folder.open(this.#options));
+    const swapped = await finishSwaps(folder, await folder.open(this.#options));
+    const names = await finishReset(folder, swapped, this.#options.clock.now());
     await this.#loadFiles(names);
     await this.#loadMarks();
     const stored = await readStoredEpochs(folder, names);
