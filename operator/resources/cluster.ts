@@ -18,6 +18,7 @@ import { httpPortIsFree, httpSchema } from "./http-api.ts";
 import { configSchema, numberIn, numberOf } from "./kafka-config.ts";
 import { annotationsSchema, labelKey, labelsSchema } from "./label-fields.ts";
 import { advertisedPortsFit, listenersSchema } from "./listeners.ts";
+import { objectStoreSchema } from "./object-store.ts";
 import { podFields } from "./pod-fields.ts";
 import { ENTRIES_MAX, grantSchema } from "./permissions.ts";
 import { authorizationSchema } from "./security.ts";
@@ -129,6 +130,7 @@ const specSchema = closed(
       }),
     ),
     storage: Type.Optional(storageSchema),
+    objectStore: Type.Optional(objectStoreSchema),
     security: Type.Optional(
       securitySchema(
         "Secure: TLS, client authentication and ACL authorization are on, unless a listener overrides them. Open: " +

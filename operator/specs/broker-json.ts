@@ -19,6 +19,7 @@ import {
   namesOf,
   ownerOf,
 } from "./naming.ts";
+import { objectStoreJson, serviceAccountMetadataOf } from "./object-store.ts";
 
 const OPERATOR_PORT = 8080;
 export const OPERATOR_SERVICE = "tidemark-operator";
@@ -128,6 +129,9 @@ export const configHash = (context: SpecContext): string =>
     }),
     ...httpApiOf(context.cluster),
     ...authorizationJson(context.cluster),
+    ...objectStoreJson(context.cluster),
+    // The platform reads these annotations when it creates a pod.
+    ...serviceAccountMetadataOf(context.cluster),
   });
 
 export function brokerJson(context: SpecContext): Record<string, unknown> {
@@ -146,6 +150,7 @@ export function brokerJson(context: SpecContext): Record<string, unknown> {
     ...httpApiOf(cluster),
     config: staticConfig(context.config, cluster.spec.replicas),
     ...authorizationJson(cluster),
+    ...objectStoreJson(cluster),
     logLevel: "info",
   };
 }

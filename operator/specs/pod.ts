@@ -7,6 +7,7 @@ import { configHash, configKeyOf, httpApiPortOf, listenersOf } from "./broker-js
 import type { SpecContext } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { listenerVolumeOf } from "./listener-endpoints.ts";
+import { objectStoreMounts, objectStoreVolumes } from "./object-store.ts";
 import { schedulingOf } from "./scheduling.ts";
 import { acceptsServiceAccounts, accountKeysMount, accountKeysVolume } from "./service-accounts.ts";
 import { CONFIG_HASH_ANNOTATION, KUBECTL_RESTART_ANNOTATION, labelsOf, namesOf, RESTART_ANNOTATION } from "./naming.ts";
@@ -130,6 +131,7 @@ function container(context: SpecContext): Record<string, unknown> {
         readOnly: true,
       })),
       ...(acceptsServiceAccounts(cluster) ? [accountKeysMount] : []),
+      ...objectStoreMounts(cluster),
       { name: "data", mountPath: "/var/lib/tidemark" },
       { name: "tmp", mountPath: "/tmp" },
     ],
@@ -170,6 +172,7 @@ function volumes(context: SpecContext): object[] {
     ...(context.hasCertificate ? [{ name: CERTIFICATE_VOLUME, secret: { secretName: names.certificate } }] : []),
     ...listenerVolumeOf(context.cluster, LISTENER_VOLUME),
     ...(acceptsServiceAccounts(context.cluster) ? [accountKeysVolume(context.cluster)] : []),
+    ...objectStoreVolumes(context.cluster),
     { name: "tmp", emptyDir: { sizeLimit: "64Mi" } },
     ...(ephemeral ? [{ name: "data", emptyDir: size === undefined ? {} : { sizeLimit: String(size) } }] : []),
   ];

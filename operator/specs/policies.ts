@@ -4,6 +4,7 @@ import { httpApiPortOf, listenersOf, OPERATOR_SERVICE } from "./broker-json.ts";
 import { namespaceOf } from "./context.ts";
 import type { ClusterResource } from "./custom-resources.ts";
 import { labelsOf, retainedLabelsOf, namesOf, ownerOf, selectorOf } from "./naming.ts";
+import { serviceAccountMetadataOf } from "./object-store.ts";
 
 const meta = (cluster: ClusterResource, name: string) => ({
   name,
@@ -48,7 +49,7 @@ export function networkPolicyOf(cluster: ClusterResource, operatorNamespace: str
 export const serviceAccountOf = (cluster: ClusterResource): KubernetesObject => ({
   apiVersion: "v1",
   kind: "ServiceAccount",
-  metadata: meta(cluster, namesOf(cluster.metadata.name).serviceAccount),
+  metadata: { ...meta(cluster, namesOf(cluster.metadata.name).serviceAccount), ...serviceAccountMetadataOf(cluster) },
   automountServiceAccountToken: false,
 });
 

@@ -49,6 +49,16 @@ export const wholeCluster: Value = {
   replicas: 100,
   security: "Secure",
   storage: { size: "10Gi", storageClass: "fast", ephemeral: false, deletionPolicy: "Retain" },
+  objectStore: {
+    bucket: "history",
+    prefix: "kafka/production",
+    endpoint: "https://s3.example.org:9000",
+    region: "eu-central-1",
+    forcePathStyle: true,
+    credentials: { secretName: "s3", podIdentity: false, serviceAccountAnnotations: { "example.org/role": "a" } },
+    caSecretName: "corp",
+    encryption: { type: "aws:kms", kmsKeyId: "alias/tidemark" },
+  },
   listeners: [
     {
       name: "a",

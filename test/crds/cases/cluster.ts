@@ -1,5 +1,6 @@
 import { type CreateCase, cluster } from "../case.ts";
 import { consoleCases } from "./console.ts";
+import { objectStoreCases } from "./object-store.ts";
 
 const create = (says: string, over: Record<string, unknown>, rest: Partial<CreateCase> = {}): CreateCase => ({
   says,
@@ -466,5 +467,6 @@ export const clusterCases: readonly CreateCase[] = [
     },
   ),
   ...consoleCases,
+  ...objectStoreCases,
   create("a field misspelt", { replica: 3 }, { refused: 'unknown field "spec.replica"' }),
 ];

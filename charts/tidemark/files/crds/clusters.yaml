@@ -150,6 +150,118 @@ spec:
                       enum:
                         - Retain
                         - Delete
+                objectStore:
+                  type: object
+                  description: An S3 bucket for tiered storage. Topics use it with remote.storage.enable. Deleting the Cluster deletes no
+                    objects.
+                  required:
+                    - bucket
+                    - credentials
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    bucket:
+                      type: string
+                      description: Name of an existing bucket. It cannot be changed while a topic is tiered.
+                      minLength: 1
+                      maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9][a-z0-9.-]+[a-z0-9]$')
+                          message: must be a bucket name of 3 to 63 lower-case letters, digits, '-' and '.', without s3:// or a path
+                    prefix:
+                      type: string
+                      description: Prefix of all keys, which the cluster id follows; Clusters may share it. It cannot be changed while a topic
+                        is tiered.
+                      maxLength: 256
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([A-Za-z0-9_-][A-Za-z0-9._-]*(/[A-Za-z0-9_-][A-Za-z0-9._-]*)*/?)?$')
+                          message: must be a path such as kafka/production, of letters, digits and '-_.', whose parts do not start with '/' or '.'
+                    endpoint:
+                      type: string
+                      description: URL of an S3-compatible server. If omitted, Amazon S3 in the region.
+                      minLength: 1
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:]+\])(:[0-9]{1,5})?/?$')
+                          message: must be a URL such as https://s3.example.org:9000, without credentials, a bucket or a path
+                    region:
+                      type: string
+                      description: Region of the bucket, with which requests are signed.
+                      minLength: 1
+                      maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9-]*$')
+                          message: must be a region such as eu-central-1
+                    forcePathStyle:
+                      type: boolean
+                      description: Puts the bucket into the URL's path instead of its host name, as most self-hosted servers require.
+                    credentials:
+                      type: object
+                      description: Source of the brokers' credentials. The operator does not use them.
+                      x-kubernetes-validations:
+                        - rule: has(self.secretName) != (has(self.podIdentity) && self.podIdentity)
+                          message: "must have either secretName or podIdentity: true"
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        secretName:
+                          type: string
+                          description: A Secret in the Cluster's namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally,
+                            AWS_SESSION_TOKEN. Brokers reload it without a restart.
+                          minLength: 1
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                        podIdentity:
+                          type: boolean
+                          description: "Uses the identity that the platform gives the service account NAME-broker: IAM roles for service accounts
+                            (IRSA), or EKS Pod Identity. The node's role is never used."
+                        serviceAccountAnnotations:
+                          type: object
+                          description: Annotations of the brokers' service account, such as eks.amazonaws.com/role-arn. A change restarts the
+                            brokers.
+                          maxProperties: 32
+                          x-kubernetes-validations:
+                            - rule: self.all(key, key.size() <= 317 &&
+                                key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                              message: "must have keys such as example.com/team: an optional DNS prefix with '/', then letters, digits, '-_.'"
+                            - rule: self.all(key, !key.matches(r'^(app[.]kubernetes[.]io|tidemark[.]dev)/'))
+                              message: "must not set keys under app.kubernetes.io/ or tidemark.dev/: the operator sets them; choose other keys"
+                          additionalProperties:
+                            type: string
+                            maxLength: 16384
+                    caSecretName:
+                      type: string
+                      description: A Secret in the Cluster's namespace whose ca.crt replaces the system's CAs for the endpoint. Brokers reload
+                        it without a restart.
+                      minLength: 1
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                    encryption:
+                      type: object
+                      description: Server-side encryption of new objects. If omitted, the bucket's default applies.
+                      required:
+                        - type
+                      x-kubernetes-validations:
+                        - rule: "!has(self.kmsKeyId) || self.type == 'aws:kms'"
+                          message: must have a kmsKeyId only with type aws:kms; change the type, or remove kmsKeyId
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        type:
+                          type: string
+                          description: "AES256: keys that the store manages (SSE-S3). aws:kms: a KMS key (SSE-KMS)."
+                          enum:
+                            - AES256
+                            - aws:kms
+                        kmsKeyId:
+                          type: string
+                          description: Id, alias or ARN of the KMS key. If omitted, the store's default key.
+                          minLength: 1
+                          maxLength: 2048
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[A-Za-z0-9:/_.-]+$')
+                              message: must be the id, alias or ARN of a KMS key
                 security:
                   type: string
                   description: "Secure: TLS, client authentication and ACL authorization are on, unless a listener overrides them. Open:
