@@ -1,0 +1,23 @@
+import { readRecord } from "#base/checked-record.ts";
+import { ObjectStoreError } from "#ports/object-store.ts";
+
+/**
+ * The JSON value of the checksummed record at the start of `bytes`, and the position after it. Null if it is damaged.
+ * Throws ObjectStoreError for another format version: an object of a newer release must not count as damaged.
+ */
+export function readVersioned(
+  bytes: Uint8Array,
+  expected: { readonly what: string; readonly version: number },
+): { readonly value: unknown; readonly end: number } | null {
+  const record = readRecord(bytes, 0);
+  if (record.kind !== "record") return null;
+  if (record.number === expected.version) return record;
+  throw new ObjectStoreError(
+    "Unsuitable",
+    `a ${expected.what} in the object store has format version ${record.number}, which this release cannot read: ` +
+      "upgrade Tidemark",
+  );
+}
+
+export const isIntegerList = (value: unknown, multipleOf = 1): value is number[] =>
+  Array.isArray(value) && value.length % multipleOf === 0 && value.every(Number.isSafeInteger);
