@@ -44,7 +44,8 @@ export function encodeManifest(manifest: Manifest): Uint8Array {
     assert(segment.baseOffset === previous.endOffset, "remote segments have no gaps or overlaps");
     assert(segment.endOffset > segment.baseOffset, "a remote segment has at least one offset");
     const writer: Writer = [segment.generation, name.leaderEpoch, name.writer];
-    const index = writerIndexes.getOrInsertComputed(writer.join(), () => writers.push(writer) - 1);
+    const index = writerIndexes.get(writer.join()) ?? writers.push(writer) - 1;
+    writerIndexes.set(writer.join(), index);
     segments.push(index, name.sequence, segment.endOffset - segment.baseOffset, segment.sizeBytes, segment.footerBytes);
     segments.push(segment.maxTimestampMs, Math.floor(segment.uploadedMs) - Math.floor(previous.uploadedMs));
     previous = segment;

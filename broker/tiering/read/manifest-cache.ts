@@ -74,9 +74,9 @@ export class ManifestCache {
     const current = this.current(replica);
     if (current !== null) return current;
     const key = this.#options.keys.manifest(replica, remote.manifest);
-    const manifest = await this.#loading.getOrInsertComputed(key, () =>
-      this.#download(replica, remote).finally(() => this.#loading.delete(key)),
-    );
+    const loading = this.#loading.get(key) ?? this.#download(replica, remote).finally(() => this.#loading.delete(key));
+    this.#loading.set(key, loading);
+    const manifest = await loading;
     if (manifest === null) throw new BadObjectError(key, "is missing or damaged");
     return manifest;
   }
