@@ -1,4 +1,4 @@
-import { CUT_NAME } from "../../../broker/storage/files/file-names.ts";
+import { offsetOfName, RESET_SUFFIX } from "../../../broker/storage/files/file-names.ts";
 import { holds } from "./compacted-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { GONE } from "./record-names.ts";
@@ -46,10 +46,10 @@ function holdsUnlessDamaged(
 
 function expectedOn(partition: PartitionFacts, broker: number): number {
   const mirror = partition.mirrors.get(broker);
-  // A follower that restarts its log removes deleted records too, the newest first. After a crash, its checkpoint
-  // shows that the log is short.
-  const isCutting = mirror?.folder.entries.has(CUT_NAME) === true;
-  const deletedTo = isCutting ? Math.min(partition.logStartOn.get(broker) ?? 0, partition.goneTo) : 0;
+  // A follower that resets its log removes deleted records, the newest first. Recovery finishes that after a crash.
+  let resetTo = 0;
+  for (const name of mirror?.folder.entries.keys() ?? []) resetTo = offsetOfName(name, RESET_SUFFIX) ?? resetTo;
+  const deletedTo = Math.min(resetTo, partition.goneTo);
   return Math.max(expectedFrom(partition, mirror), partition.damage.get(broker)?.logStart ?? 0, deletedTo);
 }
 
