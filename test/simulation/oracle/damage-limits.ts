@@ -117,6 +117,7 @@ export function discardsLastCopy(
   const isTailDoubtful = damage.isTailDoubtful || partition.torn.has(broker) || isBrokerDoubtful;
   if (!isTailDoubtful && !damage.wasLeftIncomplete && !mirror.hadUnconfirmedEnd) return false;
   if (isReported) facts.unsettled.add(broker);
+  else if (folder.entries.has(DAMAGE_NAME)) damage.isTruncationUnreported = true;
   if (!isTailDoubtful) return false;
   const others = [...partition.mirrors.values()].filter((other) => other !== mirror);
   for (let offset = fromOffset; offset < mirror.endBefore; offset++) {

@@ -33,6 +33,11 @@ export class DamagedRecords {
    * in a torn or damaged batch directly after a gap.
    */
   wasLeftIncomplete = false;
+  /**
+   * Recovery truncated the log outside the ISR and ELR, and the broker has not registered since. The controller may
+   * still commit a proposal that adds the previous process to the ISR.
+   */
+  isTruncationUnreported = false;
   /** The log started here when it was damaged. An older copy starts earlier. */
   logStart = 0;
   /** The log end that the replica has claimed since the last election. It may not have noticed damage below it. */

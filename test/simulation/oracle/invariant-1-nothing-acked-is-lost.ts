@@ -63,7 +63,7 @@ function checkElected(facts: Facts, { partition, before, after }: RowChange, tel
   const elected = partition.mirrors.get(after.leader);
   // Also a member may be elected uncleanly: one that lost its page cache left the ISR in the very same commit.
   const wasMember = before.isr.includes(after.leader) || before.elr.includes(after.leader);
-  if (isUnclean || !wasMember) endWhereRecovered(partition, after.leader);
+  if (isUnclean || !wasMember) endWhereRecovered(partition, { before, after });
   if (!isUnclean && !wasMember) inheritLostEnd(partition, { before, after });
   const offset = firstLacking(facts, partition, after.leader);
   if (wasMember && (!isUnclean || offset === null)) return;
@@ -112,10 +112,17 @@ function noteComparedEnds(facts: Facts, broker: number, message: ToController): 
   }
 }
 
-/** A replica that restarted after the end of its log was destroyed leads with the log that it has recovered. */
-function endWhereRecovered(partition: PartitionFacts, broker: number): void {
+/**
+ * A replica that was recovered after the end of its log was destroyed leads with the recovered log. Recovery follows a
+ * restart, or a storage error in the same process.
+ */
+function endWhereRecovered(partition: PartitionFacts, rows: { before: PartitionRow; after: PartitionRow }): void {
+  const broker = rows.after.leader;
   const damage = partition.damage.get(broker);
-  if (damage?.hasRecovered !== true) return;
+  const hasFailed = ({ damaged = [] }: PartitionRow): boolean =>
+    damaged.some((one) => one.broker === broker && one.failure !== undefined);
+  const isReopened = hasFailed(rows.before) && !hasFailed(rows.after);
+  if (damage === undefined || !(damage.hasRecovered || isReopened)) return;
   const reported = partition.row?.damaged?.find((one) => one.broker === broker)?.ranges.at(-1)?.to ?? 0;
   damage.endAt(Math.max(partition.mirrors.get(broker)?.end ?? 0, reported, damage.comparedEnd));
 }

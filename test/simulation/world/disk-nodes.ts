@@ -122,9 +122,10 @@ export class FileNode {
     this.#syncedCount++;
   }
 
-  /** The content is known to be what a broker wrote, although not to this file. */
+  /** An older copy has replaced the file: a broker wrote its content, and none of its pages is unreadable. */
   markUndamaged(): void {
     this.#damaged = NO_RANGES;
+    this.#unreadable = NO_RANGES;
   }
 
   /** A failed fsync, as on Linux: the dirty pages become clean, and reads see them until they are evicted. */
