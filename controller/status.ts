@@ -8,6 +8,7 @@ import type {
   PartitionRow,
   TopicRow,
 } from "#contract/rows.ts";
+import type { TieringStatus } from "#contract/tiering.ts";
 import { waitsFor } from "./machine/offline-partitions.ts";
 import { allPartitions, brokerRowOf, hasLeader, type State } from "./machine/state.ts";
 
@@ -52,6 +53,8 @@ export interface ControllerStatus extends ControllerStanding {
   readonly deletions: readonly DeletionRow[];
   /** Partitions on their way to another assignment, with what their copies still lack. */
   readonly reassignments: readonly Reassignment[];
+  /** Absent in a cluster that neither has an object store nor asks for one. */
+  readonly tiering?: TieringStatus;
 }
 
 export interface RegisteredBroker extends BrokerRow {

@@ -7,6 +7,7 @@ import { encodeLine, LineDecoder } from "#base/json-lines.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
+import { TIERED_STORAGE } from "#contract/abilities.ts";
 import {
   type AdminCall,
   type AdminRequest,
@@ -41,7 +42,9 @@ import {
   PIECES_FEATURE,
   QUOTAS_FEATURE,
   SECURITY_FEATURE,
+  TIERING_FEATURE,
 } from "#contract/features.ts";
+import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
 import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-image.ts";
@@ -67,6 +70,8 @@ export interface ControlHandlers {
   /** The shortage of space on the broker's disk; null if it has enough space. */
   diskShortage(): DiskShortage | null;
   lacksOauthKeys(): boolean;
+  /** For the registration and every heartbeat. Null or absent: the broker has no object store. */
+  objectStore?(): BrokerStore | null;
   /** After every change of the image, in the same turn. */
   onChange(change: ImageChange, update: ImageUpdate): void;
   /**
@@ -209,6 +214,11 @@ export class ControlSession {
     if (this.#state.kind === "registered") this.#state.stream.write(encodeLine(message));
   }
 
+  /** Like `send`. The report is also dropped if the controller does not support tiered storage. */
+  sendTiering(report: TieringReport): void {
+    if (this.hasFeature(TIERING_FEATURE)) this.send(report);
+  }
+
   /** Whether the controller of the latest session has the feature. False before the first session. */
   hasFeature(name: string): boolean {
     return this.#features.has(name);
@@ -348,7 +358,14 @@ export class ControlSession {
       this.#lose("the control stream was disconnected");
       this.#redialLater();
     };
-    stream.write(encodeLine(this.#handlers.registration()));
+    stream.write(encodeLine(this.#registration()));
+  }
+
+  #registration(): Registration {
+    const registration = this.#handlers.registration();
+    const objectStore = this.#handlers.objectStore?.() ?? null;
+    if (objectStore === null) return registration;
+    return { ...registration, abilities: [...(registration.abilities ?? []), TIERED_STORAGE], objectStore };
   }
 
   #receive(stream: ByteStream, read: () => (ToBroker | null)[]): void {
@@ -498,12 +515,14 @@ export class ControlSession {
 
   #sendHeartbeat(): void {
     const diskShortage = this.#handlers.diskShortage();
+    const objectStore = this.#handlers.objectStore?.() ?? null;
     this.send({
       type: "heartbeat",
       brokerEpoch: this.#brokerEpoch,
       applied: this.#image.version,
       ...(diskShortage === null ? {} : { diskShortage }),
       ...(this.#handlers.lacksOauthKeys() ? { lacksOauthKeys: true } : {}),
+      ...(objectStore === null ? {} : { objectStore }),
     });
   }
 

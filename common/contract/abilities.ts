@@ -10,6 +10,9 @@ export const SHARE_GROUPS = "share-groups";
 /** A broker records its incarnation in its data directory before it registers. */
 export const RECORDS_INCARNATION = "records-incarnation";
 
+/** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
+export const TIERED_STORAGE = "tiered-storage";
+
 /**
  * What a broker of this version can do beyond those of the first release, as far as it takes the whole cluster: clients
  * are told of it only once every broker can.

@@ -24,8 +24,6 @@ export interface ConfigKey {
   readonly oneOf?: readonly string[];
   /** An invalid number between `least` and `most`. */
   readonly except?: number;
-  /** A value that is rejected because it needs an unsupported feature. */
-  readonly refused?: { readonly value: string; readonly why: string };
   /** The value is a list of replicas, each `PARTITION:BROKER`, or `*` for all replicas. */
   readonly isOfReplicas?: true;
   /** The value is a comma-separated list of `ADDRESS:NUMBER`. */

@@ -7,6 +7,7 @@ import { replicationKeys } from "./keys/replication-keys.ts";
 import { scrubKeys } from "./keys/scrub-keys.ts";
 import { securityKeys } from "./keys/security-keys.ts";
 import { storageKeys } from "./keys/storage-keys.ts";
+import { tieringBrokerKeys } from "./keys/tiering-keys.ts";
 import { topicDefaultKeys } from "./keys/topic-default-keys.ts";
 import { topicKeys } from "./keys/topic-keys.ts";
 import { transactionKeys } from "./keys/transaction-keys.ts";
@@ -49,6 +50,7 @@ export const brokerConfigKeys: ReadonlyMap<string, ConfigKey> = table({
   ...scrubKeys,
   ...securityKeys,
   ...storageKeys,
+  ...tieringBrokerKeys,
   ...topicDefaultKeys,
   ...transactionKeys,
 });

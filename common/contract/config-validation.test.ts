@@ -16,7 +16,6 @@ describe("validation", () => {
     [{ "min.cleanable.dirty.ratio": "half" }, "must be a number"],
     [{ "min.compaction.lag.ms": "10", "max.compaction.lag.ms": "9" }, "must be at most max.compaction.lag.ms"],
     [{ "cleanup.policy": "," }, "must not consist only of commas"],
-    [{ "remote.storage.enable": " TRUE " }, "remote storage is not supported"],
     [{ "leader.replication.throttled.replicas": "0:1,*" }, "must be * or PARTITION:BROKER"],
     [{ "leader.replication.throttled.replicas": "0:one" }, "must be * or PARTITION:BROKER"],
     [{ "min.cleanable.dirty.ratio": "0.5x" }, "must be a number"],

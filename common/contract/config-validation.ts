@@ -68,7 +68,6 @@ const VALUE_LENGTH_MAX = 32_767;
 function problemOf(key: ConfigKey, value: string): string | null {
   if (value.length > VALUE_LENGTH_MAX) return `the value of ${key.name} is longer than ${VALUE_LENGTH_MAX} characters`;
   const invalid = (why: string): string => `invalid value ${JSON.stringify(value)} for ${key.name}: ${why}`;
-  if (key.refused?.value === canonical(key, value)) return invalid(key.refused.why);
   const allowed = key.oneOf;
   switch (key.type) {
     case "boolean":

@@ -41,6 +41,11 @@ export interface TopicConfig {
   readonly flushMessages: number;
   readonly flushMs: number;
   readonly indexIntervalBytes: number;
+  /** This and the other values of tiered storage apply only while `TopicRow.tiering` is enabled. */
+  readonly isRemoteCopyDisabled: boolean;
+  /** With −2 resolved to the total retention. Below 0: no limit. */
+  readonly localRetentionBytes: number;
+  readonly localRetentionMs: number;
   readonly maxCompactionLagMs: number;
   readonly maxMessageBytes: number;
   readonly minCleanableDirtyRatio: number;
@@ -51,6 +56,12 @@ export interface TopicConfig {
   readonly minInsyncReplicas: number;
   /** The largest decompressed record. `RECORD_BYTES_MAX` when there is no limit. */
   readonly recordBytesMax: number;
+  /**
+   * KIP-1241, with −1 resolved to the local retention. Records are uploaded once either lag is reached, so 0 in either
+   * means no delay. Below 0: this lag is never reached.
+   */
+  readonly remoteCopyLagBytes: number;
+  readonly remoteCopyLagMs: number;
   readonly retentionBytes: number;
   readonly retentionMs: number;
   readonly segmentBytes: number;
@@ -105,6 +116,14 @@ export interface BrokerConfig {
   readonly offsetsTopicReplicationFactor: number;
   readonly offsetsTopicSegmentBytes: number;
   readonly producerIdExpirationMs: number;
+  readonly remoteCopyBytesPerSecondMax: number;
+  readonly remoteDeleteDelayMs: number;
+  readonly remoteFetchBytesPerSecondMax: number;
+  readonly remoteOrphanCheckIntervalMs: number;
+  readonly remotePendingBytesMax: number;
+  readonly remoteSegmentBytes: number;
+  readonly remoteSegmentMs: number;
+  readonly remoteTaskIntervalMs: number;
   readonly replicaLagTimeMaxMs: number;
   readonly replicaSelector: "leader" | "rackAware";
   /** The processes of the cluster accept TLS only from each other. */
@@ -135,6 +154,10 @@ export function effectiveTopicConfig(topic: ConfigMap, layers: BrokerConfigLayer
   const text = (name: string): string => topicValue(name, topic, layers);
   const number = (name: string): number => saturated(text(name));
   const policies = listElements(text("cleanup.policy"));
+  const numberOr = (name: string, unset: number, otherwise: number): number =>
+    number(name) === unset ? otherwise : number(name);
+  const localRetentionBytes = numberOr("local.retention.bytes", -2, number("retention.bytes"));
+  const localRetentionMs = numberOr("local.retention.ms", -2, number("retention.ms"));
   return {
     compressionGzipLevel: number("compression.gzip.level"),
     // Validated when it was set.
@@ -147,6 +170,9 @@ export function effectiveTopicConfig(topic: ConfigMap, layers: BrokerConfigLayer
     flushMessages: number("flush.messages"),
     flushMs: number("flush.ms"),
     indexIntervalBytes: number("index.interval.bytes"),
+    isRemoteCopyDisabled: isTrue(text("remote.log.copy.disable")),
+    localRetentionBytes,
+    localRetentionMs,
     maxCompactionLagMs: number("max.compaction.lag.ms"),
     maxMessageBytes: number("max.message.bytes"),
     minCleanableDirtyRatio: number("min.cleanable.dirty.ratio"),
@@ -156,6 +182,8 @@ export function effectiveTopicConfig(topic: ConfigMap, layers: BrokerConfigLayer
     timestampType: text("message.timestamp.type") === "LogAppendTime" ? "LogAppendTime" : "CreateTime",
     minInsyncReplicas: number("min.insync.replicas"),
     recordBytesMax: number("max.decompressed.message.bytes"),
+    remoteCopyLagBytes: numberOr("remote.copy.lag.bytes", -1, localRetentionBytes),
+    remoteCopyLagMs: numberOr("remote.copy.lag.ms", -1, localRetentionMs),
     retentionBytes: number("retention.bytes"),
     retentionMs: number("retention.ms"),
     segmentBytes: number(topic["internal.segment.bytes"] === undefined ? "segment.bytes" : "internal.segment.bytes"),
@@ -211,6 +239,14 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     offsetsTopicReplicationFactor: number("offsets.topic.replication.factor"),
     offsetsTopicSegmentBytes: number("offsets.topic.segment.bytes"),
     producerIdExpirationMs: number("producer.id.expiration.ms"),
+    remoteCopyBytesPerSecondMax: number("remote.log.manager.copy.max.bytes.per.second"),
+    remoteDeleteDelayMs: number("remote.log.delete.delay.ms"),
+    remoteFetchBytesPerSecondMax: number("remote.log.manager.fetch.max.bytes.per.second"),
+    remoteOrphanCheckIntervalMs: number("remote.log.orphan.check.interval.ms"),
+    remotePendingBytesMax: number("remote.log.pending.max.bytes"),
+    remoteSegmentBytes: number("remote.log.segment.bytes"),
+    remoteSegmentMs: number("remote.log.segment.ms"),
+    remoteTaskIntervalMs: number("remote.log.manager.task.interval.ms"),
     replicaLagTimeMaxMs: number("replica.lag.time.max.ms"),
     replicaSelector: brokerValue("replica.selector.class", layers).endsWith(".LeaderSelector") ? "leader" : "rackAware",
     isPlaintextRefused: brokerValue("security.inter.broker.protocol", layers) === "SSL",

@@ -19,6 +19,7 @@ import type { DamageReport, SkipDamaged } from "./damage.ts";
 import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
 import type { ManagedUser } from "./managed-user.ts";
 import type { QuotaChange } from "./quotas.ts";
+import type { BrokerStore, TieringReport } from "./tiering.ts";
 import type { VerifierChange } from "./users.ts";
 
 /** Grows when a message changes its meaning. Processes refuse each other when their versions differ. */
@@ -97,6 +98,8 @@ export interface Registration extends Able {
   readonly lacksOauthKeys?: boolean;
   /** V8's heap limit, which limits new partitions. Absent: this broker sets no limit. */
   readonly heapLimitBytes?: number | undefined;
+  /** See `Heartbeat`. */
+  readonly objectStore?: BrokerStore;
 }
 
 /** The version of the metadata that a broker can report to a controller that has lost its own. */
@@ -112,6 +115,8 @@ export interface Heartbeat {
   readonly diskShortage?: DiskShortage;
   /** The broker has no key of one of its OAuth issuers. Absent: false. */
   readonly lacksOauthKeys?: boolean;
+  /** Absent: the broker has no object store. */
+  readonly objectStore?: BrokerStore;
 }
 
 /**
@@ -239,6 +244,7 @@ export type ToController =
   | DamageReport
   | ConflictReport
   | ConflictChecked
+  | TieringReport
   | MetadataReport
   | AdminCall;
 

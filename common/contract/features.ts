@@ -12,6 +12,8 @@ export const PIECES_FEATURE = "pieces";
 export const DAMAGE_FEATURE = "damage";
 /** Of a controller: it records cluster events. Of a broker: it keeps them (`clusterEvent`). */
 export const EVENTS_FEATURE = "events";
+/** The process supports tiered storage: a `TieringReport` on control streams, and its frames on replication streams. */
+export const TIERING_FEATURE = "tiering";
 
 /**
  * The kinds of messages and frames that this process understands beyond those of the first release. A process of the
@@ -27,6 +29,7 @@ export const FEATURES: readonly string[] = [
   PIECES_FEATURE,
   DAMAGE_FEATURE,
   EVENTS_FEATURE,
+  TIERING_FEATURE,
 ];
 
 /** Its value has the names, with spaces between them. Processes without features leave it out. */

@@ -38,6 +38,21 @@ export const topicOwner = resourceOwner;
 
 export const diskShortage = oneOf("slowed", "refused");
 
+export const brokerStore = object({ location: text, failure: optional(object({ reason: text, message: text })) });
+
+/** It becomes a part of object keys. */
+export const generation: Check = (value) => typeof value === "string" && /^[0-9a-f]{1,64}$/.test(value);
+
+const topicTiering = object({
+  isEnabled: flag,
+  epoch: whole(0),
+  location: text,
+  generation,
+  inherits: list(generation),
+  purges: list(generation),
+  origin: optional(text),
+});
+
 const brokerRow = object({
   id: whole(0),
   incarnation: text,
@@ -49,6 +64,7 @@ const brokerRow = object({
   isShuttingDown: flag,
   diskShortage: optional(diskShortage),
   abilities: optional(list(text)),
+  objectStore: optional(brokerStore),
 });
 
 export const topicRow = object({
@@ -58,6 +74,7 @@ export const topicRow = object({
   partitionCount: whole(0),
   owner: optional(nullable(topicOwner)),
   madeIn: optional(text),
+  tiering: optional(topicTiering),
 });
 
 const offsetRange = object({ from: whole(0), to: whole(1) });
@@ -76,6 +93,7 @@ export const partitionFaults = {
   damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))),
   lossyEpoch: optional(whole(0)),
   incomplete: optional(brokerIds),
+  awaitsStore: optional((value) => value === true),
 };
 
 const partitionFields = {
@@ -108,7 +126,7 @@ export const logConflict = {
 };
 export const reportedConflict = object({ ...logConflict, follower: whole(0), followerEpoch: whole(0) });
 
-const deletionRow = object({ topicId, name: text, waitingFor: brokerIds });
+const deletionRow = object({ topicId, name: text, waitingFor: brokerIds, purges: optional(list(generation)) });
 
 export const verifierFields = { salt: text, iterations: whole(0), storedKey: text, serverKey: text };
 const previous = object({ storedKey: text, serverKey: text, untilMs: whole(0) });

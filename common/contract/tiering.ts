@@ -1,4 +1,4 @@
-import type { LeaderEpoch, PartitionIndex, TopicId } from "../base/ids.ts";
+import type { BrokerId, LeaderEpoch, PartitionIndex, TopicId } from "../base/ids.ts";
 
 /** The field `tiering` of a topic's row, from the first time that the topic is tiered (docs/adr/0048). */
 export interface TopicTiering {
@@ -14,6 +14,8 @@ export interface TopicTiering {
   readonly inherits: readonly string[];
   /** Generations whose objects must be deleted, until a broker sends `storePurged`. */
   readonly purges: readonly string[];
+  /** Identifies the metadata store that named `generation`. Any other metadata store is a copy. For the controller. */
+  readonly origin?: string;
 }
 
 /** A broker's object store, in its registration, its heartbeats and its row. */
@@ -53,3 +55,30 @@ export interface StorePurged {
 
 /** Brokers repeat these messages until the rows show their effect. They need TIERING_FEATURE. */
 export type TieringReport = StoreChecked | StoreConflict | StorePurged;
+
+/** A topic that is not tiered although its configuration, or the cluster-wide default, asks for it. */
+export interface SkippedTopic {
+  readonly topic: string;
+  /** One line. */
+  readonly reason: string;
+}
+
+/** Tiered storage in the controller's status. Each list of topics or partitions has the first 20 of its count. */
+export interface TieringStatus {
+  /** The location of the tiered topics; without any, that of the brokers. Null: none, or the brokers disagree. */
+  readonly location: string | null;
+  /** Why no topic can become tiered now, in one line. Null: topics can. */
+  readonly unavailable: string | null;
+  /** Live brokers that cannot use the object store, or are still probing it (reason `Probing`). */
+  readonly failures: readonly { readonly broker: BrokerId; readonly reason: string; readonly message: string }[];
+  /** While it is above 0, records may exist only at `location`, and a broker without that store is rejected. */
+  readonly tieredTopicCount: number;
+  readonly tieredTopics: readonly string[];
+  readonly skippedTopicCount: number;
+  readonly skippedTopics: readonly SkippedTopic[];
+  /** Partitions with `awaitsStore`. */
+  readonly waitingPartitionCount: number;
+  readonly waitingPartitions: readonly { readonly topic: string; readonly partition: number }[];
+  /** Topics that were deleted or are no longer tiered, and whose objects have yet to be deleted. */
+  readonly purgingTopicCount: number;
+}

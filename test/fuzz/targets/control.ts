@@ -92,7 +92,7 @@ const conflict = {
 
 const TO_CONTROLLER: Readonly<Record<ToController["type"], readonly object[]>> = {
   register: [registrationOf(1, { metadataVersion: version })],
-  heartbeat: [{ brokerEpoch: 1, applied: version, diskShortage: "slowed" }],
+  heartbeat: [{ brokerEpoch: 1, applied: version, diskShortage: "slowed", objectStore: { location: "s3://b" } }],
   isrProposal: [{ ...epochs, isr: [{ broker: 0, brokerEpoch: 1 }], attempt: 1 }],
   logEnds: [
     { query: 1, ends: [{ ...partition, lastEpoch: 1, logEnd: 100 }] },
@@ -113,6 +113,9 @@ const TO_CONTROLLER: Readonly<Record<ToController["type"], readonly object[]>> =
   replicaDamage: [{ ...partition, ranges: RANGES, unavailable: RANGES, failure: "id" }],
   logConflict: [{ conflict }],
   conflictChecked: [{ conflict, verdict: "resigned", followers: [1] }],
+  storeChecked: [{ ...partition, leaderEpoch: 2 }],
+  storeConflict: [{ ...partition, generation: "a1", leaderEpoch: 2, claimedEpoch: 3 }],
+  storePurged: [{ topicId, generation: "a1" }],
   metadataReport: [{ version, rows: ROWS }],
   admin: calls("request", REQUESTS),
 };
