@@ -1378,6 +1378,17 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    log.remote.storage.enable:
+                      x-kubernetes-preserve-unknown-fields: true
+                      enum:
+                        - true
+                        - false
+                        - "true"
+                        - "false"
+                        - "True"
+                        - "False"
+                        - "TRUE"
+                        - "FALSE"
                     log.retention.bytes:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
@@ -1487,6 +1498,38 @@ spec:
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
                     producer.id.expiration.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    remote.log.delete.delay.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    remote.log.manager.copy.max.bytes.per.second:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    remote.log.manager.fetch.max.bytes.per.second:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    remote.log.manager.task.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    remote.log.orphan.check.interval.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    remote.log.pending.max.bytes:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    remote.log.segment.bytes:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
+                    remote.log.segment.ms:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
