@@ -8,9 +8,12 @@ import type { Disk } from "#ports/disk.ts";
 import type { FileRoom } from "#ports/file-room.ts";
 import type { HostIdentity } from "#ports/host-identity.ts";
 import type { Address, Network } from "#ports/network.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
 import type { AuthorizationRules } from "./security/access-control.ts";
 import type { AuthenticationOptions } from "./security/authentication.ts";
 import type { ReadKeys } from "./security/oauth/issuer-keys.ts";
+import type { TieringHost } from "./tiering/tiering-host.ts";
+import type { TieringService } from "./tiering/tiering-service.ts";
 
 /** Everything outside the process, as ports: `serve.ts` has the real ones, the simulator its own. */
 export interface BrokerPorts {
@@ -27,6 +30,10 @@ export interface BrokerPorts {
   readonly relieveMemory?: () => void;
   /** For tokens. Left out: only keys that stand in the settings themselves are known. */
   readonly readKeys?: ReadKeys;
+  /** Left out: the broker has no tiered storage. The broker closes the store when it stops. */
+  readonly objectStore?: ObjectStore;
+  /** Left out: a broker with an object store imports the service during its start, and uses its default limits. */
+  readonly newTiering?: (host: TieringHost) => TieringService;
 }
 
 export interface BrokerSetup {

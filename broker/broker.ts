@@ -290,6 +290,7 @@ export class Broker {
     replicas.onSession();
     this.#running.repair.onSession();
     this.#running.scrubber.refresh();
+    this.#running.tiering?.onSession();
     this.#departure?.ask();
     const waiting = this.#onRegistered;
     this.#onRegistered = [];
@@ -319,6 +320,7 @@ export class Broker {
     this.#session.send({ type: "storageFailed" });
     this.#session.stop();
     this.#running?.server.stop();
+    this.#running?.tiering?.stop();
     const { promise: isOver, resolve: giveUp } = Promise.withResolvers<void>();
     const timer = this.#ports.clock.after(MARK_MS_MAX, giveUp);
     // The write of the marker may fail too, on the same disk.

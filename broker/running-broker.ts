@@ -38,6 +38,7 @@ import { addOauthMetrics } from "./security/oauth/token-issuers.ts";
 import { KafkaServer } from "./server/kafka-server.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
 import { DataFolder } from "./storage/directory/data-folder.ts";
+import type { TieringService } from "./tiering/tiering-service.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -57,6 +58,13 @@ export interface BrokerBase {
   onBug(error: unknown): void;
 }
 
+type NewTiering = NonNullable<BrokerPorts["newTiering"]>;
+
+async function importTiering(): Promise<NewTiering> {
+  const { TieringService: Service } = await import("./tiering/tiering-service.ts");
+  return (host) => new Service(host);
+}
+
 /** The components of a broker that exist from the recovery of its data directory until shutdown. */
 export class RunningBroker {
   readonly folder: DataFolder;
@@ -74,6 +82,8 @@ export class RunningBroker {
   readonly peers: Peers;
   readonly lag: GroupLagWatch;
   readonly scrubber: Scrubber;
+  /** Null without an object store. */
+  readonly tiering: TieringService | null;
   /** Partitions that have lost records or their directory. Every registration reports them to the controller. */
   damaged: readonly PartitionName[] = [];
   readonly #base: BrokerBase;
@@ -92,7 +102,8 @@ export class RunningBroker {
     const folder = await DataFolder.open({ disk, random, logger, clusterId, brokerId, host, path });
     const earlier = await base.metadata.load(logger);
     const partitions = earlier?.partitions.filter(({ replicas }) => replicas.includes(brokerId)) ?? [];
-    const broker = new RunningBroker(base, folder, earlier && { ...earlier, partitions });
+    const newTiering = base.ports.objectStore === undefined ? null : (base.ports.newTiering ?? (await importTiering()));
+    const broker = new RunningBroker(base, folder, { earlierRows: earlier && { ...earlier, partitions }, newTiering });
     const damaged = await undisturbed(disk, () => broker.replicas.recover());
     folder.noteIncomplete([...damaged, ...broker.#missingPartitions()]);
     broker.damaged = folder.unreported;
@@ -103,7 +114,11 @@ export class RunningBroker {
     return broker;
   }
 
-  private constructor(base: BrokerBase, folder: DataFolder, earlierRows: MetadataRows | null) {
+  private constructor(
+    base: BrokerBase,
+    folder: DataFolder,
+    { earlierRows, newTiering }: { earlierRows: MetadataRows | null; newTiering: NewTiering | null },
+  ) {
     const { ports, setup, image, session, metrics, onBug } = base;
     const { clock, random, logger } = ports;
     this.#base = base;
@@ -117,6 +132,7 @@ export class RunningBroker {
       mayLeaveOut: earlierRows !== null,
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
     });
+    this.tiering = this.#newTiering(newTiering);
     const replicas = this.#replicaManager(logs);
     this.replicas = replicas;
     this.repair = new RepairService(ports, { replicas, cluster: image, quarantine: logs.quarantine, onBug });
@@ -198,6 +214,7 @@ export class RunningBroker {
     const keysStored = this.authentication?.issuers.stop();
     this.#expiry?.cancel();
     this.#cleaner.stop();
+    this.tiering?.stop();
     const repairStopped = this.repair.stop();
     this.context.space.stop();
     this.context.groups.stop();
@@ -268,6 +285,26 @@ export class RunningBroker {
         onStorageFailure,
       },
     );
+  }
+
+  #newTiering(create: NewTiering | null): TieringService | null {
+    const { ports, setup, image, session, metrics, onBug } = this.#base;
+    const { clock, random, logger, objectStore: store } = ports;
+    if (create === null || store === undefined) return null;
+    return create({
+      me: setup.brokerId,
+      clock,
+      random,
+      logger,
+      metrics,
+      store,
+      cluster: image,
+      session,
+      config: () => this.#config.ofBroker(),
+      replicas: () => this.replicas.replicas(),
+      isShortOfSpace: () => this.context.space.shortage !== null,
+      onBug,
+    });
   }
 
   #newScrubber(): Scrubber {

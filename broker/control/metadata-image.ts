@@ -113,6 +113,10 @@ export class MetadataImage {
     return true;
   }
 
+  deletions(): Iterable<DeletionRow> {
+    return this.#deletions.values();
+  }
+
   isDeleted(topic: TopicId): boolean {
     return this.#deletions.has(topic);
   }

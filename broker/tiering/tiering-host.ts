@@ -1,0 +1,47 @@
+import type { Clock } from "#base/clock.ts";
+import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import type { Metrics } from "#base/metrics.ts";
+import type { Random } from "#base/random.ts";
+import type { BrokerConfig } from "#contract/config-values.ts";
+import type { BrokerRow, DeletionRow, TopicRow, PartitionRow } from "#contract/rows.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
+import type { ControllerLink } from "../replication/cluster-view.ts";
+import type { Replica } from "../replication/replica.ts";
+
+/** What tiering reads of the metadata. `MetadataImage` implements it. */
+export interface TieringView {
+  brokers(): readonly BrokerRow[];
+  broker(id: BrokerId): BrokerRow | undefined;
+  topics(): readonly TopicRow[];
+  topic(id: TopicId): TopicRow | undefined;
+  partitions(topic: TopicId): readonly PartitionRow[];
+  partition(topic: TopicId, index: PartitionIndex): PartitionRow | undefined;
+  deletions(): Iterable<DeletionRow>;
+}
+
+/** The broker's session with the controller. `ControlSession` implements it. */
+export interface TieringSession extends ControllerLink {
+  /** "" until the broker has registered once. */
+  readonly clusterId: string;
+  readonly isRegistered: boolean;
+  hurryHeartbeat(): void;
+}
+
+/** What tiering needs of its broker. */
+export interface TieringHost {
+  readonly me: BrokerId;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly store: ObjectStore;
+  readonly cluster: TieringView;
+  readonly session: TieringSession;
+  config(): BrokerConfig;
+  replicas(): Iterable<Replica>;
+  /** The broker's disk is nearly full. */
+  isShortOfSpace(): boolean;
+  /** Called with errors that are neither the store's nor a disk's. A violated invariant stops the broker. */
+  onBug(error: unknown): void;
+}
