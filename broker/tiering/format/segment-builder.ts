@@ -20,7 +20,7 @@ import {
 import { type Blocks, encodeFooter } from "./footer-codec.ts";
 
 /** A block ends at the first batch boundary from this size on. A read downloads and verifies whole blocks. */
-const BLOCK_BYTES = 128 * 1024;
+const BLOCK_BYTES = 256 * 1024;
 
 export interface SegmentBuilderOptions {
   /** The base offset of the first batch. */

@@ -24,6 +24,9 @@ export interface ManifestCacheOptions {
   readonly entriesMax?: number | undefined;
 }
 
+/** The fields of a manifest that identify its records. */
+export type ManifestHistory = Pick<Manifest, "tieringEpoch" | "cleanedEnd" | "endOffset" | "epochs">;
+
 interface Cached {
   readonly manifest: Manifest;
   /** The id that was asked for. It differs from the manifest's if that one is a substitute. */
@@ -165,7 +168,7 @@ const epochAt = (epochs: readonly EpochStart[], offset: number): LeaderEpoch =>
   epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? NO_EPOCH;
 
 /** Whether the manifest may serve the offsets that it shares with `remote`, although `remote` names another one. */
-export function agreesWith(manifest: Manifest, remote: RemoteState): boolean {
+export function agreesWith(manifest: ManifestHistory, remote: RemoteState): boolean {
   if (manifest.tieringEpoch !== remote.tieringEpoch) return false;
   // An earlier compaction may have values whose tombstones are gone. One that went beyond the state's end may have used
   // records that only a copy of the cluster has.

@@ -1,0 +1,68 @@
+import type { Clock, Timer } from "#base/clock.ts";
+
+/** While a download waits, the gate checks the memory and the rate limit at least this often. */
+const POLL_MS = 20;
+
+export interface GateOptions {
+  readonly clock: Clock;
+  /** `remote.log.manager.fetch.max.bytes.per.second`, as it is now. */
+  bytesPerSecond(): number;
+}
+
+interface Waiter {
+  readonly sizeBytes: number;
+  readonly reserve: () => boolean;
+  readonly resolve: () => void;
+}
+
+/** Admits downloads in order, when there is memory for them and the rate limit allows. */
+export class DownloadGate {
+  readonly #options: GateOptions;
+  readonly #waiters: Waiter[] = [];
+  /** Admitted bytes that the rate limit has not paid off at `#debtAtMs`. */
+  #debtBytes = 0;
+  #debtAtMs = 0;
+  #timer: Timer | null = null;
+
+  constructor(options: GateOptions) {
+    this.#options = options;
+  }
+
+  get hasWaiters(): boolean {
+    return this.#waiters.length > 0;
+  }
+
+  /** Resolves once `reserve` has returned true. */
+  pass(sizeBytes: number, reserve: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waiters.push({ sizeBytes, reserve, resolve });
+      this.admit();
+    });
+  }
+
+  /** Called when memory may have become available. */
+  admit(): void {
+    if (this.#waiters.length === 0) return;
+    const { clock } = this.#options;
+    const bytesPerMs = this.#options.bytesPerSecond() / 1000;
+    const nowMs = clock.monotonic();
+    if (nowMs > this.#debtAtMs) this.#debtBytes = Math.max(0, this.#debtBytes - (nowMs - this.#debtAtMs) * bytesPerMs);
+    this.#debtAtMs = nowMs;
+    while (this.#debtBytes <= bytesPerMs * POLL_MS && this.#waiters[0]?.reserve() === true) {
+      const { sizeBytes, resolve } = this.#waiters.shift()!;
+      this.#debtBytes += sizeBytes;
+      resolve();
+    }
+    if (this.#waiters.length === 0) return;
+    this.#timer ??= clock.after(POLL_MS, () => {
+      this.#timer = null;
+      this.admit();
+    });
+  }
+
+  /** Waiting downloads never start. */
+  close(): void {
+    this.#timer?.cancel();
+    this.#waiters.length = 0;
+  }
+}
