@@ -1,4 +1,4 @@
-import { type ConfigMap, effectiveTopicConfig } from "#contract/config-values.ts";
+import { type ConfigMap, effectiveTopicConfig, type TopicConfig } from "#contract/config-values.ts";
 import { withFixedConfig } from "#contract/internal-topics.ts";
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import type { EffectiveConfig } from "../context/effective-config.ts";
@@ -7,9 +7,23 @@ import type { LogConfig } from "../storage/log-config.ts";
 /** Stands for a topic that the metadata does not know (yet): nothing is set on it. */
 const UNKNOWN_TOPIC = { topicId: "", name: "", config: {}, partitionCount: 0 } as unknown as TopicRow;
 
+/** EffectiveConfig creates another TopicConfig whenever a topic's row changes. */
+const logConfigs = new WeakMap<TopicConfig, LogConfig>();
+
+function withTiering(config: TopicConfig, { tiering }: TopicRow): LogConfig {
+  if (tiering?.isEnabled !== true) return { ...config, tiering: null };
+  const { localRetentionMs, localRetentionBytes, isRemoteCopyDisabled: isCopyDisabled } = config;
+  const lag = { copyLagMs: config.remoteCopyLagMs, copyLagBytes: config.remoteCopyLagBytes };
+  return { ...config, tiering: { localRetentionMs, localRetentionBytes, isCopyDisabled, ...lag } };
+}
+
 /** A topic's configuration, as its partitions' logs use it: the same object until something changes. */
-export const logConfigOf = (config: EffectiveConfig, topic: TopicRow | undefined): LogConfig =>
-  config.ofTopic(topic ?? UNKNOWN_TOPIC);
+export function logConfigOf(config: EffectiveConfig, topic: TopicRow = UNKNOWN_TOPIC): LogConfig {
+  const ofTopic = config.ofTopic(topic);
+  const ofLog = logConfigs.get(ofTopic) ?? withTiering(ofTopic, topic);
+  logConfigs.set(ofTopic, ofLog);
+  return ofLog;
+}
 
 /**
  * The same before the controller sent this process any metadata: from the rows that an earlier process of this broker
@@ -24,13 +38,14 @@ export function earlierLogConfigs(
   const set = (broker: string): ConfigMap =>
     brokerConfigs.find((row) => row.broker === broker)?.config ?? UNKNOWN_TOPIC.config;
   const layers = { broker: set(of.broker), cluster: set(""), static: of.static };
-  const ofTopics = new Map(rows?.topics.map(({ name, config }) => [name, config]));
+  const ofTopics = new Map(rows?.topics.map((row) => [row.name, row]));
   // Most topics set the same: they share one object.
   const known = new Map<string, LogConfig>();
   return (topic) => {
-    const own = withFixedConfig(topic, ofTopics.get(topic) ?? UNKNOWN_TOPIC.config);
-    const key = JSON.stringify(own);
-    const config = known.get(key) ?? effectiveTopicConfig(own, layers);
+    const row = ofTopics.get(topic) ?? UNKNOWN_TOPIC;
+    const own = withFixedConfig(topic, row.config);
+    const key = JSON.stringify([own, row.tiering?.isEnabled]);
+    const config = known.get(key) ?? withTiering(effectiveTopicConfig(own, layers), row);
     known.set(key, config);
     return config;
   };

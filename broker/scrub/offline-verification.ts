@@ -6,6 +6,7 @@ import { describeRanges, type OffsetRanges } from "#base/offset-ranges.ts";
 import type { Random } from "#base/random.ts";
 import type { Disk } from "#ports/disk.ts";
 import { OverlayDisk } from "#ports/overlay-disk.ts";
+import { readOrDamaged } from "#ports/stored-file.ts";
 import { checkMetadataFiles, MetadataFile } from "../control/metadata-file.ts";
 import { MetadataImage } from "../control/metadata-image.ts";
 import { earlierLogConfigs } from "../log-manager/log-config-of.ts";
@@ -14,6 +15,7 @@ import type { StoredPartition } from "../replication/log-store.ts";
 import { DataFolder, folderOf } from "../storage/directory/data-folder.ts";
 import { judgeDirectory, readDirectoryFiles } from "../storage/directory/directory-files.ts";
 import { META_NAME } from "../storage/directory/meta-properties.ts";
+import { REMOTE_STATE_NAME } from "../storage/files/file-names.ts";
 
 export interface Finding {
   /** A file or a partition directory, relative to the data directory. */
@@ -75,6 +77,11 @@ async function verifyPartition({ log, isDamaged }: StoredPartition, original: Di
   try {
     // Recovery has rewritten some of these files in the overlay.
     for (const file of await log.stateFiles.damagedOn(original)) findings.push({ path: file, problem: DERIVED });
+    // Recovery has removed a damaged one in the overlay.
+    const remoteState = `${path}/${REMOTE_STATE_NAME}`;
+    if (log.remote === null && (await readOrDamaged(original, remoteState)) !== null) {
+      findings.push({ path: remoteState, problem: "the file is damaged; the broker gets it again from the leader" });
+    }
     for (const segment of [...log.segments]) {
       const { gaps = [], wrongFiles = [] } = (await log.verifySegment(segment)) ?? {};
       const stem = segment.path.slice(0, -".log".length);

@@ -166,6 +166,16 @@ export class LeaderEpochCache {
     return this.#keep({ from: drop });
   }
 
+  /** Takes the epochs of the offsets below `end` from `older`, as far as the epochs still rise. */
+  replaceBelow(end: Offset, older: LeaderEpochCache): void {
+    const kept = this.copy();
+    kept.truncateFromStart(end);
+    const first = kept.#epochs[0] ?? EPOCH_MAX;
+    this.clear();
+    for (const [epoch, start] of older.entries()) if (start < end && epoch <= first) this.assign(epoch, start);
+    for (const [epoch, start] of kept.entries()) this.assign(epoch, start < end ? end : start);
+  }
+
   clear(): void {
     this.#keep({ to: 0 });
   }

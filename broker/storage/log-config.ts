@@ -1,3 +1,17 @@
+/** The settings of a tiered topic. −1 means unlimited; Kafka's −2 is resolved to the total retention. */
+export interface LogTiering {
+  /** `local.retention.ms`. */
+  readonly localRetentionMs: number;
+  /** `local.retention.bytes`. */
+  readonly localRetentionBytes: number;
+  /** `remote.log.copy.disable`. */
+  readonly isCopyDisabled: boolean;
+  /** `remote.copy.lag.ms`. */
+  readonly copyLagMs: number;
+  /** `remote.copy.lag.bytes`. */
+  readonly copyLagBytes: number;
+}
+
 /** What is in force for one partition's log. Numbers; −1 (or Infinity) means unlimited where Kafka's key allows it. */
 export interface LogConfig {
   /** `segment.bytes`: a batch that would make a segment larger goes into a new one. */
@@ -33,6 +47,8 @@ export interface LogConfig {
   /** `file.delete.delay.ms`: a segment removed by retention stays on disk so long, renamed. */
   readonly fileDeleteDelayMs: number;
   readonly timestampType: "CreateTime" | "LogAppendTime";
+  /** Null unless the topic is tiered. */
+  readonly tiering: LogTiering | null;
 }
 
 /** Whether a record counts as written only once it is synced. */
@@ -57,4 +73,5 @@ export const defaultLogConfig: LogConfig = {
   flushMs: Number.MAX_SAFE_INTEGER,
   fileDeleteDelayMs: 60_000,
   timestampType: "CreateTime",
+  tiering: null,
 };

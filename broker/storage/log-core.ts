@@ -1,5 +1,5 @@
 import type { Clock } from "#base/clock.ts";
-import type { Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { AbortedTransactions } from "./producers/aborted-transactions.ts";
 import type { CompactedLog } from "./compaction/log-compaction.ts";
@@ -21,6 +21,7 @@ import type { OpenOptions } from "./open-options.ts";
 import { encodeSnapshot } from "./producers/producer-snapshot.ts";
 import type { ProducerStates } from "./producers/producer-state.ts";
 import { canCloseStateGap, closeStateGap } from "./producers/state-rebuild.ts";
+import type { Tiers } from "./remote/tiers-state.ts";
 import type { Segment } from "./segment.ts";
 import { isSyncLimited, SyncSchedule } from "./write/sync-schedule.ts";
 import { Tail, TAIL_BYTES_MAX } from "./write/tail.ts";
@@ -59,6 +60,8 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   producers: ProducerStates;
   /** Oldest first; the last is the active one. */
   segments: Segment[];
+  /** Null unless the object store has a part of the log. Changes only in a turn of the log. */
+  tiers: Tiers | null;
   isClosed = false;
   /** What has broken the log; null while nothing has. */
   failure: unknown = null;
@@ -77,6 +80,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.config = options.config;
     // The copy has no spare room. An array that was pushed to has room for sixteen more.
     this.segments = loaded.segments.slice();
+    this.tiers = loaded.tiers;
     this.epochs = loaded.epochs;
     this.producers = loaded.producers;
     this.ends = new LogEnds({
@@ -93,6 +97,18 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
 
   get active(): Segment {
     return this.segments.at(-1)!;
+  }
+
+  /** See PartitionLog.localStart. */
+  get localStart(): Offset {
+    return this.tiers === null ? this.ends.logStart : higherOffset(this.tiers.localStart, this.ends.logStart);
+  }
+
+  /** See PartitionLog.copyStart. */
+  get copyStart(): Offset {
+    // A log has no segment while it is being reset.
+    const first = lowerOffset(this.segments[0]?.baseOffset ?? this.localStart, this.localStart);
+    return higherOffset(first, this.tiers?.copyStart ?? FIRST_OFFSET);
   }
 
   /** Aborts with a marker at or above this offset may be missing from `.txnindex`: producer state has a gap. */

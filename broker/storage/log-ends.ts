@@ -116,4 +116,14 @@ export class LogEnds {
     this.#logStart = start;
     this.#keptStart = start;
   }
+
+  /** The local log is empty, and the object store has the records from `logStart` to `logEnd`. */
+  restartAbove({ logStart, logEnd }: { logStart: Offset; logEnd: Offset }): void {
+    assert(logStart <= logEnd, "the log start offset does not exceed the log end offset");
+    this.cutTo(logEnd);
+    this.#logStart = logStart;
+    this.#keptStart = logStart;
+    this.#syncedEnd = logEnd;
+    this.#ackableEnd = logEnd;
+  }
 }

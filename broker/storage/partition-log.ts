@@ -9,7 +9,7 @@ import {
   type TimestampMs,
   type TopicId,
   plusRecords,
-  FIRST_OFFSET,
+  higherOffset,
   lowerOffset,
 } from "#base/ids.ts";
 import { describeRanges } from "#base/offset-ranges.ts";
@@ -32,20 +32,19 @@ import { LogCore, type LogListener } from "./log-core.ts";
 import type { LogEnds } from "./log-ends.ts";
 import type { ReadLimits } from "./read/log-reader.ts";
 import { type LoadedLog, type Recovery, recoverLog } from "./recovery/log-recovery.ts";
-import { beginReset, endReset } from "./recovery/log-reset.ts";
 import { type LogSummary, restoreLog, summaryOf } from "./recovery/log-summary.ts";
-import {
-  type FoundOffset,
-  firstTimestampOf,
-  offsetForTimestamp,
-  offsetOfMaxTimestamp,
-  truncateSegment,
-} from "./read/log-times.ts";
+import { type FoundOffset, firstTimestampOf, offsetForTimestamp, offsetOfMaxTimestamp } from "./read/log-times.ts";
 import type { AppendedBatch } from "./write/log-writer.ts";
 import type { OpenOptions } from "./open-options.ts";
 import type { AbortedTransaction, ProducerStates } from "./producers/producer-state.ts";
 import { closeStateGap, rebuildAborted } from "./producers/state-rebuild.ts";
 import { beginningAt } from "./read/record-read.ts";
+import { LogTruncation, restartOf } from "./log-truncation.ts";
+import { localExpiryEnd, localRetentionEnd, type LocalRetentionOptions } from "./remote/local-retention.ts";
+import { localRestartPoint } from "./remote/local-snapshots.ts";
+import { clearRemote, dropLocalBelow, setRemote } from "./remote/local-start.ts";
+import type { RemoteState, RestartPoint } from "./remote/remote-state.ts";
+import { lowestLogStart } from "./remote/tiers-state.ts";
 import { LogRepair } from "./repair/log-repair.ts";
 import { type ExpiryOptions, retentionLimits } from "./retention/retention.ts";
 import { countDeletable } from "./retention/retention-check.ts";
@@ -56,7 +55,7 @@ import { SharedStorage } from "./shared-storage.ts";
 /**
  * One partition's log. Batches are appended in memory immediately, written by group commit, synced on request, and
  * recovered after a crash. Appends are synchronous and never wait. The listener is notified when they may be
- * acknowledged. Nothing may be appended while `truncateTo`, `resetTo` or `close` runs.
+ * acknowledged. Nothing may be appended while `truncateTo`, `resetTo`, `restartAt` or `close` runs.
  */
 export class PartitionLog {
   readonly topicId: TopicId;
@@ -124,7 +123,7 @@ export class PartitionLog {
     return this.#repair;
   }
 
-  /** The first offset that readers may request. */
+  /** The first offset that readers may request, in either tier. */
   get logStart(): Offset {
     return this.#ends.logStart;
   }
@@ -137,9 +136,19 @@ export class PartitionLog {
     return this.#ends.keptStart;
   }
 
-  /** Where a copy of this log starts: the offset of the first stored record, hidden or not. ≤ `logStart`. */
+  /** The first offset that is served from this disk. The records from `logStart` up to it are in the object store. */
+  get localStart(): Offset {
+    return this.#core.localStart;
+  }
+
+  /** Where a copy of the local log starts: the offset of the first local record, hidden or not. ≤ `localStart`. */
   get copyStart(): Offset {
-    return lowerOffset(this.#core.segments[0]!.baseOffset, this.logStart);
+    return this.#core.copyStart;
+  }
+
+  /** What the object store has of this log. It never ends above `logEnd`: a truncation shortens it. */
+  get remote(): RemoteState | null {
+    return this.#core.tiers?.remote ?? null;
   }
 
   /** Offset of the next record: everything below is appended, in memory at least. */
@@ -200,7 +209,7 @@ export class PartitionLog {
     return await this.aborted.between(from, to);
   }
 
-  /** Bytes of all segments. */
+  /** Bytes of all local segments. */
   get sizeBytes(): number {
     return this.#core.segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
   }
@@ -332,7 +341,8 @@ export class PartitionLog {
 
   /** The result of OffsetForLeaderEpoch: the greatest epoch ≤ `epoch` and its end; (−1, −1) when unknown. */
   endOffsetFor(epoch: LeaderEpoch): EpochEnd {
-    return this.#core.epochs.endOffsetFor(epoch, { logStart: this.copyStart, logEnd: this.#ends.logEnd });
+    const logStart = lowerOffset(this.copyStart, this.logStart);
+    return this.#core.epochs.endOffsetFor(epoch, { logStart, logEnd: this.#ends.logEnd });
   }
 
   /** The start offset of `epoch`; null when it is not known. */
@@ -375,76 +385,76 @@ export class PartitionLog {
    * Removes every record at and above `offset`. A batch that straddles `offset` is removed entirely, so `logEnd` may be
    * lower afterwards. Leader epochs, indexes and producer state are rolled back too. If compaction has removed records
    * that the truncated records had superseded, the rest of the log is unreliable, and the log is emptied.
+   * A tiered log keeps its log start, also if it is truncated below `copyStart`; it then knows no producers.
    */
   async truncateTo(offset: Offset): Promise<void> {
-    await this.#cut(async () => {
-      if (offset >= this.#ends.logEnd) return;
-      if (offset < this.compaction.supersededEnd) return await this.#startAt(FIRST_OFFSET);
-      const index = this.#core.segments.findLastIndex((segment) => segment.baseOffset <= offset);
-      const segment = this.#core.segments[index];
-      if (segment === undefined) return await this.#startAt(offset);
-      const end = await this.#core.reader.positionOf(segment, offset);
-      await this.#core.persistence.announceCut(end.offset, this.logStart);
-      await this.#removeFrom(index + 1);
-      if (segment.isOnDisk) await truncateSegment(this.#core, segment, end);
-      await this.#cutState(end.offset);
-      if (!end.endsInGap) return;
-      // No batch confirms the log end, so the name of a new segment must.
-      this.#core.roll();
-      await this.#core.folder.prepare(this.#core.active);
-      await this.#core.folder.syncEntries();
-    });
+    await this.#cut((truncation) => truncation.truncateTo(offset));
   }
 
-  /** Empties the log; the next record is `offset`. A crash leaves either the old log or the empty log at `offset`. */
+  /**
+   * Empties the log in both tiers: `offset` is the log start and the next record, and `remote` is null. A crash leaves
+   * either the old log or the empty log at `offset`.
+   */
   async resetTo(offset: Offset): Promise<void> {
-    await this.#cut(() => this.#startAt(offset));
+    await this.#cut((truncation) => truncation.resetTo(offset));
   }
 
-  async #startAt(offset: Offset): Promise<void> {
-    await this.#core.persistence.announceCut(offset, this.logStart);
-    await beginReset(this.#core.folder, offset);
-    await this.#removeFrom(0);
-    await this.#core.persistence.dropAllSnapshots();
-    this.#core.epochs.clear();
-    await this.#core.persistence.writeEpochs();
-    const segment = this.#core.folder.newSegment(offset, this.#core.clock.now());
-    await this.#core.folder.prepare(segment);
-    await this.#core.folder.syncEntries();
-    await this.compaction.emptied();
-    await endReset(this.#core.folder, offset);
-    this.#core.segments = [segment];
-    await this.#cutState(offset);
-    this.#ends.restartAt(offset);
+  /**
+   * Replaces the log with an empty local log that continues the object store at `point.offset`. A crash leaves either
+   * the old log or the new one, whatever the checkpoint says. Throws BAD_INPUT, before any change, for an invalid point.
+   */
+  async restartAt(point: RestartPoint): Promise<void> {
+    const restart = restartOf(point);
+    await this.#cut((truncation) => truncation.restart(restart));
   }
 
   /** Runs `work` while nothing is written, synced or flushed. */
-  async #cut(work: () => Promise<void>): Promise<void> {
-    assert(!this.#core.isClosed, "a log is truncated only while it is open");
+  async #cut(work: (truncation: LogTruncation) => Promise<void>): Promise<void> {
+    const core = this.#core;
+    assert(!core.isClosed, "a log is truncated only while it is open");
     this.compaction.cutBegins();
-    await this.#core.turns.cut(() => this.#core.idle(), work).finally(() => this.#core.syncIfDue());
+    const run = (): Promise<void> => work(new LogTruncation(core, this.compaction));
+    await core.turns.cut(() => core.idle(), run).finally(() => core.syncIfDue());
   }
 
-  /** Removes segments, newest first, so that a crash leaves no hole. */
-  async #removeFrom(index: number): Promise<void> {
-    while (this.#core.segments.length > index) await this.#core.folder.removeSegment(this.#core.segments.pop()!);
+  /**
+   * Stores the summary of a confirmed manifest, and moves the local log start to its `cleanedEnd`. False, without a
+   * change, if it ends above the log end or in another leader epoch than the log has there, has a lower tiering epoch,
+   * or lacks an offset between the log start and the local log start. A disk error other than a full disk fails the log.
+   */
+  setRemote(state: RemoteState): Promise<boolean> {
+    return setRemote(this.#core, state);
   }
 
-  /** Rolls all state that is derived from the records back to `end`. */
-  async #cutState(end: Offset): Promise<void> {
-    this.#core.tail.clear();
-    this.#core.reader.reset();
-    if (this.#core.epochs.truncateFromEnd(end)) this.#core.persistence.areEpochsDirty = true;
-    const current = { states: this.#core.producers, upTo: this.#ends.logEnd };
-    this.#ends.cutTo(end);
-    this.compaction.cutTo(end);
-    this.damage.keepWithin({ from: this.copyStart, to: end });
-    this.aborted.cutTo(end);
-    await this.#core.persistence.dropSnapshotsAbove(end);
-    const at = { nowMs: this.#core.clock.now(), supersededEnd: this.compaction.supersededEnd };
-    const { states, skipped } = await this.#core.persistence.rebuildProducers(current, this.#core.segments, at);
-    this.#core.producers = states;
-    for (const range of skipped) this.damage.add(range, { foundBy: "producer replay" });
+  /** Forgets the object store. The caller has moved the log start to the local log start, and has checkpointed it. */
+  clearRemote(): Promise<void> {
+    return clearRemote(this.#core);
+  }
+
+  /**
+   * Moves the local log start up to `offset`, but not above `remote.endOffset`, and deletes the segments below it at
+   * once. Works on a full disk. Any other disk error fails the log.
+   */
+  dropLocalBelow(offset: Offset): Promise<void> {
+    return dropLocalBelow(this.#core, offset);
+  }
+
+  /**
+   * Where `local.retention.*` and the uploads let the local log start: at least `localStart` and `remote.cleanedEnd`.
+   * Rolls an active segment that has expired, so that it is uploaded and can be dropped.
+   */
+  localRetentionEnd(options: LocalRetentionOptions): Promise<Offset> {
+    return localRetentionEnd(this.#core, options);
+  }
+
+  /** Where `local.retention.*` would let the local log start if everything were uploaded. Changes nothing. */
+  localExpiryEnd(options: LocalRetentionOptions): Promise<Offset> {
+    return localExpiryEnd(this.#core, options);
+  }
+
+  /** The lowest point from which another replica can copy this log without the store; null if there is none. */
+  localRestartPoint(): Promise<RestartPoint | null> {
+    return localRestartPoint(this.#core);
   }
 
   /** Hides records below `offset` from readers; retention removes them. Never moves back or beyond `logEnd`. */
@@ -452,23 +462,23 @@ export class PartitionLog {
     this.#ends.hideBelow(offset);
   }
 
-  /** Lowers a log start that came from a damaged checkpoint, but not below the first segment. */
+  /** Lowers a log start that came from a damaged checkpoint, but not below the first record of either tier. */
   correctLogStart(offset: Offset): void {
-    this.#ends.showFrom(offset < this.copyStart ? this.copyStart : offset);
+    this.#ends.showFrom(higherOffset(offset, lowerOffset(lowestLogStart(this.#core), this.logStart)));
   }
 
-  /** The first record whose timestamp is at least `timestampMs`; null when there is none. Throws LOG_CORRUPT. */
+  /** The first record from `localStart` on whose timestamp is at least `timestampMs`, or null. Throws LOG_CORRUPT. */
   async offsetForTimestamp(timestampMs: TimestampMs): Promise<FoundOffset | null> {
     await this.#core.whenWritten(this.#ends.logEnd);
     return await this.#core.turns.stable(() =>
-      offsetForTimestamp(this.#core, { target: timestampMs, from: this.logStart }),
+      offsetForTimestamp(this.#core, { target: timestampMs, from: this.localStart }),
     );
   }
 
-  /** The first record with the max timestamp of the log; null when the log is empty. Throws LOG_CORRUPT. */
+  /** The first record with the max timestamp from `localStart` on; null when there is none. Throws LOG_CORRUPT. */
   async offsetOfMaxTimestamp(): Promise<FoundOffset | null> {
     await this.#core.whenWritten(this.#ends.logEnd);
-    return await this.#core.turns.stable(() => offsetOfMaxTimestamp(this.#core, { from: this.logStart }));
+    return await this.#core.turns.stable(() => offsetOfMaxTimestamp(this.#core, { from: this.localStart }));
   }
 
   /**
@@ -485,9 +495,11 @@ export class PartitionLog {
     return end;
   }
 
-  async #expire({ highWatermark, nowMs, deletedEnd = this.logStart }: ExpiryOptions): Promise<Offset | null> {
-    const { logEnd } = this;
-    const limits = retentionLimits(this.#core.config, { logStart: deletedEnd, highWatermark, nowMs });
+  async #expire(options: ExpiryOptions): Promise<Offset | null> {
+    const { logEnd, logStart, localStart, remote } = this;
+    const { deletedEnd = logStart } = options;
+    const remoteMs = localStart > logStart ? remote!.maxTimestampMs : -1;
+    const limits = retentionLimits(this.#core.config, { ...options, logStart: deletedEnd, remoteMs });
     const old = await countDeletable(this.#core, limits);
     // If records were appended to the last of these segments meanwhile, that segment has not expired.
     const count = old > 0 && this.#core.segments[old - 1]!.endOffset > logEnd ? old - 1 : old;
@@ -573,6 +585,7 @@ export class PartitionLog {
     if (!isClosed || failure !== null || !this.isFlushed) return null;
     if (producers.gap !== null || this.damage.ranges.length > 0) return null;
     const { supersededEnd } = this.compaction;
-    return await summaryOf(folder, { segments, epochs, producers, snapshots: persistence.snapshots, supersededEnd });
+    const { snapshots } = persistence;
+    return await summaryOf(folder, { segments, epochs, producers, snapshots, supersededEnd, tiers: this.#core.tiers });
   }
 }

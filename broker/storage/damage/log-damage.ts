@@ -1,6 +1,6 @@
 import { decodeCheckedFile, encodeCheckedFile } from "#base/checked-file.ts";
 import { isTidemarkError } from "#base/errors.ts";
-import type { Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { NO_ITEMS } from "#base/empty.ts";
 import {
@@ -23,6 +23,7 @@ export interface DamagedLog {
   readonly folder: LogFolder;
   readonly logger: Logger;
   readonly isClosed: boolean;
+  readonly tiers: { readonly copyStart: Offset } | null;
   readonly listener: { onDamageChange?(): void } | null;
   later(work: () => Promise<void>): void;
   onRangesChange?(): void;
@@ -46,13 +47,20 @@ export class LogDamage {
     return this.#ranges;
   }
 
+  /** Damage below this offset is not listed: the object store has these records, and the local bytes are not read. */
+  get ignoredEnd(): Offset {
+    return this.#log.tiers?.copyStart ?? FIRST_OFFSET;
+  }
+
   /** The first damaged range that contains `offset` or follows it. */
   firstFrom(offset: Offset): OffsetRange | undefined {
     return this.#ranges.length === 0 ? undefined : this.#ranges.find(({ to }) => to > offset);
   }
 
   /** `foundBy` names the operation that found the damage, for the log message. */
-  add(range: OffsetRange, { foundBy }: { foundBy: string }): void {
+  add(found: OffsetRange, { foundBy }: { foundBy: string }): void {
+    const range = { from: higherOffset(found.from, this.ignoredEnd), to: found.to };
+    if (range.from >= range.to) return;
     const ranges = withRange(this.#ranges, range);
     if (areSameRanges(ranges, this.#ranges)) return;
     const fields = { folder: this.#log.folder.path, offsets: describeRanges([range]), foundBy };

@@ -3,12 +3,20 @@ import { readRecord } from "#base/checked-record.ts";
 import type { Offset } from "#base/ids.ts";
 import { type Disk, replaceFile } from "#ports/disk.ts";
 import { readOrDamaged } from "#ports/stored-file.ts";
-import { CHECKED_SUFFIX, EPOCHS_NAME, METADATA_NAME, snapshotName, SUPERSEDED_NAME } from "../files/file-names.ts";
+import {
+  CHECKED_SUFFIX,
+  EPOCHS_NAME,
+  METADATA_NAME,
+  REMOTE_STATE_NAME,
+  snapshotName,
+  SUPERSEDED_NAME,
+} from "../files/file-names.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogCore } from "../log-core.ts";
 import { decodePartitionMetadata, encodePartitionMetadata } from "../files/partition-metadata.ts";
 import { decodeSnapshot } from "../producers/producer-snapshot.ts";
 import { epochsWithin } from "../recovery/stored-epochs.ts";
+import { decodeTiers, encodeTiers, writeTiersUnlessFull } from "../remote/tiers-file.ts";
 
 interface StateFile {
   readonly name: string;
@@ -56,7 +64,8 @@ export class StateFiles {
 
 async function damagedOf(log: LogCore, of: { supersededEnd: Offset; disk: Disk }): Promise<StateFile[]> {
   const damaged: StateFile[] = [];
-  for (const file of [topicIdFile(log), ...epochFiles(log), ...supersededFiles(log, of), ...snapshotFiles(log)]) {
+  const others = [...supersededFiles(log, of), ...snapshotFiles(log), ...remoteStateFiles(log)];
+  for (const file of [topicIdFile(log), ...epochFiles(log), ...others]) {
     if (!file.isIntact(await readOrDamaged(of.disk, `${log.folder.path}/${file.name}`))) damaged.push(file);
   }
   return damaged;
@@ -107,6 +116,19 @@ function supersededFiles({ folder }: LogCore, { supersededEnd }: { supersededEnd
     { name: SUPERSEDED_NAME, isIntact, rewrite },
     { name: SUPERSEDED_NAME + CHECKED_SUFFIX, isIntact: isIntactCopy, rewrite },
   ];
+}
+
+function remoteStateFiles(log: LogCore): StateFile[] {
+  const { tiers, folder } = log;
+  if (tiers === null) return [];
+  const isIntact = (content: Uint8Array | null): boolean => {
+    const stored = decodeTiers(content);
+    return stored !== null && Buffer.compare(encodeTiers(stored), encodeTiers(tiers)) === 0;
+  };
+  const rewrite = async (): Promise<void> => {
+    log.tiers = await writeTiersUnlessFull(folder, tiers);
+  };
+  return [{ name: REMOTE_STATE_NAME, isIntact, rewrite }];
 }
 
 /** A snapshot only shortens the replay of the log. The next flush writes one at the log end. */

@@ -1,4 +1,4 @@
-import { FIRST_OFFSET, lowerOffset, type Offset } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import type { Checkpoint } from "../recovery/log-recovery.ts";
 import type { PartitionCheckpoint } from "./checkpoint-format.ts";
@@ -23,11 +23,13 @@ export const hasImpossibleStart = (stored: PartitionCheckpoint): boolean =>
  * older one could call new records committed that are not.
  */
 export function checkpointAfterRecovery(log: PartitionLog, stored: PartitionCheckpoint | null): PartitionCheckpoint {
+  // Only committed records are uploaded, and the checkpoint may be older than a restart of the log.
+  const uploadedEnd = log.remote?.endOffset ?? FIRST_OFFSET;
   return {
     topicId: log.topicId,
     recoveryPoint: log.recoveryPoint,
     logStart: log.logStart,
-    highWatermark: stored === null ? FIRST_OFFSET : highWatermarkOf(log, stored),
+    highWatermark: higherOffset(stored === null ? FIRST_OFFSET : highWatermarkOf(log, stored), uploadedEnd),
     cleanedEnd: log.compaction.cleanedEnd,
     isVerified: true,
     isStartConfirmed: log.logStart === FIRST_OFFSET || (stored !== null && isStartConfirmed(log, stored)),

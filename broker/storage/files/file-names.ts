@@ -34,6 +34,10 @@ export const DAMAGED_RANGES_NAME = "damaged-ranges";
 export const INDEX_CHECKSUMS_NAME = "index-checksums";
 /** Says below which offset records stand that took the place of others, which compaction has removed. */
 export const SUPERSEDED_NAME = "superseded-checkpoint";
+/** Says what the object store has of the log, and where the local log starts. */
+export const REMOTE_STATE_NAME = "remote-state";
+/** Marks a restart of a tiered log in progress, and becomes its `remote-state`. */
+export const REMOTE_RESTART_NAME = "remote-restart";
 /** A rewritten segment that does not count yet. */
 export const CLEANED_SUFFIX = ".cleaned";
 /** A rewritten segment that counts, in the place of all that begin within it. */

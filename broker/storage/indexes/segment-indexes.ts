@@ -142,6 +142,7 @@ export class SegmentIndexes {
   async verifyTimes(segment: Segment): Promise<boolean> {
     await this.check(segment);
     const isDamaged = (): boolean =>
+      segment.baseOffset < this.#log.damage.ignoredEnd ||
       (this.#log.damage.firstFrom(segment.baseOffset)?.from ?? Number.POSITIVE_INFINITY) < segment.endOffset;
     const isSettled = (): boolean =>
       segment.areIndexesVerified || (isDamaged() && this.#hasTried(segment, segment.indexState));

@@ -4,6 +4,7 @@ import type { Clock } from "#base/clock.ts";
 import type { LogDamage } from "../damage/log-damage.ts";
 import type { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LogFolder } from "../log-folder.ts";
+import { firstReadable, type Tiers } from "../remote/tiers-state.ts";
 import type { Segment } from "../segment.ts";
 import type { KnownProducers } from "./producer-rebuild.ts";
 import { type ProducerReplay, replayProducers } from "./producer-replay.ts";
@@ -15,6 +16,7 @@ interface RebuiltLog {
   readonly clock: Clock;
   readonly folder: LogFolder;
   readonly segments: readonly Segment[];
+  readonly tiers: Tiers | null;
   readonly epochs: LeaderEpochCache;
   readonly damage: LogDamage;
   readonly ends: { readonly writtenEnd: Offset; readonly logEnd: Offset };
@@ -79,8 +81,9 @@ export async function rebuildAborted(log: RebuiltLog, range: OffsetRange): Promi
   }
 }
 
-async function stateAtOrBelow(log: RebuiltLog, to: Offset): Promise<KnownProducers> {
-  const from = log.segments[0]!.baseOffset;
+/** The newest usable snapshot at or below `to`; without one, no producers at the first local record. */
+export async function stateAtOrBelow(log: RebuiltLog, to: Offset): Promise<KnownProducers> {
+  const from = firstReadable(log);
   const range = { from, to, supersededEnd: await log.folder.readSuperseded(), nowMs: log.clock.now() };
   const snapshot = await log.folder.newestSnapshot(log.persistence.snapshots, range);
   return snapshot ?? { states: new ProducerStates(), upTo: from };

@@ -21,6 +21,8 @@ import {
   EPOCHS_NAME,
   indexName,
   logName,
+  REMOTE_RESTART_NAME,
+  REMOTE_STATE_NAME,
   SUPERSEDED_NAME,
   timeIndexName,
 } from "../files/file-names.ts";
@@ -38,6 +40,9 @@ import { gapsAtEnd, truncateFile } from "./segment-end.ts";
 import { epochEvidence, epochsWithin, readStoredEpochs, type StoredEpochs } from "./stored-epochs.ts";
 import { rewriteTail } from "./tail-rewrite.ts";
 import { firstScanned, type ScanOptions, type ScanResult, scanTail } from "./tail-scan.ts";
+import { readTiers, removeTiers, writeTiersUnlessFull } from "../remote/tiers-file.ts";
+import { finishRestart, removeDropped } from "../remote/tiers-recovery.ts";
+import { adoptRemoteEpochs, firstReadable, lowestLogStart, type Tiers, tiersBelow } from "../remote/tiers-state.ts";
 import { keepAside } from "../repair/quarantine.ts";
 import { noTimestamp, type Segment } from "../segment.ts";
 import { unlessFull } from "../files/unless-full.ts";
@@ -57,6 +62,8 @@ export interface Checkpoint {
   readonly isVerified?: boolean;
   /** The offsets are unverified, but a checkpoint with a checksum has the same log start. Omitted: false. */
   readonly isStartVerified?: boolean;
+  /** False if an earlier recovery may have inferred the log start. Omitted: true. */
+  readonly isStartConfirmed?: boolean;
 }
 
 export interface RecoveryOptions {
@@ -90,6 +97,7 @@ export interface LoadedLog {
   /** Offsets of the snapshot files, rising. */
   readonly snapshots: readonly Offset[];
   readonly logStart: Offset;
+  readonly tiers: Tiers | null;
   readonly recoveryPoint: Offset;
   /** Whether `epochs` are other than what the folder's checkpoint says. */
   readonly areEpochsDirty: boolean;
@@ -128,6 +136,7 @@ class LogRecovery {
   #known: KnownProducers = { states: new ProducerStates(), upTo: FIRST_OFFSET };
   #supersededEnd = FIRST_OFFSET;
   #cut: Cut | null = null;
+  #tiers: Tiers | null = null;
   /** The last process closed the log, so the log ends at the recovery point. */
   #isClean = false;
   /** Below this everything was synced, whatever happened since. */
@@ -153,6 +162,11 @@ class LogRecovery {
     return this.#segments[0]!.baseOffset;
   }
 
+  /** The local records below this offset were dropped after their upload. */
+  get #droppedEnd(): Offset {
+    return this.#tiers?.copyStart ?? FIRST_OFFSET;
+  }
+
   /** A write has failed, or the `damaged` file has not been reported to a controller yet. */
   get #hasFailed(): boolean {
     return this.#options.hasFailed === true || this.#names.has(DAMAGE_NAME);
@@ -161,7 +175,10 @@ class LogRecovery {
   async run(): Promise<LoadedLog> {
     const folder = this.#folder;
     const swapped = await finishSwaps(folder, await folder.open(this.#options));
-    const names = await finishReset(folder, swapped, this.#options.clock.now());
+    let names = await finishReset(folder, swapped, this.#options.clock.now());
+    if (names.includes(REMOTE_RESTART_NAME)) names = await finishRestart(folder, names, this.#options.clock.now());
+    if (names.includes(REMOTE_STATE_NAME)) this.#tiers = await readTiers(folder);
+    if (this.#tiers !== null) names = await removeDropped(folder, names, this.#droppedEnd);
     await this.#loadFiles(names);
     await this.#loadMarks();
     const stored = await readStoredEpochs(folder, names);
@@ -193,8 +210,8 @@ class LogRecovery {
     const { segments, snapshots } = await loadLogFiles(this.#folder, names, clock.now());
     this.#segments = segments;
     this.#snapshots = snapshots;
-    if (segments.length === 0)
-      segments.push(this.#folder.newSegment(checkpoint?.logStart ?? FIRST_OFFSET, clock.now()));
+    const start = higherOffset(checkpoint?.logStart ?? FIRST_OFFSET, this.#droppedEnd);
+    if (segments.length === 0) segments.push(this.#folder.newSegment(start, clock.now()));
     const { baseOffset, offsetIndex, timeIndex } = this.#active;
     if (!this.#names.has(indexName(baseOffset))) offsetIndex.file.noteMissing();
     if (!this.#names.has(timeIndexName(baseOffset))) timeIndex.file.noteMissing();
@@ -207,7 +224,8 @@ class LogRecovery {
       isCleanStart && hasFailed !== true && checkpoint !== null && recoveryPoint >= this.#active.baseOffset;
     this.#isIncomplete = this.#names.has(DAMAGE_NAME);
     if (!this.#isClean && this.#names.has(CUT_NAME)) this.#cut = await this.#folder.readCut();
-    this.#trusted = lowerOffset(recoveryPoint, this.#cut?.cutAt ?? recoveryPoint);
+    // The checkpoint may be older than the last move of the local log start, which has flushed the log up to there.
+    this.#trusted = higherOffset(lowerOffset(recoveryPoint, this.#cut?.cutAt ?? recoveryPoint), this.#droppedEnd);
     const committed = mustSync(config) && checkpoint?.isVerified === true ? (checkpoint.highWatermark ?? 0) : 0;
     const synced = lowerOffset(Math.max(committed, this.#flushedEnd) as Offset, this.#cut?.cutAt ?? NO_END);
     this.#durableEnd = hasPageCache === true && !this.#hasFailed ? NO_END : higherOffset(this.#trusted, synced);
@@ -239,7 +257,15 @@ class LogRecovery {
   get #storedStart(): Offset | null {
     const start = this.#options.checkpoint?.logStart ?? null;
     const cut = this.#cut;
+    if (this.#tiers !== null && this.#firstOffset <= this.#tiers.localStart && this.#isInferredStart) return null;
     return start === null || (cut !== null && cut.cutAt < start && start <= cut.logStart) ? null : start;
+  }
+
+  /** A version without tiered storage may have taken the first local segment for the log start, and checkpointed it. */
+  get #isInferredStart(): boolean {
+    const { logStart, isVerified, isStartVerified, isStartConfirmed } = this.#options.checkpoint ?? {};
+    const isReliable = (isVerified === true || isStartVerified === true) && isStartConfirmed !== false;
+    return logStart === this.#firstOffset && !isReliable;
   }
 
   /** No record from this offset on was deleted, unless the leader epochs start later. Null if that is unknown. */
@@ -251,12 +277,24 @@ class LogRecovery {
     return checkpoint?.isVerified === true || checkpoint?.isStartVerified === true ? this.#storedStart : null;
   }
 
+  get #isTiered(): boolean {
+    return this.#options.config.tiering !== null || this.#names.has(REMOTE_STATE_NAME);
+  }
+
+  /** A log start that is inferred from the first segment would hide everything that is only in the object store. */
+  #expectedLocalStart(expected: Offset | null): Offset {
+    const logStart = higherOffset(expected ?? this.#storedStart ?? FIRST_OFFSET, this.#tiers?.logStart ?? FIRST_OFFSET);
+    return higherOffset(logStart, this.#droppedEnd);
+  }
+
   /** The log start is never inferred from missing files. */
   async #restoreFirstSegment({ checkpoint, copy }: StoredEpochs): Promise<void> {
-    const start = this.#expectedStart({ hasEpochsCopy: copy !== null });
+    const expected = this.#expectedStart({ hasEpochsCopy: copy !== null });
+    const start = this.#isTiered ? this.#expectedLocalStart(expected) : expected;
     if (start === null || start >= this.#firstOffset) return;
     // A follower that restarts its log at its leader's log start first empties its epochs, and checkpoints later.
-    const epochs = checkpoint ?? copy;
+    // That also removes `remote-state`.
+    const epochs = this.#tiers === null ? (checkpoint ?? copy) : null;
     const origin = epochs === null ? start : (epochs.entries()[0]?.[1] ?? this.#firstOffset);
     if (origin >= this.#firstOffset) return;
     const segment = this.#folder.newSegment(higherOffset(start, origin), this.#options.clock.now());
@@ -304,7 +342,8 @@ class LogRecovery {
 
   /** Scans what the checkpoint does not vouch for, and decides where the log ends. */
   async #recoverTail(evidence: Evidence): Promise<void> {
-    const wasDamaged = (range: OffsetRange): boolean => covers(this.#storedDamaged, range);
+    const known = withRange(this.#storedDamaged, { from: FIRST_OFFSET, to: this.#droppedEnd });
+    const wasDamaged = (range: OffsetRange): boolean => covers(known, range);
     const canKeep = (range: OffsetRange): boolean => range.to <= this.#durableEnd || wasDamaged(range);
     const ends = [this.#trusted, this.#options.checkpoint?.highWatermark, this.#flushedEnd];
     const confirms = ({ from, to }: OffsetRange): boolean =>
@@ -409,7 +448,7 @@ class LogRecovery {
 
   /** Starts producer state from the newest snapshot that lies in the log and not above `end`. */
   async #loadProducers(end: Offset): Promise<void> {
-    const from = this.#firstOffset;
+    const from = firstReadable({ tiers: this.#tiers, segments: this.#segments });
     const range = { from, to: end, supersededEnd: this.#supersededEnd, nowMs: this.#options.clock.now() };
     const found = await this.#folder.newestSnapshot(this.#snapshots, range);
     this.#known = found ?? { states: new ProducerStates(), upTo: from };
@@ -433,9 +472,12 @@ class LogRecovery {
     const { checkpoint, isCleanStart } = this.#options;
     const logEnd = this.#active.endOffset;
     // What is hidden below the log start is copied to others all the same.
-    const bounds = { from: this.#firstOffset, to: logEnd };
+    const local = { tiers: this.#tiers, segments: this.#segments };
+    const logStart = lowerOffset(higherOffset(this.#storedStart ?? FIRST_OFFSET, lowestLogStart(local)), logEnd);
+    const bounds = { from: lowerOffset(this.#firstOffset, logStart), to: logEnd };
     const epochs = epochsWithin(this.#epochs, bounds);
-    this.#damaged = rangesWithin(this.#damaged, bounds);
+    if (this.#tiers !== null) adoptRemoteEpochs(epochs, this.#tiers.remote, { from: logStart, to: this.#firstOffset });
+    this.#damaged = rangesWithin(this.#damaged, { from: firstReadable(local), to: logEnd });
     const promised = Math.max(this.#trusted, checkpoint?.highWatermark ?? 0, this.#supersededEnd, this.#flushedEnd);
     // A log that is longer than it was when it was closed is another copy of the log.
     const isOtherLog = isCleanStart && checkpoint?.isVerified === true && logEnd > checkpoint.recoveryPoint;
@@ -444,14 +486,16 @@ class LogRecovery {
     const recoveryPoint = lowerOffset(this.#trusted, logEnd);
     const cut = await this.#rememberCut(recoveryPoint);
     await this.#dropSnapshotsAbove(recoveryPoint);
-    await this.#renewEpochsCopy(stored, epochs);
+    if (this.#names.has(REMOTE_STATE_NAME)) await this.#settleTiers(logEnd);
+    await this.#renewEpochsCopy(stored, { epochs, bounds });
     await putFilesAway(this.#folder, this.#segments);
     return {
       segments: this.#segments,
       epochs,
       producers: this.#known.states,
       snapshots: this.#snapshots,
-      logStart: lowerOffset(higherOffset(this.#storedStart ?? FIRST_OFFSET, this.#firstOffset), logEnd),
+      logStart,
+      tiers: this.#tiers,
       recoveryPoint,
       areEpochsDirty: this.#options.hasFailed === true || !epochs.equals(stored.checkpoint ?? new LeaderEpochCache()),
       cutUntil: cut?.until ?? null,
@@ -481,6 +525,13 @@ class LogRecovery {
     return cut;
   }
 
+  /** A power loss may have removed records that the store has. Other records may take their offsets. */
+  async #settleTiers(logEnd: Offset): Promise<void> {
+    if (this.#tiers === null) return await removeTiers(this.#folder);
+    const tiers = tiersBelow(this.#tiers, logEnd);
+    if (tiers !== this.#tiers) this.#tiers = await writeTiersUnlessFull(this.#folder, tiers);
+  }
+
   /** Their records may have been replaced. The removal is synced, because a snapshot implies synced records. */
   async #dropSnapshotsAbove(recoveryPoint: Offset): Promise<void> {
     if ((this.#snapshots.at(-1) ?? 0) <= recoveryPoint) return;
@@ -489,8 +540,11 @@ class LogRecovery {
   }
 
   /** If this process is killed, the next process assumes that the copy is up to date. */
-  async #renewEpochsCopy({ copy }: StoredEpochs, epochs: LeaderEpochCache): Promise<void> {
-    const bounds = { from: this.#firstOffset, to: this.#active.endOffset };
+  async #renewEpochsCopy(
+    { copy }: StoredEpochs,
+    log: { epochs: LeaderEpochCache; bounds: OffsetRange },
+  ): Promise<void> {
+    const { epochs, bounds } = log;
     const isTorn = copy === null && this.#names.has(EPOCHS_NAME + CHECKED_SUFFIX);
     if (!isTorn && epochsWithin(copy ?? new LeaderEpochCache(), bounds).equals(epochs)) return;
     await this.#folder.remove(EPOCHS_NAME + CHECKED_SUFFIX);

@@ -4,6 +4,7 @@ import {
   EPOCHS_NAME,
   isSegmentOrSnapshot,
   offsetOfName,
+  REMOTE_STATE_NAME,
   RESET_SUFFIX,
   resetName,
 } from "../files/file-names.ts";
@@ -30,6 +31,16 @@ export async function endReset(folder: LogFolder, offset: Offset): Promise<void>
   await folder.syncEntries();
 }
 
+/** Durably removes the records, and everything that is derived from them. */
+export async function removeLogFiles(folder: LogFolder, names: readonly string[]): Promise<void> {
+  for (const name of names) {
+    if (!isSegmentOrSnapshot(name) && name !== EPOCHS_NAME && name !== EPOCHS_NAME + CHECKED_SUFFIX) continue;
+    await folder.shared.files.forget(`${folder.path}/${name}`);
+    await folder.remove(name);
+  }
+  await folder.removeSuperseded();
+}
+
 /** Finishes a reset that a crash has interrupted. Returns the names of the directory's files afterwards. */
 export async function finishReset(
   folder: LogFolder,
@@ -38,12 +49,8 @@ export async function finishReset(
 ): Promise<readonly string[]> {
   const offset = names.map((name) => offsetOfName(name, RESET_SUFFIX)).find((found) => found !== null);
   if (offset === undefined) return names;
-  for (const name of names) {
-    if (!isSegmentOrSnapshot(name) && name !== EPOCHS_NAME && name !== EPOCHS_NAME + CHECKED_SUFFIX) continue;
-    await folder.shared.files.forget(`${folder.path}/${name}`);
-    await folder.remove(name);
-  }
-  await folder.removeSuperseded();
+  if (names.includes(REMOTE_STATE_NAME)) await folder.remove(REMOTE_STATE_NAME);
+  await removeLogFiles(folder, names);
   // Empty epochs show that no segment is missing between the checkpointed log start and the new offset.
   await unlessFull(folder.writeEpochs(new LeaderEpochCache()));
   await createSegment(folder, folder.newSegment(offset, nowMs));

@@ -4,6 +4,7 @@ import {
   EPOCHS_NAME,
   INDEX_CHECKSUMS_NAME,
   METADATA_NAME,
+  REMOTE_STATE_NAME,
   SUPERSEDED_NAME,
 } from "../files/file-names.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
@@ -11,6 +12,8 @@ import type { LogFolder } from "../log-folder.ts";
 import type { LoadedLog, Recovery, RecoveryOptions } from "./log-recovery.ts";
 import { decodeSnapshot, encodeSnapshot } from "../producers/producer-snapshot.ts";
 import { ProducerStates } from "../producers/producer-state.ts";
+import { readTiers } from "../remote/tiers-file.ts";
+import { lowestLogStart } from "../remote/tiers-state.ts";
 import { Segment } from "../segment.ts";
 
 /** A larger state of producers is read from its snapshot file. */
@@ -29,18 +32,21 @@ export interface LogSummary {
   /** Their snapshot in base64. "": there are none. Null: there are too many. */
   readonly producers: string | null;
   readonly supersededEnd: Offset;
+  /** The directory has a `remote-state` file. */
+  readonly isTiered?: true;
 }
 
 const isPlainName = (name: string): boolean =>
   name.endsWith(CHECKED_SUFFIX) ||
   /\.(log|index|timeindex|snapshot)$/.test(name) ||
-  [EPOCHS_NAME, INDEX_CHECKSUMS_NAME, METADATA_NAME, SUPERSEDED_NAME].includes(name);
+  [EPOCHS_NAME, INDEX_CHECKSUMS_NAME, METADATA_NAME, REMOTE_STATE_NAME, SUPERSEDED_NAME].includes(name);
 
-type ClosedLog = Pick<LoadedLog, "segments" | "epochs" | "producers" | "snapshots" | "supersededEnd">;
+type ClosedLog = Pick<LoadedLog, "segments" | "epochs" | "producers" | "snapshots" | "supersededEnd" | "tiers">;
 
 /** Null where recovery has work to do: files to remove, marks to read, or aborted transactions to check. */
 export async function summaryOf(folder: LogFolder, log: ClosedLog): Promise<LogSummary | null> {
-  const { segments, snapshots, supersededEnd } = log;
+  const { segments, snapshots, supersededEnd, tiers } = log;
+  if (tiers?.isUnstored === true) return null;
   const { isOnDisk, endOffset: logEnd, offsetIndex, timeIndex, maxTimestamp } = segments.at(-1)!;
   if (!offsetIndex.file.isLoaded || !timeIndex.file.isLoaded || maxTimestamp === null) return null;
   if ((!isOnDisk && segments.length > 1) || logEnd < supersededEnd) return null;
@@ -58,6 +64,7 @@ export async function summaryOf(folder: LogFolder, log: ClosedLog): Promise<LogS
     snapshots,
     producers: textOf(log.producers),
     supersededEnd,
+    ...(tiers === null ? {} : { isTiered: true }),
   };
 }
 
@@ -76,8 +83,11 @@ export async function restoreLog(
   const { logEnd, supersededEnd } = summary;
   if (checkpoint?.recoveryPoint !== logEnd || (checkpoint.highWatermark ?? 0) > logEnd) return null;
   const firstOffset = summary.segments[0]?.[0] ?? logEnd;
+  const tiers = summary.isTiered === true ? await readTiers(folder) : null;
+  if (summary.isTiered === true && (tiers === null || tiers.remote.endOffset > logEnd)) return null;
   // The first segment may be missing.
-  if (checkpoint.isVerified === true && firstOffset > checkpoint.logStart) return null;
+  const expectedStart = higherOffset(checkpoint.logStart, tiers?.copyStart ?? FIRST_OFFSET);
+  if ((checkpoint.isVerified === true || tiers !== null) && firstOffset > expectedStart) return null;
   const nowMs = clock.now();
   const producers =
     summary.producers === null ? await folder.readSnapshot(logEnd, nowMs) : producersOf(summary.producers, nowMs);
@@ -92,7 +102,8 @@ export async function restoreLog(
     epochs,
     producers,
     snapshots: summary.snapshots,
-    logStart: lowerOffset(higherOffset(checkpoint.logStart, segments[0]!.baseOffset), logEnd),
+    logStart: lowerOffset(higherOffset(checkpoint.logStart, lowestLogStart({ tiers, segments })), logEnd),
+    tiers,
     recoveryPoint: logEnd,
     areEpochsDirty: false,
     cutUntil: null,

@@ -5,6 +5,7 @@ import { withoutRecords } from "../../wire/records/record-filter.ts";
 import { logName } from "../files/file-names.ts";
 import type { LogCore } from "../log-core.ts";
 import { ProducerStates } from "../producers/producer-state.ts";
+import { firstReadable } from "../remote/tiers-state.ts";
 import type { Segment } from "../segment.ts";
 import { hasTransactionalRecords, type Outcome, outcomeOf, resolved, withoutDeadValues } from "./batch-merge.ts";
 import { askAll, copiesIn } from "./gap-fill.ts";
@@ -69,8 +70,8 @@ export async function rewritePrefix(job: PrefixRewrite): Promise<void> {
 
 /** By producer id, the first offset of the transaction. */
 async function openTransactionsAt({ log, local, gap: { from: end } }: PrefixRewrite): Promise<Map<number, Offset>> {
-  const { folder, persistence, segments } = log;
-  const start = segments[0]!.baseOffset;
+  const { folder, persistence } = log;
+  const start = firstReadable(log);
   const range = { from: start, to: end, supersededEnd: await folder.readSuperseded(), nowMs: 0 };
   const { states = new ProducerStates(), upTo = start } =
     (await folder.newestSnapshot(persistence.snapshots, range)) ?? {};
@@ -95,8 +96,8 @@ async function rewritten(job: PrefixRewrite, batch: Uint8Array, { open, removed 
   const elsewhere = await outcomeElsewhere(job, range);
   if (elsewhere !== "unknown") return resolved(live, elsewhere);
   const offsets = { from: range.from, to: plusRecords(lastOffsetOf(batch, 0), 1) };
-  // Records below the log start are deleted already, so their removal is no loss.
-  if (offsets.to > job.log.ends.logStart) removed.set(producerId, withRange(removed.get(producerId) ?? [], offsets));
+  // Records below the local log start are deleted already or in the object store, so their removal is no loss.
+  if (offsets.to > job.log.localStart) removed.set(producerId, withRange(removed.get(producerId) ?? [], offsets));
   return withoutRecords(live, 0);
 }
 

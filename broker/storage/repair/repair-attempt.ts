@@ -1,10 +1,11 @@
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
-import { higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
+import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { type OffsetRange, type OffsetRanges, overlaps, rangesWithin, withRange } from "#base/offset-ranges.ts";
 import { emptyBatch } from "../../wire/records/record-batch.ts";
 import type { LogCompaction } from "../compaction/log-compaction.ts";
 import type { Gap, Place } from "../damage/segment-survey.ts";
 import type { LogCore } from "../log-core.ts";
+import { leaveToStore } from "../remote/local-start.ts";
 import { type Segment, segmentHolding } from "../segment.ts";
 import { foreignBytesBefore } from "./foreign-batches.ts";
 import { type FetchedRun, GapFill, type Hole } from "./gap-fill.ts";
@@ -114,6 +115,7 @@ export class RepairAttempt {
         failure ??= error;
       });
     }
+    if (this.#log.tiers !== null) await this.#leaveToStore();
     await this.#skipHoles();
     if (failure !== null) throw failure;
   }
@@ -181,12 +183,25 @@ export class RepairAttempt {
     return true;
   }
 
+  /** Comes before any skip: a placeholder would hide records that the object store has. */
+  async #leaveToStore(): Promise<void> {
+    const log = this.#log;
+    this.editor.check();
+    await leaveToStore(log, this.result.unavailable);
+    this.editor.check();
+    this.result.unavailable = rangesWithin(this.result.unavailable, { from: log.copyStart, to: log.ends.logEnd });
+  }
+
   /** Fills holes with placeholders: those that were deleted, and those that an administrator has chosen to skip. */
   async #skipHoles(): Promise<void> {
     const isEverySourceUp = this.#peers.every(({ isDown }) => !isDown);
     const skip = (isEverySourceUp ? this.#skippedElsewhere : []).reduce(withRange, this.#request.skip);
     const { deletedEnd = 0 } = this.#request;
-    const lost = this.result.unavailable.flatMap((hole) => (hole.to <= deletedEnd ? [hole] : rangesWithin(skip, hole)));
+    // A full disk may have kept the local log start below these offsets.
+    const storedEnd = this.#log.tiers?.remote.endOffset ?? FIRST_OFFSET;
+    const lost = this.result.unavailable.flatMap(({ from, to }) =>
+      to <= deletedEnd ? [{ from, to }] : rangesWithin(skip, { from: higherOffset(from, storedEnd), to }),
+    );
     // All transactions first: a placeholder may invalidate the `.txnindex` that has their outcomes.
     for (const range of lost) await this.#rewritePrefix(range, { isFinal: true });
     for (const range of lost) await this.#writePlaceholders(range);

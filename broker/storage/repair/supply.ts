@@ -3,6 +3,7 @@ import { type LeaderEpoch, NO_EPOCH, type Offset, plusRecords } from "#base/ids.
 import type { OffsetRange } from "#base/offset-ranges.ts";
 import { lastOffsetOf } from "../../wire/records/record-batch.ts";
 import type { LogCore } from "../log-core.ts";
+import { firstReadable } from "../remote/tiers-state.ts";
 import { segmentHolding } from "../segment.ts";
 import { assertOpen, readIntact } from "./intact-read.ts";
 
@@ -63,7 +64,7 @@ async function intactBatches(log: LogCore, { from, to }: OffsetRange): Promise<r
   assertOpen(log);
   if (from >= log.ends.writtenEnd) return to;
   const segment = segmentHolding(log.segments, from);
-  if (segment === undefined) return log.segments[0]!.baseOffset;
+  if (segment === undefined || from < firstReadable(log)) return firstReadable(log);
   const found = await readIntact(log, segment, { from, to, maxBytes: SUPPLY_BYTES });
   if ("batches" in found) return found.batches.length > 0 ? found.batches : to;
   // Retention may have deleted the segment during the read.

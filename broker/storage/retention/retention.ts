@@ -30,18 +30,33 @@ export interface ExpiryOptions {
   readonly nowMs: number;
   /** The records below this offset are known to be deleted. */
   readonly deletedEnd?: Offset;
+  /** `retention.ms` and `retention.bytes` do not apply, as on the follower of a tiered topic. */
+  readonly isDeletedOnly?: boolean;
   readonly producerIdExpirationMs?: number;
 }
 
+interface RetentionMoment extends Pick<ExpiryOptions, "highWatermark" | "nowMs" | "isDeletedOnly"> {
+  readonly logStart: Offset;
+  /** The max timestamp in the object store, if records exist only there; otherwise −1. */
+  readonly remoteMs?: number;
+}
+
 /** As a topic's settings say: without `delete` in `cleanup.policy`, records go by the log start alone. */
-export const retentionLimits = (
+export function retentionLimits(
   { deletesOld, retentionMs, retentionBytes }: LogConfig,
-  at: Omit<RetentionLimits, "retentionMs" | "retentionBytes">,
-): RetentionLimits => ({
-  retentionMs: deletesOld ? retentionMs : -1,
-  retentionBytes: deletesOld ? retentionBytes : -1,
-  ...at,
-});
+  { logStart, highWatermark, nowMs, isDeletedOnly = false, remoteMs = -1 }: RetentionMoment,
+): RetentionLimits {
+  const applies = deletesOld && !isDeletedOnly;
+  // A log start above a local segment also deletes the records that are only in the store, which may be newer.
+  const hasNewerRemote = remoteMs >= 0 && nowMs - remoteMs <= retentionMs;
+  return {
+    retentionMs: applies && !hasNewerRemote ? retentionMs : -1,
+    retentionBytes: applies ? retentionBytes : -1,
+    logStart,
+    highWatermark,
+    nowMs,
+  };
+}
 
 /**
  * How many segments, oldest first, may go: those that are too old, those without which `retentionBytes` are still left,

@@ -185,11 +185,10 @@ export class LogPersistence {
   async rebuildProducers(
     current: KnownProducers,
     segments: readonly Segment[],
-    at: { readonly nowMs: number; readonly supersededEnd: Offset },
+    at: { readonly from: Offset; readonly nowMs: number; readonly supersededEnd: Offset },
   ): Promise<{ states: ProducerStates; skipped: OffsetRanges }> {
-    const logStart = segments[0]!.baseOffset;
-    const snapshot = await this.#folder.newestSnapshot(this.#snapshots, { from: logStart, ...at });
-    const known = producersAfterCut({ current, snapshot, logStart });
+    const snapshot = await this.#folder.newestSnapshot(this.#snapshots, at);
+    const known = producersAfterCut({ current, snapshot, logStart: at.from });
     const end = segments.at(-1)!.endOffset;
     const abortedEnd = lowerOffset(current.states.gap?.abortedEnd ?? end, end);
     const { skipped } = await replayProducers(this.#folder.shared, {
@@ -203,6 +202,18 @@ export class LogPersistence {
     });
     known.states.noteAbortedEnd(abortedEnd);
     return { states: known.states, skipped };
+  }
+
+  /** The local log is empty, and its leader epochs and producer state at `end` are synced. */
+  restartedAt(end: Offset): void {
+    this.#recoveryPoint = end;
+  }
+
+  /** Writes and syncs the producer state at `at`. The records below it must be synced, or in the object store. */
+  async addSnapshot(at: Offset, content: Uint8Array): Promise<void> {
+    await this.#folder.writeSnapshot(at, content);
+    await this.#folder.syncEntries();
+    this.#snapshots = [...this.#snapshots.filter((one) => one !== at), at].sort((one, other) => one - other);
   }
 
   async dropSnapshot(offset: Offset): Promise<void> {

@@ -1,0 +1,83 @@
+import { isTidemarkError } from "#base/errors.ts";
+import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import type { LogCore } from "../log-core.ts";
+import { claimedTimestampOf, modifiedMsOf } from "../read/log-times.ts";
+import { type Segment, segmentHolding } from "../segment.ts";
+import { rollIfRoom } from "./spare-room.ts";
+
+export interface LocalRetentionOptions {
+  readonly nowMs: number;
+  readonly highWatermark: Offset;
+  /** Every segment counts as expired, whatever `local.retention.*` says. */
+  readonly isShortOfSpace: boolean;
+}
+
+/** See PartitionLog.localRetentionEnd. */
+export async function localRetentionEnd(log: LogCore, options: LocalRetentionOptions): Promise<Offset> {
+  const expiredEnd = await expiredEndOf(log, options);
+  if (expiredEnd === log.ends.logEnd) await rollIfDue(log);
+  const remote = log.tiers?.remote;
+  if (remote === undefined || log.turns.isCutting) return log.localStart;
+  const end = boundaryBelow(log, lowerOffset(lowerOffset(expiredEnd, options.highWatermark), remote.endOffset));
+  return higherOffset(higherOffset(end, remote.cleanedEnd), log.localStart);
+}
+
+/** See PartitionLog.localExpiryEnd. */
+export async function localExpiryEnd(log: LogCore, options: LocalRetentionOptions): Promise<Offset> {
+  const end = lowerOffset(await expiredEndOf(log, options), options.highWatermark);
+  return higherOffset(end, log.localStart);
+}
+
+/** The highest end of a segment that is at most `offset`. */
+const boundaryBelow = ({ ends, segments }: LogCore, offset: Offset): Offset =>
+  offset >= ends.logEnd ? ends.logEnd : (segmentHolding(segments, offset)?.baseOffset ?? FIRST_OFFSET);
+
+/**
+ * An active segment that has expired is closed, so that it is uploaded and can be dropped while appends continue. While
+ * an earlier segment waits for its upload, another roll would only add small files.
+ */
+async function rollIfDue(log: LogCore): Promise<void> {
+  const isDue = (): boolean => {
+    const { active, config, tiers, segments } = log;
+    const uploadedEnd = tiers?.remote.endOffset ?? FIRST_OFFSET;
+    if (active.baseOffset < uploadedEnd) return true;
+    return config.tiering?.isCopyDisabled === false && (active.baseOffset === uploadedEnd || segments.length === 1);
+  };
+  if (!log.turns.isCutting && isDue()) await rollIfRoom(log, isDue);
+}
+
+/** The end of the oldest segments that have expired locally. The store has a copy, so nothing is verified first. */
+async function expiredEndOf(log: LogCore, { nowMs, isShortOfSpace }: LocalRetentionOptions): Promise<Offset> {
+  const { tiering } = log.config;
+  if (tiering === null || log.isClosed || log.failure !== null) return FIRST_OFFSET;
+  if (isShortOfSpace) return log.ends.logEnd;
+  const { localRetentionMs, localRetentionBytes } = tiering;
+  const find = async (): Promise<Offset> => {
+    const segments = log.isClosed ? [] : [...log.segments];
+    let keptBytes = segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    let end = FIRST_OFFSET;
+    for (const segment of segments) {
+      const { endOffset, sizeBytes } = segment;
+      keptBytes -= sizeBytes;
+      const isSurplus = sizeBytes === 0 || (localRetentionBytes >= 0 && keptBytes >= localRetentionBytes);
+      if (!isSurplus && !(localRetentionMs >= 0 && (await isOlder(log, segment, nowMs - localRetentionMs)))) break;
+      end = endOffset;
+    }
+    return end;
+  };
+  try {
+    return await log.turns.run(find);
+  } catch (error) {
+    // The scrub reports files that cannot be read, and a failed log has told its listener.
+    if (!isTidemarkError(error) && error !== log.failure) throw error;
+    return FIRST_OFFSET;
+  }
+}
+
+/** The time of the last write counts too: a producer's timestamps may lie in the future. */
+async function isOlder(log: LogCore, segment: Segment, limitMs: number): Promise<boolean> {
+  if (segment.writtenBytes < segment.sizeBytes) return false;
+  const timestampMs = await claimedTimestampOf(segment);
+  if (timestampMs >= 0 && timestampMs < limitMs) return true;
+  return ((await modifiedMsOf(log, segment)) ?? limitMs) < limitMs;
+}
