@@ -20,6 +20,7 @@ export interface AdminLinks extends SkipLinks {
   readonly reassigner: Reassigner;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
   review(): void;
+  reviewTiering(): void;
   knownEnds(): PartitionEnds[];
 }
 
@@ -43,6 +44,8 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
   if (request.kind === "drainBroker") links.reassigner.wake();
   // Settings decide who may lead and what minIsr is.
   if (request.kind === "alterConfigs") links.review();
+  // The removed broker may have been the only one without the object store.
+  if (request.kind === "removeBroker") links.reviewTiering();
   return answer.response;
 }
 
@@ -89,6 +92,8 @@ function eventOf(request: Exclude<AdminRequest, { kind: Undecided }>, links: Adm
       return { kind: "brokerRemovalRequested", request };
     case "setRacks":
       return { kind: "racksSetRequested", request };
+    case "skipStoreCheck":
+      return { kind: "storeCheckSkipRequested", request };
     case "allocateProducerIds":
       return { kind: "producerIdsRequested" };
     case "alterUsers":

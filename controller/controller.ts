@@ -270,6 +270,7 @@ export class Controller {
       state: () => queue.state,
       submit: (event, done) => queue.submit(event, done),
       review: () => queue.review(),
+      reviewTiering: () => queue.reviewTiering(),
       knownEnds: () => comparison.known(),
       publishEvent: (event) => active.events.publish(event),
       askEnd: (broker, partition) => comparison.askEnd(broker, partition),

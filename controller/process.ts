@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { directoryIdentity } from "#adapters/host-identity.ts";
 import { httpNetwork, serveHttp } from "#adapters/http-network.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { openFolder } from "#adapters/node-disk.ts";
@@ -58,7 +59,8 @@ function onEnd(end: ControllerEnd): never {
 
 async function serve(options: ControllerProcessOptions, logger: Logger): Promise<void> {
   const folder = await openFolder(options.dataFolder, { secretFiles: STORE_FILES });
-  const store = new FileStore({ disk: folder.disk, clock: nodeClock, logger });
+  const identity = await directoryIdentity(options.dataFolder);
+  const store = new FileStore({ disk: folder.disk, clock: nodeClock, logger }, { identity });
   if (options.recover) store.acceptDamage();
   const tokens = new TokenFiles({ current: options.tokenFile }, () => nodeClock.monotonic());
   const certificates = certificatesIn(options.tlsFolder, { clock: nodeClock, logger });

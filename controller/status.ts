@@ -11,6 +11,7 @@ import type {
 import type { TieringStatus } from "#contract/tiering.ts";
 import { waitsFor } from "./machine/offline-partitions.ts";
 import { allPartitions, brokerRowOf, hasLeader, type State } from "./machine/state.ts";
+import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
 
 /**
  * `starting`: reads and claims the store. `active`: decides. `storeUnreachable`: would. `blocked`: the store is
@@ -118,6 +119,7 @@ export function statusOf(state: State, at: Runtime): ControllerStatus {
     return hasLeader(row) ? row : { ...row, waitingFor: waitsFor(state, row) };
   });
   const standing = standingOf(state, at);
+  const tiering = tieringStatusOf(state);
   return {
     ...standing,
     brokers: standing.brokers.map((broker) => ({
@@ -130,5 +132,6 @@ export function statusOf(state: State, at: Runtime): ControllerStatus {
     partitions,
     deletions: [...state.deletions.values()],
     reassignments: at.reassignments(),
+    ...(tiering === null ? {} : { tiering }),
   };
 }

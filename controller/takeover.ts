@@ -8,7 +8,8 @@ import { apply } from "./machine/apply.ts";
 import type { Change } from "./machine/changes.ts";
 import { withEnd } from "./machine/history.ts";
 import { CONTROLLER_EPOCHS_AHEAD, recoveredChanges } from "./machine/recovered-metadata.ts";
-import { type State, stateOf } from "./machine/state.ts";
+import { type Host, type State, stateOf } from "./machine/state.ts";
+import { generationsAtTakeover } from "./machine/tiering/generations.ts";
 import { MetadataRecovery, type Recovery } from "./recovery/metadata-recovery.ts";
 import { ChangeIndex } from "./sessions/change-index.ts";
 import { type Loaded, usedEpochOf } from "./store/metadata-store.ts";
@@ -27,6 +28,12 @@ export interface TakeoverOptions {
 export interface TakenOver {
   readonly state: State;
   readonly changes: ChangeIndex;
+}
+
+interface Claimed {
+  readonly state: State;
+  /** The topics that got a new generation. */
+  readonly generations: readonly Change[];
 }
 
 /**
@@ -63,15 +70,16 @@ export class Takeover {
       if (loaded === null || this.#isStopped) return null;
       if (isRecovering) recovery ??= await this.#askBrokers(loaded);
       if (isRecovering && recovery === null) return null;
-      const state = await this.#write(loaded, recovery);
-      if (state === "overtaken") continue;
-      if (state === "stopped" || this.#isStopped) return null;
+      const written = await this.#write(loaded, recovery);
+      if (written === "overtaken") continue;
+      if (written === "stopped" || this.#isStopped) return null;
+      const { state, generations } = written;
       const changes = new ChangeIndex();
       // A recovery changes every row, so brokers need a snapshot. After any other takeover, they can catch up from the
       // recent commits.
       const { recent = [{ ...loaded, changes: [] }] } = loaded;
       if (recovery === null) for (const commit of recent) changes.note(commit);
-      changes.note({ version: state.version, writer: committer.writer, changes: [] });
+      changes.note({ version: state.version, writer: committer.writer, changes: generations });
       return { state, changes };
     }
   }
@@ -99,7 +107,7 @@ export class Takeover {
     return found;
   }
 
-  async #write(loaded: Loaded, recovery: Recovery | null): Promise<State | "overtaken" | "stopped"> {
+  async #write(loaded: Loaded, recovery: Recovery | null): Promise<Claimed | "overtaken" | "stopped"> {
     const config = this.#options.config();
     const before = stateOf(loaded.state, loaded.version, config);
     const naming = this.#clusterChanges(loaded.state.clusterId, recovery);
@@ -107,15 +115,23 @@ export class Takeover {
     const recovered = recovery === null ? [] : recoveredChanges(before, { kept: recovery.kept?.rows ?? null, epoch });
     // Versions that brokers received before a recovery are unrelated to this store.
     const history = recovery === null ? withEnd(before.history, loaded.version) : { floor: epoch, ends: [] };
-    const changes: Change[] = [...naming, ...recovered, { kind: "history", history }];
     const version: MetadataVersion = { controllerEpoch: epoch, sequence: 0 };
+    const continued = apply({ ...before, host: this.#host() }, [...naming, ...recovered], version);
+    const generations = generationsAtTakeover(continued, { isRecovery: recovery !== null });
+    const last: Change[] = [...generations, { kind: "history", history }];
+    const changes = [...naming, ...recovered, ...last];
     const settled = await this.#options.committer.commit({ expected: loaded.version, version, changes });
     if (settled === "stopped" || settled === "overtaken") return settled;
     if (settled === "deposed") {
       throw new TidemarkError("REFUSED", "another controller took over the metadata store at the same time");
     }
-    // The configuration may have changed while the store was written.
-    return { ...apply(before, changes, version), staticConfig: this.#options.config() };
+    // The configuration may have changed while the store was written, and a new store has got its identity.
+    const state = { ...apply(continued, last, version), staticConfig: this.#options.config(), host: this.#host() };
+    return { state, generations };
+  }
+
+  #host(): Host {
+    return { storeIdentity: this.#ports.store.identity ?? "", incarnation: this.#options.committer.writer };
   }
 
   /** The changes that set the cluster id of a new store. */

@@ -3,6 +3,7 @@ import type { Reassignment } from "#contract/control.ts";
 import type { Quotas } from "#contract/quotas.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Security } from "#contract/security.ts";
+import type { TieringStatus } from "#contract/tiering.ts";
 import { waitsFor } from "./machine/offline-partitions.ts";
 import {
   clusterConfigOf,
@@ -12,6 +13,7 @@ import {
   stateOf,
   topicByName,
 } from "./machine/state.ts";
+import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
 import { type ControllerCondition, type ControllerStanding, type Runtime, standingOf } from "./status.ts";
 
 /** How the process that hosts a controller reads what is committed. It is valid until the next commit. */
@@ -30,6 +32,8 @@ export interface ControllerView {
   /** Brokers without which the partition can get no leader. */
   waitsFor(row: PartitionRow): readonly BrokerId[];
   reassignments(): readonly Reassignment[];
+  /** Costs by the number of topics and of tiered partitions. Null: see `ControllerStatus.tiering`. */
+  tiering(): TieringStatus | null;
   readonly security: Security;
   readonly quotas: Quotas;
 }
@@ -45,6 +49,7 @@ export const viewOf = (state: State, runtime: Runtime): ControllerView => ({
   defaultPartitionCount: () => clusterConfigOf(state).numPartitions,
   waitsFor: (row) => waitsFor(state, row),
   reassignments: runtime.reassignments,
+  tiering: () => tieringStatusOf(state),
   security: state.security,
   quotas: state.quotas,
 });

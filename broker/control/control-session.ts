@@ -114,6 +114,7 @@ const featuresOfRequests: { readonly [K in AdminRequest["kind"]]?: string } = {
   deleteAcls: SECURITY_FEATURE,
   alterQuotas: QUOTAS_FEATURE,
   skipDamaged: DAMAGE_FEATURE,
+  skipStoreCheck: TIERING_FEATURE,
 };
 
 /** The controller feature that this request requires. A controller without it would close the session. */
@@ -126,6 +127,7 @@ const wordsFor: Readonly<Record<string, string>> = {
   [SECURITY_FEATURE]: "users",
   [GROUP_CONFIGS_FEATURE]: "group configurations",
   [DAMAGE_FEATURE]: "repair of damaged replicas",
+  [TIERING_FEATURE]: "tiered storage",
 };
 
 /**

@@ -49,6 +49,7 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
   removeBroker: object(outcome),
   setRacks: object(outcome),
   skipDamaged: object({ ...outcome, ranges: offsetRanges }),
+  skipStoreCheck: object({ ...outcome, partitions: list(whole(0)) }),
   alterUsers: object({ changes: list(object(outcome)) }),
   createAcls: object({ acls: list(object(outcome)) }),
   deleteAcls: object({ filters: list(object({ ...outcome, deleted: list(aclRow) })) }),

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { readdir, readFile, readlink, realpath, stat } from "node:fs/promises";
 import { basename } from "node:path";
 import type { HostIdentity } from "../ports/host-identity.ts";
@@ -20,6 +21,18 @@ export async function hostIdentity(folder: string, copy = ""): Promise<HostIdent
     ...(superblockId === null ? {} : { superblockId }),
     ...(STABLE_INODES.has(mount.type) && (await hasBirthTimes()) ? { directoryId: `${ino} ${birthtimeNs}` } : {}),
   };
+}
+
+/**
+ * Stays the same across restarts and reboots, and differs for a copy of the directory, also for a snapshot of its
+ * volume that is mounted elsewhere. A directory that was moved counts as a copy.
+ */
+export async function directoryIdentity(directory: string): Promise<string> {
+  const { ino, birthtimeNs } = await stat(directory, { bigint: true });
+  const hasBirthTime = process.platform !== "linux" || (await hasBirthTimes());
+  const machineId = await readFile("/etc/machine-id", "utf8").catch(() => "");
+  const parts = [machineId.trim(), await realpath(directory), ino, hasBirthTime ? birthtimeNs : ""];
+  return createHash("sha256").update(parts.join("\n")).digest("hex").slice(0, 16);
 }
 
 /** Other file systems may invent inode numbers at each mount. */

@@ -480,6 +480,13 @@ export type AdminRequest =
   | { readonly kind: "setRacks"; readonly racks: readonly BrokerRack[] }
   /** Gives up the records of a partition that no replica can read. */
   | { readonly kind: "skipDamaged"; readonly topic: string; readonly partition: number; readonly validateOnly: boolean }
+  /** Lets the leaders of a topic serve that wait for the object store. `partition` null: all of them. */
+  | {
+      readonly kind: "skipStoreCheck";
+      readonly topic: string;
+      readonly partition: number | null;
+      readonly validateOnly: boolean;
+    }
   | { readonly kind: "alterUsers"; readonly changes: readonly VerifierChange[] }
   | { readonly kind: "createAcls"; readonly acls: readonly AclRow[] }
   | { readonly kind: "deleteAcls"; readonly filters: readonly AclFilter[] }
@@ -549,6 +556,7 @@ export type AdminResponse =
   | ({ readonly kind: "setRacks" } & Outcome)
   /** `ranges`: the offsets that every replica reports as damaged, and is told to skip. Empty with an error. */
   | ({ readonly kind: "skipDamaged"; readonly ranges: OffsetRanges } & Outcome)
+  | ({ readonly kind: "skipStoreCheck"; readonly partitions: readonly number[] } & Outcome)
   /** Results in the order of the request, as for the next three. */
   | { readonly kind: "alterUsers"; readonly changes: readonly Outcome[] }
   | { readonly kind: "createAcls"; readonly acls: readonly Outcome[] }

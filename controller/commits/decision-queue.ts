@@ -11,6 +11,7 @@ import type { Event } from "../machine/events.ts";
 import { checkInvariants } from "../machine/invariants.ts";
 import type { State } from "../machine/state.ts";
 import type { Step } from "../machine/step.ts";
+import { hasObjectStore } from "../machine/tiering/store-location.ts";
 import type { Committer } from "./committer.ts";
 
 interface Task {
@@ -39,7 +40,7 @@ const PAUSE_MS_MAX = 1000;
 const REFUSALS_AT_ONCE = 3;
 
 /**
- * Events whose sender gets a response and can retry. All other events are facts that are reported only once, such as
+ * Events whose sender can retry or repeats them. All other events are facts that are reported only once, such as
  * the death of a broker: the queue keeps them until the store accepts them.
  */
 const ASKED: ReadonlySet<Event["kind"]> = new Set([
@@ -58,6 +59,9 @@ const ASKED: ReadonlySet<Event["kind"]> = new Set([
   "partitionsCreateRequested",
   "configsAlterRequested",
   "uncleanElectionRequested",
+  "storeCheckSkipRequested",
+  "storeReported",
+  "tieringReported",
   "producerIdsRequested",
   "usersAlterRequested",
   "aclsCreateRequested",
@@ -124,6 +128,14 @@ export class DecisionQueue {
   review(): void {
     this.#tasks = this.#tasks.filter(({ event }) => event.kind !== "circumstancesChanged");
     this.submit({ kind: "circumstancesChanged" });
+    this.reviewTiering();
+  }
+
+  /** Like `review`, but only for topics that wait to become tiered. */
+  reviewTiering(): void {
+    if (!hasObjectStore(this.#state)) return;
+    this.#tasks = this.#tasks.filter(({ event }) => event.kind !== "tieringReviewed");
+    this.submit({ kind: "tieringReviewed" });
   }
 
   /** `done` gets the result once all changes that led to it are durable; null if this controller is inactive. */

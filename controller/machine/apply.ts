@@ -134,7 +134,7 @@ function removePartitions(draft: Draft, topicId: TopicId): void {
 }
 
 function applyDeletion(draft: Draft, row: DeletionRow): void {
-  if (row.waitingFor.length === 0) draft.deletions.delete(row.topicId);
+  if (row.waitingFor.length + (row.purges?.length ?? 0) === 0) draft.deletions.delete(row.topicId);
   else draft.deletions.set(row.topicId, row);
 }
 

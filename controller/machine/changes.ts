@@ -22,7 +22,7 @@ export type Change =
   | { readonly kind: "topic"; readonly row: TopicRow }
   /** The topic and its partitions are gone. The row stays until every replica has deleted its data. */
   | { readonly kind: "topicDeleted"; readonly row: DeletionRow }
-  /** Fewer brokers still have data to delete. A row that waits for none is removed. */
+  /** Fewer brokers still have data to delete. A row that waits for no broker and no purge is removed. */
   | { readonly kind: "deletion"; readonly row: DeletionRow }
   /** Removes the rows of a topic whose creation or deletion was cut off half-way. */
   | { readonly kind: "rowsSwept"; readonly topicId: TopicId }

@@ -24,7 +24,11 @@ import { decideReplicaRemoved } from "./decide/replica-removed.ts";
 import { decideReplicationFactorRequested } from "./decide/replication-factor-requested.ts";
 import { decideShutdownPrepared } from "./decide/shutdown-prepared.ts";
 import { decideShutdownStarted } from "./decide/shutdown-started.ts";
+import { decideStoreCheckSkipRequested } from "./decide/store-check-skip-requested.ts";
+import { decideStoreReported } from "./decide/store-reported.ts";
 import { decideSyncedReported } from "./decide/synced-reported.ts";
+import { decideTieringReported } from "./decide/tiering-reported.ts";
+import { decideTieringReviewed } from "./decide/tiering-reviewed.ts";
 import { decideTopicRemoved } from "./decide/topic-removed.ts";
 import { decideTopicsCreateRequested } from "./decide/topics-create-requested.ts";
 import { decideTopicsDeleteRequested } from "./decide/topics-delete-requested.ts";
@@ -35,9 +39,12 @@ import { decideUsersAlterRequested } from "./decide/users-alter-requested.ts";
 import type { Decision } from "./decision.ts";
 import type { Event } from "./events.ts";
 import type { State } from "./state.ts";
+import { withStoreChecks } from "./tiering/store-check.ts";
 
 /** Every decision of the controller. An event goes in; the changes to commit, and an answer, come out. */
-export function decide(state: State, event: Event): Decision {
+export const decide = (state: State, event: Event): Decision => withStoreChecks(state, decideEvent(state, event));
+
+function decideEvent(state: State, event: Event): Decision {
   switch (event.kind) {
     case "brokerRegistered":
       return decideBrokerRegistered(state, event);
@@ -71,6 +78,12 @@ export function decide(state: State, event: Event): Decision {
       return decideCopiesCalled(state, event);
     case "topicRemoved":
       return decideTopicRemoved(state, event);
+    case "storeReported":
+      return decideStoreReported(state, event);
+    case "tieringReported":
+      return decideTieringReported(state, event);
+    case "tieringReviewed":
+      return decideTieringReviewed(state);
     default:
       return decideRequest(state, event);
   }
@@ -100,6 +113,8 @@ function decideRequest(state: State, event: Extract<Event, { kind: `${string}Req
       return decideConfigsAlterRequested(state, event);
     case "uncleanElectionRequested":
       return decideUncleanElectionRequested(state, event);
+    case "storeCheckSkipRequested":
+      return decideStoreCheckSkipRequested(state, event);
     case "producerIdsRequested":
       return decideProducerIdsRequested(state);
     case "usersAlterRequested":

@@ -4,6 +4,7 @@ import type { AdminRequest, IsrProposal, LogTail, PartitionName, Registration } 
 import type { DamageReport } from "#contract/damage.ts";
 import type { ConflictVerdict, ReportedConflict } from "#contract/log-conflict.ts";
 import type { DiskShortage } from "#contract/rows.ts";
+import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
 import type { Move } from "./decision.ts";
 
 type Admin<Kind extends AdminRequest["kind"]> = Extract<AdminRequest, { kind: Kind }>;
@@ -76,6 +77,16 @@ export type Event =
       readonly brokerEpoch: BrokerEpoch;
       readonly report: DamageReport;
     }
+  | {
+      readonly kind: "storeReported";
+      readonly broker: BrokerId;
+      readonly epoch: BrokerEpoch;
+      readonly store: BrokerStore;
+    }
+  | { readonly kind: "tieringReported"; readonly broker: BrokerId; readonly report: TieringReport }
+  /** Follows `circumstancesChanged` in a cluster with an object store. */
+  | { readonly kind: "tieringReviewed" }
+  | { readonly kind: "storeCheckSkipRequested"; readonly request: Admin<"skipStoreCheck"> }
   /** The hand-over from a damaged leader has failed. */
   | { readonly kind: "damagedLeaderStuck"; readonly move: Move }
   | {

@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { type BrokerId, NO_BROKER, type TopicId } from "#base/ids.ts";
 import { REPORTED_RANGES_MAX } from "#contract/damage.ts";
 import { hasFailed, isDamaged } from "#contract/partition-damage.ts";
-import type { PartitionRow } from "#contract/rows.ts";
+import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { type Change, SINGLE_KINDS } from "./changes.ts";
 import { partitionsWhere, type BrokerRecord, partitionOf, type State } from "./state.ts";
 
@@ -36,6 +36,7 @@ export function checkInvariants(before: State, changes: readonly Change[]): void
           !before.deletions.has(change.row.topicId),
           `topic ${change.row.name} does not reuse the id of a deleted topic`,
         );
+        checkTiering(before.topics.get(change.row.topicId), change.row);
         break;
       case "nextProducerId":
         assert(change.value > before.nextProducerId, "producer ids are allocated once");
@@ -111,6 +112,17 @@ function checkDamageStep(before: PartitionRow, after: PartitionRow, name: string
   );
   const isIntact = !after.replicas.some((broker) => isDamaged(after, broker));
   assert(!isRemoving || isIntact, `${name}: no replica is removed while a remaining one is damaged`);
+}
+
+function checkTiering(before: TopicRow | undefined, { name, tiering }: TopicRow): void {
+  assert((tiering?.epoch ?? -1) >= (before?.tiering?.epoch ?? -1), `topic ${name}: its tiering epoch never decreases`);
+  if (tiering === undefined) return;
+  const generations = [tiering.generation, ...tiering.inherits, ...tiering.purges];
+  assert(new Set(generations).size === generations.length, `topic ${name}: no generation is used twice`);
+  if (before?.tiering?.isEnabled !== true || before.tiering.epoch !== tiering.epoch) return;
+  const { location, generation } = before.tiering;
+  const isKept = tiering.generation === generation || tiering.inherits.includes(generation);
+  assert(tiering.isEnabled && tiering.location === location && isKept, `topic ${name}: it keeps its objects`);
 }
 
 function checkBroker(before: BrokerRecord | null, after: BrokerRecord): void {

@@ -26,6 +26,7 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     next.synced === row.synced &&
     next.damaged === row.damaged &&
     next.lossyEpoch === row.lossyEpoch &&
+    next.awaitsStore === row.awaitsStore &&
     isSameList(next.replicas, row.replicas) &&
     isSameList(next.adding, row.adding) &&
     isSameList(next.removing, row.removing) &&
@@ -39,8 +40,8 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
 
 /** Omits the empty optional fields, so that the rows of healthy partitions share one shape. */
 function tidied(row: PartitionRow): PartitionRow {
-  if (!("damaged" in row || "lossyEpoch" in row || "incomplete" in row)) return row;
-  const { damaged: _, lossyEpoch, incomplete: listed, ...rest } = row;
+  if (!("damaged" in row || "lossyEpoch" in row || "incomplete" in row || "awaitsStore" in row)) return row;
+  const { damaged: _, lossyEpoch, incomplete: listed, awaitsStore, ...rest } = row;
   const damaged = damageOfReplicas(row);
   // An offline row keeps every entry, so that a recovered row stays recognizable when a disk is replaced.
   const incomplete = (row.leader === NO_BROKER ? row.replicas : row.lost).filter((broker) => listed?.includes(broker));
@@ -49,6 +50,7 @@ function tidied(row: PartitionRow): PartitionRow {
     ...(damaged === undefined ? {} : { damaged }),
     ...(lossyEpoch === undefined ? {} : { lossyEpoch }),
     ...(incomplete.length === 0 ? {} : { incomplete }),
+    ...(awaitsStore === undefined ? {} : { awaitsStore }),
   };
 }
 

@@ -95,8 +95,8 @@ function forgotten(state: State, kept: MetadataRows): Change[] {
   for (const { topicId, name } of state.topics.values()) {
     if (!topics.has(topicId)) changes.push({ kind: "topicDeleted", row: { topicId, name, waitingFor: [] } });
   }
-  for (const row of state.deletions.values()) {
-    if (!deletions.has(row.topicId)) changes.push({ kind: "deletion", row: { ...row, waitingFor: [] } });
+  for (const { topicId, name } of state.deletions.values()) {
+    if (!deletions.has(topicId)) changes.push({ kind: "deletion", row: { topicId, name, waitingFor: [] } });
   }
   for (const broker of state.brokerConfigs.keys()) {
     if (!configs.has(broker)) changes.push({ kind: "brokerConfig", row: { broker, config: {} } });

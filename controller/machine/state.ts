@@ -71,11 +71,23 @@ export interface StoredState {
   readonly groupConfigs?: readonly GroupConfigRow[];
 }
 
+/** What distinguishes this controller from those of the cluster's copies. */
+export interface Host {
+  /** See `MetadataStore.identity`. */
+  readonly storeIdentity: string;
+  /** Random, in hexadecimal digits. */
+  readonly incarnation: string;
+}
+
+const NO_HOST: Host = { storeIdentity: "", incarnation: "" };
+
 /** What the controller knows of the cluster: committed, and nothing else. Values are replaced, never changed. */
 export interface State {
   readonly clusterId: string;
   /** What the brokers are started with: given at each start, not stored. */
   readonly staticConfig: ConfigMap;
+  /** Set at the takeover, not stored. */
+  readonly host: Host;
   readonly version: MetadataVersion;
   readonly nextBrokerEpoch: number;
   readonly nextProducerId: number;
@@ -126,6 +138,7 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
   return {
     clusterId: stored.clusterId,
     staticConfig,
+    host: NO_HOST,
     version,
     nextBrokerEpoch: stored.nextBrokerEpoch,
     nextProducerId: stored.nextProducerId,
@@ -186,6 +199,7 @@ export const brokerRowOf = (record: BrokerRecord): BrokerRow => ({
   isShuttingDown: record.isShuttingDown,
   ...(record.diskShortage === undefined ? {} : { diskShortage: record.diskShortage }),
   ...(record.abilities === undefined ? {} : { abilities: record.abilities }),
+  ...(record.objectStore === undefined ? {} : { objectStore: record.objectStore }),
 });
 
 /** What brokers are told besides topics and partitions. Of three kinds of rows there may be many. */

@@ -1,6 +1,7 @@
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import type { Change } from "./changes.ts";
 import { hasSecurity, type State } from "./state.ts";
+import { anyTieredTopic, isTiered } from "./tiering/store-location.ts";
 import { hasTransactions } from "./transactions.ts";
 
 /** Formats of stored changes and snapshots. There is a new one when an earlier release would misread what is stored. */
@@ -15,16 +16,20 @@ const WITH_TRANSACTIONS = 4;
 const WITH_GROUP_CONFIGS = 5;
 /** On Kubernetes, while the newest commits stand in a journal. */
 export const WITH_JOURNAL = 6;
+/** With tiered topics: an earlier release would let brokers join that serve only the local records. */
+export const WITH_TIERING = 7;
 
 export interface StoredKinds {
   readonly hasSecurity: boolean;
   readonly hasQuotas: boolean;
   readonly hasTransactions: boolean;
   readonly hasGroupConfigs: boolean;
+  readonly hasTiering: boolean;
 }
 
 /** What is stored has the oldest format that says all of it, so that an earlier release reads what it can. */
 export function formatWith(kinds: StoredKinds): number {
+  if (kinds.hasTiering) return WITH_TIERING;
   if (kinds.hasGroupConfigs) return WITH_GROUP_CONFIGS;
   if (kinds.hasTransactions) return WITH_TRANSACTIONS;
   if (kinds.hasQuotas) return WITH_QUOTAS;
@@ -37,7 +42,10 @@ export const formatOfChanges = (changes: readonly Change[]): number =>
     hasQuotas: changes.some(({ kind }) => kind === "quotas"),
     hasTransactions: changes.some((change) => change.kind === "topic" && change.row.name === TRANSACTIONS_TOPIC),
     hasGroupConfigs: changes.some(({ kind }) => kind === "groupConfigs"),
+    hasTiering: changes.some((change) => change.kind === "topic" && isTiered(change.row)),
   });
+
+export const hasTiering = (state: State): boolean => anyTieredTopic(state) !== null;
 
 export const formatOfState = (state: State): number =>
   formatWith({
@@ -45,6 +53,8 @@ export const formatOfState = (state: State): number =>
     hasQuotas: state.quotas.size > 0,
     hasTransactions: hasTransactions(state),
     hasGroupConfigs: state.groupConfigs.size > 0,
+    hasTiering: hasTiering(state),
   });
 
-export const isKnownFormat = (format: number): boolean => format >= CHANGES_VERSION && format <= WITH_GROUP_CONFIGS;
+export const isKnownFormat = (format: number): boolean =>
+  (format >= CHANGES_VERSION && format <= WITH_GROUP_CONFIGS) || format === WITH_TIERING;

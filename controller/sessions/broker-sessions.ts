@@ -15,6 +15,7 @@ import {
 } from "#contract/control.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
+import type { BrokerStore } from "#contract/tiering.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
 import type { Change } from "../machine/changes.ts";
@@ -23,6 +24,7 @@ import { judgeKeptVersion } from "../machine/kept-version.ts";
 import { isOlderCopy } from "../machine/restart.ts";
 import { movesAwayFrom } from "../machine/leader-moves.ts";
 import { type BrokerRecord, partitionsWhere } from "../machine/state.ts";
+import { isStoreRecorded } from "../machine/tiering/broker-store.ts";
 import type { HandOvers } from "../moves/hand-overs.ts";
 import type { LogComparison } from "../recovery/log-comparison.ts";
 import { type ConflictLinks, onConflictChecked, onConflictReported } from "../recovery/log-conflicts.ts";
@@ -179,6 +181,7 @@ export class BrokerSessions {
         if (message.brokerEpoch !== holder.epoch)
           return session.break("the broker sent a message with another broker epoch");
         session.lacksOauthKeys = message.lacksOauthKeys === true;
+        if (message.objectStore !== undefined) this.#onStore(holder, message.objectStore);
         return this.#onSpace(holder, message.diskShortage ?? null);
       case "isrProposal":
         return this.#onProposal(session, holder, message);
@@ -211,6 +214,10 @@ export class BrokerSessions {
         return onConflictReported(this.#conflicts, holder, message.conflict);
       case "conflictChecked":
         return onConflictChecked(this.#conflicts, broker, message);
+      case "storeChecked":
+      case "storeConflict":
+      case "storePurged":
+        return queue.submit({ kind: "tieringReported", broker, report: message });
       case "metadataReport":
         return session.break("the broker sent an unrequested metadata report");
       case "admin":
@@ -225,6 +232,12 @@ export class BrokerSessions {
     const { queue } = this.#options;
     if ((queue.state.brokers.get(broker)?.diskShortage ?? null) === shortage) return;
     queue.submit({ kind: "diskShortageReported", broker, epoch, shortage });
+  }
+
+  #onStore({ broker, epoch }: SessionHolder, store: BrokerStore): void {
+    const { queue } = this.#options;
+    if (isStoreRecorded(queue.state.brokers.get(broker)?.objectStore, store)) return;
+    queue.submit({ kind: "storeReported", broker, epoch, store }, () => queue.reviewTiering());
   }
 
   #onProposal(session: Session, { broker }: SessionHolder, proposal: IsrProposal): void {

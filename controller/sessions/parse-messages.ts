@@ -94,6 +94,7 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
   removeBroker: object({ broker: whole(0) }),
   setRacks: object({ racks: list(object({ broker: whole(0), rack: nullable(text), node: optional(text) })) }),
   skipDamaged: object({ ...namedPartition, validateOnly: flag }),
+  skipStoreCheck: object({ topic: text, partition: nullable(int32), validateOnly: flag }),
   ownTopics: object({ topics: list(object({ topicId, owner: nullable(topicOwner) })) }),
   alterUsers: object({
     changes: list(object({ user: text, mechanism: oneOf(...scramMechanismNames), verifier: nullable(verifier) })),

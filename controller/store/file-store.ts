@@ -31,6 +31,7 @@ const JOURNAL_BYTES_MIN_DEFAULT = 1024 * 1024;
  * another program deletes or changes are rewritten from memory.
  */
 export class FileStore implements MetadataStore {
+  readonly identity: string | undefined;
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -52,7 +53,11 @@ export class FileStore implements MetadataStore {
   /** The files do not hold `#state`: they must be rewritten before the next commit. */
   #needsRewrite = false;
 
-  constructor(ports: { disk: Disk; clock: Clock; logger: Logger }, options: { journalBytesMin?: number } = {}) {
+  constructor(
+    ports: { disk: Disk; clock: Clock; logger: Logger },
+    options: { journalBytesMin?: number; identity?: string } = {},
+  ) {
+    this.identity = options.identity;
     this.#journalBytesMin = options.journalBytesMin ?? JOURNAL_BYTES_MIN_DEFAULT;
     this.#disk = ports.disk;
     this.#clock = ports.clock;

@@ -47,6 +47,11 @@ export type CommitOutcome = "committed" | "conflict" | "unknown" | { readonly re
 /** Where the controller's state lives. Only one write is in flight at a time. */
 export interface MetadataStore {
   /**
+   * Survives restarts, and differs in every copy or restore of the store. Valid after `load`; in a new store, after the
+   * first commit. Absent: copies cannot be told apart.
+   */
+  readonly identity?: string | undefined;
+  /**
    * The newest state, or, in a new store, the empty one with version (0, 0).
    * @throws TidemarkError STORE_FAILED when it cannot be reached now; STORE_CORRUPT when it cannot be trusted.
    */

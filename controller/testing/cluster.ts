@@ -97,7 +97,8 @@ export class FakeBroker {
 
   heartbeat(): void {
     if (!this.#isRegistered) return;
-    this.say({ type: "heartbeat", brokerEpoch: this.registered?.brokerEpoch ?? -1, applied: null });
+    const { objectStore } = this.registration;
+    this.say({ type: "heartbeat", brokerEpoch: this.registered?.brokerEpoch ?? -1, applied: null, objectStore });
   }
 
   /** The process ends: its sockets close and its port refuses. */

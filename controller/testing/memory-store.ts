@@ -28,6 +28,8 @@ export const noFaults: StoreFaults = { next: () => NO_FAULT };
 export class MemoryMetadata {
   #state: State = stateOf(EMPTY_STORED_STATE, FIRST_VERSION, {});
   #writer = "";
+  /** See `MetadataStore.identity`. Another value makes the next controller treat the content as a copy. */
+  identity = "";
   /** Why it will not have a write; null: it takes it. */
   refuses: (write: StoreWrite) => string | null = () => null;
   /** Called after each commit, in the same turn. */
@@ -61,6 +63,10 @@ export class MemoryStore implements MetadataStore {
     this.#clock = ports.clock;
     this.#metadata = options.metadata;
     this.#faults = options.faults ?? noFaults;
+  }
+
+  get identity(): string {
+    return this.#metadata.identity;
   }
 
   async load(): Promise<Loaded> {

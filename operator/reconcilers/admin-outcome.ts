@@ -28,6 +28,7 @@ function outcomesOf(response: AdminResponse): readonly Outcome[] {
     case "removeBroker":
     case "setRacks":
     case "skipDamaged":
+    case "skipStoreCheck":
     case "manageUser":
     case "removeManagedUser":
     case "failed":

@@ -11,6 +11,8 @@ import type { Event } from "../events.ts";
 import { type Circumstances, elect, revised } from "../partition-election.ts";
 import { hasDiskDamage, leaderEpochAfterRestart, registrationCommits, remainderOf } from "../restart.ts";
 import { partitionsWhere, type BrokerRecord, type State, UNKNOWN_STORAGE } from "../state.ts";
+import { recordedStore } from "../tiering/broker-store.ts";
+import { storeMismatch } from "../tiering/store-location.ts";
 import { isTooOldFor } from "../transactions.ts";
 
 /**
@@ -27,6 +29,7 @@ export function decideBrokerRegistered(state: State, event: Extract<Event, { kin
     const isWhole =
       known.storageId !== UNKNOWN_STORAGE &&
       isSameText(known.abilities, registration.abilities) &&
+      known.objectStore?.location === registration.objectStore?.location &&
       known.heapLimitBytes === registration.heapLimitBytes;
     const broker = isWhole ? { ...known, isFenced: false } : recordOf(registration, known.epoch, known);
     const changes: Change[] = known.isFenced || !isWhole ? [{ kind: "broker", broker }] : [];
@@ -59,7 +62,8 @@ function refusalOf(state: State, registration: Registration) {
     const why = "runs a version without transaction support, but this cluster uses transactions; upgrade the broker";
     return refuse("WRONG_VERSION", `broker ${registration.brokerId} ${why}`);
   }
-  return null;
+  const mismatch = storeMismatch(state, registration);
+  return mismatch === null ? null : refuse("WRONG_CLUSTER", mismatch);
 }
 
 /** What others said of a broker outlives its process: that it is drained, and where it stands if it does not know. */
@@ -81,6 +85,7 @@ function recordOf(registration: Registration, epoch: BrokerEpoch, known: BrokerR
     ...(known?.node === undefined ? {} : { node: known.node }),
     ...(registration.abilities === undefined ? {} : { abilities: registration.abilities }),
     ...(registration.heapLimitBytes === undefined ? {} : { heapLimitBytes: registration.heapLimitBytes }),
+    ...(registration.objectStore === undefined ? {} : { objectStore: recordedStore(registration.objectStore) }),
   };
 }
 

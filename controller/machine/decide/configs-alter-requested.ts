@@ -13,6 +13,9 @@ import { minInsyncReplicasOf, minIsrOf, withMinIsr } from "../min-isr.ts";
 import { revised } from "../partition-election.ts";
 import { plaintextProblem } from "../plaintext.ts";
 import { type State, topicByName, topicConfigOf, topicLayers } from "../state.ts";
+import { withoutStoreChecks } from "../tiering/store-check.ts";
+import { isTiered } from "../tiering/store-location.ts";
+import { withConfiguredTiering } from "../tiering/topic-tiering.ts";
 
 type Asked = Extract<AdminRequest, { kind: "alterConfigs" }>["resources"][number];
 type Answered = Extract<AdminResponse, { kind: "alterConfigs" }>["resources"][number];
@@ -45,7 +48,11 @@ export function decideConfigsAlterRequested(
   const loosened = loosenedRows(touched, { before: state, after: draft });
   applyAll(draft, loosened);
   const commits = loosened.length === 0 ? [] : [loosened];
-  return { commits: [...commits, [...minIsrRows(touched, draft), ...settings]], answer };
+  const released = touched.flatMap((topic) =>
+    topic.tiering === undefined || isTiered(topic) ? [] : withoutStoreChecks(draft, topic.topicId),
+  );
+  applyAll(draft, released);
+  return { commits: [...commits, [...released, ...minIsrRows(touched, draft), ...settings]], answer };
 }
 
 function alter(state: State, asked: Asked): Change | Problem {
@@ -63,7 +70,11 @@ function alter(state: State, asked: Asked): Change | Problem {
       };
     }
     const config = changed("topic", topic.config);
-    return isProblem(config) ? config : { kind: "topic", row: { ...topic, config } };
+    if (isProblem(config)) return config;
+    const row = withConfiguredTiering(state, { ...topic, config }, topic);
+    return typeof row === "string"
+      ? { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: row }
+      : { kind: "topic", row };
   }
   if (asked.name !== "" && !isRegistered(state, asked.name)) {
     return { errorCode: kafkaErrors.INVALID_REQUEST, errorMessage: `Broker '${asked.name}' does not exist.` };

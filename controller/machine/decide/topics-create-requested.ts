@@ -19,6 +19,7 @@ import { assignmentProblem, newPartition, roomProblem } from "../new-partitions.
 import { type Assignments, PartitionMemory } from "../partition-memory.ts";
 import { place } from "../placement.ts";
 import { clusterConfigOf, collisionKey, type State } from "../state.ts";
+import { withConfiguredTiering } from "../tiering/topic-tiering.ts";
 import { problemOfTransactions } from "../transactions.ts";
 
 type Answered = Extract<AdminResponse, { kind: "createTopics" }>["topics"][number];
@@ -114,17 +115,19 @@ function create(
   topic: NewTopic,
   { topicId, start, memory }: { topicId: TopicId; start: number; memory: PartitionMemory },
 ): { changes: Change[]; answer: Answered } | Problem {
+  const owned = topic.owner === undefined ? {} : { owner: topic.owner, madeIn: topic.owner.namespace };
+  const config = canonicalTopicConfig(topic.config);
+  const unplaced = withConfiguredTiering(
+    draft,
+    { topicId, name: topic.name, config, partitionCount: 0, ...owned },
+    null,
+  );
+  if (typeof unplaced === "string") return { errorCode: kafkaErrors.INVALID_CONFIG, errorMessage: unplaced };
   const assign = (): Placed =>
     topic.assignments === null ? placeByRule(draft, topic, start) : placeByHand(draft, topic.assignments);
   const placed = isCoordinatorTopic(topic.name) ? assign() : memory.admit(draft, 1, assign);
   if ("errorCode" in placed) return placed;
-  const row: TopicRow = {
-    topicId,
-    name: topic.name,
-    config: canonicalTopicConfig(topic.config),
-    partitionCount: placed.length,
-    ...(topic.owner === undefined ? {} : { owner: topic.owner, madeIn: topic.owner.namespace }),
-  };
+  const row: TopicRow = { ...unplaced, partitionCount: placed.length };
   const changes = placed.map((replicas, partition): Change => {
     return { kind: "partition", row: newPartition(draft, row, { partition, replicas }) };
   });

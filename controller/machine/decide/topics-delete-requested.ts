@@ -7,6 +7,7 @@ import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { type State, topicByName } from "../state.ts";
+import { purgesOf } from "../tiering/generations.ts";
 
 type Answered = Extract<AdminResponse, { kind: "deleteTopics" }>["topics"][number];
 type Asked = { readonly name: string | null; readonly topicId: TopicId | null };
@@ -50,12 +51,13 @@ function topicOf(state: State, { name, topicId }: Asked): TopicRow | number {
   return state.topics.get(topicId!) ?? kafkaErrors.UNKNOWN_TOPIC_ID;
 }
 
-/** The deletion ends once every broker that may hold data of the topic has deleted it. */
+/** The deletion ends once every broker that may hold data of the topic has deleted it, and its objects are gone. */
 function deletionOf(state: State, topic: TopicRow): DeletionRow {
   const holders = new Set<BrokerId>();
   for (const { replicas, removed } of state.partitions.get(topic.topicId) ?? []) {
     for (const holder of [...replicas, ...removed]) holders.add(holder);
   }
   const waitingFor = [...holders].filter((broker) => state.brokers.has(broker)).sort((a, b) => a - b);
-  return { topicId: topic.topicId, name: topic.name, waitingFor };
+  const purges = purgesOf(topic);
+  return { topicId: topic.topicId, name: topic.name, waitingFor, ...(purges.length === 0 ? {} : { purges }) };
 }

@@ -4,7 +4,7 @@ import { controllerEpoch } from "#base/ids.ts";
 import { type Check, isObject, list, nullable, object, text, whole } from "#base/shape.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { hasSecurity, type State, type StoredState } from "../../../controller/machine/state.ts";
-import { formatWith, isKnownFormat, WITH_JOURNAL } from "../../../controller/machine/stored-format.ts";
+import { formatWith, hasTiering, isKnownFormat, WITH_JOURNAL } from "../../../controller/machine/stored-format.ts";
 import { hasTransactions } from "../../../controller/machine/transactions.ts";
 import type { ShardObject } from "./shard-objects.ts";
 import type { RowState, StoredRow } from "./shard-rows.ts";
@@ -80,7 +80,7 @@ export type RootData = Head & { readonly fence: Fence };
 export function indexOf(state: State, { committer, shards }: Pick<Index, "committer" | "shards">): Index {
   const kinds = { hasSecurity: hasSecurity(state), hasTransactions: hasTransactions(state) };
   return {
-    format: formatWith({ ...kinds, hasQuotas: false, hasGroupConfigs: false }),
+    format: formatWith({ ...kinds, hasQuotas: false, hasGroupConfigs: false, hasTiering: hasTiering(state) }),
     clusterId: state.clusterId,
     nextBrokerEpoch: state.nextBrokerEpoch,
     nextProducerId: state.nextProducerId,

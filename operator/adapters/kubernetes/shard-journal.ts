@@ -2,7 +2,8 @@ import { crc32 } from "node:zlib";
 import { type PackedPartitions, packPartitions, unpackPartitions } from "#contract/packed-partitions.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
-import { WITH_JOURNAL } from "../../../controller/machine/stored-format.ts";
+import type { State } from "../../../controller/machine/state.ts";
+import { hasTiering, WITH_JOURNAL, WITH_TIERING } from "../../../controller/machine/stored-format.ts";
 import type { Commit, Written } from "../../../controller/store/metadata-store.ts";
 import { type JournalHead, type Mark, markOf, type PageData, type PageLink, versionOf } from "./shard-codec.ts";
 import type { ShardLimits } from "./shard-limits.ts";
@@ -112,8 +113,9 @@ export const trimmed = (journal: Journal, { index, pageCount }: { index: PageLin
 /** Pages that must not be written while the root names this journal. */
 export const pagesInUse = ({ index, pages }: Journal): number[] => [index[0], ...pages.map(({ link }) => link[0])];
 
-export const headOf = ({ index, pages, tail }: Journal, { version, writer }: Written): JournalHead => ({
-  format: WITH_JOURNAL,
+export const headOf = ({ index, pages, tail }: Journal, { version, writer }: Written, state: State): JournalHead => ({
+  // The index may be older than the first tiered topic.
+  format: hasTiering(state) ? WITH_TIERING : WITH_JOURNAL,
   version: markOf(version),
   committer: writer,
   journal: { index, last: pages.at(-1)?.link ?? null, pageCount: pages.length, tail },

@@ -101,7 +101,7 @@ export class ShardLayout {
 
   /** What the root says now. */
   head(): Head {
-    return this.#journal === null ? this.#index() : headOf(this.#journal, writtenOf(this.#newest));
+    return this.#journal === null ? this.#index() : headOf(this.#journal, writtenOf(this.#newest), this.#newest.state);
   }
 
   /** Writes the shards that differ from `next`, and leaves no journal. */
@@ -134,7 +134,7 @@ export class ShardLayout {
       this.#journal = journal;
       this.#newest = next;
     };
-    return { parts, head: headOf(journal, writtenOf(next)), adopt };
+    return { parts, head: headOf(journal, writtenOf(next), next.state), adopt };
   }
 
   /** What a checkpoint has yet to write; it begins when the journal is long enough. Not while a plan is under way. */

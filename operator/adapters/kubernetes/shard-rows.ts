@@ -25,8 +25,8 @@ const GROUP = "g/";
 /** The first release takes a row that it does not know for a topic's deletion. */
 export function formatOfKeys(keys: readonly string[]): number {
   const has = (prefix: string): boolean => keys.some((key) => key.startsWith(prefix));
-  // That there are transactions stands in the index.
-  const kinds = { hasQuotas: has(QUOTA), hasTransactions: false, hasGroupConfigs: has(GROUP) };
+  // The index records whether there are transactions or tiered topics.
+  const kinds = { hasQuotas: has(QUOTA), hasTransactions: false, hasTiering: false, hasGroupConfigs: has(GROUP) };
   return formatWith({ ...kinds, hasSecurity: has(USER) || has(ACL) });
 }
 

@@ -94,6 +94,11 @@ export class ShardStore implements MetadataStore {
     return this.#loaded?.writer.rootUid ?? "";
   }
 
+  /** A Cluster that adopts retained MetadataShards is no copy, so the Cluster's uid is not a part of it. */
+  get identity(): string {
+    return this.uid;
+  }
+
   load(): Promise<Loaded> {
     return this.#turn.pass(async () => {
       await this.#dropCheckpoint();

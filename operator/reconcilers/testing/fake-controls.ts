@@ -102,6 +102,7 @@ export function viewWith(
     standing: () => standing,
     topicCount: topics.length,
     deletionCount: deletions.length,
+    tiering: () => standing.tiering ?? null,
     topics: () => topics,
     topic: (id) => topics.find((row) => row.topicId === id) ?? null,
     topicNamed: (name) => topics.find((row) => row.name === name) ?? null,
@@ -287,6 +288,7 @@ export class FakeControl implements ClusterControl {
       case "removeManagedUser":
         return this.#manage(request);
       case "skipDamaged":
+      case "skipStoreCheck":
         throw new Error("the operator skips no records");
       case "setRacks":
         return this.#setRacks(request);

@@ -1,0 +1,35 @@
+import type { TopicId } from "#base/ids.ts";
+import type { PartitionRow } from "#contract/rows.ts";
+import type { Change } from "../changes.ts";
+import type { Decision } from "../decision.ts";
+import { revised } from "../partition-election.ts";
+import { hasLeader, partitionOf, type State } from "../state.ts";
+import { hasObjectStore, isTiered } from "./store-location.ts";
+
+/**
+ * Sets `awaitsStore` wherever the decision elects a leader of a tiered topic from outside the ISR and ELR. It covers
+ * every kind of election, so none can forget the mark. Later elections keep the mark until a leader has checked.
+ */
+export function withStoreChecks(state: State, decision: Decision): Decision {
+  if (decision.commits.length === 0 || !hasObjectStore(state)) return decision;
+  const marked = (change: Change): Change =>
+    change.kind === "partition" && isElectedFromOutside(state, change.row)
+      ? { kind: "partition", row: { ...change.row, awaitsStore: true } }
+      : change;
+  return { ...decision, commits: decision.commits.map((changes) => changes.map(marked)) };
+}
+
+function isElectedFromOutside(state: State, row: PartitionRow): boolean {
+  if (!hasLeader(row) || !isTiered(state.topics.get(row.topicId))) return false;
+  const before = partitionOf(state, row);
+  return before !== null && !before.isr.includes(row.leader) && !before.elr.includes(row.leader);
+}
+
+export const withoutStoreCheck = (row: PartitionRow): Change => ({
+  kind: "partition",
+  row: revised(row, { awaitsStore: undefined }),
+});
+
+/** For a topic that is no longer tiered. */
+export const withoutStoreChecks = (state: State, topicId: TopicId): Change[] =>
+  (state.partitions.get(topicId) ?? []).filter(({ awaitsStore }) => awaitsStore === true).map(withoutStoreCheck);
