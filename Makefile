@@ -28,6 +28,7 @@ INTEGRATION := \
 	test/console/ \
 	test/e2e/ \
 	test/golden/ \
+	test/object-store/ \
 	test/simulation/simulation.test.ts
 
 .PHONY: help

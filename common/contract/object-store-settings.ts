@@ -31,11 +31,10 @@ export interface DirectorySettings {
 /** The field `objectStore` of a broker's options. */
 export type ObjectStoreSettings = S3Settings | DirectorySettings;
 
-/**
- * Identifies the objects of a store. The endpoint is not part of it: the same bucket may get another address, and a
- * broker's probe notices an endpoint that lacks the cluster's objects.
- */
-export function storeLocation(settings: DirectorySettings | Pick<S3Settings, "kind" | "bucket" | "prefix">): string {
+/** Identifies the objects of a store. Credentials, region, CA and encryption may change without moving them. */
+export function storeLocation(settings: ObjectStoreSettings): string {
   if (settings.kind === "directory") return `file://${settings.path}`;
-  return `s3://${settings.bucket}${settings.prefix === "" ? "" : `/${settings.prefix}`}`;
+  const { bucket, prefix, endpoint } = settings;
+  const server = endpoint === undefined ? "" : `?endpoint=${URL.parse(endpoint)?.origin ?? endpoint}`;
+  return `s3://${bucket}${prefix === "" ? "" : `/${prefix}`}${server}`;
 }

@@ -20,8 +20,13 @@ export interface ListedObject {
   readonly modifiedMs: number;
 }
 
+export const PAGE_OBJECTS_MAX = 1000;
+
+/** No part of a key is empty, `.` or `..`. */
+export const isObjectKey = (key: string): boolean => key.split("/").every((part) => /^(?!\.\.?$)[\w.-]+$/.test(part));
+
 export interface ObjectPage {
-  /** At most 1,000, in ascending order of their keys. */
+  /** At most PAGE_OBJECTS_MAX, in ascending order of their keys. */
   readonly objects: readonly ListedObject[];
   /** More objects follow the last one. */
   readonly isTruncated: boolean;

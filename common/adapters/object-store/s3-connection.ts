@@ -1,0 +1,80 @@
+import http from "node:http";
+import https from "node:https";
+import { S3Client } from "@aws-sdk/client-s3";
+import type { Clock } from "../../base/clock.ts";
+import type { S3Settings } from "../../contract/object-store-settings.ts";
+import { podIdentity, readSecrets, type S3Secrets } from "./s3-credentials.ts";
+import { CALL_TIMEOUT_MS } from "./store-calls.ts";
+
+/** Credentials and CA are reread at most this often, and only when there is a request to send. */
+const REREAD_MS = 1000;
+const SOCKETS_MAX = 64;
+/** Shorter than the 20 s after which Amazon S3 closes an idle connection. */
+const IDLE_SOCKET_MS = 15_000;
+
+/** The SDK's client for the current credentials and CA. */
+export class S3Connection {
+  readonly #settings: S3Settings;
+  readonly #clock: Clock;
+  #current: { readonly client: S3Client; readonly secrets: string } | null = null;
+  #latest: Promise<S3Client> | null = null;
+  #readAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(settings: S3Settings, clock: Clock) {
+    this.#settings = settings;
+    this.#clock = clock;
+  }
+
+  /** Rejects with ObjectStoreError if the credentials or the CA cannot be read. */
+  client(): Promise<S3Client> {
+    if (this.#latest !== null && this.#clock.monotonic() - this.#readAtMs < REREAD_MS) return this.#latest;
+    this.#readAtMs = Number.POSITIVE_INFINITY;
+    this.#latest = this.#refresh().finally(() => {
+      this.#readAtMs = this.#clock.monotonic();
+    });
+    return this.#latest;
+  }
+
+  close(): void {
+    this.#current?.client.destroy();
+  }
+
+  async #refresh(): Promise<S3Client> {
+    const secrets = await readSecrets(this.#settings);
+    const previous = this.#current;
+    if (previous?.secrets === JSON.stringify(secrets)) return previous.client;
+    const client = await this.#newClient(secrets);
+    this.#current = { client, secrets: JSON.stringify(secrets) };
+    // Calls in progress finish on the previous client.
+    if (previous !== null) setTimeout(() => previous.client.destroy(), CALL_TIMEOUT_MS).unref();
+    return client;
+  }
+
+  async #newClient({ accessKey, ca }: S3Secrets): Promise<S3Client> {
+    const { endpoint, region, forcePathStyle } = this.#settings;
+    const pool = { keepAlive: true, maxSockets: SOCKETS_MAX, timeout: IDLE_SOCKET_MS };
+    return new S3Client({
+      ...(endpoint === undefined ? {} : { endpoint }),
+      region,
+      forcePathStyle,
+      credentials: accessKey === null ? await podIdentity(region) : { ...accessKey },
+      requestHandler: {
+        httpAgent: new http.Agent(pool),
+        httpsAgent: new https.Agent({ ...pool, ...(ca === null ? {} : { ca }) }),
+      },
+      // The SDK cannot repeat a streamed body, so the adapter retries.
+      maxAttempts: 1,
+      // Other vendors' stores reject the SDK's default checksums. Uploads have Content-MD5, and objects their own CRCs.
+      requestChecksumCalculation: "WHEN_REQUIRED",
+      responseChecksumValidation: "WHEN_REQUIRED",
+      expectContinueHeader: false,
+      // Neither the environment nor ~/.aws may redirect requests, or make the SDK query the node's metadata service.
+      ignoreConfiguredEndpointUrls: true,
+      defaultsMode: "standard",
+      logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
+    });
+  }
+}
+
+/** The SDK would print warnings to the console. Every failure reaches the broker's log as an error instead. */
+function ignore(): void {}

@@ -1,0 +1,77 @@
+import { readFile } from "node:fs/promises";
+import path from "node:path";
+import type { S3ClientConfig } from "@aws-sdk/client-s3";
+import type { S3Settings } from "../../contract/object-store-settings.ts";
+import { ObjectStoreError } from "../../ports/object-store.ts";
+
+export interface AccessKey {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+}
+
+/** What may change while a broker runs. */
+export interface S3Secrets {
+  /** Null with pod identity. */
+  readonly accessKey: AccessKey | null;
+  /** PEM; null for the system's CAs. */
+  readonly ca: string | null;
+}
+
+const denied = (message: string): ObjectStoreError => new ObjectStoreError("AccessDenied", message);
+
+/** Without a byte order mark and surrounding white space, which editors and `echo` add. Empty if it is missing. */
+async function textOf(file: string): Promise<string> {
+  try {
+    const bytes = await readFile(file);
+    return bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf16le" : "utf8").trim();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT") return "";
+    throw denied(`cannot read ${file} (${code}); check its permissions`);
+  }
+}
+
+async function accessKeyOf({ credentials }: S3Settings): Promise<AccessKey | null> {
+  if (credentials.source === "podIdentity") return null;
+  const directory = credentials.source === "files" ? credentials.directory : null;
+  const read = async (name: string, { isRequired }: { isRequired: boolean }): Promise<string> => {
+    const source = directory === null ? `the environment variable ${name}` : path.join(directory, name);
+    const value = directory === null ? (process.env[name] ?? "").trim() : await textOf(source);
+    if (value === "" && isRequired) throw denied(`${source} is missing or empty; provide the store's credentials`);
+    if (!/^[\x20-\x7e]*$/.test(value)) throw denied(`${source} must be one line of ASCII text`);
+    return value;
+  };
+  const accessKeyId = await read("AWS_ACCESS_KEY_ID", { isRequired: true });
+  const secretAccessKey = await read("AWS_SECRET_ACCESS_KEY", { isRequired: true });
+  const sessionToken = await read("AWS_SESSION_TOKEN", { isRequired: false });
+  return { accessKeyId, secretAccessKey, ...(sessionToken === "" ? {} : { sessionToken }) };
+}
+
+/** @throws ObjectStoreError AccessDenied, naming the file or variable that is missing. */
+export async function readSecrets(settings: S3Settings): Promise<S3Secrets> {
+  const { caFile } = settings;
+  const ca = caFile === undefined ? null : await textOf(caFile);
+  if (ca?.includes("-----BEGIN CERTIFICATE-----") === false) {
+    throw denied(`${caFile} is missing or has no PEM certificate; provide the CA of the store's endpoint`);
+  }
+  return { accessKey: await accessKeyOf(settings), ca };
+}
+
+/**
+ * The identity that the platform gives the pod. The SDK's default chain is not used, because it ends at the node's
+ * metadata service, whose role belongs to every pod of the node.
+ */
+export async function podIdentity(region: string): Promise<NonNullable<S3ClientConfig["credentials"]>> {
+  const { env } = process;
+  if (env["AWS_WEB_IDENTITY_TOKEN_FILE"] !== undefined) {
+    const { fromTokenFile } = await import("@aws-sdk/credential-provider-web-identity");
+    // With its own request handler, STS is not verified against the private CA of the store.
+    const requestHandler = { connectionTimeout: 5000, requestTimeout: 10_000, throwOnRequestTimeout: true };
+    return fromTokenFile({ clientConfig: { region, requestHandler } });
+  }
+  if (env["AWS_CONTAINER_CREDENTIALS_FULL_URI"] !== undefined) {
+    return (await import("@aws-sdk/credential-provider-http")).fromHttp();
+  }
+  throw denied("the pod has no identity; associate a role with the brokers' service account, then restart the pods");
+}
