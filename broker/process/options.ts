@@ -4,6 +4,8 @@ import type { ListenerLogins } from "../security/authentication.ts";
 import { OptionsReader } from "./options-reader.ts";
 import { authorizationOf, loginsOf } from "./security-options.ts";
 import { isLogLevel, type LogLevel } from "#adapters/winston-logger.ts";
+import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
+import { objectStoreOf } from "./store-options.ts";
 import type { Address } from "#ports/network.ts";
 
 /** The options file of a broker process, written by the local supervisor (`tidemark up`). */
@@ -37,6 +39,7 @@ export interface BrokerOptions {
    * original still had in the page cache.
    */
   readonly copy: string;
+  readonly objectStore: ObjectStoreSettings | null;
   readonly logLevel: LogLevel;
 }
 
@@ -62,6 +65,7 @@ export function parseBrokerOptions(json: string, source: string): BrokerOptions 
     "tokenFile",
     "tlsFolder",
     "copy",
+    "objectStore",
   ];
   const root = reader.object(value, "the file", keys);
   const kafka = reader.object(root["kafka"], "kafka", [
@@ -94,6 +98,7 @@ export function parseBrokerOptions(json: string, source: string): BrokerOptions 
     tokenFile: reader.text(root["tokenFile"], "tokenFile"),
     tlsFolder: root["tlsFolder"] === undefined ? null : reader.text(root["tlsFolder"], "tlsFolder"),
     copy: reader.text(root["copy"] ?? "", "copy"),
+    objectStore: objectStoreOf(reader, root["objectStore"]),
     logLevel: level,
   };
 }

@@ -26,6 +26,7 @@ const read = (different: Record<string, unknown> = {}, vars: Record<string, stri
 test("a pod knows its number, its addresses and its controller", () => {
   expect(read()).toEqual({
     brokerId: 12,
+    objectStore: null,
     clusterId: "",
     controller: { host: "tidemark-operator.ops.svc", port: 8080, path: "/clusters/prod/shop" },
     listeners: [

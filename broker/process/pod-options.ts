@@ -4,6 +4,8 @@ import { type AddressParts, filledAddress } from "#contract/address-template.ts"
 import { validateStaticConfig } from "#contract/config-validation.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import { isLogLevel, type LogLevel } from "#adapters/winston-logger.ts";
+import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
+import { objectStoreOf } from "./store-options.ts";
 import type { Address } from "#ports/network.ts";
 import { OptionsReader } from "./options-reader.ts";
 import type { AuthorizationRules } from "../security/access-control.ts";
@@ -47,10 +49,21 @@ export interface PodOptions {
   readonly api: PodApi | null;
   readonly config: ConfigMap;
   readonly authorization: AuthorizationRules | null;
+  readonly objectStore: ObjectStoreSettings | null;
   readonly logLevel: LogLevel;
 }
 
-const KEYS = ["clusterId", "controller", "listeners", "http", "api", "config", "authorization", "logLevel"];
+const KEYS = [
+  "clusterId",
+  "controller",
+  "listeners",
+  "http",
+  "api",
+  "config",
+  "authorization",
+  "objectStore",
+  "logLevel",
+];
 const LISTENER_KEYS = ["name", "port", "advertisedHost", "advertisedPort", "authentication", "tls", "brokers"];
 const PORT_MAX = 65_535;
 
@@ -82,6 +95,7 @@ export function podOptions(json: string, env: NodeJS.ProcessEnv, source: string)
     api: apiOf(reader, root["api"]),
     config,
     authorization: authorizationOf(reader, root["authorization"]),
+    objectStore: objectStoreOf(reader, root["objectStore"]),
     logLevel: level,
   };
 }

@@ -7,6 +7,7 @@ import { type HttpServer, httpNetwork, serveHttp } from "#adapters/http-network.
 import { collectWhenIdle } from "#adapters/idle-collection.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { openFolder } from "#adapters/node-disk.ts";
+import { openObjectStore } from "#adapters/object-store/open-store.ts";
 import { ProcessFiles } from "#adapters/process-files.ts";
 import { collectUnderPressure } from "#adapters/pressure-collection.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
@@ -22,6 +23,7 @@ import { assert } from "#base/assert.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
+import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import { Broker } from "../broker.ts";
 import type { BrokerPorts, ClientSecurity } from "../broker-setup.ts";
 import { readKeys } from "#adapters/jwks-fetch.ts";
@@ -79,6 +81,7 @@ export interface ServeOptions {
   readonly authorization: AuthorizationRules | null;
   /** Set if the data directory is a copy of another one; see `BrokerOptions.copy`. Default: "". */
   readonly copy?: string;
+  readonly objectStore: ObjectStoreSettings | null;
 }
 
 export interface ServePorts {
@@ -88,10 +91,11 @@ export interface ServePorts {
   readonly certificates: Certificates | null;
 }
 
-/** The dependencies of the broker's background work: compaction and garbage collection. */
-const backgroundPorts = (options: {
-  readonly dataFolder: string;
-}): Pick<BrokerPorts, "compactor" | "relieveMemory"> => ({
+/** The dependencies of the broker's background work: compaction, garbage collection and tiering. */
+const backgroundPorts = async (
+  options: ServeOptions,
+): Promise<Pick<BrokerPorts, "compactor" | "relieveMemory" | "objectStore">> => ({
+  ...(options.objectStore === null ? {} : { objectStore: await openObjectStore(options.objectStore) }),
   compactor: new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
   relieveMemory: collectUnderPressure(),
 });
@@ -130,7 +134,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
       fileRoom: files,
       network: httpNetwork(tokens, tls),
       logger,
-      ...backgroundPorts(options),
+      ...(await backgroundPorts(options)),
       readKeys,
     },
     {
