@@ -50,6 +50,12 @@ function upCommand(): Command {
       "turn on TLS, authentication and ACLs, like security: Secure in a Cluster, for this and later starts; " +
         "writes client.properties for Kafka clients to the data directory",
     )
+    .option(
+      "--store <directory|url>",
+      "use this object store for tiered storage, for this and later starts: a directory, or " +
+        "s3://BUCKET/PREFIX?endpoint=URL with credentials from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+    )
+    .option("--no-store", "stop using the object store; rejected while a topic has data in it")
     .addOption(
       new Option(
         "--temporary",

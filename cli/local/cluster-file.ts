@@ -1,6 +1,7 @@
 import path from "node:path";
 import { crc32c } from "#base/crc32c.ts";
 import { type Check, isObject, list, nullable, object, optional, text, whole } from "#base/shape.ts";
+import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import type { SaslMechanism } from "#contract/users.ts";
 import { readText, writeJson } from "./files.ts";
 
@@ -42,6 +43,8 @@ export interface Identity {
   readonly security?: LocalSecurity;
   /** It was started with `--secure`: that counts wherever a Cluster does not say `security`. */
   readonly isSecure?: true;
+  /** From `--store`. It contains no credentials. */
+  readonly objectStore?: ObjectStoreSettings;
 }
 
 /** How clients log in, and whose rights count (null: nobody's). */

@@ -5,7 +5,6 @@ import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { nodeFlagsOf } from "#contract/node-flags.ts";
 import { HTTP_API_PORT } from "../../operator/resources/http-api.ts";
-import type { Resources } from "../../operator/resources/read.ts";
 import {
   CLUSTER_FILE,
   type ClusterFile,
@@ -33,35 +32,11 @@ import { PLACE_FILE, placeOf } from "./directory-location.ts";
 import { FrozenProcesses } from "./frozen-processes.ts";
 import { KeptFiles } from "./kept-files.ts";
 import { LocalAccess } from "./local-access.ts";
+import type { LocalOptions } from "./local-options.ts";
+import { LocalStore } from "./local-store.ts";
 import { LOCAL_HOST, planPorts } from "./port-plan.ts";
 import { startWarnings } from "./start-warnings.ts";
 import { type ProcessExit, SupervisedProcess } from "./supervised-process.ts";
-
-/** What `tidemark up` was asked for. */
-interface LocalOptions {
-  /** Absolute path of the data folder; made when missing. */
-  readonly folder: string;
-  /** Null without files: one cluster of three brokers. */
-  readonly resources: Resources | null;
-  /** Overrides the files; null = as they say, or as before. */
-  readonly brokers: number | null;
-  /** First Kafka port; 0 = any free ones; null = as the files say, or as before, or 9092. */
-  readonly port: number | null;
-  /** First port of the HTTP API; 0 = any free ones; null = as the files say, or it is not served. */
-  readonly httpPort: number | null;
-  /** Whether brokers are started again when they die. The controller always is. */
-  readonly restarts: boolean;
-  /** Whether the processes end with this one, however it ends. Otherwise the next start adopts them. */
-  readonly isTemporary: boolean;
-  /** Go on although brokers were told more than the controller's folder knows. */
-  readonly recovers: boolean;
-  /** The command line of this start, with `--recover`. */
-  readonly recoverCommand: string;
-  /** `--secure` was given. */
-  readonly isSecure: boolean;
-  /** The programs of the two kinds of process. */
-  readonly programs: { readonly controller: string; readonly broker: string };
-}
 
 interface LocalEndpoints {
   readonly clock: Clock;
@@ -118,6 +93,7 @@ export class LocalCluster {
   #token = "";
   readonly #kept: KeptFiles;
   readonly #access: LocalAccess;
+  readonly #store: LocalStore;
   /** What each process is started with, by the file that it reads. */
   readonly #processOptions = new Map<string, object>();
   #trouble = "";
@@ -135,6 +111,7 @@ export class LocalCluster {
     this.#options = options;
     this.#kept = new KeptFiles({ clock: ports.clock, say: this.#say });
     this.#access = new LocalAccess(options, this.#say);
+    this.#store = new LocalStore(options.store, this.#say);
   }
 
   get #members(): Member[] {
@@ -182,6 +159,7 @@ export class LocalCluster {
     });
     await Promise.race([fault, this.#whenRegistered()]);
     this.#forgetRecovery();
+    this.#store.remember(this.#path(IDENTITY_FILE));
     const users = await Promise.race([fault, this.#renewAccess()]);
     const nodes = await Promise.race([fault, applyNodes(this.#controllerAt(), resources?.cluster?.spec)]);
     const topics = await Promise.race([fault, applyTopics(this.#controllerAt(), resources?.topics ?? [])]);
@@ -366,7 +344,8 @@ export class LocalCluster {
     this.#name = identity?.name ?? resources?.cluster?.metadata.name ?? CLUSTER_NAME_DEFAULT;
     const known = { clusterId: this.#clusterId, name: this.#name, ports: this.#ports };
     const access = this.#access.plan(resources, identity);
-    writeIdentity(this.#path(IDENTITY_FILE), { ...known, ...access });
+    const store = await this.#store.plan(identity, { clusterId: this.#clusterId, isRunning: adoptable.size > 0 });
+    writeIdentity(this.#path(IDENTITY_FILE), { ...known, ...access, ...store });
   }
 
   #launch(running: ClusterFile | null, adoptable: ReadonlySet<number>): void {
@@ -412,6 +391,7 @@ export class LocalCluster {
           http,
           ...api,
           ...access.process,
+          ...this.#store.brokerOptions,
           rack: null,
           config,
           ...shown,

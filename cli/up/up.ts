@@ -17,6 +17,7 @@ import { shellCommand } from "#base/shell-command.ts";
 import { ConsoleProcess } from "./console-process.ts";
 import { recoverRunning } from "./live-recovery.ts";
 import { LocalCluster } from "./local-cluster.ts";
+import { parseStoreOption } from "./store-option.ts";
 
 interface UpOptions {
   readonly file: readonly string[];
@@ -29,6 +30,8 @@ interface UpOptions {
   readonly restart: boolean;
   readonly recover?: boolean;
   readonly secure?: boolean;
+  /** False for `--no-store`. */
+  readonly store?: string | false;
   /** Absent without `--console` and `--no-console`. */
   readonly console?: boolean;
   readonly registry: ConsoleStart["registry"];
@@ -93,6 +96,7 @@ function consoleOf(options: UpOptions, data: string): ConsoleProcess | null {
 export async function up(options: UpOptions): Promise<never> {
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   const resources = await readFiles(options.file, levelOf(options));
+  const store = typeof options.store === "string" ? parseStoreOption(options.store, process.env) : options.store;
   const isTemporary = options.temporary === true;
   // The file's ports are for the cluster that lasts: several temporary ones may run beside each other.
   const anyPort = isTemporary ? 0 : null;
@@ -117,6 +121,7 @@ export async function up(options: UpOptions): Promise<never> {
       recovers: options.recover === true && !isRecovered,
       recoverCommand: shellCommand([...process.argv.slice(2), "--recover"]),
       isSecure: options.secure === true,
+      store,
       programs: programs(),
     },
   );

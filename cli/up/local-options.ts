@@ -1,0 +1,29 @@
+import type { Resources } from "../../operator/resources/read.ts";
+import type { StoreChoice } from "./local-store.ts";
+
+/** What `tidemark up` was asked for. */
+export interface LocalOptions {
+  /** Absolute path of the data directory; made when missing. */
+  readonly folder: string;
+  /** Null without files: one cluster of three brokers. */
+  readonly resources: Resources | null;
+  /** Overrides the files; null = as they say, or as before. */
+  readonly brokers: number | null;
+  /** First Kafka port; 0 = any free ones; null = as the files say, or as before, or 9092. */
+  readonly port: number | null;
+  /** First port of the HTTP API; 0 = any free ones; null = as the files say, or it is not served. */
+  readonly httpPort: number | null;
+  /** Whether brokers are started again when they die. The controller always is. */
+  readonly restarts: boolean;
+  /** Whether the processes end with this one, however it ends. Otherwise the next start adopts them. */
+  readonly isTemporary: boolean;
+  /** Go on although brokers were told more than the controller's folder knows. */
+  readonly recovers: boolean;
+  /** The command line of this start, with `--recover`. */
+  readonly recoverCommand: string;
+  /** `--secure` was given. */
+  readonly isSecure: boolean;
+  readonly store: StoreChoice;
+  /** The programs of the two kinds of process. */
+  readonly programs: { readonly controller: string; readonly broker: string };
+}
