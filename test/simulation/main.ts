@@ -4,11 +4,12 @@ import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
 
 /*
- * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--with copiers|members|sharers|damage]
+ * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--with copiers|members|sharers|damage|tiering]
  *   [--plant NAME] [--trace]
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
- * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form. It may be
- * repeated. `--keep-going` continues after a failure, and lists the failing seeds at the end.
+ * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and
+ * `--with tiering` with an object store. It may be repeated.
+ * `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
 
 const { values } = parseArgs({
@@ -51,8 +52,10 @@ async function main(): Promise<void> {
   const injected = values.plant === undefined ? null : (await import("./plants/hook.ts")).injectBug(values.plant);
   const needs = values.with ?? [injected?.needs ?? []].flat();
   // A plant that does not need disk faults runs without them, so that nothing else can pass for the plant.
-  const damage = needs.includes("damage") ? "dense" : injected === null ? "some" : "none";
-  const wanted = needs.filter((kind) => kind !== "damage");
+  const isTiered = needs.includes("tiering");
+  const damage = needs.includes("damage") ? "dense" : injected === null && !isTiered ? "some" : "none";
+  const form = { damage, isTiered } as const;
+  const wanted = needs.filter((kind) => kind !== "damage" && kind !== "tiering");
   const { clientsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
   const seeds = values.seed
@@ -63,10 +66,10 @@ async function main(): Promise<void> {
   let count = 0;
   const startMs = performance.now();
   for (const seed of seeds) {
-    if (!wanted.every((kind) => clientsOf(seed).some((one) => one === kind))) continue;
+    if (!wanted.every((kind) => clientsOf(seed, form).some((one) => one === kind))) continue;
     const result = await runSeed(seed, {
       trace: values.trace ? print : null,
-      damage,
+      ...form,
       toleratesBugs: values.plant !== undefined,
     });
     count++;

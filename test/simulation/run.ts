@@ -8,9 +8,11 @@ import { checkAtEnd, notHealed } from "./oracle/at-end.ts";
 import { CoordinatorCommits } from "./oracle/coordinator-commits.ts";
 import { WorkGoesOn } from "./oracle/invariant-18-work-goes-on.ts";
 import { Oracle } from "./oracle/oracle.ts";
-import { type DamageMode, planOf, type RunPlan } from "./plan.ts";
+import { checkHistoryRead } from "./oracle/tiering-at-end.ts";
+import { planOf, type RunForm, type RunPlan } from "./plan.ts";
 import { Reassignments } from "./reassignments.ts";
 import { SimulatedSharers } from "./sharers.ts";
+import { SimulatedTiering } from "./tiering/simulated-tiering.ts";
 import { TopicChanges } from "./topic-changes.ts";
 import { SimulatedClient, type TopicPlan } from "./workload.ts";
 import { type Bug, SimulatedCluster } from "./world/cluster.ts";
@@ -26,6 +28,8 @@ const FAULTS_UNTIL_MS_MAX = 90_000;
 const ORDINARY = { runMs: 60_000, faultsUntilMs: 44_000, faults: 10, acked: 2_000 };
 /** A dense run is short, and has a disk fault about every second. */
 const DENSE = { runMs: 0, faultsUntilMs: 16_000, faults: 0, acked: 0 };
+/** A tiered run is short too: records move to the store within seconds. */
+const TIERED = { runMs: 0, faultsUntilMs: 22_000, faults: 0, acked: 0 };
 /** Producers continue for this long after the last fault. */
 const PRODUCE_AFTER_MS = 2_000;
 /** After the last fault everything must be whole again within this time. */
@@ -33,9 +37,8 @@ const HEALED_WITHIN_MS = 40_000;
 /** What keeps a broken run from never ending. */
 const EVENTS_MAX = 1_500_000;
 
-export interface RunOptions {
+export interface RunOptions extends RunForm {
   readonly trace: ((line: string) => void) | null;
-  readonly damage: DamageMode;
 }
 
 export interface RunResult {
@@ -68,6 +71,8 @@ export class Run {
   readonly #sharers: SimulatedSharers | null;
   /** Null: no disk is damaged. */
   readonly #damage: DamageFaults | null;
+  /** Null: there is no object store. */
+  readonly #tiering: SimulatedTiering | null;
   readonly #plan: RunPlan;
   readonly #least: typeof ORDINARY;
   #auditors: SimulatedConsumer[] = [];
@@ -75,8 +80,8 @@ export class Run {
   constructor(seed: number, options: RunOptions) {
     this.#seed = seed;
     const random = new SeededRandom(seed, "run");
-    this.#plan = planOf(random.split("plan"), options.damage);
-    this.#least = options.damage === "dense" ? DENSE : ORDINARY;
+    this.#plan = planOf(random.split("plan"), options);
+    this.#least = options.damage === "dense" ? DENSE : options.isTiered ? TIERED : ORDINARY;
     const scheduler = new Scheduler(random.split("scheduler"));
     this.#scheduler = scheduler;
     this.#facts = new Facts(() => Math.round(scheduler.nowUs / 1000));
@@ -107,9 +112,12 @@ export class Run {
     const what = { client: this.#client, input: topic, plan };
     this.#copiers = new SimulatedCopiers(this.#cluster, what, random.split("copiers"));
     this.#faults = new Faults(this.#cluster, this.#client, random.split("faults"));
-    const { damage } = this.#plan;
+    const { damage, tiering, cluster } = this.#plan;
     const setting = { client: this.#client, hasReassignments: this.#reassignments.isActive };
     this.#damage = damage && new DamageFaults(this.#cluster, { ...setting, plan: damage }, random.split("damage"));
+    const sessionTimeoutMs = Number(cluster.config["broker.session.timeout.ms"]);
+    const ofTiering = tiering && { ...setting, plan: tiering, sessionTimeoutMs };
+    this.#tiering = ofTiering && new SimulatedTiering(this.#cluster, ofTiering, random.split("tiering"));
   }
 
   get #nowMs(): number {
@@ -134,6 +142,7 @@ export class Run {
     this.#scheduler.after(FAULTS_FROM_MS * 1000, null, () => {
       this.#faults.start();
       this.#damage?.start();
+      this.#tiering?.start(this.#plan.workload.topics[0] as TopicPlan);
       this.#topicChanges.start();
       this.#reassignments.start();
     });
@@ -174,6 +183,7 @@ export class Run {
   /** Everything is repaired: the cluster must become whole, and everything acked must be read. */
   #finish(goOn: () => boolean): void {
     this.#damage?.stop();
+    this.#tiering?.stop();
     this.#faults.stop();
     this.#topicChanges.stop();
     this.#reassignments.stop();
@@ -201,14 +211,16 @@ export class Run {
       checkedMs = this.#nowMs;
       const clients = { unacked: this.#client.unacked, auditors: this.#auditors };
       why = notHealed(this.#facts, clients) ?? this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
+      why ??= this.#tiering?.notWhole() ?? null;
       return why === null && this.#nowMs >= this.#least.runMs;
     };
     const untilMs = Math.max(this.#nowMs, healedMs) + HEALED_WITHIN_MS;
     this.#until(() => isWhole() || this.#nowMs > untilMs, goOn);
     if (!goOn()) return;
     if (why !== null)
-      this.#facts.fail(0, `not whole ${Math.round(this.#nowMs - healedMs)} ms after the last fault: ${why}`);
-    else checkAtEnd(this.#facts);
+      return this.#facts.fail(0, `not whole ${Math.round(this.#nowMs - healedMs)} ms after the last fault: ${why}`);
+    checkAtEnd(this.#facts);
+    checkHistoryRead(this.#facts);
   }
 
   /** Groups settle, and work off what is left of their input. */

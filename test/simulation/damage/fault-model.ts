@@ -183,7 +183,7 @@ export class FaultModel {
     for (const broker of intact) {
       const mirror = partition.mirrors.get(broker);
       if (mirror === undefined || !partition.members.includes(broker) || hasDroppedPages(mirror)) continue;
-      if (offset < Math.min(mirror.start, partition.goneTo)) return mirror;
+      if (offset < Math.min(mirror.start, partition.droppableTo)) return mirror;
       if (offset >= mirror.start && mirror.batches[mirror.batchIndexOf(offset)]?.leaderEpoch === leaderEpoch) {
         return mirror;
       }

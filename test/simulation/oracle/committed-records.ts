@@ -49,8 +49,9 @@ function expectedOn(partition: PartitionFacts, broker: number): number {
   // A follower that resets its log removes deleted records, the newest first. Recovery finishes that after a crash.
   let resetTo = 0;
   for (const name of mirror?.folder.entries.keys() ?? []) resetTo = offsetOfName(name, RESET_SUFFIX) ?? resetTo;
-  const deletedTo = Math.min(resetTo, partition.goneTo);
-  return Math.max(expectedFrom(partition, mirror), partition.damage.get(broker)?.logStart ?? 0, deletedTo);
+  const deletedTo = Math.min(resetTo, partition.droppableTo);
+  const damagedFrom = partition.damage.get(broker)?.logStart ?? 0;
+  return Math.max(expectedFrom(partition, mirror), damagedFrom, deletedTo, partition.adoptableTo);
 }
 
 /** First committed offset that the files of a replica lack, apart from injected damage; null if there is none. */
@@ -65,8 +66,8 @@ export function firstLacking(facts: Facts, partition: PartitionFacts, broker: nu
     const id = committed[offset];
     if (id !== undefined && !holdsUnlessDamaged(facts, partition, { broker, offset, id })) return offset;
   }
-  // Damage excuses a record only for a while.
-  const isExcused = (partition.damage.get(broker)?.overwritten.size ?? 0) > 0;
+  // Damage and the store excuse a record only for a while.
+  const isExcused = (partition.damage.get(broker)?.overwritten.size ?? 0) > 0 || partition.adoptableTo > 0;
   if (mirror !== undefined && !isExcused) mirror.verifiedTo = Math.min(committed.length, mirror.end);
   return null;
 }
@@ -74,6 +75,7 @@ export function firstLacking(facts: Facts, partition: PartitionFacts, broker: nu
 /** What goes is committed and the oldest: a replica may lack what lies below its files, as long as it may be gone. */
 export function expectedFrom(partition: PartitionFacts, mirror: ReplicaMirror | undefined): number {
   if (mirror === undefined) return 0;
+  if (partition.remote !== null) return Math.min(mirror.start, partition.droppableTo);
   const committedEnd = Math.max(partition.committed.length, partition.deletedBeforeLoss);
   return mirror.start <= Math.min(partition.goneTo, committedEnd) ? mirror.start : 0;
 }

@@ -70,7 +70,8 @@ function checkElected(facts: Facts, { partition, before, after }: RowChange, tel
   if (isUnclean) facts.counters.uncleanElections++;
   // What one elected from outside brings is the log from now on, also what an unclean election had given up.
   if (isUnclean || partition.unclean !== null) {
-    partition.unclean = { epoch: after.leaderEpoch, broker: after.leader, from: elected?.end ?? 0 };
+    const from = Math.max(elected?.end ?? 0, partition.adoptableTo);
+    partition.unclean = { epoch: after.leaderEpoch, broker: after.leader, from };
   }
   if (offset === null) return;
   if (isUnclean) return lose(offset);

@@ -85,7 +85,8 @@ export function notRepaired(partition: PartitionFacts, row: PartitionRow): strin
   if ((row.damaged?.length ?? 0) > 0) return `${partition.name} lists damage: ${JSON.stringify(row.damaged)}`;
   for (const broker of row.replicas.filter((id) => partition.damage.has(id))) {
     const mirror = partition.mirrors.get(broker);
-    if ((mirror?.start ?? 0) > partition.goneTo) return `${partition.name} lacks its first segment on broker ${broker}`;
+    const isShort = (mirror?.start ?? 0) > partition.droppableTo;
+    if (isShort) return `${partition.name} lacks its first segment on broker ${broker}`;
     const gap = mirror?.batches.find(({ isIntact }) => !isIntact);
     if (gap !== undefined) return `${partition.name} lacks offset ${gap.baseOffset} on broker ${broker}`;
     const file = filesOf(mirror).find(

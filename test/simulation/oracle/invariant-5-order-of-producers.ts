@@ -47,12 +47,14 @@ export function orderOfProducers(facts: Facts): Invariant {
     const session = `${batch.producerId}/${batch.producerEpoch}`;
     const known = state.next.get(session);
     // What a loss left of it, retention may have deleted since.
-    const logStart = partition.mirrors.get(partition.row?.leader ?? -1)?.start ?? 0;
+    const localStart = partition.mirrors.get(partition.row?.leader ?? -1)?.start ?? 0;
+    const logStart = partition.remote === null ? localStart : partition.goneTo;
     const isForgotten = known === undefined || (partition.hasLost && known.endOffset <= logStart);
     // As in Kafka, a replica that was copied after retention removed every batch of a producer accepts any sequence.
     const isRetired =
       partition.hasRetention &&
       known !== undefined &&
+      known.endOffset <= partition.goneTo &&
       partition.mirrors.values().some(({ copiedFrom }) => known.endOffset <= copiedFrom);
     const expected = isRetired ? batch.baseSequence : isForgotten ? first : known.sequence;
     if (batch.baseSequence !== expected && !facts.isVolatile(partition.topicId)) {
@@ -93,7 +95,7 @@ export function orderOfProducers(facts: Facts): Invariant {
       const leader = partition.mirrors.get(partition.row?.leader ?? -1);
       if (before === undefined || leader === undefined) return;
       const state = progressOf(partition);
-      for (const batch of leader.batches) {
+      for (const batch of [...(partition.remote?.newest?.batches ?? []), ...leader.batches]) {
         if (batch.baseOffset + batch.count > Math.min(fromOffset, before.nextOffset)) break;
         followAll(partition, state, batch);
       }

@@ -7,6 +7,7 @@ import {
   isTransactional,
   lastOffsetDeltaOf,
   leaderEpochOf,
+  maxTimestampOf,
   producerEpochOf,
   producerIdOf,
   recordsCountOf,
@@ -28,6 +29,7 @@ export interface MirroredBatch {
   readonly isCommit: boolean | null;
   readonly baseSequence: number;
   readonly crc: number;
+  readonly maxTimestampMs: number;
   /** From then on its tombstones may go: milliseconds since 1970; null when it has no such time yet. */
   readonly deleteHorizonMs: number | null;
   /** Where it begins in what it was read from. */
@@ -48,6 +50,7 @@ export const mirroredBatch = (bytes: Uint8Array, at: number): MirroredBatch => (
   isCommit: commitOfMarker(bytes, at),
   baseSequence: baseSequenceOf(bytes, at),
   crc: crcOf(bytes, at),
+  maxTimestampMs: maxTimestampOf(bytes, at),
   deleteHorizonMs: deleteHorizonOf(bytes, at),
   at,
   sizeBytes: sizeBytesOf(bytes, at),

@@ -7,6 +7,7 @@ export interface VolumeEvents {
   grew(mirror: ReplicaMirror, fromOffset: number): void;
   /** What the files held from `fromOffset` on is gone. */
   changed(mirror: ReplicaMirror, fromOffset: number, isPowerLoss: boolean): void;
+  startRose(mirror: ReplicaMirror): void;
   /** Compaction has left of these records their places. */
   cleaned(mirror: ReplicaMirror, records: readonly GoneRecord[]): void;
   /** The first offset that a replica lets be read. */
@@ -152,6 +153,7 @@ export class VolumeWatch implements VolumeListener {
     const { same, gone } = mirror.rebuild();
     if (first !== undefined && mirror.files[0]?.start !== first.start) this.#noteDeleted(mirror, first.end);
     if (mirror.start > startBefore && same === endBefore) this.#facts.counters.retired++;
+    if (mirror.start > startBefore) this.#events.startRose(mirror);
     if (gone.length > 0) this.#events.cleaned(mirror, gone);
     this.#compareDamage(mirror, mirror.start);
     if (same < endBefore) this.#events.changed(mirror, same, isPowerLoss);
@@ -160,9 +162,9 @@ export class VolumeWatch implements VolumeListener {
 
   /** The broker has removed its first segment. If a fault has taken the next one, no file shows the new log start. */
   #noteDeleted({ topicId, partition }: ReplicaMirror, end: number): void {
-    const { damage, goneTo } = this.#facts.partition(topicId, partition);
+    const { damage, droppableTo } = this.#facts.partition(topicId, partition);
     const own = damage.get(this.#broker);
-    if (own?.isMissing(end) === true && end <= goneTo) own.logStart = Math.max(own.logStart, end);
+    if (own?.isMissing(end) === true && end <= droppableTo) own.logStart = Math.max(own.logStart, end);
   }
 
   #grew(mirror: ReplicaMirror, fromOffset: number): void {

@@ -4,6 +4,8 @@ import type { Volume } from "./volume.ts";
 import type { Broker } from "../../../broker/broker.ts";
 import type { Controller } from "../../../controller/controller.ts";
 
+export const CLUSTER_ID = "5e1f00d05e1f00d05e1f00d05e1f00d0";
+
 /** One life of a broker. */
 export interface BrokerLife {
   readonly process: SimulatedProcess;

@@ -1,0 +1,66 @@
+import type { TopicTiering } from "#contract/tiering.ts";
+import type { Facts, PartitionFacts } from "./facts.ts";
+import { checkLogStart } from "./invariant-19-local-log-start.ts";
+import type { TieringOracle } from "./tiering.ts";
+
+/** What tiered storage has yet to do after the last fault; null if nothing is left. */
+export function notTiered(facts: Facts, oracle: TieringOracle): string | null {
+  const needed = new Set<string>();
+  for (const partition of facts.partitions.values()) {
+    const tiering = oracle.tieringOf(partition);
+    if (tiering === null) continue;
+    const why = notUploaded(facts, partition);
+    if (why !== null) return why;
+    for (const key of neededKeys(oracle, partition, tiering)) needed.add(key);
+  }
+  for (const { topicId, name, config, tiering } of facts.topics.values()) {
+    if (facts.partition(topicId, 0).isDeleted) continue;
+    if (config["remote.storage.enable"] === "true" && tiering?.isEnabled !== true) return `topic ${name} is not tiered`;
+    if ((tiering?.purges.length ?? 0) > 0) return `topic ${name} still lists generations to purge`;
+  }
+  const orphan = oracle.store.existing.values().find((key) => !needed.has(key));
+  return orphan === undefined ? null : `the object ${orphan} is an orphan`;
+}
+
+function notUploaded(facts: Facts, partition: PartitionFacts): string | null {
+  const { name, row, remote, topicId } = partition;
+  if (row?.awaitsStore === true) return `${name} awaits the store`;
+  const leader = partition.mirrors.get(row?.leader ?? -1);
+  if (remote === null || leader === undefined) return null;
+  const config = facts.topics.get(topicId)?.config ?? {};
+  const expires = Number(config["local.retention.ms"] ?? -1) >= 0;
+  // An open transaction may be left after a loss.
+  const openAt = leader.batches.findLast(({ isTransactional }) => isTransactional) !== undefined;
+  if (openAt && (partition.hasLost || partition.unclean !== null || partition.emptiedCount > 0)) return null;
+  const dueEnd = expires ? leader.end : (leader.files.at(-1)?.start ?? 0);
+  if (remote.end < dueEnd && dueEnd > partition.storedLogStart)
+    return `${name} is uploaded to ${remote.end} of ${dueEnd}`;
+  for (const { broker, start, end } of expires ? partition.mirrors.values() : []) {
+    if (start < end) return `${name} keeps the expired offsets ${start} to ${end} on broker ${broker}`;
+  }
+  const first = remote.newest?.manifest.segments[0];
+  const logStart = partition.hasLost || partition.unclean !== null ? 0 : partition.confirmedDeletedTo;
+  if (first === undefined || first.endOffset > logStart) return null;
+  return `${name} is deleted below ${logStart}, but the store keeps offsets ${first.baseOffset} to ${first.endOffset}`;
+}
+
+/** The newest manifest, its remote segments and the claims since. Inherited generations are never deleted. */
+function* neededKeys({ store }: TieringOracle, partition: PartitionFacts, tiering: TopicTiering): Generator<string> {
+  const { newest, names } = store.generationOf(partition, tiering.generation);
+  if (newest !== null) yield newest.key;
+  for (const segment of newest?.manifest.segments ?? []) yield store.keys.segment(partition as never, segment);
+  for (const [key, { kind, leaderEpoch }] of names) {
+    if (kind === "claim" && leaderEpoch >= (newest?.manifest.id.leaderEpoch ?? 0)) yield key;
+  }
+  for (const generation of tiering.inherits) {
+    const prefix = store.keys.partitionPrefix(partition as never, generation);
+    yield* store.existing.values().filter((key) => key.startsWith(prefix));
+  }
+}
+
+/** Auditors have read all history that is not deleted. */
+export function checkHistoryRead(facts: Facts): void {
+  for (const partition of facts.partitions.values()) {
+    checkLogStart(facts, partition, { who: "the auditor", logStart: partition.auditedFrom });
+  }
+}

@@ -1,0 +1,142 @@
+import type { TopicRow } from "#contract/rows.ts";
+import type { TopicTiering } from "#contract/tiering.ts";
+import type { ParsedKey } from "../../../broker/tiering/format/object-keys.ts";
+import type { Reading } from "../clients/consumer.ts";
+import { checkMembers } from "./committed-records.ts";
+import type { Facts, PartitionFacts } from "./facts.ts";
+import type { Invariant, ReadBatch, RowChange } from "./invariant.ts";
+import { checkDropped } from "./invariant-19-local-log-start.ts";
+import { checkNeededObjects } from "./invariant-20-needed-objects.ts";
+import { checkContinues, checkManifest, checkStable, commitManifest } from "./invariant-21-remote-records.ts";
+import { type MirroredManifest, RemoteRecords } from "./remote-records.ts";
+import type { ReplicaMirror } from "./replica-mirror.ts";
+import { StoreMirror } from "./store-mirror.ts";
+
+/** Watches the object store and the tiered partitions, and checks the invariants of tiered storage. */
+export class TieringOracle implements Invariant {
+  readonly store: StoreMirror;
+  readonly #facts: Facts;
+  /** By key: the content of every object so far. */
+  readonly #contents = new Map<string, Uint8Array>();
+
+  constructor(facts: Facts, clusterId: string) {
+    this.#facts = facts;
+    this.store = new StoreMirror(facts, clusterId);
+  }
+
+  /** Null unless the partition exists and is tiered now. */
+  tieringOf({ topicId, isDeleted }: PartitionFacts): TopicTiering | null {
+    const tiering = this.#facts.topics.get(topicId)?.tiering;
+    return !isDeleted && tiering?.isEnabled === true ? tiering : null;
+  }
+
+  topicCommitted({ topicId, partitionCount, config, tiering }: TopicRow): void {
+    if (tiering === undefined) return;
+    for (let index = 0; index < partitionCount; index++) {
+      const partition = this.#facts.partition(topicId, index);
+      const remote = partition.remote ?? this.#startWatching(partition);
+      remote.retentionBytes = Number(config["retention.bytes"] ?? -1);
+      remote.retentionMs = Number(config["retention.ms"] ?? -1);
+      if (!tiering.isEnabled) remote.disabledEnd = remote.confirmedEnd;
+      partition.hasRetention ||= remote.retentionMs >= 0 || tiering.epoch > 0 || !tiering.isEnabled;
+      this.#storeChanged(partition);
+    }
+  }
+
+  #startWatching(partition: PartitionFacts): RemoteRecords {
+    partition.remote = new RemoteRecords(() => this.#facts.nowMs);
+    for (const mirror of partition.mirrors.values()) {
+      // The oracle has not counted the bytes that retention has deleted so far.
+      if (partition.hasRetention) partition.deletedTo = Math.max(partition.deletedTo, mirror.start);
+      this.mirrorGrew(partition, mirror, mirror.start);
+    }
+    return partition.remote;
+  }
+
+  stored(broker: number, key: string, bytes: Uint8Array): void {
+    const name = this.store.keys.parse(key);
+    if (name === null) return;
+    const partition = this.#facts.partition(name.topicId, name.partition);
+    const known = this.#contents.get(key);
+    if (known !== undefined && Buffer.compare(known, bytes) !== 0) {
+      this.#facts.fail(20, `${partition.name}: broker ${broker} has used the key ${key} for other content`);
+    }
+    this.#contents.set(key, bytes);
+    if (name.kind === "segment" && known === undefined) this.#facts.counters.remoteSegments++;
+    const manifest = this.store.add(key, name, bytes);
+    if (manifest !== null && known === undefined) this.#manifestStored(partition, { broker, name, manifest });
+    this.#storeChanged(partition);
+  }
+
+  #manifestStored(partition: PartitionFacts, what: { broker: number; name: ParsedKey; manifest: MirroredManifest }) {
+    const { broker, name, manifest } = what;
+    const { remote } = partition;
+    const facts = this.#facts;
+    if (remote === null) return facts.fail(21, `${partition.name} is not tiered, but broker ${broker} uploads it`);
+    if (name.leaderEpoch < this.store.generationOf(partition, name.generation).claimedEpoch) {
+      facts.counters.fencedManifests++;
+      return;
+    }
+    const end = manifest.manifest.endOffset;
+    remote.confirmedEnd = Math.max(remote.confirmedEnd, end);
+    const tiering = this.tieringOf(partition);
+    // The leader has not heard yet that tiering was disabled.
+    if (tiering?.epoch !== manifest.manifest.tieringEpoch) remote.disabledEnd = Math.max(remote.disabledEnd, end);
+    if (tiering?.generation !== name.generation) return;
+    checkManifest(facts, partition, manifest);
+    checkStable(facts, partition, { broker, end });
+    if (partition.row?.awaitsStore === true || facts.isVolatile(partition.topicId)) return;
+    commitManifest(facts, partition, manifest);
+  }
+
+  deleted(keys: readonly string[]): void {
+    const partitions = new Set<PartitionFacts>();
+    for (const key of keys) {
+      const name = this.store.keys.parse(key);
+      if (name === null) continue;
+      if (name.kind === "segment") this.#facts.counters.deletedRemoteSegments++;
+      this.store.remove(key, name);
+      partitions.add(this.#facts.partition(name.topicId, name.partition));
+    }
+    for (const partition of partitions) this.#storeChanged(partition);
+  }
+
+  #storeChanged(partition: PartitionFacts): void {
+    const tiering = this.tieringOf(partition);
+    if (partition.remote === null) return;
+    partition.remote.newest = tiering === null ? null : (this.store.newestOf(partition, tiering)[0] ?? null);
+    if (tiering !== null) checkNeededObjects(this.#facts, this.store, { partition, tiering });
+  }
+
+  mirrorGrew({ remote }: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): void {
+    if (remote === null) return;
+    for (const batch of mirror.batches.slice(mirror.batchIndexOf(fromOffset))) remote.noteBatch(batch);
+  }
+
+  mirrorStartRose(partition: PartitionFacts, mirror: ReplicaMirror): void {
+    if (partition.remote === null) return;
+    if (mirror.start > mirror.endBefore && mirror.start > partition.goneTo) this.#facts.counters.fastRestarts++;
+    checkDropped(this.#facts, partition, mirror);
+    this.#storeChanged(partition);
+  }
+
+  read(partition: PartitionFacts, { broker, fetchOffset }: Reading, batches: readonly ReadBatch[]): void {
+    const isRemote = batches.length > 0 && fetchOffset < (partition.mirrors.get(broker)?.start ?? 0);
+    if (isRemote && partition.remote !== null) this.#facts.counters.remoteReads++;
+  }
+
+  /** Must precede invariant 1, because the records of the store count again when the leader starts to serve. */
+  rowCommitted({ partition, before, after }: RowChange): void {
+    const facts = this.#facts;
+    if (before?.awaitsStore !== true || after.awaitsStore === true || partition.remote === null) return;
+    facts.counters.storeChecks++;
+    const { newest } = partition.remote;
+    if (after.leader < 0 || facts.isVolatile(partition.topicId) || facts.isUnsettled(partition, after.leader)) return;
+    if (partition.unclean?.broker === after.leader) {
+      partition.unclean = { ...partition.unclean, from: partition.leaderEnd };
+    }
+    checkContinues(facts, partition, after.leader);
+    if (newest !== null) commitManifest(facts, partition, newest);
+    checkMembers(facts, partition);
+  }
+}

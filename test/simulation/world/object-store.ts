@@ -1,0 +1,154 @@
+import { type ObjectStore, ObjectStoreError } from "#ports/object-store.ts";
+import {
+  bytesIn,
+  pageOf,
+  receiveBody,
+  type StoredObject,
+  type StoreOperation,
+} from "#ports/testing/memory-object-store.ts";
+import { type SimulatedProcess, WALL_START_MS } from "./process.ts";
+import type { SeededRandom } from "./random.ts";
+import type { Scheduler } from "./scheduler.ts";
+
+const LOCATION = "s3://simulated";
+/** A put or delete that was rejected or repeated takes effect within this time. */
+export const LATE_MS_MAX = 1500;
+
+/** How the store treats the calls of one broker. Faults set these fields. */
+export class StoreLink {
+  /** Added to each call, on average. */
+  latencyMs = 0;
+  /** The probability that a call is rejected. A rejected put or delete takes effect at once, later or never. */
+  failureShare = 0;
+  /** The probability that a put or delete takes effect a second time, as the retry of an SDK may. */
+  repeatShare = 0;
+  /** The probability that a get returns a flipped bit. */
+  corruptShare = 0;
+  /** No call reaches the store. */
+  isDown = false;
+}
+
+export interface ObjectStoreListener {
+  /** A call is about to leave a broker. Returns the milliseconds for which its request is held back. */
+  sending(broker: number, operation: StoreOperation, key: string): number;
+  /** Called after the change. */
+  stored(broker: number, key: string, bytes: Uint8Array): void;
+  deleted(keys: readonly string[]): void;
+  failed(): void;
+}
+
+interface Client {
+  readonly broker: number;
+  readonly process: SimulatedProcess;
+  readonly link: StoreLink;
+  /** Reject the calls in progress. */
+  readonly calls: Set<(error: Error) => void>;
+}
+
+/** The bucket of a cluster. A request that has left a broker takes effect even if the broker ends. */
+export class SimulatedObjectStore {
+  readonly objects = new Map<string, StoredObject>();
+  /** By broker. */
+  readonly links: readonly StoreLink[];
+  trace: ((text: string) => void) | null = null;
+  readonly #scheduler: Scheduler;
+  readonly #random: SeededRandom;
+  readonly #listener: ObjectStoreListener;
+  /** Small in some seeds, so that lists have several pages. */
+  readonly #pageSize: number;
+
+  constructor(
+    scheduler: Scheduler,
+    random: SeededRandom,
+    what: { brokerCount: number; listener: ObjectStoreListener },
+  ) {
+    this.#scheduler = scheduler;
+    this.#random = random;
+    this.#listener = what.listener;
+    this.links = Array.from({ length: what.brokerCount }, () => new StoreLink());
+    this.#pageSize = random.pick([7, 1000, 1000]);
+  }
+
+  /** The `ObjectStore` port of one broker process. */
+  portOf(broker: number, process: SimulatedProcess): ObjectStore {
+    const client: Client = { broker, process, link: this.links[broker] as StoreLink, calls: new Set() };
+    return {
+      location: LOCATION,
+      put: async (key, body) => {
+        const bytes = await receiveBody(key, body);
+        await this.#call(client, { operation: "put", key }, () => this.#put(broker, key, bytes));
+      },
+      get: (key, range) =>
+        this.#call(client, { operation: "get", key }, () =>
+          this.#corrupt(client, bytesIn(this.objects.get(key), range)),
+        ),
+      list: (prefix, options) =>
+        this.#call(client, { operation: "list", key: prefix }, () =>
+          pageOf(this.objects, { prefix, after: options?.after, pageSize: this.#pageSize }),
+        ),
+      delete: (keys) => {
+        const copy = [...keys];
+        return this.#call(client, { operation: "delete", key: copy.join(" ") }, () => this.#delete(copy));
+      },
+      close() {
+        for (const reject of client.calls) reject(new ObjectStoreError("Unavailable", "the object store was closed"));
+        client.calls.clear();
+      },
+    };
+  }
+
+  #put(broker: number, key: string, bytes: Uint8Array): void {
+    this.objects.set(key, { bytes, modifiedMs: WALL_START_MS + Math.floor(this.#scheduler.nowUs / 1000) });
+    this.#listener.stored(broker, key, bytes);
+  }
+
+  #delete(keys: readonly string[]): void {
+    const deleted = keys.filter((key) => this.objects.delete(key));
+    this.#listener.deleted(deleted);
+  }
+
+  #corrupt({ link }: Client, bytes: Uint8Array | null): Uint8Array | null {
+    if (bytes === null || bytes.length === 0 || !this.#random.chance(link.corruptShare)) return bytes;
+    const at = this.#random.below(bytes.length);
+    bytes[at] = (bytes[at] as number) ^ (1 << this.#random.below(8));
+    this.trace?.(`store flips a bit at ${at} of ${bytes.length}`);
+    return bytes;
+  }
+
+  #call<Result>(
+    { broker, process, link, calls }: Client,
+    { operation, key }: { operation: StoreOperation; key: string },
+    effect: () => Result,
+  ): Promise<Result> {
+    const [scheduler, random] = [this.#scheduler, this.#random];
+    const wayUs = (): number => random.between(300, 5000) + random.below(link.latencyMs * 1000);
+    const apply = (how: string): Result => {
+      this.trace?.(`store ${how}${operation} by broker-${broker}: ${key.replaceAll(/\w{26}(\w{6})\b/g, "$1")}`);
+      return effect();
+    };
+    const applyLate = (): void => void scheduler.after(random.below(LATE_MS_MAX * 1000), null, () => apply("late "));
+    const isWrite = operation === "put" || operation === "delete";
+    const heldUs = this.#listener.sending(broker, operation, key) * 1000;
+    return new Promise((resolve, reject) => {
+      calls.add(reject);
+      const respond = (delayUs: number, settle: () => void): void =>
+        void scheduler.after(delayUs, process, () => {
+          if (calls.delete(reject)) settle();
+        });
+      scheduler.after(heldUs + wayUs(), null, () => {
+        if (!link.isDown && !random.chance(link.failureShare)) {
+          const result = apply("");
+          if (isWrite && random.chance(link.repeatShare)) applyLate();
+          return respond(wayUs(), () => resolve(result));
+        }
+        this.#listener.failed();
+        this.trace?.(`store rejects ${operation} by broker-${broker}`);
+        const fate = isWrite && !link.isDown ? random.pick(["now", "late", "never"]) : "never";
+        if (fate === "now") apply("unacknowledged ");
+        if (fate === "late") applyLate();
+        const error = new ObjectStoreError("Unavailable", `${operation} failed`);
+        respond(wayUs() + random.pick([0, 0, 400_000]), () => reject(error));
+      });
+    });
+  }
+}
