@@ -3,7 +3,7 @@ import https from "node:https";
 import { S3Client } from "@aws-sdk/client-s3";
 import type { Clock } from "../../base/clock.ts";
 import type { S3Settings } from "../../contract/object-store-settings.ts";
-import { podIdentity, readSecrets, type S3Secrets } from "./s3-credentials.ts";
+import { readSecrets, type S3Secrets } from "./s3-credentials.ts";
 import { CALL_TIMEOUT_MS } from "./store-calls.ts";
 
 /** Credentials and CA are reread at most this often, and only when there is a request to send. */
@@ -57,7 +57,7 @@ export class S3Connection {
       ...(endpoint === undefined ? {} : { endpoint }),
       region,
       forcePathStyle,
-      credentials: accessKey === null ? await podIdentity(region) : { ...accessKey },
+      credentials: accessKey === null ? (await import("./pod-identity.ts")).podIdentity(region) : { ...accessKey },
       requestHandler: {
         httpAgent: new http.Agent(pool),
         httpsAgent: new https.Agent({ ...pool, ...(ca === null ? {} : { ca }) }),

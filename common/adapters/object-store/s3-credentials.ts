@@ -1,6 +1,5 @@
 import { readFile } from "node:fs/promises";
 import path from "node:path";
-import type { S3ClientConfig } from "@aws-sdk/client-s3";
 import type { S3Settings } from "../../contract/object-store-settings.ts";
 import { ObjectStoreError } from "../../ports/object-store.ts";
 
@@ -56,22 +55,4 @@ export async function readSecrets(settings: S3Settings): Promise<S3Secrets> {
     throw denied(`${caFile} is missing or has no PEM certificate; provide the CA of the store's endpoint`);
   }
   return { accessKey: await accessKeyOf(settings), ca };
-}
-
-/**
- * The identity that the platform gives the pod. The SDK's default chain is not used, because it ends at the node's
- * metadata service, whose role belongs to every pod of the node.
- */
-export async function podIdentity(region: string): Promise<NonNullable<S3ClientConfig["credentials"]>> {
-  const { env } = process;
-  if (env["AWS_WEB_IDENTITY_TOKEN_FILE"] !== undefined) {
-    const { fromTokenFile } = await import("@aws-sdk/credential-provider-web-identity");
-    // With its own request handler, STS is not verified against the private CA of the store.
-    const requestHandler = { connectionTimeout: 5000, requestTimeout: 10_000, throwOnRequestTimeout: true };
-    return fromTokenFile({ clientConfig: { region, requestHandler } });
-  }
-  if (env["AWS_CONTAINER_CREDENTIALS_FULL_URI"] !== undefined) {
-    return (await import("@aws-sdk/credential-provider-http")).fromHttp();
-  }
-  throw denied("the pod has no identity; associate a role with the brokers' service account, then restart the pods");
 }

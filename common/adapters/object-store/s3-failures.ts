@@ -4,6 +4,7 @@ import { isObjectStoreError, ObjectStoreError } from "../../ports/object-store.t
 interface S3Error {
   readonly name?: string;
   readonly code?: string;
+  readonly message?: string;
   readonly $metadata?: { readonly httpStatusCode?: number };
 }
 
@@ -17,7 +18,7 @@ export const statusOf = (error: unknown): number | undefined => (error as S3Erro
 /** Only the error's code is shown: a store's message may repeat the access key or the signed headers. */
 export function failureOf(error: unknown, location: string): ObjectStoreError {
   if (isObjectStoreError(error)) return error;
-  const { name = "Error", code = name } = (error ?? {}) as S3Error;
+  const { name = "Error", code = name, message = "" } = (error ?? {}) as S3Error;
   const status = statusOf(error);
   const cause = `${code.replace(/[^\w.]/g, "").slice(0, 60)}${status === undefined ? "" : `, status ${status}`}`;
   const failure = (reason: ObjectStoreError["reason"], what: string, remedy: string): ObjectStoreError =>
@@ -34,7 +35,7 @@ export function failureOf(error: unknown, location: string): ObjectStoreError {
   if (status === 401 || status === 403) {
     return failure("AccessDenied", "denies access", "check the credentials and the bucket policy");
   }
-  if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(code)) {
+  if (status === undefined && /certificate/i.test(message)) {
     return failure("Unsuitable", "has a certificate that is not trusted", "provide its CA, or correct the endpoint");
   }
   if (status === undefined) return failure("Unavailable", "is unreachable", "check the endpoint and the network");

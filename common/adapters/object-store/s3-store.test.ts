@@ -86,7 +86,7 @@ test("a download that stalls fails at the deadline, and its connection is closed
   );
   const failure = store.get("a").catch((error) => error);
   await stalled;
-  const closed = once(requests[0]!.socket, "close");
+  const closed = new Promise((resolve) => requests[0]!.socket.once("close", resolve));
   await clock.advance(IDLE_TIMEOUT_MS);
   expect(await failure).toMatchObject({ reason: "Unavailable", message: expect.stringContaining("in time") });
   await closed;
