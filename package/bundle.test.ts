@@ -11,17 +11,19 @@ test("a package that is loaded at its first use is part of what is built", async
   expect(text).not.toMatch(/\(import\.meta\.url\)\("re2js"\)/);
 });
 
-test("a broker loads jose only for OAuth", async () => {
+test("a broker loads jose only for OAuth, and tiering and the AWS SDK only with an object store", async () => {
   const { outputs } = (await bundle(root, ["broker/process/serve.ts"])).inputs;
-  const hasJose = (file: string): boolean =>
-    Object.keys(outputs[file]?.inputs ?? {}).some((input) => input.includes("node_modules/jose/"));
+  const has = (files: Iterable<string>, part: string): boolean =>
+    [...files].some((file) => Object.keys(outputs[file]?.inputs ?? {}).some((input) => input.includes(part)));
   const loadedAtStart = new Set(["dist/broker-process-serve.js"]);
   for (const file of loadedAtStart) {
     for (const { path: next, kind } of outputs[file]?.imports ?? [])
       if (kind !== "dynamic-import") loadedAtStart.add(next);
   }
   expect(loadedAtStart.size).toBeGreaterThan(1);
-  expect([Object.keys(outputs).some(hasJose), [...loadedAtStart].some(hasJose)]).toEqual([true, false]);
+  for (const part of ["node_modules/jose/", "node_modules/@aws-sdk/", "broker/tiering/tiering-service"]) {
+    expect([part, has(Object.keys(outputs), part), has(loadedAtStart, part)]).toEqual([part, true, false]);
+  }
 });
 
 test("what is built does not depend on the order in which programs are found", async () => {
