@@ -74,6 +74,10 @@ export class Takeover {
       if (written === "overtaken") continue;
       if (written === "stopped" || this.#isStopped) return null;
       const { state, generations } = written;
+      if (generations.length > 0) {
+        const event = "metadata was recovered or may be a copy; tiered topics write under a new prefix";
+        this.#ports.logger.warn(event, { topics: generations.length });
+      }
       const changes = new ChangeIndex();
       // A recovery changes every row, so brokers need a snapshot. After any other takeover, they can catch up from the
       // recent commits.

@@ -386,3 +386,27 @@ describe("elections", () => {
     expect([site.row().awaitsStore, site.row().minIsr]).toEqual([undefined, 2]);
   });
 });
+
+test("the timeline names the causes of tiering changes", async () => {
+  const site = await Site.of();
+  await site.createTopic("t", [[1, 2]]);
+  await site.alter("t", TIERED);
+  await site.electUncleanly();
+  await site.setStore(2, { location: LOCATION, failure: { reason: "Unreachable", message: "no route" } });
+  await site.setStore(2, { location: LOCATION });
+  await site.report(2, { type: "storeChecked" });
+  await site.report(2, { type: "storeConflict", generation: site.tiering().generation, claimedEpoch: 9 });
+  await site.alter("t", OFF);
+  const lines = site
+    .broker(2)
+    .events.map(({ cause, changes }) => [cause, ...changes.map((one) => one.effect)].join(" "));
+  expect(lines).toContain("config-changed configured tiering-enabled");
+  expect(lines.slice(-6)).toEqual([
+    "unclean-election-requested elected possible-loss awaits-store",
+    "store-failed",
+    "store-available",
+    "store-checked resumed",
+    "store-conflict new-generation",
+    "config-changed configured tiering-disabled",
+  ]);
+});

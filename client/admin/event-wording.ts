@@ -64,6 +64,11 @@ export const CAUSES: Readonly<Record<EventCause, CauseWording>> = {
   "topic-grown": info("topic", () => "more partitions were requested"),
   "topic-deleted": info("topic", () => "topic deletion was requested"),
   "config-changed": info("topic", () => "a configuration was changed"),
+  "store-failed": warning("broker", (who) => `${who} cannot use the object store`),
+  "store-available": info("broker", (who) => `${who} reached the object store`),
+  "store-checked": info("election", (who) => `${who} compared its log with the object store`),
+  "store-check-skipped": warning("election", () => "an administrator skipped the object store check"),
+  "store-conflict": warning("topic", (who) => `${who} found objects that a copy of this cluster wrote`),
   reconciliation: info("isr", () => "the controller applied the current settings and broker states"),
 };
 
@@ -83,6 +88,8 @@ export const EFFECTS: Readonly<Record<EventEffect, EffectWording>> = {
   "possible-loss": effect("error", "may have lost acknowledged records"),
   "records-discarded": effect("error", "lost the records that no replica could read"),
   "under-min-isr": effect("error", "is below min.insync.replicas", "are below min.insync.replicas"),
+  "awaits-store": effect("warning", "waits for the object store", "wait for the object store"),
+  resumed: effect("info", "no longer waits for the object store", "no longer wait for the object store"),
   damaged: effect("warning", "has a damaged replica", "have a damaged replica"),
   repaired: effect("info", "has a readable replica again", "have a readable replica again"),
   elected: effect("info", "elected a new leader"),
@@ -95,4 +102,7 @@ export const EFFECTS: Readonly<Record<EventEffect, EffectWording>> = {
   created: effect("info", "was created", "were created"),
   deleted: effect("info", "was deleted", "were deleted"),
   configured: effect("info", "has new settings", "have new settings"),
+  "tiering-enabled": effect("info", "became tiered"),
+  "tiering-disabled": effect("info", "is no longer tiered", "are no longer tiered"),
+  "new-generation": effect("warning", "moved to a new prefix in the object store"),
 };

@@ -46,9 +46,14 @@ export type EventCause =
   | "topic-grown"
   | "topic-deleted"
   | "config-changed"
+  | "store-failed"
+  | "store-available"
+  | "store-checked"
+  | "store-check-skipped"
+  | "store-conflict"
   | "reconciliation";
 
-/** What happened to a partition. `configured` concerns a whole topic, and lists no partitions. */
+/** What happened to a partition. `configured` and the last three concern a whole topic, and list no partitions. */
 export type EventEffect =
   | "created"
   | "deleted"
@@ -65,7 +70,12 @@ export type EventEffect =
   | "reassignment-completed"
   | "reassignment-cancelled"
   | "damaged"
-  | "repaired";
+  | "repaired"
+  | "awaits-store"
+  | "resumed"
+  | "tiering-enabled"
+  | "tiering-disabled"
+  | "new-generation";
 
 export interface TopicChange {
   readonly topic: string;

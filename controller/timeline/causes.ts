@@ -65,8 +65,31 @@ export function commonCause(state: State, event: Event): Cause | null {
       return because("topic-deleted");
     case "configsAlterRequested":
       return because("config-changed");
+    case "storeReported":
+    case "tieringReported":
+    case "tieringReviewed":
+    case "storeCheckSkipRequested":
+      return tieringCause(state, event);
     default:
       return null;
+  }
+}
+
+function tieringCause(state: State, event: Extract<Event, { kind: `${"store" | "tiering"}${string}` }>): Cause | null {
+  switch (event.kind) {
+    case "storeReported": {
+      if (event.store.failure !== undefined) return because("store-failed", event.broker);
+      // Every start of a broker ends with a probe.
+      const isFirstProbe = state.brokers.get(event.broker)?.objectStore?.failure?.reason === "Probing";
+      return isFirstProbe ? null : because("store-available", event.broker);
+    }
+    case "tieringReported":
+      if (event.report.type === "storePurged") return null;
+      return because(event.report.type === "storeChecked" ? "store-checked" : "store-conflict", event.broker);
+    case "tieringReviewed":
+      return because("reconciliation");
+    case "storeCheckSkipRequested":
+      return because("store-check-skipped");
   }
 }
 

@@ -2,9 +2,11 @@ import type { TopicId } from "#base/ids.ts";
 import type { ClusterEvent, EventEffect, EventPosition, TopicChange } from "#contract/cluster-events.ts";
 import { changeBytes, EVENT_BYTES_MAX } from "#contract/event-history.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
+import type { TopicRow } from "#contract/rows.ts";
 import { applyAll, draftOf } from "../machine/apply.ts";
 import type { Step } from "../machine/step.ts";
 import { partitionOf, type State } from "../machine/state.ts";
+import { isTiered } from "../machine/tiering/store-location.ts";
 import { type Cause, commonCause, revisionCause } from "./causes.ts";
 import { effectsOf } from "./partition-effects.ts";
 
@@ -96,10 +98,17 @@ function describeStep(state: State, { event, changes }: Step, draftFor: DraftOf)
     } else if (change.kind === "topic") {
       const known = state.topics.get(change.row.topicId);
       if (known && !isSameConfig(known.config, change.row.config)) common()?.partitions("configured", known.name);
+      const effect = known === undefined ? null : tieringEffect(known, change.row);
+      if (effect !== null) common()?.partitions(effect, change.row.name);
     } else if (cause !== null && (change.kind === "broker" || change.kind === "brokerRemoved")) {
       draftFor(cause).isClusterWide = true;
     }
   }
+}
+
+function tieringEffect(before: TopicRow, after: TopicRow): EventEffect | null {
+  if (isTiered(before) !== isTiered(after)) return isTiered(after) ? "tiering-enabled" : "tiering-disabled";
+  return before.tiering?.generation === after.tiering?.generation ? null : "new-generation";
 }
 
 const isSameConfig = (a: ConfigMap, b: ConfigMap): boolean =>

@@ -23,6 +23,7 @@ export function effectsOf(revision: Revision): EventEffect[] {
   const reassignment = reassignmentEffect(revision);
   if (reassignment !== null) effects.push(reassignment);
   if (after.damaged !== before.damaged) effects.push(...damageEffects(revision));
+  if (after.awaitsStore !== before.awaitsStore) effects.push(after.awaitsStore === true ? "awaits-store" : "resumed");
   return effects;
 }
 
