@@ -28,3 +28,10 @@ describe("description", () => {
     ]);
   });
 });
+
+test("an unset remote.storage.enable shows whether the topic is tiered, not the default", () => {
+  const layers = { broker: {}, cluster: { "log.remote.storage.enable": "true" }, static: {} };
+  const shown = (config: Record<string, string>): string | undefined =>
+    describeTopicConfig(config, layers, false).find(({ name }) => name === "remote.storage.enable")?.value;
+  expect([shown({}), shown({ "remote.storage.enable": "true" })]).toEqual(["false", "true"]);
+});

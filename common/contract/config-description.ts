@@ -2,6 +2,7 @@ import type { ConfigKey, ConfigType } from "./config-key.ts";
 import { brokerConfigKeys, groupConfigKeys, topicConfigKeys } from "./config-keys.ts";
 import { type BrokerConfigLayers, brokerValue, type ConfigMap, topicValue } from "./config-values.ts";
 import { groupValue } from "./group-limits.ts";
+import { REMOTE_STORAGE_KEY } from "./tiering-conflict.ts";
 
 /** Where a value comes from, by Kafka's numbers. */
 export const configSources = {
@@ -28,15 +29,23 @@ export interface DescribedConfig extends ConfigSetting {
   readonly synonyms: readonly ConfigSetting[];
 }
 
-/** Every key of a topic. Keys without a default are left out unless they are set. */
-export function describeTopicConfig(topic: ConfigMap, layers: BrokerConfigLayers): DescribedConfig[] {
+/**
+ * Every key of a topic. Keys without a default are left out unless they are set.
+ * @param isTiered  shown for an unset `remote.storage.enable`: the default skips some topics, and never disables one.
+ */
+export function describeTopicConfig(
+  topic: ConfigMap,
+  layers: BrokerConfigLayers,
+  isTiered?: boolean,
+): DescribedConfig[] {
   const keys = [...topicConfigKeys.values()];
   return keys
     .filter(({ name, defaultValue }) => defaultValue !== null || topic[name] !== undefined)
     .map((key) => {
       const synonyms = [...ownSetting(key, topic, configSources.topic), ...settingsOfBrokers(key, layers)];
       const source = synonyms[0]?.source ?? configSources.default;
-      const value = topicValue(key.name, topic, layers);
+      const isState = key.name === REMOTE_STORAGE_KEY && isTiered !== undefined && source !== configSources.topic;
+      const value = isState ? String(isTiered) : topicValue(key.name, topic, layers);
       return { key, name: key.name, value, source, isReadOnly: false, synonyms };
     });
 }

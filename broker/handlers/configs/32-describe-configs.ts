@@ -91,7 +91,10 @@ function topicConfigs(broker: BrokerContext, name: string): DescribedConfig[] | 
   const problem = topicNameProblem(name);
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage: problem };
   const topic = broker.image.topicByName(name);
-  if (topic !== undefined) return describeTopicConfig(topic.config, broker.layersOf(String(broker.brokerId)));
+  if (topic !== undefined) {
+    const isTiered = topic.tiering?.isEnabled === true;
+    return describeTopicConfig(topic.config, broker.layersOf(String(broker.brokerId)), isTiered);
+  }
   return { errorCode: kafkaErrors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: `topic ${name} does not exist` };
 }
 

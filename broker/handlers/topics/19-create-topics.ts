@@ -126,7 +126,9 @@ function answerOf(
   if (!call.sees("DESCRIBE_CONFIGS", "TOPIC", name)) {
     return { ...made, topicConfigErrorCode: kafkaErrors.TOPIC_AUTHORIZATION_FAILED, configs: null };
   }
-  const configs = describeTopicConfig(outcome.config ?? {}, broker.layersOf(String(broker.brokerId)));
+  const row = broker.image.topic(made.topicId);
+  const isTiered = row === undefined ? undefined : row.tiering?.isEnabled === true;
+  const configs = describeTopicConfig(outcome.config ?? {}, broker.layersOf(String(broker.brokerId)), isTiered);
   return {
     ...made,
     numPartitions: outcome.partitionCount ?? DEFAULT,
