@@ -79,7 +79,8 @@ function topicsCommand(): Command {
         .option("--if-exists", "succeed if the topic does not exist")
         .action(async (name: string, options) => (await load()).deleteTopic(name, options)),
     )
-    .addCommand(skipDamagedCommand());
+    .addCommand(skipDamagedCommand())
+    .addCommand(skipStoreCheckCommand());
 }
 
 const skipDamagedCommand = (): Command =>
@@ -89,6 +90,15 @@ const skipDamagedCommand = (): Command =>
     .option("--offsets <ranges>", "confirm the offsets that are lost, as --dry-run prints them: 10-19,25")
     .option("--dry-run", "print the offsets, and skip nothing")
     .action(async (name: string, options) => (await import("./damage/skip-damaged.ts")).skipDamaged(name, options));
+
+const skipStoreCheckCommand = (): Command =>
+  command("skip-store-check", "let leaders that wait for the object store serve; records that they lack are lost")
+    .argument("<topic>", "name of the topic")
+    .option("--partition <n>", "number of the partition; by default every one that waits", integerIn(0, 2 ** 31 - 1))
+    .option("--dry-run", "print the partitions that wait, and change nothing")
+    .action(async (name: string, options) =>
+      (await import("./tiering/skip-store-check.ts")).skipStoreCheck(name, options),
+    );
 
 function configsCommand(): Command {
   const load = () => import("./configs.ts");

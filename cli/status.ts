@@ -15,6 +15,7 @@ import { controllerLiveness } from "./local/process-liveness.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { recoveryAdvice } from "./terminal/recovery-advice.ts";
 import { idCell, jsonText, type Output, table } from "./terminal/table.ts";
+import { tieringLines } from "./tiering/tiering-report.ts";
 
 interface StatusOptions {
   readonly data: string;
@@ -95,6 +96,7 @@ function report(
   if (troubled.length > 0) {
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
+  lines.push(...tieringLines(answer.tiering, { data }));
   lines.push(...damageLines(damaged, { data, isDataNamed: true }));
   return `${lines.map(printable).join("\n")}\n`;
 }
@@ -110,7 +112,7 @@ function topicRows(answer: ControllerStatus): string[][] {
     .map((topic) => {
       const partitions = byTopic.get(topic.topicId) ?? [];
       const health = topicHealth(
-        partitions,
+        partitions.map((row) => (row.awaitsStore === true ? { ...row, leader: -1 } : row)),
         partitions.flatMap((row) => partitionDamageOf(row) ?? []),
       );
       return [topic.name, String(topic.partitionCount), String(replicaCount(partitions[0])), health];
@@ -129,7 +131,7 @@ function movingRows(answer: ControllerStatus): string[][] {
 function troubledRows(answer: ControllerStatus): string[][] {
   const names = new Map(answer.topics.map((topic) => [topic.topicId, topic.name]));
   return answer.partitions
-    .filter((partition) => partition.leader < 0 || partition.isr.length < partition.replicas.length)
+    .filter((row) => row.leader < 0 || row.awaitsStore === true || row.isr.length < row.replicas.length)
     .slice(0, 50)
     .map((row) => [
       `${names.get(row.topicId) ?? row.topicId}-${row.partition}`,
@@ -137,6 +139,6 @@ function troubledRows(answer: ControllerStatus): string[][] {
       idCell(row.isr),
       idCell(row.elr),
       idCell(row.replicas),
-      idCell(row.waitingFor ?? []),
+      row.leader >= 0 && row.awaitsStore === true ? "object store" : idCell(row.waitingFor ?? []),
     ]);
 }

@@ -18,6 +18,7 @@ import { offsetDelete } from "../wire/apis/47-offset-delete.ts";
 import { alterClientQuotas } from "../wire/apis/49-alter-client-quotas.ts";
 import { alterUserScramCredentials } from "../wire/apis/51-alter-user-scram-credentials.ts";
 import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
+import { skipStoreCheck } from "../wire/apis/32004-skip-store-check.ts";
 import type { Draft, Infer, Shape } from "../wire/schema.ts";
 import { rowOf } from "../security/acl-wire.ts";
 
@@ -121,6 +122,9 @@ const table: ReadonlyMap<number, Changes> = new Map([
     validateOnly
       ? []
       : [{ what: `damaged offsets skipped in ${topic}-${partition}: ${describeRanges(ranges)}`, errorCode }],
+  ),
+  of(skipStoreCheck, ({ topic, validateOnly }, { partitions, errorCode }) =>
+    validateOnly ? [] : [{ what: `object store check skipped for ${topic} [${partitions.join(",")}]`, errorCode }],
   ),
   of(alterPartitionReassignments, (_, { responses }) => inPartitions("replicas reassigned of", responses)),
   of(offsetDelete, ({ groupId }, { topics }) => inPartitions(`offsets of group ${groupId} deleted for`, topics)),

@@ -28,6 +28,7 @@ import { createPartitions } from "../wire/apis/37-create-partitions.ts";
 import { deleteGroups } from "../wire/apis/42-delete-groups.ts";
 import { describeDamage } from "../wire/apis/32000-describe-damage.ts";
 import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
+import { skipStoreCheck } from "../wire/apis/32004-skip-store-check.ts";
 import { electLeaders } from "../wire/apis/43-elect-leaders.ts";
 import { listPartitionReassignments } from "../wire/apis/46-list-partition-reassignments.ts";
 import { describeUserScramCredentials } from "../wire/apis/50-describe-user-scram-credentials.ts";
@@ -226,8 +227,10 @@ test("what is asked of the cluster takes rights to the cluster", async () => {
     (await client.request(describeUserScramCredentials, 0, { users: null })).errorCode,
     (await client.request(skipDamaged, 0, { topic: "open", partition: P0, validateOnly: true, timeoutMs: 1 }))
       .errorCode,
+    (await client.request(skipStoreCheck, 0, { topic: "open", partition: 0, validateOnly: true, timeoutMs: 1 }))
+      .errorCode,
   ];
-  expect(errors).toEqual(Array.from({ length: 6 }, () => CLUSTER_DENIED));
+  expect(errors).toEqual(Array.from({ length: 7 }, () => CLUSTER_DENIED));
   const cluster = await client.request(describeCluster, 1, {
     includeClusterAuthorizedOperations: true,
     includeFencedBrokers: false,

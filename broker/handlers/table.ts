@@ -70,6 +70,7 @@ import { describeDamageHandler } from "./cluster/32000-describe-damage.ts";
 import { skipDamagedHandler } from "./cluster/32001-skip-damaged.ts";
 import { describeClusterEventsHandler } from "./cluster/32002-describe-cluster-events.ts";
 import { describeTopicDetailsHandler } from "./cluster/32003-describe-topic-details.ts";
+import { skipStoreCheckHandler } from "./cluster/32004-skip-store-check.ts";
 import type { Handler } from "./handler.ts";
 
 const withoutVersions: readonly Handler[] = [
@@ -144,6 +145,7 @@ const withoutVersions: readonly Handler[] = [
   skipDamagedHandler,
   describeClusterEventsHandler,
   describeTopicDetailsHandler,
+  skipStoreCheckHandler,
 ];
 
 /** The handlers of all API keys. ApiVersions lists them. */

@@ -2,6 +2,7 @@ import type { Credentials } from "#adapters/tls/credentials.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { AdminRequest, AdminResponse, Reassignment } from "#contract/control.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
+import type { TieringStatus } from "#contract/tiering.ts";
 import { requestJson } from "./json-request.ts";
 
 /** What the controller answers to GET /v1/standing, as far as it is used here. */
@@ -19,6 +20,7 @@ export interface ControllerStatus extends ControllerStanding {
   readonly topics: readonly TopicRow[];
   readonly partitions: readonly PartitionStatus[];
   readonly reassignments: readonly Reassignment[];
+  readonly tiering?: TieringStatus;
 }
 
 export interface BrokerStatus {

@@ -18,7 +18,7 @@ interface SkipResponse {
   readonly ranges: OffsetRanges;
 }
 
-const sendIfSupported = <Q extends Shape, S extends Shape>(
+export const sendIfSupported = <Q extends Shape, S extends Shape>(
   client: AdminClient,
   api: Api<Q, S>,
   body: RequestBody<Q>,

@@ -24,7 +24,7 @@ describe("ApiVersions", () => {
     expect(answer.apiKeys.map(({ apiKey }) => apiKey)).toEqual([
       0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33,
       34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 60, 61, 65, 66, 68, 69, 74, 75, 76, 77,
-      78, 79, 83, 84, 85, 86, 87, 90, 91, 92, 32_000, 32_001, 32_002, 32_003,
+      78, 79, 83, 84, 85, 86, 87, 90, 91, 92, 32_000, 32_001, 32_002, 32_003, 32_004,
     ]);
     expect(answer.apiKeys[0]).toEqual({ apiKey: 0, minVersion: 0, maxVersion: 13 });
     if (version >= 3) expect(answer.finalizedFeaturesEpoch).toBe(0);

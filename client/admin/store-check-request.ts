@@ -1,0 +1,22 @@
+import { ALL_PARTITIONS, skipStoreCheck } from "../../broker/wire/apis/32004-skip-store-check.ts";
+import type { AdminClient } from "./admin-client.ts";
+import { sendIfSupported } from "./damage-requests.ts";
+
+const TIMEOUT_MS = 15_000;
+
+interface SkipResponse {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+  readonly partitions: readonly number[];
+}
+
+/** Without `partition`, for every partition of the topic that waits. Null if the broker does not support the request. */
+export const requestStoreCheckSkip = (
+  client: AdminClient,
+  {
+    topic,
+    partition = ALL_PARTITIONS,
+    validateOnly,
+  }: { topic: string; partition: number | undefined; validateOnly: boolean },
+): Promise<SkipResponse | null> =>
+  sendIfSupported(client, skipStoreCheck, { topic, partition, validateOnly, timeoutMs: TIMEOUT_MS });
