@@ -155,6 +155,7 @@ export class RunningBroker {
       access: this.#accessControl(),
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
       onDiskShortage: () => session.hurryHeartbeat(),
+      onSpaceChecked: (result) => replicas.onSpaceChecked(result),
       keepsFirstUser: (setup.security?.logins.size ?? 0) > 0,
       heapLimitBytes: setup.heapLimitBytes,
       relieveMemory: ports.relieveMemory,

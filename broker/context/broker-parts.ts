@@ -35,6 +35,8 @@ export interface BrokerParts {
   readonly lookAtDisk?: () => Promise<Space | null>;
   /** This broker's disk is nearly full, or is not any more. */
   readonly onDiskShortage?: () => void;
+  /** See DiskSpaceOptions.onChecked. */
+  readonly onSpaceChecked?: (result: { isShort: boolean }) => void;
   /** Where share groups keep their state; left out: at the coordinators of the cluster. */
   readonly shareStore?: ShareStateStore;
   /** Left out: the first user is a user like any. */

@@ -93,6 +93,7 @@ export class BrokerContext {
       freeBytesMin: () => this.config().logMinFreeBytes,
       others: () => parts.image.diskShortages,
       onChange: parts.onDiskShortage ?? (() => {}),
+      onChecked: (result) => parts.onSpaceChecked?.(result),
     });
     this.deadlines = new Deadlines(parts.clock);
     this.autoCreator = new AutoCreator(this);

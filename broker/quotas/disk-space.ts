@@ -22,6 +22,8 @@ export interface DiskSpaceOptions {
   others(): ReadonlyMap<BrokerId, DiskShortage>;
   /** This broker's own shortage has begun, changed or ended. */
   onChange(): void;
+  /** After each check. `isShort`: what can be freed must be freed now, before producers are throttled. */
+  onChecked?(result: { isShort: boolean }): void;
 }
 
 const AUTOMATIC = -1;
@@ -32,6 +34,10 @@ const AUTOMATIC_SHARE = 0.05;
 const REFUSED_SHARE = 0.25;
 /** A shortage ends a little above the limit at which it began: each change is stored by the controller, and logged. */
 const ENDING_SHARE = 1.1;
+/** Space is short from this far above the limit on, which leaves time to free some. */
+const MARGIN_BYTES = 1024 * 1024 * 1024;
+/** Of a small disk. */
+const MARGIN_SHARE = 0.1;
 /** What all producers together may write in a second while there is little space. */
 const SLOW: Rate = { perSecond: 1024 * 1024, burstSeconds: 1 };
 const SLOW_NAME = "disk_space";
@@ -103,6 +109,9 @@ export class DiskSpace {
     const space = await this.#options.look().catch(() => null);
     if (this.#isStopped) return;
     const leastBytes = space === null ? 0 : this.#leastBytes(space);
+    const marginBytes = Math.min(MARGIN_BYTES, MARGIN_SHARE * (space?.sizeBytes ?? 0));
+    const shortBelow = leastBytes * ENDING_SHARE + marginBytes;
+    this.#options.onChecked?.({ isShort: space !== null && space.freeBytes < shortBelow });
     this.#judge(space, leastBytes);
     const spareMs = space === null ? LOOK_MS_MAX : (space.freeBytes - leastBytes) / BYTES_A_MS_MAX;
     const pauseMs = Math.max(LOOK_MS_MIN, Math.min(LOOK_MS_MAX, spareMs));

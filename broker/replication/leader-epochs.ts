@@ -1,4 +1,5 @@
 import { type LeaderEpoch, NO_EPOCH, type Offset, plusRecords } from "#base/ids.ts";
+import { historyStart } from "./log-history.ts";
 
 /** How a leader epoch named by a peer or a client compares with the one in force on this broker. */
 export type EpochStanding = "current" | "stale" | "unknown";
@@ -14,17 +15,19 @@ export function leaderEpochStanding(epochs: { named: LeaderEpoch; current: Leade
 
 /** A log whose records can be asked for their leader epoch. */
 export interface EpochLookup {
-  /** Offset of the first record that is still there. */
+  /** Offset of the first local record. */
   readonly copyStart: Offset;
+  /** Below `copyStart` if records are only in the object store. */
+  readonly logStart?: Offset;
   readonly logEnd: Offset;
   epochAt(offset: Offset): LeaderEpoch;
 }
 
 /**
- * Leader epoch of the last record below `end`; −1 when the log has none. This may be older than the newest epoch that
+ * Leader epoch of the last record below `end`; −1 when neither tier has one. This may be older than the newest epoch that
  * was started: an epoch without records says nothing about what the log holds.
  */
 export function epochBefore(log: EpochLookup, end: Offset): LeaderEpoch {
-  if (end <= log.copyStart || end > log.logEnd) return NO_EPOCH;
+  if (end <= historyStart(log) || end > log.logEnd) return NO_EPOCH;
   return log.epochAt(plusRecords(end, -1));
 }

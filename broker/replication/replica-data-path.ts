@@ -4,6 +4,7 @@ import type { TidemarkError } from "#base/errors.ts";
 import { type LeaderEpoch, NO_EPOCH, type Offset, type PartitionIndex, type TopicId } from "#base/ids.ts";
 import type { HandOver, HandOverVoid } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import type { TopicTiering } from "#contract/tiering.ts";
 import { endMarker, type TransactionEnd } from "../wire/records/end-marker.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
@@ -135,6 +136,11 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
 
   get producerLimit(): ProducerGate {
     return this.host.producerLimit;
+  }
+
+  /** From the topic's row; null if the topic has never been tiered. */
+  get tiering(): TopicTiering | null {
+    return this.host.cluster.topic(this.topicId)?.tiering ?? null;
   }
 
   get config(): LogConfig {
@@ -369,7 +375,8 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   }
 }
 
-function clamp(highWatermark: Offset, log: { logStart: Offset; logEnd: Offset }): Offset {
+/** The records below the local log start are deleted or in the object store, so they are committed. */
+function clamp(highWatermark: Offset, log: { localStart: Offset; logEnd: Offset }): Offset {
   if (highWatermark > log.logEnd) return log.logEnd;
-  return highWatermark < log.logStart ? log.logStart : highWatermark;
+  return highWatermark < log.localStart ? log.localStart : highWatermark;
 }

@@ -1,10 +1,17 @@
+import type { ClusterView } from "./cluster-view.ts";
 import type { Following } from "./follower/following.ts";
 import type { LeaderPorts } from "./leader/leader-ports.ts";
 import type { CheckpointSource } from "./log-store.ts";
 import type { ProducerGate } from "./producers/producer-limit.ts";
+import type { RemoteTier } from "./remote-tier.ts";
 
 /** What a replica needs of its broker. */
 export interface ReplicaHost<Replica> extends LeaderPorts {
+  readonly cluster: ClusterView;
+  /** Null if the broker has no object store. */
+  readonly remoteTier: RemoteTier | null;
+  /** The disk will soon be so full that producers are throttled. */
+  readonly isShortOfSpace: boolean;
   /** The limit on the producer ids of all partitions. */
   readonly producerLimit: ProducerGate;
   /** Copies from the leader from now on, until `unfollow`. */

@@ -5,12 +5,10 @@ import { concernsOneFolder } from "#base/errors.ts";
 import {
   type BrokerEpoch,
   type BrokerId,
-  type LeaderEpoch,
   type Offset,
   type PartitionIndex,
   type TopicId,
   partitionKey,
-  FIRST_OFFSET,
 } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { Semaphore } from "#base/semaphore.ts";
@@ -19,12 +17,10 @@ import type {
   HandOver,
   HandOverVoid,
   IsrRefused,
-  LogEnds,
   PartitionName,
   QueryLogEnds,
 } from "#contract/control.ts";
 import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
-import { awaitedReplicas } from "#contract/partition-damage.ts";
 import type { DeletionRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import type { LogConfig } from "../storage/log-config.ts";
@@ -34,9 +30,10 @@ import { Deadlines } from "./deadlines.ts";
 import type { Following } from "./follower/following.ts";
 import { LinkToLeader, type LinkToLeaderHost } from "./transport/link-to-leader.ts";
 import { LinkToFollower, type LinkToFollowerHost } from "./transport/link-to-follower.ts";
-import { logTailOf } from "./log-tail.ts";
+import { logEndsOf } from "./log-ends-answer.ts";
 import { isRedundant, type StoredName, type StoredPartition } from "./log-store.ts";
 import { LogConflicts } from "./damage/log-conflicts.ts";
+import type { RemoteTier } from "./remote-tier.ts";
 import { Replica } from "./replica.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaTable } from "./replica-table.ts";
@@ -68,6 +65,7 @@ export interface ReplicaManagerOptions extends UpkeepOptions {
   readonly copyRates: CopyRates;
   /** Whether the current `replica.selector.class` sends consumers to followers. */
   followersServeReads(): boolean;
+  readonly remoteTier?: RemoteTier | null | undefined;
   /** A replica's damaged ranges changed, or its log was opened with some. */
   onDamage?(replica: Replica): void;
   /** A disk failed: the process must report it and exit. Called at most once. */
@@ -87,6 +85,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly #options: ReplicaManagerOptions;
   readonly traffics = new TopicTraffics();
   logConflictCount = 0;
+  remoteTier: RemoteTier | null;
+  isShortOfSpace = false;
   readonly #table = new ReplicaTable();
   readonly #conflicts = new LogConflicts(this);
   /** Serializes the work on each directory, by topic and partition, so that a recreated topic finds it free. */
@@ -122,6 +122,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     this.cluster = options.cluster;
     this.controller = options.controller;
     this.#options = options;
+    this.remoteTier = options.remoteTier ?? null;
     this.#upkeep = new Upkeep(this, options);
     this.#failed = new FailedReplicas(this, options.logs);
     this.producerLimit = this.#upkeep.producerLimit;
@@ -225,8 +226,14 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
       case "truncateLog":
         return this.get(message.topicId, message.partition)?.following?.onTruncateLog(message);
       case "queryLogEnds":
-        return this.controller.send(this.#logEnds(message));
+        return this.controller.send(logEndsOf(this, message));
     }
+  }
+
+  /** Called after each check of the free disk space. */
+  onSpaceChecked({ isShort }: { isShort: boolean }): void {
+    this.isShortOfSpace = isShort;
+    if (isShort && this.remoteTier !== null) void this.#upkeep.freeSpace();
   }
 
   /** A follower connected to this broker. */
@@ -567,6 +574,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     for (const replica of this.#table.all()) {
       const config = this.#options.logConfig(replica.topic);
       if (config !== replica.config) replica.configure(config);
+      replica.onTopicRow();
     }
   }
 
@@ -574,21 +582,4 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
     for (const link of this.#linksToLeaders.values()) link.onBrokers();
     for (const replica of this.#table.all()) replica.onBrokers();
   }
-
-  #logEnds(query: QueryLogEnds): LogEnds {
-    const ends = query.partitions.flatMap(({ topicId, partition }) => {
-      const replica = this.#table.get(topicId, partition);
-      if (replica !== undefined && replica.damageReport.failure === undefined) {
-        return [{ topicId, partition, ...logTailOf(replica) }];
-      }
-      // A directory that cannot be opened may hold committed records, so it counts like a broker that is down.
-      // Without a response, the controller neither elects a leader nor skips damaged offsets.
-      const row = this.cluster.partition(topicId, partition);
-      const isAwaited = row !== undefined && (row.leader < 0 ? awaitedReplicas(row) : row.replicas).includes(this.me);
-      return isAwaited ? [] : [{ topicId, partition, lastEpoch: NO_EPOCH, logEnd: FIRST_OFFSET }];
-    });
-    return { type: "logEnds", query: query.query, ends };
-  }
 }
-
-const NO_EPOCH = -1 as LeaderEpoch;

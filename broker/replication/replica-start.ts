@@ -2,6 +2,7 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { FIRST_OFFSET, higherOffset, lowerOffset, NO_OFFSET, type Offset } from "#base/ids.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import type { Leadership } from "./leader/leadership.ts";
+import { historyStart } from "./log-history.ts";
 import type { CheckpointedStart } from "./log-store.ts";
 import type { DeletionDone } from "./leader/record-deletion.ts";
 import { SavedStart } from "./saved-start.ts";
@@ -21,6 +22,13 @@ export interface StartedReplica {
   /** Wakes the fetches that wait for a change. */
   notify(): void;
   onLogFailure(error: unknown): void;
+}
+
+/** The lowest log start for which the log has the records, in either tier. */
+function lowestStart(log: PartitionLog): Offset {
+  const { remote, copyStart } = log;
+  if (remote === null || remote.endOffset < copyStart) return copyStart;
+  return lowerOffset(historyStart(log), remote.startOffset);
 }
 
 /**
@@ -75,6 +83,15 @@ export class ReplicaStart implements CheckpointedStart {
     });
   }
 
+  /** Like `save`, but also resolves if that fails, which takes the replica offline. */
+  whenSaved(): Promise<void> {
+    const replica = this.#replica;
+    return new Promise((resolve) => {
+      const onFailure = (error: unknown): void => resolve(replica.onLogFailure(error));
+      this.#saved.save(resolve, { checkpoint: () => replica.checkpoint(), onFailure });
+    });
+  }
+
   /** For a caller that checkpoints many replicas at once: see {@link SavedStart.beginSave}. */
   beginSave(): () => void {
     return this.#saved.beginSave();
@@ -95,7 +112,7 @@ export class ReplicaStart implements CheckpointedStart {
     const isDoubtful = log.logStart === this.#recovered && this.#confirmed < log.logStart;
     // A leader also sends 0 while its own log start is not confirmed.
     const isCorrection = offset > FIRST_OFFSET && offset >= this.#confirmed && offset < log.logStart;
-    if (!isDoubtful || !isCorrection || log.logStart === log.copyStart) return this.advance(offset);
+    if (!isDoubtful || !isCorrection || log.logStart === lowestStart(log)) return this.advance(offset);
     log.correctLogStart(offset);
     this.#saved.cut();
     this.#confirmed = offset;
@@ -123,14 +140,14 @@ export class ReplicaStart implements CheckpointedStart {
   corroborate(offset: Offset): void {
     const { log } = this.#replica;
     const agreed = lowerOffset(offset, log.logStart);
-    if (agreed <= this.#confirmed || agreed <= log.copyStart) return;
+    if (agreed <= this.#confirmed || agreed <= lowestStart(log)) return;
     this.deleteRecords(agreed, { timeoutMs: CONFIRMED_TIMEOUT_MS }, () => undefined);
   }
 
   /** Empties the log; its next record gets `offset`. See PartitionLog.resetTo for what a crash leaves. */
   async resetLog(offset: Offset): Promise<void> {
     const { log } = this.#replica;
-    const isHigher = offset > log.copyStart;
+    const isHigher = offset > historyStart(log);
     await log.resetTo(offset);
     // Until the log start is stored, only the leader epochs show recovery that no first segment is missing. The log
     // start is not stored earlier, because a restart would treat the old records below it as committed.

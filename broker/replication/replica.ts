@@ -1,10 +1,12 @@
 import { NO_ITEMS } from "#base/empty.ts";
+import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { ReplicaDamage } from "#contract/damage.ts";
 import type { IsrRefused } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import { type LogConfig, mustSync } from "../storage/log-config.ts";
 import type { LogListener } from "../storage/log-core.ts";
+import type { RemoteState, RestartPoint } from "../storage/remote/remote-state.ts";
 import { emptyForCopy, whenToCopyAgain } from "./follower/compacted-copy.ts";
 import { completeFromAfterRow } from "./completeness.ts";
 import { reportOf } from "./damage/damage-reports.ts";
@@ -12,11 +14,14 @@ import { type FollowedPartition, Following } from "./follower/following.ts";
 import { epochBefore } from "./leader-epochs.ts";
 import type { LedPartition } from "./leader/leader-ports.ts";
 import { Leadership } from "./leader/leadership.ts";
+import type { RemoteTier } from "./remote-tier.ts";
 import { ReplicaDataPath, type ReplicaOptions } from "./replica-data-path.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { acceptsRow, type Role } from "./replica-role.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { SyncedReport } from "./leader/synced-report.ts";
+import { isObsolete } from "./tiered/remote-states.ts";
+import { adoptRemote, applyLocalRetention, forgetRemote, storeRemote } from "./tiered/tiered-replica.ts";
 import { countIsrChange } from "./topic-traffic.ts";
 
 /** Bytes of written records that a leader keeps in memory for followers and consumers. A follower keeps none. */
@@ -53,6 +58,16 @@ export class Replica
     return this.#isClosed;
   }
 
+  /** Null if the broker has no object store. */
+  get remoteTier(): RemoteTier | null {
+    return this.host.remoteTier;
+  }
+
+  /** This broker is the elected leader, and serves nobody until its log has been compared with the manifest. */
+  get awaitsStore(): boolean {
+    return !this.#isClosed && this.acceptedRow?.leader === this.host.me && this.acceptedRow.awaitsStore === true;
+  }
+
   /** The controller sent a row of this partition. A late or repeated row changes nothing. */
   applyRow(row: PartitionRow): void {
     const current = this.acceptedRow;
@@ -61,8 +76,8 @@ export class Replica
     this.completeFromEpoch = completeFromAfterRow(this.completeFromEpoch, { me: this.host.me, current, next: row });
     this.scheduleTick();
     if (current !== null && row.leader === this.host.me) countIsrChange(this.traffic, current.isr, row.isr);
-    const mayCopyNow = this.role === "offline" && whenToCopyAgain(this, this.host.me) === "now";
-    if (current !== null && current.leaderEpoch === row.leaderEpoch && current.leader === row.leader && !mayCopyNow) {
+    if (current === null) this.onTopicRow();
+    if (current !== null && this.#keepsRole(current, row)) {
       this.leadership?.onRow(row);
     } else {
       this.#leaveRole({ isStillLeader: current?.leader === this.host.me && row.leader === this.host.me });
@@ -72,6 +87,13 @@ export class Replica
     this.#syncedReport.forget();
     this.reportIfSynced();
     this.notify();
+  }
+
+  #keepsRole(current: PartitionRow, next: PartitionRow): boolean {
+    const { me } = this.host;
+    if (current.leaderEpoch !== next.leaderEpoch || current.leader !== next.leader) return false;
+    if (next.leader === me && current.awaitsStore !== next.awaitsStore) return false;
+    return this.role !== "offline" || whenToCopyAgain(this, me) !== "now";
   }
 
   /** A leader that resigns stays offline until the next leader epoch, or until this is called again. */
@@ -104,6 +126,7 @@ export class Replica
     if (copy === "now") return emptyForCopy(this, this.host.logger).then(() => this.#enterRole());
     this.scheduleTick();
     const { row } = this;
+    if (this.awaitsStore) return this.failWaiters();
     if (row.leader === this.host.me && this.#mayLead(row)) return this.#lead(row);
     this.failWaiters();
     if (row.leader < 0 || row.leader === this.host.me || copy === "later") this.currentRole = { kind: "offline" };
@@ -148,6 +171,70 @@ export class Replica
     this.log.configure(config);
     this.scheduleTick();
     this.reportIfSynced();
+  }
+
+  /** The topic's row may have changed. */
+  onTopicRow(): void {
+    this.following?.storeOffered();
+    const mustForget = (): boolean => this.log.remote !== null && isObsolete(this.log.remote, this.tiering);
+    if (!mustForget()) return;
+    void this.maintain(async () => {
+      if (!mustForget()) return;
+      await forgetRemote(this);
+      this.leadership?.pushStart();
+    });
+  }
+
+  /**
+   * On the leader: stores the summary of a confirmed manifest, applies local retention, and sends the summary to the
+   * followers. False if it was not stored: the leader epoch or the tiering epoch has ended, the remote segments are no
+   * prefix of the log, or they lack records that the log has dropped.
+   */
+  publishRemote(state: RemoteState): Promise<boolean> {
+    return this.#inLeaderEpoch(async () => {
+      if (!this.isLeading && !this.awaitsStore) return false;
+      if (!(await storeRemote(this, state))) return false;
+      this.leadership?.pushRemote();
+      this.notify();
+      await applyLocalRetention(this, this.host);
+      return true;
+    });
+  }
+
+  /**
+   * While `awaitsStore`: makes the log continue the confirmed manifest that ends at `point.offset`. A log that lacks the
+   * manifest's last record is replaced with an empty local log. False if the log does not continue the manifest.
+   */
+  adoptRemote(point: RestartPoint): Promise<boolean> {
+    return this.#inLeaderEpoch(async () => this.awaitsStore && (await adoptRemote(this, point, this.host)));
+  }
+
+  /** Resolves to false without running `work` if the leader epoch ends first, or if `work` fails. */
+  async #inLeaderEpoch(work: () => Promise<boolean>): Promise<boolean> {
+    const { leaderEpoch } = this;
+    let result = false;
+    await this.maintain(async () => {
+      if (this.leaderEpoch === leaderEpoch) result = await work();
+    });
+    return result;
+  }
+
+  /**
+   * On the leader: deletes the committed records below `offset` in both tiers. Resolves to the log start that is stored
+   * and confirmed. Only objects below that offset may be deleted.
+   */
+  async expireBelow(offset: Offset): Promise<Offset> {
+    const { leadership, start } = this;
+    if (leadership === null) return start.propagated;
+    const before = start.propagated;
+    if (start.advance(lowerOffset(offset, this.highWatermark))) this.notify();
+    await start.whenSaved();
+    if (start.propagated > before) this.leadership?.pushStart();
+    return start.propagated;
+  }
+
+  applyLocalRetention(): Promise<void> {
+    return this.maintain(() => applyLocalRetention(this, this.host));
   }
 
   /** The rows of brokers changed. */

@@ -14,7 +14,7 @@ const BACKOFF_MS = 15_000;
 /** A partition that is compacted when it is asked, or fails. */
 class Partition {
   readonly partition = 0;
-  readonly config = { isCompacted: true, minCleanableDirtyRatio: 0.5 };
+  readonly config = { isCompacted: true, minCleanableDirtyRatio: 0.5, tiering: null as object | null };
   readonly highWatermark = 9;
   firstOpen = -1;
   readonly topic: string;
@@ -28,6 +28,7 @@ class Partition {
   }
 
   readonly log = {
+    remote: null as object | null,
     producers: { firstUnstable: (): number => this.firstOpen },
     compaction: {
       isDirty: true,
@@ -116,6 +117,15 @@ test("a partition that fails is left alone for a while with one line; the others
   await clock.advance(16 * 60_000);
   expect(order.at(-1)).toBe("bad");
   expect(cleaner.figures).toMatchObject({ failures: 1, uncleanable: 0, runs: 2 });
+});
+
+test("a partition that is tiered, or still has remote segments, is not compacted locally", async () => {
+  const [tiered, uploaded] = [new Partition("tiered", 1), new Partition("uploaded", 1)];
+  tiered.config.tiering = {};
+  uploaded.log.remote = {};
+  cleanerOf([tiered, uploaded, new Partition("t", 0.9)]);
+  await clock.advance(BACKOFF_MS);
+  expect(order).toEqual(["t"]);
 });
 
 test("what its owner rewrites itself is left alone, and nothing is begun after the end", async () => {

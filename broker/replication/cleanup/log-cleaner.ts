@@ -6,6 +6,7 @@ import type { Random } from "#base/random.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import type { CompactionRun, Dirtiness } from "../../storage/compaction/log-compaction.ts";
 import type { Replica } from "../replica.ts";
+import { isTiered } from "../tiered/remote-states.ts";
 
 /** A partition that could not be compacted is left alone so long: most causes stay until a person removes them. */
 const FAILURE_PAUSE_MS = 15 * 60_000;
@@ -97,8 +98,9 @@ export class LogCleaner {
 
   async #dirtiest(): Promise<Replica | null> {
     const { isLeftAlone } = this.#options;
-    const isCleaned = ({ topic, config, log }: Replica): boolean =>
-      config.isCompacted && log.compaction.isDirty && !isLeftAlone(topic);
+    // Tiered topics are compacted in the object store.
+    const isCleaned = (replica: Replica): boolean =>
+      replica.config.isCompacted && replica.log.compaction.isDirty && !isLeftAlone(replica.topic) && !isTiered(replica);
     const replicas = [...this.#options.replicas()].filter(isCleaned);
     for (const paused of this.#pausedUntilMs.keys()) if (!replicas.includes(paused)) this.#pausedUntilMs.delete(paused);
     let most: { replica: Replica; dirtiness: Dirtiness } | null = null;

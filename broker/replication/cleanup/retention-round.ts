@@ -3,6 +3,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import type { Offset } from "#base/ids.ts";
 import type { LogStore } from "../log-store.ts";
 import type { Replica } from "../replica.ts";
+import { isTiered } from "../tiered/remote-states.ts";
 
 /** Retention lets the event loop serve clients after so many logs. */
 const LOGS_IN_ONE_TURN = 100;
@@ -31,6 +32,7 @@ export async function applyRetention(replicas: readonly Replica[], round: Retent
       round.onProducersExpired(replica, producers - replica.log.producers.size);
       if (end !== null) expired.set(replica, end);
     });
+    if (isTiered(replica)) await replica.applyLocalRetention();
     if ((index + 1) % LOGS_IN_ONE_TURN === 0) await sleep(clock, 0);
   }
   // The directory of a closed replica may be gone, or belong to another topic.
@@ -43,6 +45,7 @@ export async function applyRetention(replicas: readonly Replica[], round: Retent
   for (const [replica, end] of expired) {
     if (round.isStopped()) return;
     await replica.maintain(() => replica.log.removeSegmentsBelow(Math.min(end, replica.start.propagated) as Offset));
+    if (isTiered(replica)) replica.leadership?.pushStart();
   }
 }
 
@@ -58,7 +61,9 @@ async function expire(
   const { logStart } = log;
   replica.leadership?.expireGuards(options);
   try {
-    const end = await log.expireSegments({ ...options, highWatermark, deletedEnd: start.confirmed });
+    // A log start deletes objects too, so only the leader of a tiered partition moves it. It needs no manifest here.
+    const isDeletedOnly = isTiered(replica) && !replica.isLeading;
+    const end = await log.expireSegments({ ...options, highWatermark, deletedEnd: start.confirmed, isDeletedOnly });
     if (end === null) return log.keptStart > start.propagated && !start.isSaved ? log.copyStart : null;
     start.advance(end);
     if (log.logStart > logStart) replica.onRetention();

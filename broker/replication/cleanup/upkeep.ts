@@ -4,6 +4,7 @@ import { type StatePool, unlimitedPool } from "../../client-state/state-pool.ts"
 import type { LogStore } from "../log-store.ts";
 import { ProducerLimit } from "../producers/producer-limit.ts";
 import type { Replica } from "../replica.ts";
+import { isTiered } from "../tiered/remote-states.ts";
 import { applyRetention } from "./retention-round.ts";
 
 const CHECKPOINT_MS = 5000;
@@ -41,6 +42,7 @@ export class Upkeep {
   readonly #timers: Timer[] = [];
   /** Logs that are to be flushed. */
   readonly #quiet = new Set<Replica>();
+  #isFreeingSpace = false;
   #isStopped = false;
 
   constructor(broker: KeptBroker, options: UpkeepOptions) {
@@ -70,6 +72,17 @@ export class Upkeep {
   stop(): void {
     this.#isStopped = true;
     for (const timer of this.#timers) timer.cancel();
+  }
+
+  /** Drops the local segments that are in the object store, without waiting for the next retention round. */
+  async freeSpace(): Promise<void> {
+    if (this.#isFreeingSpace) return;
+    this.#isFreeingSpace = true;
+    for (const replica of [...this.#broker.replicas()]) {
+      if (this.#isStopped) break;
+      if (isTiered(replica) && replica.log.sizeBytes > 0) await replica.applyLocalRetention();
+    }
+    this.#isFreeingSpace = false;
   }
 
   /** A round is left out while the one before it is still under way. */

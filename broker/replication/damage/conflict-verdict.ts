@@ -4,6 +4,7 @@ import type { ConflictVerdict, LogConflict } from "#contract/log-conflict.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import { isCompleteIn } from "../completeness.ts";
 import { type EpochLookup, epochBefore } from "../leader-epochs.ts";
+import { historyStart } from "../log-history.ts";
 
 /** The leader's side of a log conflict. */
 export interface LeaderInConflict {
@@ -35,7 +36,7 @@ export function conflictVerdict(leader: LeaderInConflict, conflict: LogConflict)
 
 /** The offset up to which the two logs are the same; −1 if the report does not show it. */
 function commonEndOf({ log }: LeaderInConflict, { from, epochBefore: epoch }: LogConflict): Offset {
-  if (epoch < 0 || from <= log.copyStart) return from;
+  if (epoch < 0 || from <= historyStart(log)) return from;
   const end = log.endOffsetFor(epoch);
   return end.epoch === epoch ? lowerOffset(from, end.endOffset) : NO_OFFSET;
 }

@@ -10,33 +10,39 @@ import {
 import type { TruncateLog } from "#contract/log-conflict.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
 import { type LogConfig, mustSync } from "../../storage/log-config.ts";
-import type { PartitionLog } from "../../storage/partition-log.ts";
+import type { RemoteState, RestartPoint } from "../../storage/remote/remote-state.ts";
+import { remoteBelow } from "../../storage/remote/tiers-state.ts";
 import { batchPositions, isPlaceholder } from "../../wire/records/record-batch.ts";
 import type { OpenedFrame } from "../transport/frames.ts";
 import { epochBefore } from "../leader-epochs.ts";
+import { historyStart } from "../log-history.ts";
 import type { ProducerGate } from "../producers/producer-limit.ts";
 import type { ReplicaStart } from "../replica-start.ts";
+import { isNewer } from "../tiered/remote-states.ts";
+import {
+  applyLocalRetention,
+  restartAtPoint,
+  storeRemote,
+  type TieredReplica,
+  type TierPorts,
+  truncateBothTiers,
+} from "../tiered/tiered-replica.ts";
 import { type Cut, truncationPoint } from "./truncation.ts";
 import { type GuardPorts, TruncationGuard } from "./truncation-guard.ts";
 
 /** The partition that is followed, as its following sees and changes it. */
-export interface FollowedPartition {
-  readonly topic: string;
+export interface FollowedPartition extends TieredReplica {
   readonly topicId: TopicId;
   readonly partition: PartitionIndex;
-  readonly log: PartitionLog;
-  readonly start: Pick<ReplicaStart, "advance" | "save" | "resetLog">;
+  readonly start: TieredReplica["start"] & Pick<ReplicaStart, "save">;
   readonly config: LogConfig;
   readonly producerLimit: ProducerGate;
-  readonly highWatermark: Offset;
-  /** See completeness.ts. */
-  completeFromEpoch: LeaderEpoch;
   /** The leader says what is committed, and where its log begins. */
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void;
   /** Runs `work`, which cuts the log, and then `done`, after everything that is under way. Until then nobody reads. */
   cutLog(work: () => Promise<void>, done: () => void): void;
-  /** The log was cut: the high watermark ends with it at the latest. */
-  lowerHighWatermark(): Promise<void>;
+  /** Runs `work` between role changes and truncations. */
+  maintain(work: () => Promise<unknown>): Promise<void>;
 }
 
 /**
@@ -47,7 +53,7 @@ export class Following {
   readonly partition: FollowedPartition;
   readonly leader: BrokerId;
   readonly epoch: LeaderEpoch;
-  readonly #ports: GuardPorts;
+  readonly #ports: GuardPorts & TierPorts;
   /** Created when the logs differ. */
   #guard: TruncationGuard | null = null;
   #state: "copying" | "cutting" | "ended" = "copying";
@@ -55,11 +61,13 @@ export class Following {
   #ackedSynced = false;
   /** Where the log ended when the channel was opened, if a transaction was open then that may still be; else −1. */
   #carriedEnd: Offset = NO_OFFSET;
+  /** The leader's remote state, until this follower has its records and its topic's row. */
+  #offered: RemoteState | null = null;
 
   constructor(
     partition: FollowedPartition,
     { leader, leaderEpoch }: { readonly leader: BrokerId; readonly leaderEpoch: LeaderEpoch },
-    ports: GuardPorts,
+    ports: GuardPorts & TierPorts,
   ) {
     this.partition = partition;
     this.leader = leader;
@@ -101,6 +109,54 @@ export class Following {
       frame.outcome === "restart" ? frame.logStart : lowerOffset(this.#cutFor(frame.end).offset, frame.end.endOffset);
     this.#guard ??= new TruncationGuard(this.#ports, this.partition, this.epoch);
     return this.#guard.mayTruncate(from, frame.claim);
+  }
+
+  /** The leader has sent its remote state on an aligned channel. */
+  offerRemote(state: RemoteState): void {
+    const { highWatermark } = this.partition;
+    // A follower that stays behind the uploads would otherwise never drop a local segment.
+    const isBehind = this.#offered !== null && highWatermark > state.startOffset && highWatermark < state.endOffset;
+    if (isBehind) this.#store(remoteBelow(state, highWatermark));
+    this.#offered = state;
+    this.storeOffered();
+  }
+
+  /** The high watermark or the topic's row has changed. */
+  storeOffered(): void {
+    const state = this.#offered;
+    if (state === null || this.partition.highWatermark < state.endOffset) return;
+    if ((this.partition.tiering?.epoch ?? -1) < state.tieringEpoch) return;
+    this.#offered = null;
+    this.#store(state);
+  }
+
+  #store(state: RemoteState): void {
+    const { partition } = this;
+    void partition.maintain(async () => {
+      const { tiering, log } = partition;
+      if (!this.isCopying || tiering === null || !isNewer(state, log.remote, tiering)) return;
+      if (await storeRemote(partition, state)) await applyLocalRetention(partition, this.#ports);
+    });
+  }
+
+  /** False while leader and follower have different rows of the topic. */
+  mayRestartAt({ offset, remote }: RestartPoint): boolean {
+    const { log, tiering } = this.partition;
+    return this.isCopying && offset > log.logEnd && remote.tieringEpoch === tiering?.epoch;
+  }
+
+  /**
+   * Skips the records below the point, then calls `done`. The log is a prefix of the leader's and ends below the point,
+   * so every record that it drops is in the object store.
+   */
+  restartAt(point: RestartPoint, done: () => void): void {
+    this.#cut(done, async () => {
+      if (point.remote.tieringEpoch !== this.partition.tiering?.epoch) return;
+      const { topic, partition, log } = this.partition;
+      const fields = { topic, partition, from: log.logEnd, to: point.offset };
+      this.#ports.logger.info("skipping records that are in the object store", fields);
+      await restartAtPoint(this.partition, point);
+    });
   }
 
   onTruncateLog({ leaderEpoch, from }: TruncateLog): void {
@@ -161,8 +217,11 @@ export class Following {
    */
   #hasCarriedOpen(): boolean {
     if (this.#carriedEnd < 0) return false;
-    const { firstOpen } = this.partition.log.producers;
-    if (firstOpen >= 0 && firstOpen < this.#carriedEnd) return true;
+    const { producers, remote, copyStart } = this.partition.log;
+    const { firstOpen } = producers;
+    // Starting over would bring the same transaction back, with the producer state of a restart point.
+    const isRemote = remote !== null && firstOpen < copyStart;
+    if (firstOpen >= 0 && firstOpen < this.#carriedEnd && !isRemote) return true;
     this.#carriedEnd = NO_OFFSET;
     return false;
   }
@@ -181,8 +240,8 @@ export class Following {
         },
       );
       // Where its first record is gone, only an empty log knows nothing of it.
-      if (from < log.copyStart) await log.resetTo(log.copyStart);
-      else await log.truncateTo(from);
+      if (from < log.copyStart && log.remote === null) await log.resetTo(log.copyStart);
+      else await truncateBothTiers(this.partition, from);
       await this.partition.lowerHighWatermark();
     });
   }
@@ -192,7 +251,7 @@ export class Following {
     this.#cut(done, async () => {
       const cut = this.#cutFor(leaderEnd);
       this.#report(cut.offset, cut.isLoss);
-      await this.partition.log.truncateTo(cut.offset);
+      await truncateBothTiers(this.partition, cut.offset);
       await this.partition.lowerHighWatermark();
     });
   }
@@ -200,7 +259,7 @@ export class Following {
   #cutFor(leaderEnd: EpochEnd): Cut {
     const { log, highWatermark } = this.partition;
     const ownEnd = log.endOffsetFor(leaderEnd.epoch);
-    return truncationPoint({ logStart: log.copyStart, logEnd: log.logEnd, highWatermark, ownEnd }, leaderEnd);
+    return truncationPoint({ logStart: historyStart(log), logEnd: log.logEnd, highWatermark, ownEnd }, leaderEnd);
   }
 
   /** The two logs have no record in common: empties this one, to go on at `logStart`, then calls `done`. */
@@ -215,6 +274,7 @@ export class Following {
 
   #cut(done: () => void, work: () => Promise<void>): void {
     this.#state = "cutting";
+    this.#offered = null;
     this.partition.cutLog(async () => {
       // The epoch may have ended before the turn of this cut came.
       if (this.#state !== "cutting") return;

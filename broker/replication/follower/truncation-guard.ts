@@ -17,6 +17,7 @@ import type { ControllerLink } from "../cluster-view.ts";
 import { isCompleteIn } from "../completeness.ts";
 import type { LeaderClaim } from "../transport/frames.ts";
 import { epochBefore } from "../leader-epochs.ts";
+import { historyStart } from "../log-history.ts";
 import type { ReplicaStart } from "../replica-start.ts";
 
 /** A report or its response may be lost. */
@@ -67,7 +68,7 @@ export class TruncationGuard {
   mayTruncate(from: Offset, leader: LeaderClaim | undefined): boolean {
     if (leader === undefined || !this.#ports.controller.hasFeature(DAMAGE_FEATURE)) return true;
     const { log, highWatermark, start, completeFromEpoch, topicId, partition } = this.#partition;
-    const first = higherOffset(from, log.copyStart);
+    const first = higherOffset(from, historyStart(log));
     if (first >= log.logEnd || from === this.#allowedFrom) return true;
     // Nothing readable is removed, and the leader epochs of a damaged end may be wrong.
     if (covers(log.damage.ranges, { from: first, to: log.logEnd })) return true;

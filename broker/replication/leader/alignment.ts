@@ -11,7 +11,7 @@ export type Alignment =
   | { readonly kind: "restart"; readonly copyStart: Offset };
 
 export interface LeaderLogView {
-  /** Of the first record that is still there. */
+  /** Of the first record that is still there, in either tier. */
   readonly copyStart: Offset;
   readonly logEnd: Offset;
   /** Of the first record that is left, or of the leader's own epoch when none is. */

@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { BrokerId, LeaderEpoch, Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import type { TopicTiering } from "#contract/tiering.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { BrokersView, ControllerLink } from "../cluster-view.ts";
 import type { Deadlines } from "../deadlines.ts";
@@ -14,6 +15,8 @@ export interface PushTarget {
   wakeMark(): void;
   /** Records were deleted: the follower must hide them too, and confirm its log start. */
   wakeStart(): void;
+  /** The leader has stored a new remote state. */
+  wakeRemote(): void;
   /** Asks the follower to confirm that it still follows in this leader epoch. */
   ask(question: number): void;
   /** The leader epoch has ended, or the follower opened a newer channel. */
@@ -46,6 +49,7 @@ export interface LedPartition {
   readonly log: PartitionLog;
   readonly start: { readonly confirmed: Offset };
   readonly highWatermark: Offset;
+  readonly tiering: TopicTiering | null;
   readonly completeFromEpoch: LeaderEpoch;
   readonly hasLedUnconfirmed: boolean;
   /** See Replica.hasLedWithUnknownEnd. */

@@ -11,6 +11,7 @@ import { IsrProposals } from "./isr-proposals.ts";
 import { type IsrState, maximalIsr } from "./isr-state.ts";
 import { LeaderCheck } from "./leader-check.ts";
 import { epochBefore } from "../leader-epochs.ts";
+import { historyStart } from "../log-history.ts";
 import type { FollowerEnd, LeaderPorts, LedPartition, PushTarget } from "./leader-ports.ts";
 import {
   afterClose,
@@ -113,6 +114,15 @@ export class Leadership {
     for (const { target } of this.#followers) target?.wakeMark();
   }
 
+  /** Sends the log start to the followers. Those of a tiered partition apply no retention by themselves. */
+  pushStart(): void {
+    for (const { target } of this.#followers) target?.wakeStart();
+  }
+
+  pushRemote(): void {
+    for (const { target } of this.#followers) target?.wakeRemote();
+  }
+
   ask(question: number): void {
     for (const { target } of this.#followers) target?.ask(question);
   }
@@ -164,7 +174,9 @@ export class Leadership {
     const { row, log } = this.#partition;
     const offsets = Math.max(1, log.logEnd - log.copyStart);
     return row.adding.map((broker) => {
-      const end = Math.max(this.progressOf(broker)?.logEnd ?? 0, log.copyStart);
+      const acked = this.progressOf(broker)?.logEnd ?? 0;
+      // A replica that has copied nothing yet skips the remote segments.
+      const end = Math.max(acked <= historyStart(log) ? (log.remote?.endOffset ?? 0) : acked, log.copyStart);
       return { broker, bytes: Math.round((log.sizeBytes * (log.logEnd - end)) / offsets) };
     });
   }
@@ -205,7 +217,10 @@ export class Leadership {
     const follower = this.#follower(broker);
     if (follower === undefined) return null;
     this.#partition.scheduleTick();
-    const alignment = alignmentOf(this.#logView(), open);
+    const view = this.#logView();
+    const alignment: Alignment = this.#hidesHistory(broker, open)
+      ? { kind: "restart", copyStart: view.copyStart }
+      : alignmentOf(view, open);
     const isAligned = alignment.kind === "aligned";
     const { brokerEpoch, logEnd } = open;
     const lacksCommitted = logEnd < this.#partition.highWatermark && this.#partition.row.isr.includes(broker);
@@ -217,6 +232,16 @@ export class Leadership {
     if (after.hasLostWrites) this.#reportLostWrites(broker, logEnd);
     this.deletion.reopened(broker);
     return alignment;
+  }
+
+  /**
+   * The follower's log is empty and starts above this one, as after tiering was disabled. Its acks do not count, and
+   * as a leader it would hide records. It starts over once no election depends on it.
+   */
+  #hidesHistory(broker: BrokerId, open: { lastEpoch: LeaderEpoch; logEnd: Offset }): boolean {
+    const { log, tiering } = this.#partition;
+    if (open.lastEpoch >= 0 || open.logEnd <= log.logStart || tiering === null) return false;
+    return !this.electableReplicas().includes(broker);
   }
 
   /** A follower acks its log end; `target` is the channel on which the ack arrived. */
@@ -254,7 +279,7 @@ export class Leadership {
   /** Tells the followers to hide deleted records. Calls `done` once all electable replicas have, or with an error. */
   deleteBefore(offset: Offset, options: { timeoutMs: number }, done: DeletionDone): void {
     this.deletion.wait(offset, options, done);
-    for (const { target } of this.#followers) target?.wakeStart();
+    this.pushStart();
   }
 
   /** Raises the high watermark as far as the leader's log and the followers' acks allow. */
@@ -282,11 +307,18 @@ export class Leadership {
     this.#proposals.onRow(row);
     this.#addFollowers();
     this.#forgetRemoved();
-    for (const broker of left) if (this.mustAskStart(broker)) this.#follower(broker)?.target?.wakeStart();
+    for (const broker of left) this.#onLeft(broker);
     this.advance();
     this.deletion.check();
     this.#check?.review();
     this.#proposals.propose();
+  }
+
+  #onLeft(broker: BrokerId): void {
+    const follower = this.#follower(broker);
+    // See #hidesHistory.
+    if (follower?.progress.logEnd === null && this.#partition.tiering !== null) follower.target?.end();
+    else if (this.mustAskStart(broker)) follower?.target?.wakeStart();
   }
 
   /** The rows of brokers changed: an ack that was ignored may now apply, and a follower may be free to join. */
@@ -379,7 +411,7 @@ export class Leadership {
       leaderEpoch: this.epoch,
       brokerEpoch,
       isAligned: progress.isAligned,
-      copyStart: log.copyStart,
+      copyStart: historyStart(log),
       logStart: log.logStart,
       logEnd: log.logEnd,
       epochBefore: epochBefore(log, logEnd),
@@ -411,10 +443,11 @@ export class Leadership {
 
   #logView(): Parameters<typeof alignmentOf>[0] {
     const { log } = this.#partition;
+    const first = historyStart(log);
     return {
-      copyStart: log.copyStart,
+      copyStart: first,
       logEnd: log.logEnd,
-      firstEpoch: log.logEnd > log.copyStart ? log.epochAt(log.copyStart) : this.epoch,
+      firstEpoch: log.logEnd > first ? log.epochAt(first) : this.epoch,
       lastEpoch: this.epoch,
       endOffsetFor: (epoch) => log.endOffsetFor(epoch),
     };

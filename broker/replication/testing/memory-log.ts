@@ -51,6 +51,8 @@ export class MemoryLog {
   /** While set, reading from disk and retention fail with it. */
   unreadable: Error | null = null;
   readonly isFlushed = true;
+  /** Tiering is tested with real logs. */
+  readonly remote = null;
   readonly damage = { ranges: [], firstFrom: () => undefined };
   unwrittenBytes = 0;
   readonly compaction = { hasHole: false, cleanedEnd: 0, supersededEnd: 0 };
@@ -83,6 +85,10 @@ export class MemoryLog {
 
   get logStart(): Offset {
     return this.#start as Offset;
+  }
+
+  get localStart(): Offset {
+    return this.logStart;
   }
 
   get keptStart(): Offset {

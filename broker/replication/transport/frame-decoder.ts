@@ -12,6 +12,7 @@ import {
   HEADER_BYTES,
   SMALL_FRAME_BYTES_MAX,
 } from "./frames.ts";
+import { decodeRemoteFrame } from "./remote-frames.ts";
 
 const KIND_AT = 4;
 
@@ -25,8 +26,9 @@ export class FrameDecoder {
   /** Start of a frame whose header, or whose whole if it is small, is not complete yet. */
   readonly #head = new Uint8Array(SMALL_FRAME_BYTES_MAX);
   #headBytes = 0;
-  /** The data frame that is being filled. */
+  /** The frame that is being filled. Until it is complete, a frame of any large kind looks like a data frame. */
   #open: DataFrame | null = null;
+  #openKind: number = FrameKind.data;
   #filledBytes = 0;
   #isStopped = false;
 
@@ -66,7 +68,10 @@ export class FrameDecoder {
     if (this.#headBytes < HEADER_BYTES) return at;
     const sizeBytes = 4 + (new FrameReader(this.#head, 0, HEADER_BYTES).int() >>> 0);
     const kind = this.#head[KIND_AT]!;
-    if (kind === FrameKind.data) return this.#startData(chunk, at, sizeBytes);
+    if (kind === FrameKind.data || kind === FrameKind.remote || kind === FrameKind.restartPoint) {
+      this.#openKind = kind;
+      return this.#startData(chunk, at, sizeBytes);
+    }
     if (sizeBytes < HEADER_BYTES || sizeBytes > SMALL_FRAME_BYTES_MAX) {
       throw new RangeError(`invalid frame size of ${sizeBytes} bytes`);
     }
@@ -113,7 +118,7 @@ export class FrameDecoder {
     this.#filledBytes += taken;
     if (this.#filledBytes === frame.batches.length) {
       this.#open = null;
-      this.#onFrame(frame);
+      this.#onFrame(this.#openKind === FrameKind.data ? frame : decodeRemoteFrame(this.#openKind, frame));
     }
     return at + taken;
   }

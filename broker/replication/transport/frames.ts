@@ -7,6 +7,7 @@ import {
   type TopicId,
 } from "#base/ids.ts";
 import type { EpochEnd } from "../../storage/leader-epoch-cache.ts";
+import type { RemoteState, RestartPoint } from "../../storage/remote/remote-state.ts";
 
 /**
  * What leader and follower send each other on a replication stream. A frame is a length (u32, of what follows), a kind
@@ -22,7 +23,7 @@ export const HEADER_BYTES = 5;
 export const DATA_HEADER_BYTES = HEADER_BYTES + 4 + 8 + 8;
 /** A frame holds at least one batch, which may be as large as the largest request. */
 export const FRAME_BYTES_MAX = 128 * 1024 * 1024;
-/** All frames without records. */
+/** All frames without records, except those of remote-frames.ts. */
 export const SMALL_FRAME_BYTES_MAX = 4096;
 
 export const FrameKind = {
@@ -40,6 +41,8 @@ export const FrameKind = {
   started: 11,
   check: 12,
   checked: 13,
+  remote: 14,
+  restartPoint: 15,
 } as const;
 
 /** First frame of a follower. */
@@ -147,6 +150,25 @@ export interface CheckedFrame {
   readonly question: number;
 }
 
+/** The summary of a confirmed manifest. Sent only to those that have TIERING_FEATURE. */
+export interface RemoteFrame {
+  readonly kind: "remote";
+  readonly handle: number;
+  readonly highWatermark: Offset;
+  readonly logStart: Offset;
+  readonly state: RemoteState;
+}
+
+/**
+ * Instead of records, on an aligned channel: the follower restarts its log at the point, and opens a new channel. Sent
+ * only to those that have TIERING_FEATURE.
+ */
+export interface RestartPointFrame {
+  readonly kind: "restartPoint";
+  readonly handle: number;
+  readonly point: RestartPoint;
+}
+
 /** The leader ends a channel: its epoch is over, the follower opened a newer channel, or the follower closed it. */
 export interface EndedFrame {
   readonly kind: "ended";
@@ -159,7 +181,8 @@ export interface PingFrame {
 }
 
 export type FromFollower = HelloFrame | OpenFrame | AckFrame | StartedFrame | CheckedFrame | CloseFrame | PingFrame;
-export type FromLeader = OpenedFrame | DataFrame | MarksFrame | StartFrame | CheckFrame | EndedFrame | PingFrame;
+type SmallFromLeader = OpenedFrame | MarksFrame | StartFrame | CheckFrame | EndedFrame | PingFrame;
+export type FromLeader = SmallFromLeader | DataFrame | RemoteFrame | RestartPointFrame;
 
 const TWO_32 = 0x1_0000_0000;
 
@@ -167,7 +190,7 @@ const TWO_32 = 0x1_0000_0000;
  * Cursor over one frame that is being written. It writes byte by byte: for a DataView, V8 would move the memory of a
  * small array out of its heap, which costs more than writing the whole frame.
  */
-class FrameWriter {
+export class FrameWriter {
   readonly bytes: Uint8Array;
   #at = 0;
 
@@ -330,16 +353,16 @@ export class FrameReader {
 }
 
 /**
- * Decodes every kind of frame but `data`, which the decoder assembles itself. The result holds no view of the bytes.
+ * Decodes every kind of frame that the decoder does not assemble itself. The result holds no view of the bytes.
  * @throws RangeError on bytes that make no frame.
  */
-export function decodeSmall(kind: number, reader: FrameReader): FromFollower | Exclude<FromLeader, DataFrame> {
+export function decodeSmall(kind: number, reader: FrameReader): FromFollower | SmallFromLeader {
   const frame = decodeBody(kind, reader);
   reader.end();
   return frame;
 }
 
-function decodeBody(kind: number, reader: FrameReader): FromFollower | Exclude<FromLeader, DataFrame> {
+function decodeBody(kind: number, reader: FrameReader): FromFollower | SmallFromLeader {
   switch (kind) {
     case FrameKind.hello:
       return {

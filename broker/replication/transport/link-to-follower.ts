@@ -3,11 +3,12 @@ import { isTidemarkError } from "#base/errors.ts";
 import { type BrokerId, type Offset, type PartitionIndex, type TopicId, NO_OFFSET } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import { writeAndRelease } from "#base/memory-pool.ts";
-import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE } from "#contract/features.ts";
+import { DAMAGE_FEATURE, LEADER_CHECK_FEATURE, TIERING_FEATURE } from "#contract/features.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { baseOffsetOf } from "../../wire/records/record-batch.ts";
 import type { Alignment } from "../leader/alignment.ts";
 import { offsetAfter } from "../batch-walk.ts";
+import { Channel } from "./leader-channel.ts";
 import type { CopyThrottle } from "./copy-throttle.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
 import {
@@ -29,9 +30,9 @@ import {
   type AckFrame,
 } from "./frames.ts";
 import { leaderEpochStanding } from "../leader-epochs.ts";
-import type { PushTarget } from "../leader/leader-ports.ts";
-import type { Leadership } from "../leader/leadership.ts";
 import type { Replica } from "../replica.ts";
+import { RestartPoints, type RestartPointsHost, skipsRemoteRecords } from "../tiered/restart-points.ts";
+import { encodeRemote, encodeRestartPoint } from "./remote-frames.ts";
 
 /** Limits of the bytes pushed and not yet acked by the follower: for one channel, and for all channels of a stream. */
 const CHANNEL_WINDOW_BYTES = 8 * 1024 * 1024;
@@ -44,6 +45,7 @@ const DISK_READ_BYTES = 1024 * 1024;
 /** Maximum number of disk reads in flight for one follower. */
 const DISK_READS_MAX = 2;
 const READ_AGAIN_MS = 250;
+const RESTART_POINT_AGAIN_MS = 1000;
 /** How long a high watermark update may wait to be sent with records: a separate frame costs the follower a wake-up. */
 const MARK_DELAY_MS = 100;
 /** The same delay when consumers that fetch from followers may be waiting for the high watermark. */
@@ -51,7 +53,7 @@ const MARK_DELAY_FOR_READERS_MS = 10;
 const PING_INTERVAL_MS = 2000;
 const SILENCE_MS_MAX = 10_000;
 
-export interface LinkToFollowerHost {
+export interface LinkToFollowerHost extends RestartPointsHost {
   readonly me: BrokerId;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -62,65 +64,6 @@ export interface LinkToFollowerHost {
   followersServeReads(): boolean;
   /** Limits the rate of pushes to replicas that are catching up. All links share it. */
   readonly copyThrottle: CopyThrottle;
-}
-
-interface Pushed {
-  readonly end: Offset;
-  readonly bytes: number;
-}
-
-/** One partition's channel, as its leader sees it, from `open` to `close` or the end of the stream. */
-class Channel implements PushTarget {
-  readonly link: LinkToFollower;
-  readonly frame: OpenFrame;
-  readonly replica: Replica;
-  /** The leadership in whose epoch the channel was opened. An old channel stays until the follower closes it. */
-  leadership: Leadership | null = null;
-  /** The follower's log is a prefix of the leader's, so the leader may push records. */
-  isAligned = false;
-  isQueued = false;
-  /** A disk read is in progress, or waits for its retry. */
-  isReading = false;
-  hasReadFailed = false;
-  retry: Timer | null = null;
-  /** Where the next push starts. */
-  pushedEnd: Offset;
-  sentMark = NO_OFFSET;
-  unackedBytes = 0;
-  unacked: Pushed[] = [];
-  firstUnacked = 0;
-
-  constructor(link: LinkToFollower, frame: OpenFrame, replica: Replica) {
-    this.link = link;
-    this.frame = frame;
-    this.replica = replica;
-    this.pushedEnd = frame.logEnd;
-  }
-
-  get isLive(): boolean {
-    return this.isAligned && this.leadership !== null && this.replica.leadership === this.leadership;
-  }
-
-  wake(): void {
-    this.link.queue(this);
-  }
-
-  wakeMark(): void {
-    this.link.queueMark(this);
-  }
-
-  wakeStart(): void {
-    this.link.sendStart(this);
-  }
-
-  ask(question: number): void {
-    this.link.sendCheck(this, question);
-  }
-
-  end(): void {
-    this.isAligned = false;
-    this.link.sendEnded(this);
-  }
 }
 
 /**
@@ -142,6 +85,7 @@ export class LinkToFollower {
   #markTimer: Timer | null = null;
   /** Runs while a channel waits for the replication throttle. */
   #budgetTimer: Timer | null = null;
+  #restartPoints: RestartPoints | null = null;
   #follower: BrokerId | null = null;
   #unackedBytes = 0;
   #diskReads = 0;
@@ -208,6 +152,12 @@ export class LinkToFollower {
       if (this.#isClosed || !channel.isLive) return;
       this.#write(encodeStart({ handle: channel.frame.handle, logStart: start.propagated }));
     });
+  }
+
+  sendRemote(channel: Channel): void {
+    const { log, highWatermark, start } = channel.replica;
+    if (log.remote === null || this.#isClosed || !channel.isLive || !this.#stream.features.has(TIERING_FEATURE)) return;
+    this.#write(encodeRemote({ handle: channel.frame.handle, highWatermark, logStart: start.propagated }, log.remote));
   }
 
   /** A follower of the first 0.1.0 build does not support leader checks: the leader assumes that it still follows. */
@@ -285,10 +235,25 @@ export class LinkToFollower {
     this.#newest.set(replica, channel);
     this.#write(encodeOpened(answerOf(channel, alignment, this.#stream.features)));
     if (!channel.isAligned) return;
+    if (skipsRemoteRecords(replica, this.follower, frame)) void this.#sendRestartPoint(channel);
+    else this.sendRemote(channel);
     this.queue(channel);
     if (leadership.mustAskStart(this.follower)) this.sendStart(channel);
     const question = leadership.openQuestion;
     if (question !== null) this.sendCheck(channel, question);
+  }
+
+  /** Without a restart point, the follower copies the records if this broker has them, and otherwise asks again. */
+  async #sendRestartPoint(channel: Channel): Promise<void> {
+    const { replica, frame } = channel;
+    const isWanted = (): boolean => channel.isLive && this.#stream.features.has(TIERING_FEATURE);
+    channel.isReading = true;
+    this.#restartPoints ??= new RestartPoints(this.#host);
+    const point = await this.#restartPoints.find(replica, frame.logEnd, isWanted);
+    if (!channel.isLive) return;
+    if (point !== null) return this.#write(encodeRestartPoint(frame.handle, point));
+    this.sendRemote(channel);
+    this.#resumeAfter(channel, frame.logEnd < replica.log.copyStart ? RESTART_POINT_AGAIN_MS : 0);
   }
 
   /** Drops the follower's previous channel for the partition. The stream is ordered, so all its acks have arrived. */
@@ -470,8 +435,12 @@ export class LinkToFollower {
     const fields = { topic, partition, follower: this.follower, error: String(error) };
     if (!channel.hasReadFailed) this.#host.logger.warn("cannot read records for a follower; retrying", fields);
     channel.hasReadFailed = true;
+    this.#resumeAfter(channel, READ_AGAIN_MS);
+  }
+
+  #resumeAfter(channel: Channel, delayMs: number): void {
     channel.isReading = true;
-    channel.retry = this.#host.clock.after(READ_AGAIN_MS, () => {
+    channel.retry = this.#host.clock.after(delayMs, () => {
       channel.isReading = false;
       this.queue(channel);
     });

@@ -22,13 +22,17 @@ import {
   type FromLeader,
   type MarksFrame,
   type OpenedFrame,
+  type RemoteFrame,
   REPLICATION_VERSION,
+  type RestartPointFrame,
   type StartFrame,
 } from "./frames.ts";
 
 const DIAL_TIMEOUT_MS = 1000;
 const RETRY_MS_MIN = 10;
 const RETRY_MS_MAX = 200;
+/** Each restart point may cost the leader a request to the object store. */
+const RESTART_POINT_AGAIN_MS = 1000;
 const PING_INTERVAL_MS = 2000;
 const SILENCE_MS_MAX = 10_000;
 
@@ -290,6 +294,10 @@ export class LinkToLeader {
         return this.#onMarks(frame);
       case "start":
         return this.#onStart(frame);
+      case "remote":
+        return this.#onRemote(frame);
+      case "restartPoint":
+        return this.#onRestartPoint(frame);
       case "check":
         return this.#onCheck(frame);
       case "ended":
@@ -344,6 +352,7 @@ export class LinkToLeader {
     if (result === "appended") {
       channel.unwritten.push({ end: following.partition.log.logEnd, buffer: frame.batches });
       following.partition.onLeaderMarks(frame);
+      following.storeOffered();
       return this.#confirmStart(channel);
     }
     this.#closeChannel(channel);
@@ -358,7 +367,29 @@ export class LinkToLeader {
     const channel = this.#channels.get(frame.handle);
     if (channel?.following.isCopying !== true) return;
     channel.following.partition.onLeaderMarks(frame);
+    channel.following.storeOffered();
     this.#confirmStart(channel);
+  }
+
+  #onRemote(frame: RemoteFrame): void {
+    const channel = this.#channels.get(frame.handle);
+    if (channel?.state !== "aligned" || !channel.following.isCopying) return;
+    channel.following.partition.onLeaderMarks(frame);
+    channel.following.offerRemote(frame.state);
+    this.#confirmStart(channel);
+  }
+
+  #onRestartPoint({ handle, point }: RestartPointFrame): void {
+    const channel = this.#channels.get(handle);
+    if (channel?.state !== "aligned") return;
+    const { following } = channel;
+    this.#closeChannel(channel);
+    const copy = this.#copies.get(following);
+    if (copy?.channel !== channel) return;
+    copy.channel = null;
+    if (following.mayRestartAt(point)) return following.restartAt(point, () => this.#open(following));
+    copy.retryMs = RESTART_POINT_AGAIN_MS;
+    this.#openLater(following);
   }
 
   /** The leader has handled a DeleteRecords request, whose client waits until no in-sync replica serves the records. */

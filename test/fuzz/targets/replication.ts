@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { FrameDecoder } from "../../../broker/replication/transport/frame-decoder.ts";
 import * as frames from "../../../broker/replication/transport/frames.ts";
+import { encodeRemote, encodeRestartPoint } from "../../../broker/replication/transport/remote-frames.ts";
+import { encodeSnapshot } from "../../../broker/storage/producers/producer-snapshot.ts";
+import { ProducerStates } from "../../../broker/storage/producers/producer-state.ts";
 import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
 import { comparable, type Sample, type Target } from "../target.ts";
 import { TOPIC_ID } from "./metadata-samples.ts";
@@ -9,6 +12,17 @@ const handle = 5;
 const marks = { handle, highWatermark: 40, logStart: 2 };
 const logEnd = { handle, lastEpoch: 2, logEnd: 2 ** 40 };
 const batches = buildBatch([{ value: "value", timestamp: 1000 }]);
+const remote = {
+  tieringEpoch: 0,
+  manifest: { generation: "ab", leaderEpoch: 2, sequence: 1, writer: "cd" },
+  startOffset: 0,
+  endOffset: 30,
+  sizeBytes: 900,
+  maxTimestampMs: 1000,
+  cleanedEnd: 0,
+  epochs: [{ epoch: 2, startOffset: 0 }],
+};
+const point = { offset: 30, logStart: 2, remote, producerSnapshot: encodeSnapshot(new ProducerStates()) };
 
 type Encoded = readonly [encode: (frame: never) => Uint8Array, ...frames: object[]];
 
@@ -32,6 +46,8 @@ const FRAMES: Readonly<Record<keyof typeof frames.FrameKind, Encoded>> = {
   started: [frames.encodeStarted, { handle, logStart: 20 }],
   check: [frames.encodeCheck, { handle, question: 8 }],
   checked: [frames.encodeChecked, { handle, question: 8 }],
+  remote: [(frame) => encodeRemote(frame, remote as never), { ...marks, state: remote }],
+  restartPoint: [() => encodeRestartPoint(handle, point as never), { handle, point }],
 };
 
 function framesIn(chunks: readonly Uint8Array[]): unknown[] {

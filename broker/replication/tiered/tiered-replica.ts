@@ -1,0 +1,103 @@
+import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import type { TopicTiering } from "#contract/tiering.ts";
+import type { PartitionLog } from "../../storage/partition-log.ts";
+import type { RemoteState, RestartPoint } from "../../storage/remote/remote-state.ts";
+import { agreedEnd } from "../log-history.ts";
+import type { ReplicaStart } from "../replica-start.ts";
+import { isObsolete, isValidPoint } from "./remote-states.ts";
+
+/*
+ * The changes of a replica's remote state and local log start (docs/adr/0048). Each function runs in the replica's
+ * serial queue, so no truncation, role change or other change of the remote state interleaves with it.
+ */
+
+export interface TieredReplica {
+  readonly topic: string;
+  readonly partition: number;
+  readonly log: PartitionLog;
+  readonly start: Pick<ReplicaStart, "advance" | "confirmed" | "whenSaved" | "resetLog">;
+  readonly highWatermark: Offset;
+  readonly leaderEpoch: LeaderEpoch;
+  /** See completeness.ts. */
+  completeFromEpoch: LeaderEpoch;
+  /** From the topic's row; null if the topic has never been tiered. */
+  readonly tiering: TopicTiering | null;
+  /** The log start has moved. */
+  onRetention(): void;
+  /** Moves the high watermark into the bounds of the log after a truncation or a restart. */
+  lowerHighWatermark(): Promise<void>;
+  raiseHighWatermark(to: Offset): void;
+}
+
+export interface TierPorts {
+  readonly clock: { now(): number };
+  readonly logger: Logger;
+  /** Local retention is ignored: every record that is in the object store is dropped. */
+  readonly isShortOfSpace: boolean;
+}
+
+/** Stores the summary of a confirmed manifest. False if the replica cannot use it; see PartitionLog.setRemote. */
+export async function storeRemote({ log, tiering }: TieredReplica, state: RemoteState): Promise<boolean> {
+  return tiering?.epoch === state.tieringEpoch && (await log.setRemote(state));
+}
+
+/** Drops the local records that are in the object store and that `local.retention.*` does not keep. */
+export async function applyLocalRetention(replica: TieredReplica, ports: TierPorts): Promise<void> {
+  const { log, highWatermark } = replica;
+  const { isShortOfSpace } = ports;
+  const end = await log.localRetentionEnd({ nowMs: ports.clock.now(), highWatermark, isShortOfSpace });
+  if (log.remote !== null && !isObsolete(log.remote, replica.tiering)) await log.dropLocalBelow(end);
+}
+
+/** Tiering was disabled: deletes the records that are only in the object store, and forgets the remote state. */
+export async function forgetRemote(replica: TieredReplica): Promise<void> {
+  const { log, start } = replica;
+  // A repair may move the local log start meanwhile.
+  do {
+    if (log.localStart > log.logStart) start.advance(log.localStart);
+    replica.onRetention();
+    await start.whenSaved();
+    if (log.hasFailed) return;
+  } while (log.localStart > log.logStart);
+  await log.clearRemote();
+}
+
+/**
+ * Truncates a follower's log. It reaches into the remote segments only if the leader lacks records that are in the
+ * object store. If the log has dropped the records below `offset`, it lacks their producer state, and starts over.
+ */
+export function truncateBothTiers({ log, start }: TieredReplica, offset: Offset): Promise<void> {
+  return log.remote !== null && offset < log.copyStart ? start.resetLog(FIRST_OFFSET) : log.truncateTo(offset);
+}
+
+/** Replaces the log with an empty local log that continues the remote segments at `point.offset`. */
+export async function restartAtPoint(replica: TieredReplica, point: RestartPoint): Promise<void> {
+  await replica.log.restartAt(point);
+  await replica.lowerHighWatermark();
+}
+
+/** See Replica.adoptRemote. */
+export async function adoptRemote(replica: TieredReplica, point: RestartPoint, ports: TierPorts): Promise<boolean> {
+  const { topic, partition, log, start } = replica;
+  const { remote, offset } = point;
+  const isFromThePast = remote.epochs.every(({ epoch }) => epoch < replica.leaderEpoch);
+  if (!isFromThePast || remote.tieringEpoch !== replica.tiering?.epoch) return false;
+  const commonEnd = agreedEnd(log, remote);
+  if (commonEnd >= remote.endOffset) {
+    // The records in the object store are committed.
+    if (replica.highWatermark < commonEnd) replica.raiseHighWatermark(commonEnd);
+    start.advance(lowerOffset(point.logStart, commonEnd));
+    return await storeRemote(replica, remote);
+  }
+  // DeleteRecords may be newer than the manifest.
+  const logStart = lowerOffset(higherOffset(point.logStart, lowerOffset(start.confirmed, commonEnd)), offset);
+  if (offset !== remote.endOffset || !isValidPoint({ ...point, logStart })) return false;
+  const fields = { topic, partition, commonEnd, logEnd: log.logEnd, remoteEnd: offset };
+  ports.logger.warn("the log lacks records that are in the object store; restarting it at their end", fields);
+  replica.completeFromEpoch = NO_EPOCH;
+  await restartAtPoint(replica, { ...point, logStart });
+  start.advance(logStart);
+  await start.whenSaved();
+  return true;
+}

@@ -1,0 +1,79 @@
+import type { Timer } from "#base/clock.ts";
+import { NO_OFFSET, type Offset } from "#base/ids.ts";
+import type { PushTarget } from "../leader/leader-ports.ts";
+import type { Leadership } from "../leader/leadership.ts";
+import type { Replica } from "../replica.ts";
+import type { OpenFrame } from "./frames.ts";
+
+/** The stream that carries a channel; see LinkToFollower. */
+interface ChannelLink {
+  queue(channel: Channel): void;
+  queueMark(channel: Channel): void;
+  sendStart(channel: Channel): void;
+  sendRemote(channel: Channel): void;
+  sendCheck(channel: Channel, question: number): void;
+  sendEnded(channel: Channel): void;
+}
+
+interface Pushed {
+  readonly end: Offset;
+  readonly bytes: number;
+}
+
+/** One partition's channel, as its leader sees it, from `open` to `close` or the end of the stream. */
+export class Channel implements PushTarget {
+  readonly link: ChannelLink;
+  readonly frame: OpenFrame;
+  readonly replica: Replica;
+  /** The leadership in whose epoch the channel was opened. An old channel stays until the follower closes it. */
+  leadership: Leadership | null = null;
+  /** The follower's log is a prefix of the leader's, so the leader may push records. */
+  isAligned = false;
+  isQueued = false;
+  /** A disk read or the lookup of a restart point is in progress, or waits for its retry. */
+  isReading = false;
+  hasReadFailed = false;
+  retry: Timer | null = null;
+  /** Where the next push starts. */
+  pushedEnd: Offset;
+  sentMark = NO_OFFSET;
+  unackedBytes = 0;
+  unacked: Pushed[] = [];
+  firstUnacked = 0;
+
+  constructor(link: ChannelLink, frame: OpenFrame, replica: Replica) {
+    this.link = link;
+    this.frame = frame;
+    this.replica = replica;
+    this.pushedEnd = frame.logEnd;
+  }
+
+  get isLive(): boolean {
+    return this.isAligned && this.leadership !== null && this.replica.leadership === this.leadership;
+  }
+
+  wake(): void {
+    this.link.queue(this);
+  }
+
+  wakeMark(): void {
+    this.link.queueMark(this);
+  }
+
+  wakeStart(): void {
+    this.link.sendStart(this);
+  }
+
+  wakeRemote(): void {
+    this.link.sendRemote(this);
+  }
+
+  ask(question: number): void {
+    this.link.sendCheck(this, question);
+  }
+
+  end(): void {
+    this.isAligned = false;
+    this.link.sendEnded(this);
+  }
+}
