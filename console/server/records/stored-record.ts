@@ -23,9 +23,18 @@ export async function fetchRecord({ topic, partition, offset }: RecordAddress, c
     new ProblemError({ kind: "not-found", message: `offset ${offset} of partition ${partition} ${why}` });
   const fetch = async (isCommittedOnly: boolean): Promise<PartitionResponse> => {
     const untilMs = performance.now() + RETRY_BUDGET_MS;
-    for (;;) {
-      const [fetched] = await source.fetch([{ partition, offset, maxBytes: FIRST_BATCH_ONLY }], isCommittedOnly);
-      if (fetched?.kind === "response") return fetched.response;
+    const from = [{ partition, offset, maxBytes: FIRST_BATCH_ONLY }];
+    for (let awaitsDownload = false; ; ) {
+      const [fetched] = await source.fetch(from, { isCommittedOnly, awaitsDownload });
+      if (fetched?.kind === "response") {
+        if (fetched.response.batches.length > 0 || offset >= fetched.response.visibleEnd) return fetched.response;
+        // The leader may be downloading the batch from its object store.
+        if (!awaitsDownload) {
+          awaitsDownload = true;
+          continue;
+        }
+        if (!(await source.isRemoteOnly({ partition, offset }))) return fetched.response;
+      }
       const bounds = fetched?.kind === "out-of-range" ? await source.offsets([partition], [EARLIEST, LATEST]) : null;
       const [start, end] = bounds?.get(partition) ?? [];
       if (typeof start === "number" && offset < start) throw missing(`has been deleted; the log starts at ${start}`);

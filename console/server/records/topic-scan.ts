@@ -167,7 +167,7 @@ class TopicScan {
       if (budgetBytes < 0) break;
       from.push(nextFetch);
     }
-    const fetched = await this.#source.fetch(from);
+    const fetched = await this.#source.fetch(from, { awaitsDownload: true });
     const matchesMax =
       this.#request.limit === null
         ? Number.POSITIVE_INFINITY
@@ -189,7 +189,7 @@ class TopicScan {
       }
     }
     // Otherwise other partitions have filled the response.
-    if (!hasBatches) for (const response of empty) this.#onEmpty(response);
+    if (!hasBatches) await Promise.all(empty.map((response) => this.#onEmpty(response)));
     await this.#confine(fetched.filter(({ kind }) => kind === "out-of-range").map(({ partition }) => partition));
     await this.#scanner.scan(windows, async (stepsByPartition) => {
       for (const [partition, steps] of stepsByPartition) this.#scans.get(partition)?.onScanned(steps);
@@ -199,10 +199,12 @@ class TopicScan {
     return hasBatches;
   }
 
-  #onEmpty({ partition, batches, visibleEnd }: PartitionResponse): void {
+  async #onEmpty({ partition, batches, visibleEnd }: PartitionResponse): Promise<void> {
     const scan = this.#scans.get(partition)!;
     if (batches.length > 0) return this.#fail(partition, `the batch at offset ${scan.nextFetch.offset} is incomplete`);
     if (visibleEnd < scan.remaining.to) return this.#fail(partition, `its log now ends at offset ${visibleEnd}`);
+    // An earlier failure stays: errors of an object store alternate with empty responses.
+    if (await this.#source.isRemoteOnly(scan.nextFetch)) return;
     this.#failures.delete(partition);
     this.#emptyResponses.set(partition, (this.#emptyResponses.get(partition) ?? 0) + 1);
     if (this.#emptyResponses.get(partition)! < EMPTY_RESPONSES_MAX) return;

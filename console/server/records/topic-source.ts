@@ -13,6 +13,8 @@ import { consoleResources, viewerResources } from "./resources.ts";
 export const RETRY_BUDGET_MS = 4000;
 export const RETRY_MS = 200;
 export const FETCH_BYTES_MAX = 4 * 1024 * 1024;
+/** Short, because the viewer's other fetches from that broker wait meanwhile. */
+const DOWNLOAD_WAIT_MS = 250;
 
 /** What a fetch gave for one partition. */
 export type Fetched = { readonly partition: number } & (
@@ -28,6 +30,8 @@ interface SourceOptions {
   readonly operation?: "READ" | "WRITE";
 }
 
+/** The special timestamp of ListOffsets for the local log start (KIP-405). */
+const EARLIEST_LOCAL = -4n;
 const NO_LEADER = "the partition has no leader";
 
 /**
@@ -145,6 +149,12 @@ export class TopicSource {
     }
   }
 
+  /** Whether the leader has the offset only in its object store. An empty fetch response then means "not yet". */
+  async isRemoteOnly({ partition, offset }: { partition: number; offset: number }): Promise<boolean> {
+    const found = (await this.offsets([partition], [EARLIEST_LOCAL], 0)).get(partition);
+    return typeof found === "object" && offset < found[0]!;
+  }
+
   async #offsetsOn(leader: Address, own: readonly number[], timestamps: readonly bigint[]) {
     const { topic, isCommittedOnly } = this.#options;
     const partitions = own.map((partition) => ({ topic, partition }));
@@ -155,8 +165,14 @@ export class TopicSource {
     return Promise.all(lookups).catch((error: unknown) => this.retriableReason(error));
   }
 
-  /** Sends one fetch, which does not wait for new records. All partitions of `from` must have the same leader. */
-  async fetch(from: readonly PartitionFetch[], isCommittedOnly = this.#options.isCommittedOnly): Promise<Fetched[]> {
+  /**
+   * Sends one fetch. All partitions of `from` must have the same leader. `awaitsDownload`: the records are known to
+   * exist, so the leader may wait briefly for its object store. Otherwise the fetch does not wait.
+   */
+  async fetch(
+    from: readonly PartitionFetch[],
+    { isCommittedOnly = this.#options.isCommittedOnly, awaitsDownload = false } = {},
+  ): Promise<Fetched[]> {
     const { viewer, signal } = this.#context;
     const failed = (reason: string): Fetched[] => from.map(({ partition }) => ({ kind: "failed", partition, reason }));
     const leader = this.leaderOf(from[0]!.partition);
@@ -171,7 +187,8 @@ export class TopicSource {
         await this.#pauseUntil(pacer.opensAtMs);
         signal.throwIfAborted();
         const connection = await this.#kafka.connection(leader, "fetch");
-        return sendFetch(connection, topic, { from, maxBytes: FETCH_BYTES_MAX, maxWaitMs: 0 });
+        const maxWaitMs = awaitsDownload ? DOWNLOAD_WAIT_MS : 0;
+        return sendFetch(connection, topic, { from, maxBytes: FETCH_BYTES_MAX, maxWaitMs });
       });
     } catch (error) {
       return failed(this.retriableReason(error));
