@@ -1,16 +1,26 @@
 import type { TopicId } from "#base/ids.ts";
+import type { SearchedReplica } from "./offset-lookup.ts";
 import type { Replica } from "./replica.ts";
 
 /** The part of a partition's log that handlers use. */
 export type ReplicaLog = Pick<
   Replica["log"],
-  "logStart" | "logEnd" | "sizeBytes" | "endOffsetFor" | "epochAt" | "offsetForTimestamp" | "offsetOfMaxTimestamp"
+  | "logStart"
+  | "localStart"
+  | "remote"
+  | "logEnd"
+  | "sizeBytes"
+  | "endOffsetFor"
+  | "epochAt"
+  | "offsetForTimestamp"
+  | "offsetOfMaxTimestamp"
 > & { readonly producers: Pick<Replica["log"]["producers"], "describe"> };
 
 /** The part of a replica that handlers use. */
 export type HostedReplica = Pick<
   Replica,
   | "role"
+  | "tiering"
   | "highWatermark"
   | "lastStableOffset"
   | "leaderEpoch"
@@ -27,7 +37,7 @@ export type HostedReplica = Pick<
   | "deleteRecords"
   | "listen"
   | "unlisten"
-> & { readonly log: ReplicaLog };
+> & { readonly log: ReplicaLog; readonly remoteTier: SearchedReplica["remoteTier"] };
 
 /** This broker's replicas. */
 export interface Replicas {

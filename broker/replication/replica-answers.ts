@@ -68,6 +68,8 @@ export type ReadResult =
       readonly chunks: readonly Uint8Array[];
       /** Of "stable" reads: the aborted transactions with a record or marker in `chunks`, by rising first offset. */
       readonly aborted: readonly AbortedTransaction[];
+      /** `chunks` is empty because the records are being downloaded. The replica's listeners are notified later. */
+      readonly isPending?: boolean;
       readonly highWatermark: Offset;
       readonly lastStableOffset: Offset;
       readonly logStart: Offset;

@@ -15,6 +15,7 @@ test("a read skips the CRC of a recent batch only on request, and damage is KAFK
     log,
     ...marks,
     isLeading: true,
+    remoteTier: null,
     leadership: { mayBeShort: false },
     reportUnreadable: (error: unknown) => void reported.push(error),
   };

@@ -2,14 +2,17 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
-import { beginsEmpty, hasTransactional, readRecords } from "../storage/read/record-read.ts";
+import { beginsEmpty, hasTransactional, readRecords, withoutEmptyHead } from "../storage/read/record-read.ts";
 import { offsetAfter } from "./batch-walk.ts";
+import type { RemoteRead } from "./remote-tier.ts";
 import type { AbortedTransaction, ReadOptions, ReadResult } from "./replica-answers.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
 
 /** The current state of the replica that is read. */
 interface ReadReplica {
-  readonly log: Pick<PartitionLog, "logStart" | "logEnd" | "readTail" | "read" | "aborted">;
+  readonly log: Pick<PartitionLog, "logStart" | "localStart" | "remote" | "logEnd" | "readTail" | "read" | "aborted">;
+  /** See RemoteTier. */
+  readonly remoteTier: { read(replica: ReadReplica, from: Offset, limits: Bounds): RemoteRead } | null;
   readonly highWatermark: Offset;
   readonly lastStableOffset: Offset;
   readonly isLeading: boolean;
@@ -62,6 +65,9 @@ export class ReplicaReads {
    * Beyond the log end it is OFFSET_OUT_OF_RANGE, or OFFSET_NOT_AVAILABLE if another replica may have more. It is
    * KAFKA_STORAGE_ERROR if the disk does not return the data that was written. Reads up to "stable" also list the
    * aborted transactions among the batches.
+   *
+   * Below the local log start the records come from the object store. No read waits for the store: the result is empty
+   * and pending until they have been downloaded, and KAFKA_STORAGE_ERROR if that failed.
    */
   read(from: Offset, options: ReadOptions): ReadResult | Promise<ReadResult> {
     const { log, highWatermark, isLeading } = this.#replica;
@@ -77,13 +83,36 @@ export class ReplicaReads {
     const endOffset = options.upTo === "logEnd" ? log.logEnd : committedEnd;
     if (from >= endOffset) return this.#records([]);
     const maxBytes = Math.min(options.maxBytes, options.diskBytesMax ?? options.maxBytes);
+    if (from < log.localStart) return this.#readRemote(from, { endOffset, maxBytes }, options);
     const chunks = log.readTail(from, { endOffset, maxBytes: isLeading ? options.maxBytes : maxBytes });
     const last = isStable ? chunks?.at(-1) : undefined;
     const aborted = last === undefined ? NONE : log.aborted.inMemory(from, () => offsetAfter(last));
     if (chunks === null || aborted === null || beginsEmpty(chunks)) {
-      return this.#readDisk(from, { endOffset, maxBytes, verify: options.skipsRecentCrc !== true }, { isStable });
+      return this.#readDisk(from, { endOffset, maxBytes, verify: options.skipsRecentCrc !== true }, options);
     }
     return this.#records(isLeading ? chunks : copied(chunks), aborted);
+  }
+
+  /** Records are returned in a promise, because they take memory of their own like those from disk. */
+  #readRemote(from: Offset, bounds: Bounds, options: ReadOptions): ReadResult | Promise<ReadResult> {
+    const replica = this.#replica;
+    let placeholders: readonly Uint8Array[] = [];
+    for (let at = from; ; ) {
+      const read = replica.remoteTier?.read(replica, at, bounds);
+      if (read?.kind !== "records") {
+        // The client may skip the placeholders that precede a download, so a long run of them need not fit in memory.
+        if (placeholders.length > 0) return this.#records(placeholders);
+        return read?.kind === "pending" ? this.#pending() : this.#refused(kafkaErrors.KAFKA_STORAGE_ERROR);
+      }
+      const chunks = withoutEmptyHead(read.chunks);
+      if (chunks.length > 0)
+        return Promise.resolve(this.#records(chunks, options.upTo === "stable" ? read.aborted : NONE));
+      if (read.chunks.length === 0) return this.#records(placeholders);
+      placeholders = read.chunks;
+      at = offsetAfter(placeholders.at(-1)!);
+      if (at >= bounds.endOffset) return this.#records(placeholders);
+      if (at >= replica.log.localStart) return this.read(at, options);
+    }
   }
 
   /** A follower's log for consumer reads. Records that are still in memory are copied; see `copied`. */
@@ -96,9 +125,11 @@ export class ReplicaReads {
     return { read };
   }
 
-  async #readDisk(from: Offset, bounds: Bounds, { isStable }: { isStable: boolean }): Promise<ReadResult> {
+  async #readDisk(from: Offset, bounds: Bounds, options: ReadOptions): Promise<ReadResult> {
     const term = this.#term;
-    const { aborted } = this.#replica.log;
+    const isStable = options.upTo === "stable";
+    const { log } = this.#replica;
+    const { aborted } = log;
     const { endOffset } = bounds;
     try {
       for (;;) {
@@ -110,16 +141,32 @@ export class ReplicaReads {
           last === undefined ? NONE : await aborted.between(from, lowerOffset(offsetAfter(last), endOffset));
         // The log was closed or truncated during the read: the client looks up the leader again.
         if (term !== this.#term) return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
+        // Local retention has removed the segment, perhaps with its aborted transactions.
+        if (this.#isRemoteOnly(from)) return await this.read(from, options);
         // Compaction removes aborted records and their index entries, so both must be read from the same version.
         if (!isStable || version === aborted.version) return this.#records(chunks, found);
       }
     } catch (error) {
       if (term !== this.#term) return this.#refused(kafkaErrors.NOT_LEADER_OR_FOLLOWER);
       if (!isTidemarkError(error)) throw error;
+      if (this.#isRemoteOnly(from)) return await this.read(from, options);
       // The log has already reported the damage. It is not logged again for each retry of a client.
       if (error.code !== "LOG_CORRUPT") this.#replica.reportUnreadable(error);
-      return this.#refused(kafkaErrors.KAFKA_STORAGE_ERROR);
+      const isInStore = log.remote !== null && from >= log.remote.startOffset && from < log.remote.endOffset;
+      if (!isInStore) return this.#refused(kafkaErrors.KAFKA_STORAGE_ERROR);
+      return await this.#readRemote(from, bounds, options);
     }
+  }
+
+  #isRemoteOnly(offset: Offset): boolean {
+    const { localStart, logStart } = this.#replica.log;
+    return offset < localStart && localStart > logStart;
+  }
+
+  #pending(): ReadResult {
+    const { highWatermark, lastStableOffset, log } = this.#replica;
+    const { logStart } = log;
+    return { kind: "records", chunks: [], aborted: NONE, highWatermark, lastStableOffset, logStart, isPending: true };
   }
 
   #records(chunks: readonly Uint8Array[], aborted: readonly AbortedTransaction[] = NONE): ReadResult {

@@ -32,6 +32,7 @@ interface Kept {
 
 class FakeLog {
   readonly producers = new ProducerStates();
+  readonly remote = null;
   readonly #replica: FakeReplica;
 
   constructor(replica: FakeReplica) {
@@ -39,6 +40,10 @@ class FakeLog {
   }
 
   get logStart(): Offset {
+    return this.#replica.logStart;
+  }
+
+  get localStart(): Offset {
     return this.#replica.logStart;
   }
 
@@ -78,6 +83,8 @@ class FakeLog {
 
 /** A partition in memory whose every answer the test decides: who leads, what is committed, what is held. */
 export class FakeReplica implements HostedReplica {
+  readonly tiering = null;
+  readonly remoteTier = null;
   role: ReplicaRole = "leader";
   leaderEpoch = 0 as LeaderEpoch;
   isReadyAsLeader = true;

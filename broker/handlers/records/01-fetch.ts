@@ -41,6 +41,9 @@ import type { HostedReplica } from "../../replication/hosted-replica.ts";
  * them do so, and other clients do not refetch in a tight loop. Transaction markers count as records: all clients skip
  * them, and treat a producer's later records as aborted if they miss the preceding marker.
  *
+ * Records below the local log start come from the object store. While they are downloaded, the partition counts as one
+ * without new records, so it delays no other partition. Downloaded records count as records from disk.
+ *
  * Record bytes go from the log's memory to the socket without a copy. v7 has fetch sessions (KIP-227), v13 topic ids,
  * v16 the addresses of new leaders (KIP-951). The requests of one session are handled sequentially, whichever
  * connections they use: a later request ends the wait of an earlier one.

@@ -1,19 +1,24 @@
+import { within } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError } from "#base/errors.ts";
 import {
+  higherOffset,
   type LeaderEpoch,
   NO_EPOCH,
   NO_OFFSET,
   type Offset,
   type PartitionIndex,
+  plusRecords,
   type TimestampMs,
 } from "#base/ids.ts";
+import { isObjectStoreError } from "#ports/object-store.ts";
 import { type ListOffsetsRequest, type ListOffsetsResponse, listOffsets } from "../../wire/apis/02-list-offsets.ts";
 import type { BrokerContext } from "../../context/context.ts";
 import { type Call, handler } from "../handler.ts";
 import { findLeader, type Purpose, topicByNameFor } from "../shared/leaders.ts";
 import { repeated } from "../shared/repeated.ts";
 import type { FoundOffset, HostedReplica } from "../../replication/hosted-replica.ts";
+import { hasRemoteOnlyRecords, offsetForTimestamp, offsetOfMaxTimestamp } from "../../replication/offset-lookup.ts";
 
 /*
  * ListOffsets: 1–11.
@@ -23,8 +28,9 @@ import type { FoundOffset, HostedReplica } from "../../replication/hosted-replic
  * election the high watermark may lie below the start of the leader's epoch: until then "latest" is
  * OFFSET_NOT_AVAILABLE (before v5 LEADER_NOT_AVAILABLE). Repeated partitions are refused.
  *
- * Left out: tiered storage. The earliest local offset is the earliest one. The last tiered offset and the earliest one
- * that awaits upload are −1.
+ * Lookups by timestamp span both tiers. Those that may need the object store run in parallel, and get REQUEST_TIMED_OUT
+ * after the request's timeout (KIP-1075). If the store fails, the error is KAFKA_STORAGE_ERROR, never "no such record".
+ * The last tiered offset (KIP-1005) and the earliest offset that awaits upload (KIP-1023) are −1 without tiering.
  */
 
 type Partition = ListOffsetsRequest["topics"][number]["partitions"][number] & { readonly readsCommitted: boolean };
@@ -46,6 +52,18 @@ const OFFSET_NOT_AVAILABLE_SINCE = 5;
 const EPOCHS_SINCE = 4;
 /** Isolation level of clients that want no record of an open or aborted transaction. */
 const READ_COMMITTED = 1;
+/** For requests before v10: the default of Kafka's `remote.list.offsets.request.timeout.ms`. */
+const REMOTE_TIMEOUT_MS = 30_000;
+/** The lookups of one request that wait for the object store at the same time. */
+const REMOTE_LOOKUPS_MAX = 16;
+
+/** A lookup that may wait for the object store, and the place of its answer. */
+interface RemoteLookup {
+  readonly topic: string;
+  readonly partition: Partition;
+  readonly answers: PartitionAnswer[];
+  readonly at: number;
+}
 
 async function list(
   request: ListOffsetsRequest,
@@ -54,20 +72,56 @@ async function list(
 ): Promise<void> {
   const twice = repeatedPartitions(request);
   const readsCommitted = request.isolationLevel === READ_COMMITTED;
+  const purpose = { broker, call, operation: "DESCRIBE" } as const;
   const topics: { name: string; partitions: PartitionAnswer[] }[] = [];
+  const remote: RemoteLookup[] = [];
   for (const { name, partitions } of request.topics) {
     const answers: PartitionAnswer[] = [];
-    for (const partition of partitions) {
-      const isRepeated = twice.get(name)!.has(partition.partitionIndex);
-      answers.push(
-        isRepeated
-          ? refusal(partition.partitionIndex, kafkaErrors.INVALID_REQUEST)
-          : await listOne({ broker, call, operation: "DESCRIBE" }, name, { ...partition, readsCommitted }),
-      );
+    for (const asked of partitions) {
+      const partition = { ...asked, readsCommitted };
+      const { partitionIndex } = partition;
+      if (twice.get(name)!.has(partitionIndex)) answers.push(refusal(partitionIndex, kafkaErrors.INVALID_REQUEST));
+      else if (!mayWaitForStore(broker, name, partition)) answers.push(await listOne(purpose, name, partition));
+      else {
+        remote.push({ topic: name, partition, answers, at: answers.length });
+        answers.push(refusal(partitionIndex, kafkaErrors.REQUEST_TIMED_OUT));
+      }
     }
     topics.push({ name, partitions: answers });
   }
-  call.answer({ throttleTimeMs: 0, topics });
+  const respond = (): void => call.answer({ throttleTimeMs: 0, topics });
+  if (remote.length === 0) return respond();
+  // Not awaited: the connection's next request must not wait for the store.
+  listRemote(purpose, remote, request.timeoutMs > 0 ? request.timeoutMs : REMOTE_TIMEOUT_MS)
+    .then(respond)
+    .catch((error: unknown) => call.fail(error));
+}
+
+function mayWaitForStore(
+  { replicas }: BrokerContext,
+  topic: string,
+  { partitionIndex, timestamp }: Partition,
+): boolean {
+  if (timestamp < 0 && timestamp !== special.greatestTimestamp.timestamp) return false;
+  const replica = replicas.getByName(topic, partitionIndex);
+  return replica?.role === "leader" && hasRemoteOnlyRecords(replica);
+}
+
+/** Replaces the answers of the lookups that end within `timeoutMs`. */
+async function listRemote(purpose: Purpose, lookups: readonly RemoteLookup[], timeoutMs: number): Promise<void> {
+  const queue = lookups.values();
+  let isOver = false;
+  const work = async (): Promise<void> => {
+    for (const { topic, partition, answers, at } of queue) {
+      const answer = await listOne(purpose, topic, partition);
+      if (isOver) return;
+      answers[at] = answer;
+    }
+  };
+  const workers = Array.from({ length: Math.min(lookups.length, REMOTE_LOOKUPS_MAX) }, work);
+  const gone = new Promise<void>((resolve) => (purpose.call.onGone = resolve));
+  await within(purpose.broker.clock, timeoutMs, Promise.race([Promise.all(workers), gone]));
+  isOver = true;
 }
 
 /** By topic. A key of name and number would copy a name of 32 kB for each partition. */
@@ -97,7 +151,9 @@ async function listOne(purpose: Purpose, name: string, partition: Partition): Pr
     // The log has reported its damage once, and clients retry many times.
     if (isTidemarkError(error) && error.code === "LOG_CORRUPT")
       return refusal(partitionIndex, kafkaErrors.KAFKA_STORAGE_ERROR);
-    broker.logger.error("offset lookup failed", { topic: name, partition: partitionIndex, error: String(error) });
+    // Warnings are rate limited, and the object store may be unavailable for many retries.
+    const level = isObjectStoreError(error) ? "warn" : "error";
+    broker.logger[level]("offset lookup failed", { topic: name, partition: partitionIndex, error: String(error) });
     return refusal(partitionIndex, kafkaErrors.KAFKA_STORAGE_ERROR);
   }
 }
@@ -113,18 +169,22 @@ async function find(replica: HostedReplica, partition: Partition, version: numbe
       return refusal(partitionIndex, isKnown ? kafkaErrors.OFFSET_NOT_AVAILABLE : kafkaErrors.LEADER_NOT_AVAILABLE);
     }
     case special.earliest.timestamp:
-    case special.earliestLocal.timestamp: {
-      // An empty log has no record whose epoch could be named. Its next record gets the current one.
-      const isEmpty = log.logStart >= log.logEnd;
-      return success(partitionIndex, at(log.logStart, isEmpty ? replica.leaderEpoch : log.epochAt(log.logStart)));
-    }
+      return success(partitionIndex, withEpoch(replica, log.logStart));
+    case special.earliestLocal.timestamp:
+      return success(partitionIndex, withEpoch(replica, log.localStart));
     case special.lastTiered.timestamp:
-    case special.earliestPendingUpload.timestamp:
-      return success(partitionIndex, null);
+      return success(partitionIndex, lastTiered(replica));
+    case special.earliestPendingUpload.timestamp: {
+      if (replica.tiering?.isEnabled !== true) return success(partitionIndex, null);
+      return success(
+        partitionIndex,
+        withEpoch(replica, higherOffset(log.logStart, log.remote?.endOffset ?? NO_OFFSET)),
+      );
+    }
     case special.greatestTimestamp.timestamp:
-      return success(partitionIndex, below(end, await log.offsetOfMaxTimestamp()));
+      return success(partitionIndex, below(end, await offsetOfMaxTimestamp(replica)));
     default:
-      return success(partitionIndex, below(end, await log.offsetForTimestamp(timestamp as TimestampMs)));
+      return success(partitionIndex, below(end, await offsetForTimestamp(replica, timestamp as TimestampMs)));
   }
 }
 
@@ -135,6 +195,16 @@ const at = (offset: Offset, leaderEpoch: LeaderEpoch): FoundOffset => ({
   timestampMs: NO_TIMESTAMP,
   leaderEpoch,
 });
+
+/** At the log end there is no record whose epoch could be named. The next record gets the current one. */
+const withEpoch = ({ log, leaderEpoch }: HostedReplica, offset: Offset): FoundOffset =>
+  at(offset, offset >= log.logEnd ? leaderEpoch : log.epochAt(offset));
+
+function lastTiered({ log, tiering }: HostedReplica): FoundOffset | null {
+  const { remote } = log;
+  if (tiering?.isEnabled !== true || remote === null || remote.startOffset >= remote.endOffset) return null;
+  return at(plusRecords(remote.endOffset, -1), remote.epochs.at(-1)?.epoch ?? NO_EPOCH);
+}
 
 /** Clients do not learn of records that they cannot read. */
 const below = (end: () => Offset, found: FoundOffset | null): FoundOffset | null =>

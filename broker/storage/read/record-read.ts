@@ -69,7 +69,8 @@ export async function readRecords(
   }
 }
 
-function withoutEmptyHead(views: readonly Uint8Array[]): Uint8Array[] {
+/** The batches from the first one that has a record. */
+export function withoutEmptyHead(views: readonly Uint8Array[]): Uint8Array[] {
   for (const [index, view] of views.entries()) {
     for (const at of batchPositions(view)) {
       if (recordsCountOf(view, at) > 0) return [view.subarray(at), ...views.slice(index + 1)];

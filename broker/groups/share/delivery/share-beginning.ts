@@ -1,4 +1,5 @@
 import { lowerOffset, type Offset, type TimestampMs } from "#base/ids.ts";
+import { offsetForTimestamp, type SearchedReplica } from "../../../replication/offset-lookup.ts";
 import type { Replica } from "../../../replication/replica.ts";
 import { recordStates } from "./record-runs-state.ts";
 import { SharePartitionState } from "./share-partition-state.ts";
@@ -17,9 +18,7 @@ export interface Beginning {
   readonly toStore: { readonly startOffset: Offset; readonly batches: readonly StateBatch[] } | null;
 }
 
-type ReadyReplica = Pick<Replica, "highWatermark"> & {
-  readonly log: Pick<Replica["log"], "logStart" | "offsetForTimestamp">;
-};
+type ReadyReplica = Pick<Replica, "highWatermark"> & SearchedReplica;
 
 /**
  * Where a leader that knows all committed records goes on for a group. The start of a group that has not read the
@@ -56,6 +55,6 @@ async function firstStart(
   if (reset === "earliest") return replica.log.logStart;
   if (reset === "latest") return replica.highWatermark;
   const fromMs = Math.max(0, nowMs - reset.byDurationMs) as TimestampMs;
-  const found = await replica.log.offsetForTimestamp(fromMs);
+  const found = await offsetForTimestamp(replica, fromMs);
   return found === null ? replica.highWatermark : lowerOffset(found.offset, replica.highWatermark);
 }

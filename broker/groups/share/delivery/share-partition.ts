@@ -2,8 +2,10 @@ import type { Clock } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { LeaderEpoch, Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { isObjectStoreError } from "#ports/object-store.ts";
 import { stringBytes } from "../../../client-state/state-kinds.ts";
 import type { Deadline, Deadlines } from "../../../replication/deadlines.ts";
+import type { SearchedReplica } from "../../../replication/offset-lookup.ts";
 import type { Replica } from "../../../replication/replica.ts";
 import type { ReplicaListener } from "../../../replication/replica-data-path.ts";
 import type { ReadResult } from "../../../replication/replica-answers.ts";
@@ -24,7 +26,8 @@ import { isVoid, StateWriter } from "./state-writer.ts";
 export type SharedReplica = Pick<
   Replica,
   "role" | "leaderEpoch" | "isReadyAsLeader" | "highWatermark" | "lastStableOffset" | "read" | "listen" | "unlisten"
-> & { readonly log: Pick<Replica["log"], "logStart" | "offsetForTimestamp"> };
+> &
+  SearchedReplica;
 
 export interface SharePorts {
   readonly clock: Clock;
@@ -108,6 +111,9 @@ export class SharePartition implements ReplicaListener {
   #isOver = false;
   /** A fetch waits for the disk. Others would read the same. */
   #isReadingDisk = false;
+  /** The records at this offset are being downloaded from the object store. Members wait until the replica changes. */
+  #pendingOffset: Offset | null = null;
+  #replicaChanges = 0;
   #lockDeadline: Deadline | null = null;
   #startDeadline: Deadline | null = null;
   #retry: Deadline | null = null;
@@ -138,6 +144,8 @@ export class SharePartition implements ReplicaListener {
 
   onReplicaChange(): void {
     const { role, leaderEpoch, log } = this.#replica;
+    this.#pendingOffset = null;
+    this.#replicaChanges++;
     if (role !== "leader" || leaderEpoch !== this.leaderEpoch) return this.end();
     if (this.#state === null) return this.#load();
     if (log.logStart > this.#state.start) this.#state.moveStart(log.logStart);
@@ -157,7 +165,9 @@ export class SharePartition implements ReplicaListener {
     try {
       errorCode = await this.#open();
     } catch (error) {
-      this.#ports.logger.error("cannot initialize a share partition", { ...this.key, error: String(error) });
+      // Warnings are rate limited, and the object store may be unavailable for many retries.
+      const level = isObjectStoreError(error) ? "warn" : "error";
+      this.#ports.logger[level]("cannot initialize a share partition", { ...this.key, error: String(error) });
     }
     this.#isLoading = false;
     if (errorCode === 0 || this.#isOver) return;
@@ -248,7 +258,7 @@ export class SharePartition implements ReplicaListener {
     const locksMax = this.#settings.sharePartitionMaxRecordLocks;
     const next = state.nextOffset;
     const { highWatermark, lastStableOffset } = this.#replica;
-    if (state.acquiredCount >= locksMax || next >= highWatermark) return null;
+    if (state.acquiredCount >= locksMax || next >= highWatermark || next === this.#pendingOffset) return null;
     if (this.#readsCommitted && next >= lastStableOffset) return null;
     if (next !== state.end) return next;
     if (next - state.start >= locksMax * WINDOW_PER_LOCK) return null;
@@ -271,19 +281,22 @@ export class SharePartition implements ReplicaListener {
     if (from === null) return null;
     const upTo = this.#readsCommitted ? "stable" : "highWatermark";
     const result = this.#replica.read(from, { maxBytes, diskBytesMax: DISK_BYTES_MAX, upTo });
-    if (!isPromise(result)) return { from, result };
+    const changes = this.#replicaChanges;
+    const noted = (read: ReadResult): ShareRead => {
+      if (isPending(read) && changes === this.#replicaChanges) this.#pendingOffset = from;
+      return { from, result: read };
+    };
+    if (!isPromise(result)) return noted(result);
     this.#isReadingDisk = true;
-    return result
-      .then((read) => ({ from, result: read }))
-      .finally(() => {
-        this.#isReadingDisk = false;
-      });
+    return result.then(noted).finally(() => {
+      this.#isReadingDisk = false;
+    });
   }
 
   /** Gives the member what is still available of `read`. When that is nothing, there may be something to read again. */
   deliver({ from, result }: ShareRead, request: DeliveryRequest): ShareDelivery {
     const state = this.#state;
-    if (state === null || this.#isOver) return NOTHING;
+    if (state === null || this.#isOver || isPending(result)) return NOTHING;
     if (result.kind === "refused") {
       state.moveStart(result.logStart);
       const isGone = result.errorCode === kafkaErrors.OFFSET_OUT_OF_RANGE && from < result.logStart;
@@ -410,5 +423,7 @@ export class SharePartition implements ReplicaListener {
     this.#offer();
   }
 }
+
+const isPending = (result: ReadResult): boolean => result.kind === "records" && result.isPending === true;
 
 const isPromise = (result: ReadResult | Promise<ReadResult>): result is Promise<ReadResult> => "then" in result;
