@@ -19,6 +19,7 @@ import type { Leadership } from "./leader/leadership.ts";
 import type { ProducerGate } from "./producers/producer-limit.ts";
 import type { DeletionDone } from "./leader/record-deletion.ts";
 import type { AppendOptions, AppendResult, ReadOptions, ReadResult } from "./replica-answers.ts";
+import type { RemoteTier } from "./remote-tier.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { ReplicaReads } from "./replica-reads.ts";
 import type { Role } from "./replica-role.ts";
@@ -88,6 +89,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     this.start = new ReplicaStart(this, { isConfirmed: options.isStartConfirmed ?? true });
   }
 
+  abstract get remoteTier(): RemoteTier | null;
   abstract scheduleTick(): void;
   abstract onLogFailure(error: unknown): void;
   /** Tells the controller if the row's `synced` flag is out of date. */
