@@ -73,6 +73,7 @@ export class Broker {
         keptMetadata: () => this.#metadata.newest,
         diskShortage: () => this.#running?.context.space.shortage ?? null,
         lacksOauthKeys: () => this.#lacksOauthKeys,
+        objectStore: () => this.#running?.tiering?.report ?? null,
         onChange: (change, update) => this.#onChange(change, update),
         onRegistered: (registered) => this.#registered(registered.clusterId),
         onDirective: (directive) => this.#onDirective(directive),
@@ -245,6 +246,7 @@ export class Broker {
 
   #onChange(change: ImageChange, update: ImageUpdate): void {
     this.#running?.replicas.applyRows(change.rows);
+    this.#running?.tiering?.onRows(change.rows);
     this.#updateCoordinators(change);
     if (change.rows.brokers.length > 0) {
       this.#running?.peers.refresh();

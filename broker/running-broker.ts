@@ -269,6 +269,7 @@ export class RunningBroker {
         cluster: image,
         controller: session,
         logs,
+        remoteTier: this.tiering,
         onDamage: (replica) => this.repair.onDamage(replica),
         clusterId: () => session.clusterId,
         brokerEpoch: () => session.brokerEpoch,
@@ -303,7 +304,8 @@ export class RunningBroker {
       session,
       config: () => this.#config.ofBroker(),
       replicas: () => this.replicas.replicas(),
-      isShortOfSpace: () => this.context.space.shortage !== null,
+      isShortOfSpace: () => this.replicas.isShortOfSpace,
+      slices: () => this.context.slices,
       onBug,
     });
   }

@@ -3,10 +3,11 @@ import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Metrics } from "#base/metrics.ts";
 import type { Random } from "#base/random.ts";
+import type { TimeSlices } from "#base/time-slices.ts";
 import type { BrokerConfig } from "#contract/config-values.ts";
 import type { BrokerRow, DeletionRow, TopicRow, PartitionRow } from "#contract/rows.ts";
+import type { TieringReport } from "#contract/tiering.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
-import type { ControllerLink } from "../replication/cluster-view.ts";
 import type { Replica } from "../replication/replica.ts";
 
 /** What tiering reads of the metadata. `MetadataImage` implements it. */
@@ -21,11 +22,12 @@ export interface TieringView {
 }
 
 /** The broker's session with the controller. `ControlSession` implements it. */
-export interface TieringSession extends ControllerLink {
+export interface TieringSession {
   /** "" until the broker has registered once. */
   readonly clusterId: string;
   readonly isRegistered: boolean;
   hurryHeartbeat(): void;
+  sendTiering(report: TieringReport): void;
 }
 
 /** What tiering needs of its broker. */
@@ -38,9 +40,10 @@ export interface TieringHost {
   readonly store: ObjectStore;
   readonly cluster: TieringView;
   readonly session: TieringSession;
+  slices(): TimeSlices;
   config(): BrokerConfig;
   replicas(): Iterable<Replica>;
-  /** The broker's disk is nearly full. */
+  /** The broker's disk is filling up. It is true before producers are throttled. */
   isShortOfSpace(): boolean;
   /** Called with errors that are neither the store's nor a disk's. A violated invariant stops the broker. */
   onBug(error: unknown): void;

@@ -1,24 +1,56 @@
+import { assert } from "#base/assert.ts";
+import type { Timer } from "#base/clock.ts";
+import type { Offset, TimestampMs } from "#base/ids.ts";
+import type { MetadataRows } from "#contract/rows.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
+import { probeStore } from "#ports/object-store-probe.ts";
+import type { RemoteRead, RemoteTier } from "../replication/remote-tier.ts";
+import type { Replica } from "../replication/replica.ts";
+import type { FoundOffset } from "../storage/read/log-times.ts";
+import type { RestartPoint } from "../storage/remote/remote-state.ts";
 import { MeasuredStore } from "./measured-store.ts";
 import { StoreHealth } from "./store-health.ts";
 import type { TieringHost } from "./tiering-host.ts";
 import { DEFAULT_TIERING_LIMITS, type TieringLimits } from "./tiering-limits.ts";
+import { addTieringMetrics } from "./tiering-metrics.ts";
+import { TieringParts } from "./tiering-parts.ts";
+
+/** Full remote segments, retries and a shortage of space do not wait for `remote.log.manager.task.interval.ms`. */
+const TICK_MS = 1000;
+/** A partition that awaits the store is offline, so new rows bring the next tick forward. */
+const AFTER_ROWS_MS = 10;
 
 /** Tiered storage on one broker (docs/adr/0048). A broker without an object store does not load this module. */
-export class TieringService {
+export class TieringService implements RemoteTier {
+  readonly #host: TieringHost;
+  readonly #limits: TieringLimits;
   readonly #store: ObjectStore;
   readonly #health: StoreHealth;
+  /** Null until the broker has registered: keys need the cluster id, and stored metadata may be a copy's. */
+  #parts: TieringParts | null = null;
+  #tick: { readonly timer: Timer; readonly atMs: number } | null = null;
+  #roundAtMs = 0;
+  #isStopped = false;
 
   constructor(host: TieringHost, overrides: Partial<TieringLimits> = {}) {
-    const limits = { ...DEFAULT_TIERING_LIMITS, ...overrides };
+    this.#host = host;
+    this.#limits = { ...DEFAULT_TIERING_LIMITS, ...overrides };
     this.#store = new MeasuredStore(host.store, { metrics: host.metrics, onError: () => this.#health.suspect() });
     this.#health = new StoreHealth(host, {
       location: host.store.location,
-      limits,
-      probe: async () => void (await this.#store.list(`${host.session.clusterId}/probe/`)),
-      onChange: () => host.session.hurryHeartbeat(),
+      limits: this.#limits,
+      probe: () => probeStore(this.#store, { clusterId: host.session.clusterId, name: host.random.id() }),
+      onChange: () => {
+        host.session.hurryHeartbeat();
+        this.#tickWithin(0);
+      },
       onBug: host.onBug,
+    });
+    addTieringMetrics(host.metrics, {
+      isAvailable: () => this.#health.isUsable,
+      partitions: () => this.#parts?.measurePartitions() ?? [],
+      figures: () => this.#parts?.figures ?? { badObjects: 0, repairedObjects: 0, cachedBytes: 0 },
     });
   }
 
@@ -27,13 +59,71 @@ export class TieringService {
     return this.#health.report;
   }
 
-  /** The broker has registered. Nothing is written before that: stored metadata may be a copy's. */
+  /** The broker has registered. */
   onSession(): void {
+    this.#started().purger.refresh();
     this.#health.start();
+    this.#tickWithin(0);
   }
 
+  onRows({ topics, partitions, deletions, brokers, brokerConfigs }: MetadataRows): void {
+    const { cluster } = this.#host;
+    if (topics.length + deletions.length + brokers.length > 0) this.#parts?.purger.refresh();
+    const isTiered = ({ topicId }: (typeof partitions)[number]): boolean =>
+      cluster.topic(topicId)?.tiering !== undefined;
+    const hasNews = topics.length + deletions.length + brokerConfigs.length > 0 || partitions.some(isTiered);
+    if (hasNews) this.#tickWithin(AFTER_ROWS_MS);
+  }
+
+  read(replica: Replica, from: Offset, limits: { readonly endOffset: Offset; readonly maxBytes: number }): RemoteRead {
+    return this.#started().reader.read(replica, from, limits);
+  }
+
+  offsetForTimestamp(replica: Replica, timestampMs: TimestampMs): Promise<FoundOffset | null> {
+    return this.#started().reader.offsetForTimestamp(replica, timestampMs);
+  }
+
+  offsetOfMaxTimestamp(replica: Replica): Promise<FoundOffset | null> {
+    return this.#started().reader.offsetOfMaxTimestamp(replica);
+  }
+
+  restartPoint(replica: Replica): Promise<RestartPoint> {
+    return this.#started().reader.restartPoint(replica);
+  }
+
+  /** Does not wait: a request in progress may still take effect, as after a crash. */
   stop(): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    this.#tick?.timer.cancel();
     this.#health.stop();
+    this.#parts?.stop();
     this.#store.close();
+  }
+
+  #started(): TieringParts {
+    const host = this.#host;
+    assert(host.session.clusterId !== "", "tiering starts after the first registration");
+    const isStoreUsable = (): boolean => this.#health.isUsable;
+    this.#parts ??= new TieringParts({ ...host, store: this.#store }, { limits: this.#limits, isStoreUsable });
+    return this.#parts;
+  }
+
+  #tickWithin(delayMs: number): void {
+    const { clock } = this.#host;
+    const atMs = clock.monotonic() + delayMs;
+    if (this.#isStopped || this.#parts === null || (this.#tick !== null && this.#tick.atMs <= atMs)) return;
+    this.#tick?.timer.cancel();
+    this.#tick = { atMs, timer: clock.after(delayMs, () => this.#onTick()) };
+  }
+
+  #onTick(): void {
+    const nowMs = this.#host.clock.monotonic();
+    const { remoteTaskIntervalMs } = this.#host.config();
+    const isRound = nowMs - this.#roundAtMs >= remoteTaskIntervalMs;
+    if (isRound) this.#roundAtMs = nowMs;
+    this.#tick = null;
+    this.#tickWithin(Math.min(TICK_MS, this.#roundAtMs + remoteTaskIntervalMs - nowMs));
+    this.#parts?.tick({ isRound });
   }
 }

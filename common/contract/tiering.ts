@@ -35,7 +35,8 @@ export interface StoreChecked {
 
 /**
  * From a leader: `generation` has a claim of another writer with `claimedEpoch`, which is not below `leaderEpoch`. If
- * the partition is still in `leaderEpoch`, a copy of the cluster wrote it, and the topic gets a new generation.
+ * the partition is still in `leaderEpoch`, a copy of the cluster wrote it, and the topic gets a new generation. A
+ * manifest whose records no leader of this cluster can have had counts as a claim of `leaderEpoch`.
  */
 export interface StoreConflict {
   readonly type: "storeConflict";

@@ -10,9 +10,9 @@ export interface ManifestId {
   /** See `TopicTiering.generation`. */
   readonly generation: string;
   readonly leaderEpoch: LeaderEpoch;
-  /** From 1 in each leader epoch; 0 is the claim. */
+  /** Grows within a leader epoch, with gaps; 0 is the claim. */
   readonly sequence: number;
-  /** Random for each claim, `[0-9a-f]+`, so that no object name is used twice. */
+  /** Random for each broker process, `[0-9a-f]+`, so that no object name is used twice. */
   readonly writer: string;
 }
 

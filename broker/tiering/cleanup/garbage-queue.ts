@@ -1,0 +1,64 @@
+import type { Clock } from "#base/clock.ts";
+import type { TopicId } from "#base/ids.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
+
+const DELETE_KEYS_MAX = 1000;
+/** A deletion waits for this further fraction of the delay, so that one request deletes many objects. */
+const GATHER_FRACTION = 0.1;
+
+export interface Owner {
+  readonly topicId: TopicId;
+  readonly generation: string;
+}
+
+export interface GarbageQueueOptions {
+  readonly clock: Clock;
+  readonly store: ObjectStore;
+  /** `remote.log.delete.delay.ms`. */
+  delayMs(): number;
+  /** False once the topic has left the generation. Its objects are then inherited or purged. */
+  isOwned(owner: Owner): boolean;
+}
+
+/**
+ * The objects that confirmed manifests have left behind. No later leader needs them, so they are deleted even if this
+ * broker no longer leads. After a crash, the next leader's sweep finds them again.
+ */
+export class GarbageQueue {
+  readonly #options: GarbageQueueOptions;
+  /** By key, oldest first. */
+  readonly #queued = new Map<string, { readonly owner: Owner; readonly sinceMs: number }>();
+
+  constructor(options: GarbageQueueOptions) {
+    this.#options = options;
+  }
+
+  add(owner: Owner, keys: readonly string[]): void {
+    const entry = { owner, sinceMs: this.#options.clock.monotonic() };
+    for (const key of keys) if (!this.#queued.has(key)) this.#queued.set(key, entry);
+  }
+
+  has(key: string): boolean {
+    return this.#queued.has(key);
+  }
+
+  get isDue(): boolean {
+    const { value: oldest } = this.#queued.values().next();
+    const waitMs = this.#options.delayMs() * (1 + GATHER_FRACTION);
+    return oldest !== undefined && this.#options.clock.monotonic() - oldest.sinceMs >= waitMs;
+  }
+
+  /** Deletes one batch of the objects whose delay has passed. Rejects with ObjectStoreError. */
+  async deleteDue(): Promise<void> {
+    const { clock, store, delayMs, isOwned } = this.#options;
+    const dueSinceMs = clock.monotonic() - delayMs();
+    const keys: string[] = [];
+    for (const [key, { owner, sinceMs }] of this.#queued) {
+      if (sinceMs > dueSinceMs || keys.length === DELETE_KEYS_MAX) break;
+      if (isOwned(owner)) keys.push(key);
+      else this.#queued.delete(key);
+    }
+    if (keys.length > 0) await store.delete(keys);
+    for (const key of keys) this.#queued.delete(key);
+  }
+}

@@ -1,0 +1,99 @@
+import type { TopicId } from "#base/ids.ts";
+import type { TieringView } from "../tiering-host.ts";
+import type { UploadContext } from "../upload/upload-context.ts";
+
+interface Purge {
+  readonly topicId: TopicId;
+  readonly generation: string;
+  /** No broker may still believe that it leads a partition of the generation. */
+  areWritersStopped: boolean;
+  isDeleted: boolean;
+  /** When a pass that began after the writers had stopped last deleted objects, or first found none. */
+  quietSinceMs: number | null;
+  isDone: boolean;
+}
+
+type PurgeContext = Pick<UploadContext, "me" | "clock" | "logger" | "store" | "keys" | "config" | "report">;
+
+/**
+ * Deletes the generations that rows list in `purges`, on the live broker with the lowest id. A put may arrive late, so
+ * a generation counts as purged only if it is still empty a deletion delay after its writers have stopped.
+ */
+export class Purger {
+  readonly #context: PurgeContext;
+  readonly #cluster: TieringView;
+  #purges = new Map<string, Purge>();
+
+  constructor(context: PurgeContext, cluster: TieringView) {
+    this.#context = context;
+    this.#cluster = cluster;
+  }
+
+  /** The rows of brokers, topics or deletions have changed. */
+  refresh(): void {
+    const cluster = this.#cluster;
+    const known = this.#purges;
+    this.#purges = new Map();
+    if (cluster.brokers().find(({ isFenced }) => !isFenced)?.id !== this.#context.me) return;
+    const add = (topicId: TopicId, generation: string, areWritersStopped: boolean): void => {
+      const key = `${topicId}/${generation}`;
+      const purge = known.get(key) ?? { topicId, generation, isDeleted: false, quietSinceMs: null, isDone: false };
+      // The last pass is valid once writers have stopped: a broker that returns learns of the purge first.
+      const hadStopped = known.get(key)?.areWritersStopped === true;
+      this.#purges.set(key, Object.assign(purge, { areWritersStopped: areWritersStopped || hadStopped }));
+    };
+    for (const { topicId, purges = [], waitingFor } of cluster.deletions()) {
+      for (const generation of purges) add(topicId, generation, waitingFor.length === 0);
+    }
+    for (const { topicId, tiering } of cluster.topics()) {
+      if (tiering === undefined || tiering.purges.length === 0) continue;
+      if (tiering.location !== this.#context.store.location) continue;
+      const replicas = cluster.partitions(topicId).flatMap((row) => row.replicas);
+      const areLive = replicas.every((id) => cluster.broker(id)?.isFenced !== true);
+      const unused = tiering.purges.filter((one) => one !== tiering.generation && !tiering.inherits.includes(one));
+      for (const generation of unused) add(topicId, generation, areLive);
+    }
+  }
+
+  get isDue(): boolean {
+    return this.#purges.values().some((purge) => this.#isDue(purge));
+  }
+
+  /** Repeats the reports that the rows do not show yet. */
+  report(): void {
+    for (const { topicId, generation, isDone } of this.#purges.values()) {
+      if (isDone) this.#context.report({ type: "storePurged", topicId, generation });
+    }
+  }
+
+  /** One pass over a generation that is due. Rejects with ObjectStoreError. */
+  async purgeNext(): Promise<void> {
+    const { store, keys, clock } = this.#context;
+    const purge = this.#purges.values().find((one) => this.#isDue(one));
+    if (purge === undefined) return;
+    const { topicId, generation, areWritersStopped } = purge;
+    const prefix = keys.generationPrefix(topicId, generation);
+    let wasEmpty = true;
+    for (let after: string | undefined; ; ) {
+      const { objects, isTruncated } = await store.list(prefix, { after });
+      after = objects.at(-1)?.key;
+      if (after === undefined) break;
+      wasEmpty = false;
+      await store.delete(objects.map(({ key }) => key));
+      if (!isTruncated) break;
+    }
+    purge.isDeleted = true;
+    if (!areWritersStopped) return;
+    purge.isDone = wasEmpty && purge.quietSinceMs !== null;
+    purge.quietSinceMs = clock.monotonic();
+    if (!purge.isDone) return;
+    this.#context.logger.info("deleted a topic's objects from the object store", { topicId, generation });
+    this.#context.report({ type: "storePurged", topicId, generation });
+  }
+
+  #isDue({ isDone, isDeleted, areWritersStopped, quietSinceMs }: Purge): boolean {
+    if (isDone || (isDeleted && !areWritersStopped)) return false;
+    const { clock, config } = this.#context;
+    return quietSinceMs === null || clock.monotonic() - quietSinceMs >= config().remoteDeleteDelayMs;
+  }
+}

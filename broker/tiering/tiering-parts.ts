@@ -1,0 +1,119 @@
+import { LimitedLogger } from "#base/limited-logger.ts";
+import { isObjectStoreError } from "#ports/object-store.ts";
+import { BackgroundTask } from "./background-task.ts";
+import { GarbageQueue } from "./cleanup/garbage-queue.ts";
+import { Purger } from "./cleanup/purger.ts";
+import { ObjectKeys } from "./format/object-keys.ts";
+import { ManifestCache } from "./read/manifest-cache.ts";
+import { RemoteReader } from "./read/remote-reader.ts";
+import type { TieringHost } from "./tiering-host.ts";
+import type { TieringLimits } from "./tiering-limits.ts";
+import type { MeasuredPartition, TieringFigures } from "./tiering-metrics.ts";
+import type { UploadContext } from "./upload/upload-context.ts";
+import { UploadThrottle } from "./upload/upload-throttle.ts";
+import { Uploads } from "./upload/uploads.ts";
+
+/** 64 random bits keep names short. */
+const WRITER_DIGITS = 16;
+
+/** The components of tiering that exist from the broker's first registration on. */
+export class TieringParts {
+  readonly reader: RemoteReader;
+  readonly uploads: Uploads;
+  readonly purger: Purger;
+  readonly #host: TieringHost;
+  readonly #context: UploadContext;
+  readonly #tasks: readonly BackgroundTask[];
+
+  constructor(host: TieringHost, options: { limits: TieringLimits; isStoreUsable: () => boolean }) {
+    const { limits, isStoreUsable } = options;
+    const context = contextOf(host, limits);
+    const { clock, logger, store, keys, manifests, garbage } = context;
+    this.#host = host;
+    this.#context = context;
+    this.uploads = new Uploads(context, { ...host, isStoreUsable });
+    this.purger = new Purger(context, host.cluster);
+    this.reader = new RemoteReader({
+      ...{ store, keys, manifests, clock, logger },
+      slices: { run: (...parameters) => host.slices().run(...parameters) },
+      bytesPerSecond: () => host.config().remoteFetchBytesPerSecondMax,
+      onBadSegment: (replica, segment) => this.uploads.get(replica)?.uploader.repair.add(segment, { isReported: true }),
+      onBadManifest: (replica) => this.uploads.get(replica)?.uploader.onBadManifest(),
+    });
+    // Without a controller the broker would not hear of a new generation, which inherits the objects.
+    const mayDelete = (): boolean => isStoreUsable() && host.session.isRegistered;
+    const task = (isDue: () => boolean, run: () => Promise<void>): BackgroundTask =>
+      new BackgroundTask(clock, {
+        limits,
+        isDue: () => mayDelete() && isDue(),
+        run: () => run().then(() => true),
+        onError: (error) => {
+          if (!isObjectStoreError(error)) host.onBug(error);
+          if (isStoreUsable()) logger.warn("cannot delete objects; retrying", { why: String(error) });
+        },
+      });
+    this.#tasks = [
+      task(
+        () => garbage.isDue,
+        () => garbage.deleteDue(),
+      ),
+      task(
+        () => this.purger.isDue,
+        () => this.purger.purgeNext(),
+      ),
+    ];
+  }
+
+  get figures(): TieringFigures {
+    const { badObjects, repairedObjects } = this.#context.figures;
+    return { badObjects: badObjects + this.reader.badObjects, repairedObjects, cachedBytes: this.reader.cachedBytes };
+  }
+
+  *measurePartitions(): Generator<MeasuredPartition> {
+    for (const replica of this.#host.replicas()) {
+      if (replica.tiering?.isEnabled !== true) continue;
+      const { topic, log, awaitsStore } = replica;
+      const uploader = this.uploads.get(replica)?.uploader;
+      const leader = uploader && {
+        remoteBytes: log.remote?.sizeBytes ?? 0,
+        lagBytes: uploader.schedule.backlog.sizeBytes,
+        lagMs: uploader.schedule.lagMs,
+        badSegments: uploader.repair.count,
+      };
+      yield { topic, localBytes: log.sizeBytes, awaitsStore, leader };
+    }
+  }
+
+  tick(occasion: { isRound: boolean }): void {
+    this.uploads.tick(occasion);
+    this.purger.report();
+    for (const task of this.#tasks) task.poke();
+  }
+
+  stop(): void {
+    this.uploads.stop();
+    this.reader.close();
+  }
+}
+
+function contextOf(host: TieringHost, limits: TieringLimits): UploadContext {
+  const { me, clock, store, session, cluster, config, onBug } = host;
+  const keys = new ObjectKeys(session.clusterId);
+  let sequence = 0;
+  return {
+    ...{ me, clock, store, keys, limits, config, onBug },
+    logger: new LimitedLogger(host),
+    manifests: new ManifestCache({ store, keys }),
+    garbage: new GarbageQueue({
+      clock,
+      store,
+      delayMs: () => config().remoteDeleteDelayMs,
+      isOwned: ({ topicId, generation }) => cluster.topic(topicId)?.tiering?.generation === generation,
+    }),
+    throttle: new UploadThrottle(clock, () => config().remoteCopyBytesPerSecondMax),
+    writer: host.random.id().slice(-WRITER_DIGITS),
+    figures: { badObjects: 0, repairedObjects: 0 },
+    nextSequence: () => ++sequence,
+    report: (report) => session.sendTiering(report),
+  };
+}

@@ -1,0 +1,71 @@
+import type { LeaderEpoch } from "#base/ids.ts";
+import type { TopicTiering } from "#contract/tiering.ts";
+import type { Replica } from "../../replication/replica.ts";
+import type { ManifestId } from "../../storage/remote/remote-state.ts";
+import { objectNameOf } from "../format/object-keys.ts";
+import type { UploadContext } from "./upload-context.ts";
+
+/** Ends the work of a leader that has been replaced. It is no failure. */
+export class TermEndedError extends Error {
+  override readonly name = "TermEndedError";
+}
+
+/** This broker's leadership of one tiered partition, within one leader epoch and one generation. */
+export class LeaderTerm {
+  readonly context: UploadContext;
+  readonly replica: Replica;
+  readonly tiering: TopicTiering;
+  readonly leaderEpoch: LeaderEpoch;
+  /** The leader was elected in a way that may have lost records, so its log need not continue the manifest. */
+  readonly isLossy: boolean;
+  #isEnded = false;
+
+  constructor(context: UploadContext, replica: Replica, tiering: TopicTiering) {
+    this.context = context;
+    this.replica = replica;
+    this.tiering = tiering;
+    this.leaderEpoch = replica.leaderEpoch;
+    this.isLossy = replica.row.awaitsStore === true || replica.row.lossyEpoch !== undefined;
+  }
+
+  get isCurrent(): boolean {
+    const { replica } = this;
+    const isLeader = !replica.isClosed && replica.leaderEpoch === this.leaderEpoch;
+    const isTiered = replica.tiering?.isEnabled === true && replica.tiering.generation === this.tiering.generation;
+    return !this.#isEnded && isLeader && replica.row.leader === this.context.me && isTiered;
+  }
+
+  /** False while the replica changes its role, after it has resigned, and while it may still have to resign. */
+  get isActive(): boolean {
+    const { replica } = this;
+    const isOutdated = (replica.log.remote?.tieringEpoch ?? this.tiering.epoch) !== this.tiering.epoch;
+    return this.isCurrent && !isOutdated && (replica.awaitsStore || replica.leadership?.mayResign === false);
+  }
+
+  /** The fields of log lines. */
+  get names(): { topic: string; partition: number } {
+    return { topic: this.replica.topic, partition: this.replica.partition };
+  }
+
+  /** Throws TermEndedError unless the term is active. Called before each write, and after reads of the log. */
+  check(): void {
+    if (!this.isActive) throw new TermEndedError("this broker no longer leads the partition");
+  }
+
+  end(): void {
+    this.#isEnded = true;
+  }
+
+  idOf(sequence: number): ManifestId {
+    return {
+      generation: this.tiering.generation,
+      leaderEpoch: this.leaderEpoch,
+      sequence,
+      writer: this.context.writer,
+    };
+  }
+
+  newSegmentName(): { generation: string; name: string } {
+    return { generation: this.tiering.generation, name: objectNameOf(this.idOf(this.context.nextSequence())) };
+  }
+}

@@ -1,0 +1,110 @@
+import { crc32c } from "#base/crc32c.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import { partitionKey } from "#base/ids.ts";
+import type { Semaphore } from "#base/semaphore.ts";
+import { isObjectStoreError } from "#ports/object-store.ts";
+import { BackgroundTask } from "../background-task.ts";
+import { type FencedError, isFencedError, retireGeneration } from "./fencing.ts";
+import type { LeaderTerm } from "./leader-term.ts";
+import { PartitionUploader } from "./partition-uploader.ts";
+import type { Occasion } from "./upload-schedule.ts";
+
+export interface UploadSlots {
+  readonly uploads: Semaphore;
+  /** A partition that awaits the store is offline, so its check does not queue behind uploads. */
+  readonly checks: Semaphore;
+  isStoreUsable(): boolean;
+}
+
+/** Runs the steps of one leader term when they are due, handles their errors, and reports to the controller. */
+export class LedPartition {
+  readonly uploader: PartitionUploader;
+  readonly #term: LeaderTerm;
+  readonly #task: BackgroundTask;
+  /** Once it is set, this term writes nothing more. */
+  #conflict: FencedError | null = null;
+  #sweepPeriod: number;
+
+  constructor(term: LeaderTerm, slots: UploadSlots) {
+    const { clock, limits } = term.context;
+    this.#term = term;
+    this.uploader = new PartitionUploader(term, () => clock.after(0, () => this.poke()));
+    this.#sweepPeriod = this.#periodNow();
+    const isDue = (): boolean => this.#conflict === null && slots.isStoreUsable() && this.uploader.isDue;
+    this.#task = new BackgroundTask(clock, {
+      limits,
+      isDue,
+      run: async () => {
+        const turns = term.replica.awaitsStore ? slots.checks : slots.uploads;
+        const hasProgress = await turns.pass(async () => !isDue() || (await this.uploader.step()));
+        this.#report();
+        return hasProgress;
+      },
+      onError: (error) => this.onError(error),
+    });
+  }
+
+  /** Notes what has become due, and repeats the reports that the rows do not show yet. */
+  look(occasion: Occasion): void {
+    this.#report();
+    if (!this.#term.replica.isLeading) return;
+    this.uploader.schedule.look(occasion);
+    if (!occasion.isRound) return;
+    const period = this.#periodNow();
+    this.uploader.onRound({ isSweepDue: period !== this.#sweepPeriod });
+    this.#sweepPeriod = period;
+  }
+
+  poke(): void {
+    this.#task.poke();
+  }
+
+  /**
+   * The term is over. If it met another writer and the controller has started a new generation in the same leader
+   * epoch, that writer is a copy of the cluster: this resolves to the work that fences it.
+   */
+  end(): (() => Promise<void>) | null {
+    const term = this.#term;
+    const { replica } = term;
+    term.end();
+    const isInherited = replica.tiering?.inherits.includes(term.tiering.generation) === true;
+    const isCopy = this.#conflict !== null && isInherited && replica.leaderEpoch === term.leaderEpoch;
+    return isCopy ? () => retireGeneration(term) : null;
+  }
+
+  onError(error: unknown): void {
+    const { context, names } = this.#term;
+    if (!this.#term.isCurrent || (Error.isError(error) && error.name === "TermEndedError")) return;
+    const why = Error.isError(error) ? error.message : String(error);
+    if (isFencedError(error)) {
+      this.#conflict = error;
+      context.logger.warn("uploads stopped: another leader writes to the object store", { ...names, why });
+      this.#report();
+    } else if (isObjectStoreError(error) || isTidemarkError(error)) {
+      context.logger.warn("cannot update a partition in the object store; retrying", { ...names, why });
+    } else {
+      context.logger.error("tiering failed with an internal error", { ...names, why });
+      context.onBug(error);
+    }
+  }
+
+  #report(): void {
+    const { context, replica, leaderEpoch, tiering, isCurrent } = this.#term;
+    const { topicId, partition } = replica;
+    if (!isCurrent) return;
+    if (this.#conflict !== null) {
+      const { claimedEpoch } = this.#conflict;
+      const { generation } = tiering;
+      context.report({ type: "storeConflict", topicId, partition, generation, leaderEpoch, claimedEpoch });
+    } else if (replica.awaitsStore && this.uploader.isChecked) {
+      context.report({ type: "storeChecked", topicId, partition, leaderEpoch });
+    }
+  }
+
+  /** Each partition has its own fixed time in the interval, so restarts and elections neither skip nor add sweeps. */
+  #periodNow(): number {
+    const { context, replica } = this.#term;
+    const phase = crc32c(Buffer.from(partitionKey(replica))) / 2 ** 32;
+    return Math.floor(context.clock.now() / context.config().remoteOrphanCheckIntervalMs + phase);
+  }
+}

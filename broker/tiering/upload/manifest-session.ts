@@ -1,0 +1,130 @@
+import { assert } from "#base/assert.ts";
+import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
+import type { Manifest, RemoteSegment } from "../format/manifest.ts";
+import { remoteStateOf } from "../format/manifest-codec.ts";
+import { continueFrom, findPredecessor, type Predecessor } from "./continuation.ts";
+import type { Draft } from "./draft-state.ts";
+import { claim, putAndConfirm } from "./fencing.ts";
+import type { LeaderTerm } from "./leader-term.ts";
+import { readManifest } from "./read-manifest.ts";
+
+/**
+ * The manifests of one leader term. Changes collect in a draft, which only moves forward: a manifest whose put failed
+ * may still appear, but it names nothing that a later draft revives. Calls must not overlap.
+ */
+export class ManifestSession {
+  readonly #term: LeaderTerm;
+  readonly #onHole: (segment: RemoteSegment) => void;
+  /** Null while it equals the confirmed manifest, which the bounded cache keeps. */
+  #draft: Draft | null = null;
+  #confirmed: ManifestId | null = null;
+  #unpublished: { readonly state: RemoteState; readonly logStart: Manifest["logStart"] } | null = null;
+  /** The keys that the draft no longer needs. They may be deleted once it is confirmed and published. */
+  #released: string[] = [];
+
+  constructor(term: LeaderTerm, onHole: (segment: RemoteSegment) => void) {
+    this.#term = term;
+    this.#onHole = onHole;
+  }
+
+  /** The leader has claimed the partition and knows what it continues. */
+  get isOpen(): boolean {
+    return this.#draft !== null || this.#confirmed !== null;
+  }
+
+  /** `commit` or `publish` has work to do. */
+  get isDirty(): boolean {
+    return this.#draft !== null || this.#unpublished !== null;
+  }
+
+  /** Claims the partition. */
+  async claim(): Promise<Predecessor> {
+    return await findPredecessor(this.#term, await claim(this.#term));
+  }
+
+  /** Starts the draft from the result of `claim`. */
+  async open(predecessor: Manifest | null): Promise<Draft> {
+    this.#term.check();
+    const { draft, holes } = await continueFrom(this.#term, predecessor);
+    for (const hole of holes) this.#onHole(hole);
+    this.#draft = draft;
+    return draft;
+  }
+
+  /** The current draft. The first call claims the partition. */
+  async load(): Promise<Draft> {
+    return this.#draft ?? (await this.confirmed()) ?? (await this.open((await this.claim()).manifest));
+  }
+
+  /** The manifest that this leader confirmed last. Null if there is none, or if it is lost. */
+  async confirmed(): Promise<Manifest | null> {
+    if (this.#confirmed === null) return null;
+    const manifest = await readManifest(this.#term, this.#confirmed);
+    if (typeof manifest !== "string") return manifest;
+    this.close();
+    return null;
+  }
+
+  /** Forgets the draft, so that the next `load` compares the store with the log again. A sweep finds what is left. */
+  close(): void {
+    this.#draft = null;
+    this.#confirmed = null;
+    this.#unpublished = null;
+    this.#released = [];
+  }
+
+  /** Replaces the draft `from` with `to`. */
+  edit({ from, to }: { readonly from: Draft; readonly to: Draft }): void {
+    const kept = new Set(to.segments);
+    for (const segment of from.segments) if (!kept.has(segment)) this.release(segment);
+    this.#draft = to;
+  }
+
+  /** No later manifest names the remote segment. Inherited objects belong to another cluster, and stay. */
+  release(segment: Pick<RemoteSegment, "generation" | "name">): void {
+    const { context, replica, tiering } = this.#term;
+    if (segment.generation === tiering.generation) this.#released.push(context.keys.segment(replica, segment));
+  }
+
+  /** Confirms the draft as a new manifest, if it has changed. Rejects with FencedError or ObjectStoreError. */
+  async commit(): Promise<void> {
+    const { context, replica, tiering } = this.#term;
+    if (this.#draft === null) return;
+    const manifest: Manifest = {
+      ...this.#draft,
+      id: this.#term.idOf(context.nextSequence()),
+      tieringEpoch: tiering.epoch,
+    };
+    try {
+      await putAndConfirm(this.#term, manifest);
+    } catch (error) {
+      this.#released.push(context.keys.manifest(replica, manifest.id));
+      throw error;
+    }
+    this.#term.check();
+    if (this.#confirmed !== null) this.#released.unshift(context.keys.manifest(replica, this.#confirmed));
+    this.#confirmed = manifest.id;
+    this.#draft = null;
+    this.#unpublished = { state: remoteStateOf(manifest), logStart: manifest.logStart };
+    context.manifests.put(replica, manifest);
+  }
+
+  /**
+   * Rule 3: lets the replicas drop local records, and queues the released objects for deletion. Resolves to false if
+   * the replica did not accept the state.
+   */
+  async publish(): Promise<boolean> {
+    const { context, replica, tiering } = this.#term;
+    assert(this.#draft === null, "only a confirmed manifest is published");
+    if (this.#unpublished === null) return true;
+    const { state, logStart } = this.#unpublished;
+    this.#term.check();
+    if (logStart > replica.start.propagated) await replica.expireBelow(logStart);
+    this.#term.check();
+    if (!(await replica.publishRemote(state))) return false;
+    this.#unpublished = null;
+    context.garbage.add({ topicId: replica.topicId, generation: tiering.generation }, this.#released);
+    this.#released = [];
+    return true;
+  }
+}

@@ -1,0 +1,85 @@
+import { assert } from "#base/assert.ts";
+import { higherOffset, type Offset } from "#base/ids.ts";
+import type { Semaphore } from "#base/semaphore.ts";
+import type { ObjectBody } from "#ports/object-store.ts";
+import type { RemoteSegment } from "../format/manifest.ts";
+import type { BuiltSegment } from "../format/segment-builder.ts";
+import { type Draft, withReplaced } from "./draft-state.ts";
+import type { LeaderTerm } from "./leader-term.ts";
+import type { ManifestSession } from "./manifest-session.ts";
+import type { SegmentUploader } from "./segment-uploader.ts";
+
+interface RewriteParts {
+  readonly session: ManifestSession;
+  readonly segments: SegmentUploader;
+  /** Serializes the use of `session` with the partition's uploads. */
+  readonly turns: Semaphore;
+  readonly reserved: Set<string>;
+}
+
+export interface Replacement {
+  /** A run of consecutive remote segments. */
+  readonly sources: readonly RemoteSegment[];
+  /** Results of `put` for the same offsets. */
+  readonly outputs: readonly RemoteSegment[];
+}
+
+/**
+ * Replaces remote segments with rewritten ones. Uploads and retention continue meanwhile. Calls reject with
+ * ObjectStoreError, FencedError or TermEndedError.
+ */
+export class SegmentRewrite {
+  readonly #term: LeaderTerm;
+  readonly #parts: RewriteParts;
+  /** Uploaded, and not in the draft. */
+  readonly #unused = new Set<string>();
+
+  constructor(term: LeaderTerm, parts: RewriteParts) {
+    this.#term = term;
+    this.#parts = parts;
+  }
+
+  /** The partition's current remote segments. The first call in a leader epoch claims the partition. */
+  load(): Promise<Draft> {
+    return this.#parts.turns.pass(() => this.#parts.session.load());
+  }
+
+  /** Uploads a remote segment that no manifest names yet. `batches` yields what was added to the builder. */
+  async put(built: BuiltSegment, batches: ObjectBody["chunks"]): Promise<RemoteSegment> {
+    const name = this.#term.newSegmentName();
+    this.#unused.add(name.name);
+    this.#parts.reserved.add(name.name);
+    return await this.#parts.segments.put(built, batches, name);
+  }
+
+  /**
+   * Applies all replacements and raises `cleanedEnd` in one confirmed manifest. Resolves to false, and changes nothing,
+   * if a source has left the manifest. After a rejection the change may still take effect with the next manifest.
+   */
+  commit(change: { readonly replacements: readonly Replacement[]; readonly cleanedEnd: Offset }): Promise<boolean> {
+    const { session, turns, reserved } = this.#parts;
+    return turns.pass(async () => {
+      const from = await session.load();
+      const to = change.replacements.reduce<Draft | null>((draft, one) => draft && withReplaced(draft, one), from);
+      if (to === null || change.cleanedEnd > to.endOffset) return false;
+      for (const { name } of change.replacements.flatMap(({ outputs }) => outputs)) {
+        assert(this.#unused.delete(name), "a rewrite commits each of its own uploads once");
+        reserved.delete(name);
+      }
+      session.edit({ from, to: { ...to, cleanedEnd: higherOffset(to.cleanedEnd, change.cleanedEnd) } });
+      await session.commit();
+      await session.publish();
+      return true;
+    });
+  }
+
+  /** Queues the uploads that were not committed for deletion. No manifest has ever named them. */
+  end(): void {
+    const { context, replica, tiering } = this.#term;
+    const { generation } = tiering;
+    const keys = [...this.#unused].map((name) => context.keys.segment(replica, { generation, name }));
+    context.garbage.add({ topicId: replica.topicId, generation }, keys);
+    for (const name of this.#unused) this.#parts.reserved.delete(name);
+    this.#unused.clear();
+  }
+}

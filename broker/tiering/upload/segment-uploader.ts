@@ -1,0 +1,162 @@
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import { lowerOffset, type Offset } from "#base/ids.ts";
+import type { ObjectBody } from "#ports/object-store.ts";
+import { offsetAfter } from "../../replication/batch-walk.ts";
+import type { EpochStart } from "../../storage/remote/remote-state.ts";
+import { baseOffsetOf } from "../../wire/records/record-batch.ts";
+import { isBadObjectError } from "../format/bad-object.ts";
+import type { RemoteSegment } from "../format/manifest.ts";
+import { type BuiltSegment, SegmentBuilder } from "../format/segment-builder.ts";
+import { readFooter } from "../read/read-footer.ts";
+import { isSameSegment } from "./draft-state.ts";
+import type { LeaderTerm } from "./leader-term.ts";
+
+/** Small enough not to take a block of the pool that fetches use. */
+const READ_BYTES = 240 * 1024;
+/** A larger producer state is kept in memory only for a busy partition. The others read it from the footer again. */
+const IDLE_SNAPSHOT_BYTES_MAX = 1024;
+/** A download may be damaged while the object is intact. */
+const FOOTER_ATTEMPTS = 3;
+
+export interface UploadedSegment {
+  readonly segment: RemoteSegment;
+  readonly epochs: readonly EpochStart[];
+}
+
+interface SegmentRange {
+  /** The remote segment that the new one continues. Without one, the first batch may start below `from`. */
+  readonly previous: RemoteSegment | undefined;
+  readonly from: Offset;
+  /** At most the last stable offset. */
+  readonly to: Offset;
+}
+
+interface UploaderHooks {
+  onBadSegment(segment: RemoteSegment): void;
+  /** The put of this object failed, but it may exist. */
+  onAbandoned(name: Pick<RemoteSegment, "generation" | "name">): void;
+}
+
+/**
+ * Uploads remote segments in two passes over the log, so that memory does not grow with their size. The first pass
+ * verifies the batches and computes the footer and the MD5 digest; the store checks the second against that digest.
+ */
+export class SegmentUploader {
+  readonly #term: LeaderTerm;
+  readonly #hooks: UploaderHooks;
+  #last: { readonly segment: RemoteSegment; readonly producerSnapshot: Uint8Array } | null = null;
+
+  constructor(term: LeaderTerm, hooks: UploaderHooks) {
+    this.#term = term;
+    this.#hooks = hooks;
+  }
+
+  /**
+   * Uploads the batches from `from` on, up to the size of a remote segment or to a damaged range. Null if the log has no
+   * such batch. Rejects with LOG_CORRUPT if the first one is damaged.
+   */
+  async upload(range: SegmentRange): Promise<UploadedSegment | null> {
+    const built = await this.#build(range, await this.producersAfter(range.previous));
+    if (built === null) return null;
+    const segment = await this.put(built, () => this.#batches(built));
+    const { producerSnapshot, sizeBytes } = built;
+    const isBusy = sizeBytes >= this.#term.context.config().remoteSegmentBytes;
+    this.#last = isBusy || producerSnapshot.length <= IDLE_SNAPSHOT_BYTES_MAX ? { segment, producerSnapshot } : null;
+    return { segment, epochs: built.epochs };
+  }
+
+  /** Uploads the batches that `built` describes, and its footer, under a new name. */
+  async put(
+    built: BuiltSegment,
+    batches: ObjectBody["chunks"],
+    name = this.#term.newSegmentName(),
+  ): Promise<RemoteSegment> {
+    const { context, replica } = this.#term;
+    const { baseOffset, endOffset, sizeBytes, maxTimestampMs, footer, md5 } = built;
+    await context.throttle.admit(sizeBytes + footer.length, () => this.#term.check());
+    this.#term.check();
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      yield* batches();
+      yield footer;
+    }
+    try {
+      await context.store.put(context.keys.segment(replica, name), {
+        sizeBytes: sizeBytes + footer.length,
+        md5,
+        chunks,
+      });
+    } catch (error) {
+      this.#hooks.onAbandoned(name);
+      throw error;
+    }
+    const uploadedMs = context.clock.now();
+    return { ...name, baseOffset, endOffset, sizeBytes, footerBytes: footer.length, maxTimestampMs, uploadedMs };
+  }
+
+  /** The producer state at the end of a remote segment. Null if there is none, or if its footer is lost. */
+  async producersAfter(segment: RemoteSegment | undefined): Promise<Uint8Array | null> {
+    const { context, replica } = this.#term;
+    if (segment === undefined) return null;
+    if (this.#last !== null && isSameSegment(this.#last.segment, segment)) return this.#last.producerSnapshot;
+    const key = context.keys.segment(replica, segment);
+    for (let attempt = 0; attempt < FOOTER_ATTEMPTS; attempt++) {
+      try {
+        return (await readFooter(context.store, { key, segment })).producerSnapshot;
+      } catch (error) {
+        if (!isBadObjectError(error)) throw error;
+      }
+    }
+    this.#hooks.onBadSegment(segment);
+    return null;
+  }
+
+  async #build(
+    { previous, from, to }: SegmentRange,
+    producerSnapshot: Uint8Array | null,
+  ): Promise<BuiltSegment | null> {
+    const { log } = this.#term.replica;
+    const segmentBytes = this.#term.context.config().remoteSegmentBytes;
+    let builder: SegmentBuilder | null = null;
+    for (let at = from, leftBytes = segmentBytes; leftBytes > 0; ) {
+      const damaged = log.damage.firstFrom(at);
+      const endOffset = damaged === undefined || damaged.from <= from ? to : lowerOffset(to, damaged.from);
+      const bounds = { endOffset, maxBytes: Math.min(READ_BYTES, leftBytes) };
+      const chunks = at < endOffset ? await this.#read(at, bounds) : [];
+      if (chunks.length === 0) break;
+      builder ??= new SegmentBuilder({
+        baseOffset: previous === undefined ? lowerOffset(from, baseOffsetOf(chunks[0]!, 0)) : from,
+        producerSnapshot,
+        epochAt: (offset) => log.epochAt(offset),
+      });
+      try {
+        for (const chunk of chunks) builder.add(chunk);
+      } catch (error) {
+        // A verified read records the damage in the log, which starts its repair.
+        if (isTidemarkError(error)) await this.#read(builder.endOffset, { ...bounds, verify: true });
+        throw error;
+      }
+      at = builder.endOffset;
+      leftBytes = segmentBytes - builder.sizeBytes;
+    }
+    if (builder === null) return null;
+    const aborted = builder.hasTransactions ? await log.abortedBetween(from, builder.endOffset) : [];
+    this.#term.check();
+    const { producers } = log;
+    return builder.finish({ aborted, isProducerKnown: (id) => producers.gap !== null || producers.has(id) });
+  }
+
+  async *#batches({ baseOffset, endOffset }: BuiltSegment): AsyncGenerator<Uint8Array> {
+    for (let at = baseOffset; at < endOffset; ) {
+      const chunks = await this.#read(at, { endOffset, maxBytes: READ_BYTES });
+      if (chunks.length === 0) throw new TidemarkError("REFUSED", `offset ${at} was deleted during its upload`);
+      at = offsetAfter(chunks.at(-1)!);
+      yield* chunks;
+    }
+  }
+
+  async #read(from: Offset, limits: { endOffset: Offset; maxBytes: number; verify?: true }): Promise<Uint8Array[]> {
+    this.#term.check();
+    // A log that is truncated or closed during the read may return anything, or fail.
+    return await this.#term.replica.log.read(from, limits).finally(() => this.#term.check());
+  }
+}

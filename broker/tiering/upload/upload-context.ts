@@ -1,0 +1,35 @@
+import type { Clock } from "#base/clock.ts";
+import type { BrokerId } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import type { BrokerConfig } from "#contract/config-values.ts";
+import type { TieringReport } from "#contract/tiering.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
+import type { GarbageQueue } from "../cleanup/garbage-queue.ts";
+import type { ObjectKeys } from "../format/object-keys.ts";
+import type { ManifestCache } from "../read/manifest-cache.ts";
+import type { TieringLimits } from "../tiering-limits.ts";
+import type { UploadThrottle } from "./upload-throttle.ts";
+
+/** What the uploaders of one broker's partitions share. */
+export interface UploadContext {
+  readonly me: BrokerId;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly limits: TieringLimits;
+  readonly store: ObjectStore;
+  readonly keys: ObjectKeys;
+  readonly manifests: ManifestCache;
+  readonly garbage: GarbageQueue;
+  readonly throttle: UploadThrottle;
+  /** The random part of the names that this process uses. */
+  readonly writer: string;
+  readonly figures: { badObjects: number; repairedObjects: number };
+  /**
+   * From 1. The whole process has one counter, so a replica that is reopened within a leader epoch reuses no name, and
+   * its manifests sort after any late put from before.
+   */
+  nextSequence(): number;
+  config(): BrokerConfig;
+  report(report: TieringReport): void;
+  onBug(error: unknown): void;
+}

@@ -1,0 +1,89 @@
+import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import { type Backlog, backlogOf } from "./backlog.ts";
+import type { LeaderTerm } from "./leader-term.ts";
+
+/** While space is short, a backlog of this fraction of a remote segment does not wait for the task interval. */
+const SHORTAGE_FRACTION = 1 / 16;
+
+export interface Occasion {
+  /** `remote.log.manager.task.interval.ms` has passed. */
+  readonly isRound: boolean;
+  /** A replica of the partition is short of space. */
+  readonly isShortOfSpace: boolean;
+}
+
+/** Decides which records of one partition are due for upload. */
+export class UploadSchedule {
+  readonly #term: LeaderTerm;
+  /** The records below this offset are due, even if they do not fill a remote segment. */
+  #dueEnd = FIRST_OFFSET;
+  #ignoresLag = false;
+  /** The first record that is not uploaded, and when the leader first saw it. */
+  #oldest: { readonly offset: Offset; readonly sinceMs: number } | null = null;
+  #dueSinceMs: number | null = null;
+
+  constructor(term: LeaderTerm) {
+    this.#term = term;
+  }
+
+  /** Of the records above the published manifest. */
+  get backlog(): Backlog {
+    return this.#backlogAbove(this.#publishedEnd);
+  }
+
+  get isDue(): boolean {
+    return this.next(this.#publishedEnd) !== null;
+  }
+
+  /** How long an upload has been due without progress. */
+  get lagMs(): number {
+    return this.#dueSinceMs === null || !this.isDue ? 0 : this.#term.context.clock.monotonic() - this.#dueSinceMs;
+  }
+
+  look({ isRound, isShortOfSpace }: Occasion): void {
+    const { context, replica } = this.#term;
+    const { remoteSegmentBytes, remoteSegmentMs } = context.config();
+    const nowMs = context.clock.monotonic();
+    const offset = higherOffset(this.#publishedEnd, replica.log.logStart);
+    if (offset >= replica.lastStableOffset) this.#oldest = null;
+    else if (this.#oldest?.offset !== offset) this.#oldest = { offset, sinceMs: nowMs };
+    this.#ignoresLag = isShortOfSpace;
+    if (this.#oldest === null) return;
+    const { to, closedEnd, sizeBytes } = this.backlog;
+    if (isRound || isShortOfSpace) this.#dueEnd = higherOffset(this.#dueEnd, closedEnd);
+    const isUrgent = isShortOfSpace && (isRound || sizeBytes >= remoteSegmentBytes * SHORTAGE_FRACTION);
+    if (isUrgent || (isRound && this.#ageMs >= remoteSegmentMs)) this.#dueEnd = higherOffset(this.#dueEnd, to);
+    this.#dueSinceMs = this.isDue ? (this.#dueSinceMs ?? nowMs) : null;
+  }
+
+  /** Makes the whole backlog due. */
+  hurry(): void {
+    this.#dueEnd = higherOffset(this.#dueEnd, this.backlog.to);
+  }
+
+  onProgress(): void {
+    this.#dueSinceMs = null;
+  }
+
+  /** The bounds of the next remote segment after `uploadedEnd`; null if none is due. */
+  next(uploadedEnd: Offset): { readonly from: Offset; readonly to: Offset } | null {
+    const { from, to, sizeBytes } = this.#backlogAbove(uploadedEnd);
+    if (from >= to) return null;
+    if (from < this.#dueEnd) return { from, to: lowerOffset(to, this.#dueEnd) };
+    return sizeBytes >= this.#term.context.config().remoteSegmentBytes ? { from, to } : null;
+  }
+
+  get #publishedEnd(): Offset {
+    return this.#term.replica.log.remote?.endOffset ?? FIRST_OFFSET;
+  }
+
+  get #ageMs(): number {
+    return this.#oldest === null ? 0 : this.#term.context.clock.monotonic() - this.#oldest.sinceMs;
+  }
+
+  #backlogAbove(uploadedEnd: Offset): Backlog {
+    const { context, replica } = this.#term;
+    const nowMs = context.clock.now();
+    return backlogOf(replica, { uploadedEnd, nowMs, ageMs: this.#ageMs, ignoresLag: this.#ignoresLag });
+  }
+}

@@ -1,0 +1,92 @@
+import { Semaphore } from "#base/semaphore.ts";
+import type { Replica } from "../../replication/replica.ts";
+import { BackgroundTask } from "../background-task.ts";
+import type { TieringHost } from "../tiering-host.ts";
+import { LeaderTerm } from "./leader-term.ts";
+import { LedPartition, type UploadSlots } from "./led-partition.ts";
+import type { UploadContext } from "./upload-context.ts";
+
+const UPLOADS_AT_ONCE = 8;
+const CHECKS_AT_ONCE = 16;
+
+type UploadsHost = Pick<TieringHost, "replicas" | "cluster" | "isShortOfSpace"> & Pick<UploadSlots, "isStoreUsable">;
+
+/** The tiered partitions that this broker leads. */
+export class Uploads {
+  readonly #context: UploadContext;
+  readonly #host: UploadsHost;
+  readonly #slots: UploadSlots;
+  readonly #led = new Map<Replica, LedPartition>();
+  /** See `retireGeneration`. */
+  readonly #retirements: (() => Promise<void>)[] = [];
+  readonly #retiring: BackgroundTask;
+  #isStopped = false;
+
+  constructor(context: UploadContext, host: UploadsHost) {
+    const { isStoreUsable } = host;
+    this.#context = context;
+    this.#host = host;
+    this.#slots = { uploads: new Semaphore(UPLOADS_AT_ONCE), checks: new Semaphore(CHECKS_AT_ONCE), isStoreUsable };
+    this.#retiring = new BackgroundTask(context.clock, {
+      limits: context.limits,
+      isDue: () => this.#retirements.length > 0 && isStoreUsable(),
+      run: async () => {
+        await this.#retirements[0]!();
+        this.#retirements.shift();
+        return true;
+      },
+      onError: (error) => context.onBug(error),
+    });
+  }
+
+  /** Undefined unless this broker leads the partition, and it is tiered. */
+  get(replica: Replica): LedPartition | undefined {
+    const led = this.#led.get(replica);
+    return led?.uploader.term.isCurrent === true ? led : this.#renew(replica);
+  }
+
+  /** Starts what is due, the largest backlogs first. */
+  tick({ isRound }: { isRound: boolean }): void {
+    for (const replica of this.#led.keys()) if (replica.isClosed) this.#renew(replica);
+    const isShort = this.#host.isShortOfSpace();
+    const backlogs: { readonly led: LedPartition; readonly sizeBytes: number }[] = [];
+    let pendingBytes = 0;
+    for (const replica of this.#host.replicas()) {
+      const led = replica.tiering === null ? undefined : this.get(replica);
+      if (led === undefined) continue;
+      led.look({ isRound, isShortOfSpace: isShort || this.#hasShortReplica(replica) });
+      const { sizeBytes } = led.uploader.schedule.backlog;
+      if (sizeBytes === 0) led.poke();
+      else backlogs.push({ led, sizeBytes });
+      pendingBytes += sizeBytes;
+    }
+    for (const { led, sizeBytes } of backlogs.sort((one, other) => other.sizeBytes - one.sizeBytes)) {
+      if (pendingBytes > this.#context.config().remotePendingBytesMax) led.uploader.schedule.hurry();
+      pendingBytes -= sizeBytes;
+      led.poke();
+    }
+    this.#retiring.poke();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const led of this.#led.values()) led.end();
+    this.#led.clear();
+  }
+
+  #hasShortReplica({ row }: Replica): boolean {
+    return row.replicas.some((id) => this.#host.cluster.broker(id)?.diskShortage !== undefined);
+  }
+
+  #renew(replica: Replica): LedPartition | undefined {
+    const retirement = this.#led.get(replica)?.end() ?? null;
+    if (retirement !== null) this.#retirements.push(retirement);
+    this.#led.delete(replica);
+    const { tiering, rowOrNull } = replica;
+    if (this.#isStopped || replica.isClosed || rowOrNull?.leader !== this.#context.me) return undefined;
+    if (tiering?.isEnabled !== true || tiering.location !== this.#context.store.location) return undefined;
+    const led = new LedPartition(new LeaderTerm(this.#context, replica, tiering), this.#slots);
+    this.#led.set(replica, led);
+    return led;
+  }
+}
