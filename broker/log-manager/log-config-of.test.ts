@@ -20,3 +20,19 @@ test("a topic that no earlier process knew has what the brokers were started wit
   const config = earlierLogConfigs(null, { broker: "1", static: { "log.flush.interval.messages": "7" } })("t");
   expect(config.flushMessages).toBe(7);
 });
+
+test("only a topic whose row enables tiering has its settings, with Kafka's −2 resolved", () => {
+  const config = { "retention.ms": "5000", "local.retention.bytes": "100" };
+  const tiering = { isEnabled: true, epoch: 0, location: "", generation: "a", inherits: [], purges: [] };
+  const topics = [
+    { ...rows.topics[0]!, config, name: "plain" },
+    { ...rows.topics[0]!, config, name: "disabled", tiering: { ...tiering, isEnabled: false } },
+    { ...rows.topics[0]!, config, name: "tiered", tiering },
+  ];
+  const configOf = earlierLogConfigs({ ...rows, topics }, { broker: "1", static: {} });
+  expect(topics.map(({ name }) => configOf(name).tiering)).toMatchObject([
+    null,
+    null,
+    { localRetentionMs: 5000, localRetentionBytes: 100, isCopyDisabled: false },
+  ]);
+});

@@ -8,6 +8,7 @@ import { CHECKPOINTS_NAME, CHECKSUMS_NAME } from "../storage/directory/checkpoin
 import { defaultLogConfig } from "../storage/log-config.ts";
 import { batchOf, seededRandom, TOPIC_ID } from "../storage/testing/log-fixture.ts";
 import { MemoryDisk } from "../storage/testing/memory-disk.ts";
+import { uploadedOf } from "../storage/testing/remote-states.ts";
 import { verifyBrokerDirectory } from "./offline-verification.ts";
 
 const segment = (baseOffset: number, suffix: string): string =>
@@ -98,4 +99,18 @@ test("records are verified even if no file names the owner of the directory", as
   const findings = await verify();
   expect(findings).toContainEqual(expect.objectContaining({ path: "meta.properties" }));
   expect(findings).toContainEqual(expect.objectContaining({ problem: "offsets 2 are damaged" }));
+});
+
+test("segments that were dropped after their upload are no finding, unless `remote-state` is damaged", async () => {
+  const { disk, log, stop, flip, verify } = await directory();
+  await log.setRemote(uploadedOf(log, 20));
+  await log.dropLocalBelow(log.remote!.endOffset);
+  await stop();
+  expect(await verify()).toEqual([]);
+  disk.onStep = () => undefined;
+  await flip("orders-0/remote-state", 40);
+  expect(await verify()).toEqual([
+    expect.objectContaining({ path: "orders-0/remote-state" }),
+    expect.objectContaining({ problem: "offsets 0-19 are damaged" }),
+  ]);
 });

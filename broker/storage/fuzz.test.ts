@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { fuzz, fuzzDamage } from "./testing/fuzz.ts";
+import { fuzz, fuzzDamage, fuzzTiered } from "./testing/fuzz.ts";
 
 /** Seeds that once broke something, each with what it was. */
 const seeds: Readonly<Record<number, string>> = {
@@ -23,5 +23,12 @@ test("damage between a stop and a start is noticed, and costs no intact batch", 
   // 60: a missing first segment had no aborted transactions. 1414: a known damaged epoch was adopted.
   for (const seed of [60, 1414, ...Array.from({ length: 100 }, (_, index) => 100_000 + index)]) {
     await expect(fuzzDamage(seed).catch((error: unknown) => `seed ${seed}: ${String(error)}`)).resolves.toBeUndefined();
+  }
+});
+
+test("a crash leaves both tiers of a log with one history, its log start, its epochs and its producers", async () => {
+  // 21, 23: an old truncation mark and a lost `remote-state` made recovery remove the local segments.
+  for (const seed of [21, 23, ...Array.from({ length: 60 }, (_, index) => 100_000 + index)]) {
+    await expect(fuzzTiered(seed).catch((error: unknown) => `seed ${seed}: ${String(error)}`)).resolves.toBeUndefined();
   }
 });

@@ -176,9 +176,7 @@ class LogRecovery {
     const folder = this.#folder;
     const swapped = await finishSwaps(folder, await folder.open(this.#options));
     let names = await finishReset(folder, swapped, this.#options.clock.now());
-    if (names.includes(REMOTE_RESTART_NAME)) names = await finishRestart(folder, names, this.#options.clock.now());
-    if (names.includes(REMOTE_STATE_NAME)) this.#tiers = await readTiers(folder);
-    if (this.#tiers !== null) names = await removeDropped(folder, names, this.#droppedEnd);
+    if (names.includes(REMOTE_STATE_NAME) || names.includes(REMOTE_RESTART_NAME)) names = await this.#loadTiers(names);
     await this.#loadFiles(names);
     await this.#loadMarks();
     const stored = await readStoredEpochs(folder, names);
@@ -192,6 +190,17 @@ class LogRecovery {
     await this.#checkEnds(isReady ? this.#segments.length - 1 : firstScanned(this.#segments, evidence.knownEnd));
     await (isReady ? this.#replayAll() : this.#recoverTail(evidence));
     return await this.#finish(stored);
+  }
+
+  /** Returns the names of the directory's files afterwards. */
+  async #loadTiers(found: readonly string[]): Promise<readonly string[]> {
+    const folder = this.#folder;
+    const isRestarting = found.includes(REMOTE_RESTART_NAME);
+    // The last process may have been killed between renaming one of the two files and syncing the directory.
+    if (isRestarting || !this.#options.isCleanStart) await folder.syncEntries();
+    const names = isRestarting ? await finishRestart(folder, found, this.#options.clock.now()) : found;
+    this.#tiers = await readTiers(folder);
+    return this.#tiers === null ? names : await removeDropped(folder, names, this.#droppedEnd);
   }
 
   /** The fsync that failed may also have been that of a repair, below the recovery point. */
@@ -297,6 +306,11 @@ class LogRecovery {
     const epochs = this.#tiers === null ? (checkpoint ?? copy) : null;
     const origin = epochs === null ? start : (epochs.entries()[0]?.[1] ?? this.#firstOffset);
     if (origin >= this.#firstOffset) return;
+    if (this.#isTiered && this.#snapshots.includes(this.#firstOffset)) {
+      // Without `remote-state`, this snapshot shows that the log was flushed before its first segments were dropped.
+      this.#trusted = higherOffset(this.#trusted, this.#firstOffset);
+      this.#durableEnd = higherOffset(this.#durableEnd, this.#trusted);
+    }
     const segment = this.#folder.newSegment(higherOffset(start, origin), this.#options.clock.now());
     segment.endOffset = this.#firstOffset;
     this.#segments.unshift(await createLostSegment(this.#folder, segment));
