@@ -110,7 +110,7 @@ export class LogTruncation {
     await this.restart(restartOf({ offset, logStart: ends.logStart, remote: tiers!.remote, producerSnapshot }));
   }
 
-  /** See PartitionLog.restartAt. After a crash, remote/tiers-recovery.ts repeats the steps that follow `beginRestart`. */
+  /** See PartitionLog.restartAt. After a crash, `finishRestart` repeats the steps that follow `beginRestart`. */
   async restart(restart: Restart): Promise<void> {
     const log = this.#log;
     const { folder, persistence, epochs, ends } = log;

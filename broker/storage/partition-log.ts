@@ -401,7 +401,7 @@ export class PartitionLog {
 
   /**
    * Replaces the log with an empty local log that continues the object store at `point.offset`. A crash leaves either
-   * the old log or the new one, whatever the checkpoint says. Throws BAD_INPUT, before any change, for an invalid point.
+   * the old log or the new one, whatever the checkpoint says. An invalid point throws BAD_INPUT before any change.
    */
   async restartAt(point: RestartPoint): Promise<void> {
     const restart = restartOf(point);
@@ -420,7 +420,7 @@ export class PartitionLog {
   /**
    * Stores the summary of a confirmed manifest, and moves the local log start to its `cleanedEnd`. False, without a
    * change, if it ends above the log end or in another leader epoch than the log has there, has a lower tiering epoch,
-   * or lacks an offset between the log start and the local log start. A disk error other than a full disk fails the log.
+   * or lacks an offset between the log start and the local log start. Any disk error but a full disk fails the log.
    */
   setRemote(state: RemoteState): Promise<boolean> {
     return setRemote(this.#core, state);

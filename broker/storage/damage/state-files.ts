@@ -16,7 +16,7 @@ import type { LogCore } from "../log-core.ts";
 import { decodePartitionMetadata, encodePartitionMetadata } from "../files/partition-metadata.ts";
 import { decodeSnapshot } from "../producers/producer-snapshot.ts";
 import { epochsWithin } from "../recovery/stored-epochs.ts";
-import { decodeTiers, encodeTiers, writeTiersUnlessFull } from "../remote/tiers-file.ts";
+import { areSameTiers, decodeTiers, writeTiersUnlessFull } from "../remote/tiers-file.ts";
 
 interface StateFile {
   readonly name: string;
@@ -123,7 +123,7 @@ function remoteStateFiles(log: LogCore): StateFile[] {
   if (tiers === null) return [];
   const isIntact = (content: Uint8Array | null): boolean => {
     const stored = decodeTiers(content);
-    return stored !== null && Buffer.compare(encodeTiers(stored), encodeTiers(tiers)) === 0;
+    return stored !== null && areSameTiers(stored, tiers);
   };
   const rewrite = async (): Promise<void> => {
     log.tiers = await writeTiersUnlessFull(folder, tiers);

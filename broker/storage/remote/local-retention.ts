@@ -60,7 +60,7 @@ async function expiredEndOf(log: LogCore, { nowMs, isShortOfSpace }: LocalRetent
       const { endOffset, sizeBytes } = segment;
       keptBytes -= sizeBytes;
       const isSurplus = sizeBytes === 0 || (localRetentionBytes >= 0 && keptBytes >= localRetentionBytes);
-      if (!isSurplus && !(localRetentionMs >= 0 && (await isOlder(log, segment, nowMs - localRetentionMs)))) break;
+      if (!isSurplus && (localRetentionMs < 0 || (await ageMsOf(log, segment, nowMs)) <= localRetentionMs)) break;
       end = endOffset;
     }
     return end;
@@ -74,10 +74,10 @@ async function expiredEndOf(log: LogCore, { nowMs, isShortOfSpace }: LocalRetent
   }
 }
 
-/** The time of the last write counts too: a producer's timestamps may lie in the future. */
-async function isOlder(log: LogCore, segment: Segment, limitMs: number): Promise<boolean> {
-  if (segment.writtenBytes < segment.sizeBytes) return false;
+/** Timestamps that lie in the future, or are missing, are replaced by the time of the last write. */
+async function ageMsOf(log: LogCore, segment: Segment, nowMs: number): Promise<number> {
+  if (segment.writtenBytes < segment.sizeBytes) return 0;
   const timestampMs = await claimedTimestampOf(segment);
-  if (timestampMs >= 0 && timestampMs < limitMs) return true;
-  return ((await modifiedMsOf(log, segment)) ?? limitMs) < limitMs;
+  if (timestampMs >= 0 && timestampMs <= nowMs) return nowMs - timestampMs;
+  return nowMs - ((await modifiedMsOf(log, segment)) ?? nowMs);
 }

@@ -100,14 +100,17 @@ describe("dropping local records", () => {
 });
 
 describe("a restart of the broker", () => {
-  test.each(["clean", "summary", "crash"] as const)("(%s) does not move the log start to the local one", async (how) => {
-    const fixture = await dropped();
-    await fixture.log.dropLocalBelow(offset(35));
-    const { remote } = fixture.log;
-    const log = await fixture.restart(how);
-    expect(startsOf(log)).toEqual({ logStart: 0, localStart: 35, copyStart: 30 });
-    expect([log.remote, log.damage.ranges, log.epochAt(offset(0))]).toEqual([remote, [], 0]);
-  });
+  test.each(["clean", "summary", "crash"] as const)(
+    "(%s) does not move the log start to the local one",
+    async (how) => {
+      const fixture = await dropped();
+      await fixture.log.dropLocalBelow(offset(35));
+      const { remote } = fixture.log;
+      const log = await fixture.restart(how);
+      expect(startsOf(log)).toEqual({ logStart: 0, localStart: 35, copyStart: 30 });
+      expect([log.remote, log.damage.ranges, log.epochAt(offset(0))]).toEqual([remote, [], 0]);
+    },
+  );
 
   test("after a clean shutdown needs no recovery", async () => {
     const { log } = await dropped();

@@ -10,7 +10,7 @@ import { keepSnapshotAt } from "./local-snapshots.ts";
 import type { RemoteState } from "./remote-state.ts";
 import { isRemoteState } from "./remote-state-codec.ts";
 import { hasRoomToFlush, rollIfRoom } from "./spare-room.ts";
-import { removeTiers, writeTiersUnlessFull } from "./tiers-file.ts";
+import { areSameTiers, removeTiers, writeTiersUnlessFull } from "./tiers-file.ts";
 import { adoptRemoteEpochs, endsInSameEpoch, storeCovers, type Tiers } from "./tiers-state.ts";
 
 /*
@@ -25,7 +25,10 @@ export async function setRemote(log: LogCore, remote: RemoteState): Promise<bool
     if (!accepts(log, remote)) return false;
     const tiers = withRemote(log, remote);
     const offset = higherOffset(remote.cleanedEnd, lostEnd(log));
-    await apply(log, movedTo(log, tiers, { offset, isDamaged: false }));
+    const next = movedTo(log, tiers, { offset, isDamaged: false });
+    // A leader sends its state again on every channel that a follower opens.
+    const isStored = log.tiers !== null && log.tiers.isUnstored !== true && areSameTiers(next, log.tiers);
+    if (!isStored) await apply(log, next);
     return true;
   });
   return isAccepted === true;
@@ -152,7 +155,7 @@ async function apply(log: LogCore, tiers: Tiers): Promise<void> {
   for (const segment of leaving) await folder.removeSegment(segment);
   await persistence.dropSnapshotsBelow(tiers.copyStart);
   if (log.tiers.isUnstored === true && count > 0) log.tiers = await writeTiersUnlessFull(folder, tiers);
-  keepEpochs(log, tiers);
+  if (count > 0) keepEpochs(log, tiers);
 }
 
 /** The log keeps the leader epochs of both tiers. They also show recovery that segments below the first one existed. */

@@ -8,8 +8,8 @@ import { isRemoteState, isWholeNumber } from "./remote-state-codec.ts";
 import type { Tiers } from "./tiers-state.ts";
 
 /*
- * `remote-state` has a log's Tiers. `remote-restart` marks a restart of the log in progress: it has the new Tiers in the
- * same format, together with the producer state, and replaces `remote-state` when the restart is complete.
+ * `remote-state` has a log's Tiers. `remote-restart` marks a restart of the log in progress: it has the new Tiers in
+ * the same format, together with the producer state, and replaces `remote-state` when the restart is complete.
  */
 
 const FORMAT = 1;
@@ -27,7 +27,8 @@ const storedPart = ({ remote, logStart, localStart, copyStart }: Tiers): Tiers =
   copyStart,
 });
 
-export const encodeTiers = (tiers: Tiers): Uint8Array => encodeCheckedFile(FORMAT, storedPart(tiers));
+export const areSameTiers = (one: Tiers, other: Tiers): boolean =>
+  JSON.stringify(storedPart(one)) === JSON.stringify(storedPart(other));
 
 function decode(content: Uint8Array | null): (Tiers & { readonly producers?: string }) | null {
   const value = (content === null ? undefined : decodeCheckedFile(FORMAT, content)) as Tiers | undefined;
@@ -48,7 +49,8 @@ export async function readTiers({ shared, path }: LogFolder): Promise<Tiers | nu
 }
 
 export async function writeTiers(folder: LogFolder, tiers: Tiers): Promise<void> {
-  await replaceFile(folder.shared.disk, `${folder.path}/${REMOTE_STATE_NAME}`, encodeTiers(tiers));
+  const content = encodeCheckedFile(FORMAT, storedPart(tiers));
+  await replaceFile(folder.shared.disk, `${folder.path}/${REMOTE_STATE_NAME}`, content);
 }
 
 /** Resolves to `tiers`, with `isUnstored` if the disk is full. */

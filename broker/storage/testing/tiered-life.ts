@@ -107,7 +107,10 @@ class TieredLife extends MortalLog {
       const { log } = this.fixture;
       const to = this.#boundary({ min: Math.max(log.localStart, log.remote?.endOffset ?? 0), max: log.logEnd });
       const cleanedEnd = this.#pick(4) === 0 ? this.#boundary({ min: 0, max: to }) : offset(0);
-      assert(await log.setRemote(this.#manifest(this.#history, { from: log.logStart, to }, cleanedEnd)), "it is stored");
+      assert(
+        await log.setRemote(this.#manifest(this.#history, { from: log.logStart, to }, cleanedEnd)),
+        "it is stored",
+      );
       assert(log.localStart >= cleanedEnd, "the local log starts above what the store has compacted");
     });
   }
@@ -154,7 +157,8 @@ class TieredLife extends MortalLog {
       const { log } = this.fixture;
       let history = below(this.#history, this.#boundary({ min: 0, max: log.logEnd }));
       this.epoch++;
-      for (let count = this.#pick(9); count > 0; count--) history = extended(history, { epoch: this.epoch, pick: this.#pick });
+      for (let count = this.#pick(9); count > 0; count--)
+        history = extended(history, { epoch: this.epoch, pick: this.#pick });
       const to = endOfHistory(history);
       const at = this.#pick(3) === 0 ? this.#boundary({ min: 0, max: to }, history) : to;
       const logStart = this.#pick(2) === 0 ? offset(0) : this.#boundary({ min: 0, max: at / 2 }, history);
@@ -176,7 +180,10 @@ class TieredLife extends MortalLog {
     await work();
     this.#unreplaced.pop();
     // As a follower does before it appends again.
-    if (keptEnd < (this.#checkpoint?.recoveryPoint ?? 0) || this.fixture.log.logStart < (this.#checkpoint?.logStart ?? 0))
+    if (
+      keptEnd < (this.#checkpoint?.recoveryPoint ?? 0) ||
+      this.fixture.log.logStart < (this.#checkpoint?.logStart ?? 0)
+    )
       this.checkpoint();
   }
 
@@ -213,7 +220,12 @@ class TieredLife extends MortalLog {
     const stored = below(this.#stored[remote?.manifest.sequence ?? 0]!, remote?.endOffset ?? 0);
     const history = [this.#history, ...this.#unreplaced]
       .map((one) => below(one, logEnd))
-      .find((one) => endOfHistory(one) === logEnd && isSame(from(one, copyStart), local) && isSame(below(one, remote?.endOffset ?? 0), stored));
+      .find(
+        (one) =>
+          endOfHistory(one) === logEnd &&
+          isSame(from(one, copyStart), local) &&
+          isSame(below(one, remote?.endOffset ?? 0), stored),
+      );
     assert(history !== undefined, `both tiers hold one history: ${state}`);
     for (let at = logStart; at < logEnd; at = offset(at + 1)) {
       assert(log.epochAt(at) === epochAt(history, at), `the epoch at ${at} is ${log.epochAt(at)}: ${state}`);
@@ -229,11 +241,19 @@ class TieredLife extends MortalLog {
   async #checkProducers(history: History, state: string): Promise<void> {
     const { log } = this.fixture;
     const { states, aborted } = replayed(history);
-    const textOf = (some: ProducerStates): string => [...some.stored()].map((one) => JSON.stringify(one)).sort().join();
+    const textOf = (some: ProducerStates): string =>
+      [...some.stored()]
+        .map((one) => JSON.stringify(one))
+        .sort()
+        .join();
     assert(textOf(log.producers) === textOf(states), `producer state is that of both tiers: ${state}`);
     const to = states.hasOpenTransaction ? lowerOffset(states.firstOpen, log.logEnd) : log.logEnd;
     if (to <= log.localStart) return;
-    const markers = (some: readonly AbortedTransaction[]): string => some.map((one) => one.lastOffset).sort((one, other) => one - other).join();
+    const markers = (some: readonly AbortedTransaction[]): string =>
+      some
+        .map((one) => one.lastOffset)
+        .sort((one, other) => one - other)
+        .join();
     const expected = aborted.filter(({ firstOffset, lastOffset }) => firstOffset < to && lastOffset >= log.localStart);
     assert(markers(await log.abortedBetween(log.localStart, to)) === markers(expected), `aborts are known: ${state}`);
   }
