@@ -8,6 +8,7 @@ import type { BrokerId } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import { NO_QUOTAS } from "#contract/quotas.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
 import { StateMemory } from "../../broker/client-state/state-memory.ts";
 import { addFetchSessionMetrics } from "../../broker/fetch-sessions/fetch-sessions.ts";
 import { addShareMetrics, ShareCounts } from "../../broker/groups/share/delivery/share-counts.ts";
@@ -28,6 +29,8 @@ import { TopicTraffic } from "../../broker/replication/topic-traffic.ts";
 import { AccessControl } from "../../broker/security/access-control.ts";
 import { addOauthMetrics } from "../../broker/security/oauth/token-issuers.ts";
 import { ServerMetrics } from "../../broker/server/server-metrics.ts";
+import { MeasuredStore } from "../../broker/tiering/measured-store.ts";
+import { addTieringMetrics } from "../../broker/tiering/tiering-metrics.ts";
 import { addControllerMetrics, type MeasuredCluster } from "../../operator/cluster-metrics.ts";
 import { blankOverview } from "../../operator/inspection/inspector.ts";
 import { OperatorMetrics } from "../../operator/metrics.ts";
@@ -88,7 +91,19 @@ function brokerMetrics(): Metrics {
   addPageMetrics(metrics, () => null);
   const credentials = { validFromMs: 0, validToMs: 1 } as unknown as Credentials;
   addCertificateMetrics(metrics, [["internal", { current: credentials }]], () => 0);
+  addStoreMetrics(metrics);
   return metrics;
+}
+
+/** Only a broker with an object store has these. */
+function addStoreMetrics(metrics: Metrics): void {
+  new MeasuredStore({ location: "" } as ObjectStore, { metrics, onError: () => {} });
+  const leader = { remoteBytes: 0, lagBytes: 0, lagMs: 0, badSegments: 0 };
+  addTieringMetrics(metrics, {
+    isAvailable: () => true,
+    partitions: () => [{ topic: "orders", localBytes: 0, awaitsStore: false, leader }],
+    figures: () => ({ badObjects: 0, repairedObjects: 0, cachedBytes: 0 }),
+  });
 }
 
 /** The metrics that an operator with one cluster shows of it. */
