@@ -10,6 +10,7 @@ import { silent } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import type { Network } from "#ports/network.ts";
 import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import type { ShareStateStore } from "../groups/share/delivery/share-state-store.ts";
 import { LogFolders } from "../log-manager/log-folders.ts";
 import { ReplicaManager } from "../replication/replica-manager.ts";
 import { DataFolder } from "../storage/directory/data-folder.ts";
@@ -36,6 +37,7 @@ interface AloneOptions {
   readonly servesShareGroups?: boolean;
   /** It coordinates consumer groups, too, in one partition. */
   readonly hasGroups?: boolean;
+  readonly shareStore?: ShareStateStore;
 }
 
 /** A broker that leads the one replica of each partition of topic "t", on real logs over a disk in memory. */
@@ -50,6 +52,10 @@ export class Alone {
   constructor(disk: MemoryDisk, options: AloneOptions = {}) {
     this.#disk = disk;
     this.#options = options;
+  }
+
+  get manager(): ReplicaManager {
+    return this.#manager;
   }
 
   async start(epoch: number): Promise<void> {

@@ -247,7 +247,8 @@ class FetchOperation implements PartitionOwner, SessionUser {
       const answer = this.#answerOf(partition, read, limits);
       // Records that did not fit are counted too: otherwise each further partition would be read in vain.
       if (read.kind !== "refused") this.#diskBytes += sizeOf(read.chunks);
-      if (!isWithoutRecord(answer.records)) this.#isImmediate = true;
+      const isPending = read.kind === "records" && read.isPending === true;
+      if (!isPending && !isWithoutRecord(answer.records)) this.#isImmediate = true;
       return answer;
     });
   }
