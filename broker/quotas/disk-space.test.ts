@@ -15,6 +15,7 @@ class Disk {
   readonly others = new Map<BrokerId, DiskShortage>();
   looks = 0;
   changes = 0;
+  isShort = false;
   freeBytesMin = -1;
   readonly watch: DiskSpace;
   space: Space | null;
@@ -31,6 +32,7 @@ class Disk {
       freeBytesMin: () => this.freeBytesMin,
       others: () => this.others,
       onChange: () => void this.changes++,
+      onChecked: ({ isShort }) => void (this.isShort = isShort),
     });
   }
 
@@ -63,6 +65,14 @@ test("producers are slowed down, then refused, and served again when there is sp
     "refused",
   ]);
   expect([await disk.with(again), disk.changes]).toEqual([null, 3]);
+});
+
+test("space is reported as short before producers are throttled", async () => {
+  const disk = new Disk({ freeBytes: 10 * GIB, sizeBytes: 100 * GIB });
+  await disk.watch.start();
+  expect([await disk.with(2 * GIB), disk.isShort]).toEqual([null, false]);
+  expect([await disk.with(GIB), disk.isShort]).toEqual([null, true]);
+  expect([await disk.with(63 * MIB), disk.isShort]).toEqual(["slowed", true]);
 });
 
 test("free space that hovers about a limit changes nothing again and again", async () => {

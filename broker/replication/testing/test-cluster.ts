@@ -4,11 +4,13 @@ import { silent } from "#base/logging.ts";
 import type { IsrProposal, ToController } from "#contract/control.ts";
 import { FEATURES } from "#contract/features.ts";
 import type { BrokerRow, DeletionRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
+import type { TopicTiering } from "#contract/tiering.ts";
 import type { ByteStream, Network } from "#ports/network.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
 import { defaultLogConfig, type LogConfig } from "../../storage/log-config.ts";
 import type { ClusterView } from "../cluster-view.ts";
 import type { CopiesView } from "../transport/copy-throttle.ts";
+import type { RemoteTier } from "../remote-tier.ts";
 import type { Replica } from "../replica.ts";
 import { ReplicaManager } from "../replica-manager.ts";
 import { applyRetention } from "../cleanup/retention-round.ts";
@@ -38,6 +40,9 @@ export class TestCluster {
   isControllerOlder = false;
   /** Of both sides of the streams that are opened from now on. */
   streamFeatures = FEATURES;
+  remoteTier: RemoteTier | null = null;
+  /** The field of the topic's row, by broker. */
+  readonly tierings = new Map<number, TopicTiering>();
   row: PartitionRow;
   readonly #brokers = new Map<number, BrokerRow>();
   readonly #deletions = new Map<string, DeletionRow>();
@@ -234,11 +239,12 @@ export class TestCluster {
 
   #manager(id: number): ReplicaManager {
     const topic: TopicRow = { topicId: TOPIC, name, config: {}, partitionCount: 1 };
+    const tiered = (): TopicRow => (this.tierings.has(id) ? { ...topic, tiering: this.tierings.get(id)! } : topic);
     const cluster: ClusterView & CopiesView = {
       topics: () => (this.#hasTopic ? [topic] : []),
       partitions: (one) => (one === TOPIC && this.#hasTopic ? [this.row] : []),
       broker: (one) => this.#brokers.get(one),
-      topic: (one) => (one === TOPIC && this.#hasTopic ? topic : undefined),
+      topic: (one) => (one === TOPIC && this.#hasTopic ? tiered() : undefined),
       partition: (one, index) => (one === TOPIC && index === 0 && this.#hasTopic ? this.row : undefined),
       isDeleted: (one) => this.#deletions.has(one),
     };
@@ -255,6 +261,7 @@ export class TestCluster {
         lagTimeMsMax: () => this.lagTimeMsMax,
         copyRates: { ofLeader: () => this.copyBytesPerSecond, ofFollower: () => this.takenBytesPerSecond },
         followersServeReads: () => this.followersServeReads,
+        remoteTier: this.remoteTier,
         retentionCheckMs: 300_000,
         producerIdExpirationMs: 86_400_000,
         onStorageFailure: (error) => {
