@@ -1,4 +1,4 @@
-import { NO_ITEMS } from "#base/empty.ts";
+import { DONE, NO_ITEMS } from "#base/empty.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { ReplicaDamage } from "#contract/damage.ts";
@@ -20,8 +20,13 @@ import type { ReplicaHost } from "./replica-host.ts";
 import { acceptsRow, type Role } from "./replica-role.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { SyncedReport } from "./leader/synced-report.ts";
-import { isObsolete } from "./tiered/remote-states.ts";
-import { adoptRemote, applyLocalRetention, forgetRemote, storeRemote } from "./tiered/tiered-replica.ts";
+import {
+  adoptRemote,
+  applyLocalRetention,
+  forgetRemote,
+  mustForgetRemote,
+  storeRemote,
+} from "./tiered/tiered-replica.ts";
 import { countIsrChange } from "./topic-traffic.ts";
 
 /** Bytes of written records that a leader keeps in memory for followers and consumers. A follower keeps none. */
@@ -176,10 +181,8 @@ export class Replica
   /** The topic's row may have changed. */
   onTopicRow(): void {
     this.following?.storeOffered();
-    const mustForget = (): boolean => this.log.remote !== null && isObsolete(this.log.remote, this.tiering);
-    if (!mustForget()) return;
+    if (!mustForgetRemote(this)) return;
     void this.maintain(async () => {
-      if (!mustForget()) return;
       await forgetRemote(this);
       this.leadership?.pushStart();
     });
@@ -187,36 +190,28 @@ export class Replica
 
   /**
    * On the leader: stores the summary of a confirmed manifest, applies local retention, and sends the summary to the
-   * followers. False if it was not stored: the leader epoch or the tiering epoch has ended, the remote segments are no
+   * followers. False if it was not stored: this broker does not lead, the tiering epoch has ended, the remote segments are no
    * prefix of the log, or they lack records that the log has dropped.
    */
-  publishRemote(state: RemoteState): Promise<boolean> {
-    return this.#inLeaderEpoch(async () => {
-      if (!this.isLeading && !this.awaitsStore) return false;
-      if (!(await storeRemote(this, state))) return false;
-      this.leadership?.pushRemote();
-      this.notify();
-      await applyLocalRetention(this, this.host);
-      return true;
-    });
+  async publishRemote(state: RemoteState): Promise<boolean> {
+    if ((!this.isLeading && !this.awaitsStore) || !(await storeRemote(this, state))) return false;
+    this.leadership?.pushRemote();
+    this.notify();
+    void this.applyLocalRetention();
+    return true;
   }
 
   /**
    * While `awaitsStore`: makes the log continue the confirmed manifest that ends at `point.offset`. A log that lacks the
    * manifest's last record is replaced with an empty local log. False if the log does not continue the manifest.
    */
-  adoptRemote(point: RestartPoint): Promise<boolean> {
-    return this.#inLeaderEpoch(async () => this.awaitsStore && (await adoptRemote(this, point, this.host)));
-  }
-
-  /** Resolves to false without running `work` if the leader epoch ends first, or if `work` fails. */
-  async #inLeaderEpoch(work: () => Promise<boolean>): Promise<boolean> {
+  async adoptRemote(point: RestartPoint): Promise<boolean> {
     const { leaderEpoch } = this;
-    let result = false;
+    let isAdopted = false;
     await this.maintain(async () => {
-      if (this.leaderEpoch === leaderEpoch) result = await work();
+      if (this.awaitsStore && this.leaderEpoch === leaderEpoch) isAdopted = await adoptRemote(this, point, this.host);
     });
-    return result;
+    return isAdopted;
   }
 
   /**
@@ -234,7 +229,7 @@ export class Replica
   }
 
   applyLocalRetention(): Promise<void> {
-    return this.maintain(() => applyLocalRetention(this, this.host));
+    return this.#isClosed || this.acceptedRow === null ? DONE : applyLocalRetention(this, this.host);
   }
 
   /** The rows of brokers changed. */

@@ -41,8 +41,6 @@ export interface FollowedPartition extends TieredReplica {
   onLeaderMarks(marks: { highWatermark: Offset; logStart: Offset }): void;
   /** Runs `work`, which cuts the log, and then `done`, after everything that is under way. Until then nobody reads. */
   cutLog(work: () => Promise<void>, done: () => void): void;
-  /** Runs `work` between role changes and truncations. */
-  maintain(work: () => Promise<unknown>): Promise<void>;
 }
 
 /**
@@ -132,11 +130,11 @@ export class Following {
 
   #store(state: RemoteState): void {
     const { partition } = this;
-    void partition.maintain(async () => {
-      const { tiering, log } = partition;
-      if (!this.isCopying || tiering === null || !isNewer(state, log.remote, tiering)) return;
-      if (await storeRemote(partition, state)) await applyLocalRetention(partition, this.#ports);
-    });
+    const { tiering, log } = partition;
+    if (tiering === null || !isNewer(state, log.remote, tiering)) return;
+    storeRemote(partition, state)
+      .then((isStored) => (isStored ? applyLocalRetention(partition, this.#ports) : undefined))
+      .catch((error: unknown) => partition.onLogFailure(error));
   }
 
   /** False while leader and follower have different rows of the topic. */

@@ -253,6 +253,15 @@ export class Leadership {
     this.#applyAck(follower, ack);
   }
 
+  /**
+   * A paused channel waits for a restart point. Its follower counts as not aligned meanwhile: the high watermark waits
+   * for a follower that is about to join the ISR, and must never wait for the object store.
+   */
+  setPaused(broker: BrokerId, target: PushTarget, { isPaused }: { isPaused: boolean }): void {
+    const follower = this.#follower(broker);
+    if (follower?.target === target) follower.progress = { ...follower.progress, isAligned: !isPaused };
+  }
+
   /** The follower's stream broke or it closed the partition. */
   closed(broker: BrokerId, target: PushTarget): void {
     const follower = this.#follower(broker);

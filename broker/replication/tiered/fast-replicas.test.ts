@@ -80,6 +80,18 @@ describe("a follower", () => {
     ]);
   });
 
+  test("that waits for the store delays no acknowledgement", async () => {
+    world = await new TieredCluster().start();
+    await world.stop(3);
+    await world.cluster.elect(2, [1, 2]);
+    await world.produce(10);
+    await world.upload();
+    world.store = "hung";
+    await world.restart(3, { isEmpty: true });
+    await world.produce(1);
+    expect([world.bounds(3), world.leader.highWatermark]).toEqual([[0, 0, -1, 0], 11]);
+  });
+
   test("does not restart at the end of a manifest that its leader has not confirmed", async () => {
     await withHistory(1000);
     world.writeManifest();

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test } from "@jest/globals";
 import { type LeaderEpoch, offset } from "#base/ids.ts";
 import { FEATURES, TIERING_FEATURE } from "#contract/features.ts";
+import type { DiskStore } from "../testing/disk-store.ts";
 import { TIERING, TieredCluster } from "../testing/tiered-cluster.ts";
 
 let world: TieredCluster;
@@ -32,6 +33,19 @@ describe("a confirmed manifest", () => {
     await world.cluster.elect(2, [1, 2, 3]);
     expect(await world.settled(world.cluster.replica(1).publishRemote(remote))).toBe(false);
     expect(world.allBounds()).toEqual(thrice([0, 0, -1, 12]));
+  });
+
+  test("that waits for the disk delays no election", async () => {
+    await started({ localRetentionBytes: 0 });
+    await world.produce(12);
+    const stall = Promise.withResolvers<void>();
+    (world.cluster.stores.get(2) as DiskStore).disk.stall = stall.promise;
+    await world.upload();
+    await world.cluster.elect(2, [1, 2, 3]);
+    expect([world.bounds(2), world.leader.isLeading]).toEqual([[0, 0, -1, 12], true]);
+    stall.resolve();
+    await world.wait();
+    expect(world.bounds(2)).toEqual([0, 12, 12, 12]);
   });
 
   test("is not stored if it has other records than the log", async () => {

@@ -8,8 +8,9 @@ import type { ReplicaStart } from "../replica-start.ts";
 import { isObsolete, isValidPoint } from "./remote-states.ts";
 
 /*
- * The changes of a replica's remote state and local log start (docs/adr/0048). Each function runs in the replica's
- * serial queue, so no truncation, role change or other change of the remote state interleaves with it.
+ * The changes of a replica's remote state and local log start (docs/adr/0048). Storing a state and dropping segments
+ * are safe in any role, because the log checks them in its own turn. They wait for fsync, so they stay out of the
+ * replica's serial queue, where they would delay elections. All other functions run in that queue.
  */
 
 export interface TieredReplica {
@@ -28,6 +29,8 @@ export interface TieredReplica {
   /** Moves the high watermark into the bounds of the log after a truncation or a restart. */
   lowerHighWatermark(): Promise<void>;
   raiseHighWatermark(to: Offset): void;
+  onTopicRow(): void;
+  onLogFailure(error: unknown): void;
 }
 
 export interface TierPorts {
@@ -38,29 +41,38 @@ export interface TierPorts {
 }
 
 /** Stores the summary of a confirmed manifest. False if the replica cannot use it; see PartitionLog.setRemote. */
-export async function storeRemote({ log, tiering }: TieredReplica, state: RemoteState): Promise<boolean> {
-  return tiering?.epoch === state.tieringEpoch && (await log.setRemote(state));
+export async function storeRemote(replica: TieredReplica, state: RemoteState): Promise<boolean> {
+  if (replica.tiering?.epoch !== state.tieringEpoch || !(await replica.log.setRemote(state))) return false;
+  if (!isObsolete(state, replica.tiering)) return true;
+  replica.onTopicRow();
+  return false;
 }
 
-/** Drops the local records that are in the object store and that `local.retention.*` does not keep. */
+/** Drops the local records that are in the object store and that `local.retention.*` does not keep. Never rejects. */
 export async function applyLocalRetention(replica: TieredReplica, ports: TierPorts): Promise<void> {
   const { log, highWatermark } = replica;
   const { isShortOfSpace } = ports;
-  const end = await log.localRetentionEnd({ nowMs: ports.clock.now(), highWatermark, isShortOfSpace });
-  if (log.remote !== null && !isObsolete(log.remote, replica.tiering)) await log.dropLocalBelow(end);
+  try {
+    const end = await log.localRetentionEnd({ nowMs: ports.clock.now(), highWatermark, isShortOfSpace });
+    if (log.remote !== null && !mustForgetRemote(replica)) await log.dropLocalBelow(end);
+  } catch (error) {
+    replica.onLogFailure(error);
+  }
 }
+
+export const mustForgetRemote = ({ log, tiering }: TieredReplica): boolean =>
+  log.remote !== null && isObsolete(log.remote, tiering);
 
 /** Tiering was disabled: deletes the records that are only in the object store, and forgets the remote state. */
 export async function forgetRemote(replica: TieredReplica): Promise<void> {
   const { log, start } = replica;
-  // A repair may move the local log start meanwhile.
-  do {
+  // Local retention or a repair that is in progress may move the local log start again.
+  while (mustForgetRemote(replica) && !log.hasFailed && !log.isClosed) {
     if (log.localStart > log.logStart) start.advance(log.localStart);
     replica.onRetention();
     await start.whenSaved();
-    if (log.hasFailed) return;
-  } while (log.localStart > log.logStart);
-  await log.clearRemote();
+    if (log.localStart <= log.logStart) await log.clearRemote();
+  }
 }
 
 /**

@@ -9,11 +9,9 @@ let world: TieredCluster;
 afterEach(() => expect(world.cluster.failures).toEqual([]));
 
 /** Broker 3 has 4 records, and is elected after the others have uploaded 12 and have died. */
-async function electStale(localRetentionBytes: number, beforeStop?: () => void): Promise<void> {
+async function electStale(localRetentionBytes: number): Promise<void> {
   world = await new TieredCluster({ localRetentionBytes }).start();
   await world.produce(4);
-  beforeStop?.();
-  await world.wait();
   await world.stop(3);
   await world.produce(8);
   await world.upload();
@@ -48,10 +46,9 @@ describe("a leader that awaits the store", () => {
   });
 
   test("keeps a log start that is newer than the manifest", async () => {
-    await electStale(0, () => world.leader.deleteRecords(offset(3), { timeoutMs: 1000 }, () => undefined));
-    const { point } = world;
+    await electStale(0);
     world.leader.start.advance(offset(3));
-    await adopt({ ...point!, logStart: offset(0), remote: { ...point!.remote, startOffset: offset(0) } });
+    await adopt();
     expect([world.bounds(3), world.leader.start.propagated]).toEqual([[3, 12, 12, 12], 3]);
   });
 

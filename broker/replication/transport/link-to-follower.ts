@@ -248,12 +248,16 @@ export class LinkToFollower {
     const { replica, frame } = channel;
     const isWanted = (): boolean => channel.isLive && this.#stream.features.has(TIERING_FEATURE);
     channel.isReading = true;
+    channel.leadership?.setPaused(this.follower, channel, { isPaused: true });
     this.#restartPoints ??= new RestartPoints(this.#host);
     const point = await this.#restartPoints.find(replica, frame.logEnd, isWanted);
     if (!channel.isLive) return;
     if (point !== null) return this.#write(encodeRestartPoint(frame.handle, point));
     this.sendRemote(channel);
-    this.#resumeAfter(channel, frame.logEnd < replica.log.copyStart ? RESTART_POINT_AGAIN_MS : 0);
+    if (frame.logEnd < replica.log.copyStart) return this.#resumeAfter(channel, RESTART_POINT_AGAIN_MS);
+    channel.leadership?.setPaused(this.follower, channel, { isPaused: false });
+    channel.isReading = false;
+    this.queue(channel);
   }
 
   /** Drops the follower's previous channel for the partition. The stream is ordered, so all its acks have arrived. */
