@@ -15,7 +15,7 @@ export interface LocalRetentionOptions {
 /** See PartitionLog.localRetentionEnd. */
 export async function localRetentionEnd(log: LogCore, options: LocalRetentionOptions): Promise<Offset> {
   const expiredEnd = await expiredEndOf(log, options);
-  if (expiredEnd === log.ends.logEnd) await rollIfDue(log);
+  if (expiredEnd === log.ends.logEnd || isAllDeleted(log)) await rollIfDue(log);
   const remote = log.tiers?.remote;
   if (remote === undefined || log.turns.isCutting) return log.localStart;
   const end = boundaryBelow(log, lowerOffset(lowerOffset(expiredEnd, options.highWatermark), remote.endOffset));
@@ -32,6 +32,9 @@ export async function localExpiryEnd(log: LogCore, options: LocalRetentionOption
 const boundaryBelow = ({ ends, segments }: LogCore, offset: Offset): Offset =>
   offset >= ends.logEnd ? ends.logEnd : (segmentHolding(segments, offset)?.baseOffset ?? FIRST_OFFSET);
 
+/** A follower applies no total retention, so nothing else closes an active segment that the leader has deleted. */
+const isAllDeleted = ({ ends, config }: LogCore): boolean => config.tiering !== null && ends.logStart === ends.logEnd;
+
 /**
  * An active segment that has expired is closed, so that it is uploaded and can be dropped while appends continue. While
  * an earlier segment waits for its upload, another roll would only add small files.
@@ -40,7 +43,7 @@ async function rollIfDue(log: LogCore): Promise<void> {
   const isDue = (): boolean => {
     const { active, config, tiers, segments } = log;
     const uploadedEnd = tiers?.remote.endOffset ?? FIRST_OFFSET;
-    if (active.baseOffset < uploadedEnd) return true;
+    if (active.baseOffset < uploadedEnd || isAllDeleted(log)) return true;
     return config.tiering?.isCopyDisabled === false && (active.baseOffset === uploadedEnd || segments.length === 1);
   };
   if (!log.turns.isCutting && isDue()) await rollIfRoom(log, isDue);

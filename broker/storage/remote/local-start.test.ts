@@ -325,6 +325,14 @@ describe("total retention", () => {
     expect([startsOf(log), log.damage.ranges]).toEqual([{ logStart: 50, localStart: 50, copyStart: 50 }, []]);
   });
 
+  test("on a follower also frees an active segment that the leader has deleted", async () => {
+    const { log } = await dropped();
+    log.advanceLogStart(offset(50));
+    await log.localRetentionEnd({ ...options, isShortOfSpace: false });
+    await applyRetention(log, { ...options, isDeletedOnly: true });
+    expect(log.sizeBytes).toBe(0);
+  });
+
   test("on a follower removes only what the leader has deleted", async () => {
     const { log } = await dropped({ retentionMs: 0, retentionBytes: 0 });
     log.advanceLogStart(offset(42));
