@@ -1,3 +1,4 @@
+import type { RemoteState } from "../../../broker/storage/remote/remote-state.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { ReplicaMirror } from "./replica-mirror.ts";
 
@@ -17,6 +18,19 @@ export function checkDropped(facts: Facts, partition: PartitionFacts, { broker, 
   }
   const what = `has dropped the records below ${start}, but confirmed manifests end at ${remote.confirmedEnd}`;
   facts.fail(19, `${name}: broker ${broker} ${what}`);
+}
+
+/** A replica has stored a state, so it may drop the records below the state's end at any time. */
+export function checkRemoteState(
+  facts: Facts,
+  { remote, name, isDeleted }: PartitionFacts,
+  { broker, state, isConfirmable }: { broker: number; state: RemoteState; isConfirmable: boolean },
+): void {
+  if (remote === null || isDeleted) return;
+  remote.reliedEnd = Math.max(remote.reliedEnd, state.endOffset);
+  if (isConfirmable) return;
+  const { leaderEpoch, sequence } = state.manifest;
+  facts.fail(19, `${name}: broker ${broker} relies on the manifest ${leaderEpoch}-${sequence}, which is not confirmed`);
 }
 
 /** `who` has stored or reported a log start. */

@@ -30,8 +30,6 @@ export interface Invariant {
   mirrorGrew?(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): void;
   /** Records that the files held from `fromOffset` on are not there any more. */
   mirrorChanged?(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): void;
-  /** The broker has removed its first segments, or has restarted its log. */
-  mirrorStartRose?(partition: PartitionFacts, mirror: ReplicaMirror): void;
   /** Compaction has left of these records their places. */
   mirrorCleaned?(partition: PartitionFacts, mirror: ReplicaMirror, records: readonly GoneRecord[]): void;
   /** Records of which nobody kept a copy are gone from `fromOffset` on. */

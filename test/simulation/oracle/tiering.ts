@@ -1,11 +1,12 @@
 import type { TopicRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
+import type { RemoteState } from "../../../broker/storage/remote/remote-state.ts";
 import type { ParsedKey } from "../../../broker/tiering/format/object-keys.ts";
 import type { Reading } from "../clients/consumer.ts";
 import { checkMembers } from "./committed-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { Invariant, ReadBatch, RowChange } from "./invariant.ts";
-import { checkDropped } from "./invariant-19-local-log-start.ts";
+import { checkDropped, checkRemoteState } from "./invariant-19-local-log-start.ts";
 import { checkNeededObjects } from "./invariant-20-needed-objects.ts";
 import { checkContinues, checkManifest, checkStable, commitManifest } from "./invariant-21-remote-records.ts";
 import { type MirroredManifest, RemoteRecords } from "./remote-records.ts";
@@ -18,6 +19,8 @@ export class TieringOracle implements Invariant {
   readonly #facts: Facts;
   /** By key: the content of every object so far. */
   readonly #contents = new Map<string, Uint8Array>();
+  /** The keys of the manifests that were stored before any claim of a higher epoch. */
+  readonly #confirmable = new Set<string>();
 
   constructor(facts: Facts, clusterId: string) {
     this.#facts = facts;
@@ -77,6 +80,7 @@ export class TieringOracle implements Invariant {
       facts.counters.fencedManifests++;
       return;
     }
+    this.#confirmable.add(manifest.key);
     const end = manifest.manifest.endOffset;
     remote.confirmedEnd = Math.max(remote.confirmedEnd, end);
     const tiering = this.tieringOf(partition);
@@ -113,7 +117,16 @@ export class TieringOracle implements Invariant {
     for (const batch of mirror.batches.slice(mirror.batchIndexOf(fromOffset))) remote.noteBatch(batch);
   }
 
-  mirrorStartRose(partition: PartitionFacts, mirror: ReplicaMirror): void {
+  remoteStored({ topicId, partition: index, broker }: ReplicaMirror, state: RemoteState): void {
+    const partition = this.#facts.partition(topicId, index);
+    const key = this.store.keys.manifest(partition as never, state.manifest);
+    checkRemoteState(this.#facts, partition, { broker, state, isConfirmable: this.#confirmable.has(key) });
+    this.#storeChanged(partition);
+  }
+
+  /** The broker has removed its first segments, or has restarted its log. */
+  startRose(mirror: ReplicaMirror): void {
+    const partition = this.#facts.partition(mirror.topicId, mirror.partition);
     if (partition.remote === null) return;
     if (mirror.start > mirror.endBefore && mirror.start > partition.goneTo) this.#facts.counters.fastRestarts++;
     checkDropped(this.#facts, partition, mirror);

@@ -1,4 +1,7 @@
-import { type FileNode, FolderNode } from "../world/disk-nodes.ts";
+import { REMOTE_STATE_NAME } from "../../../broker/storage/files/file-names.ts";
+import type { RemoteState } from "../../../broker/storage/remote/remote-state.ts";
+import { decodeTiers } from "../../../broker/storage/remote/tiers-file.ts";
+import { FileNode, FolderNode } from "../world/disk-nodes.ts";
 import type { Volume, VolumeListener } from "../world/volume.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { type GoneRecord, isLog, isSwap, ReplicaMirror } from "./replica-mirror.ts";
@@ -8,6 +11,7 @@ export interface VolumeEvents {
   /** What the files held from `fromOffset` on is gone. */
   changed(mirror: ReplicaMirror, fromOffset: number, isPowerLoss: boolean): void;
   startRose(mirror: ReplicaMirror): void;
+  remoteStored(mirror: ReplicaMirror, state: RemoteState): void;
   /** Compaction has left of these records their places. */
   cleaned(mirror: ReplicaMirror, records: readonly GoneRecord[]): void;
   /** The first offset that a replica lets be read. */
@@ -66,7 +70,8 @@ export class VolumeWatch implements VolumeListener {
     if (isLog(name) || isSwap(name)) {
       const mirror = this.#mirrors.get(folder) ?? this.#mirrorOf(folder);
       if (mirror !== null) this.#rebuild(mirror, false);
-    } else if (folder.parent === null) this.#rootNameChanged(folder, name);
+    } else if (name === REMOTE_STATE_NAME) this.#readRemoteState(folder);
+    else if (folder.parent === null) this.#rootNameChanged(folder, name);
   }
 
   changedOutside(): void {
@@ -181,6 +186,12 @@ export class VolumeWatch implements VolumeListener {
       if (mirror === undefined) continue;
       tell(this.#facts.partition(mirror.topicId, mirror.partition), Number(offset));
     }
+  }
+
+  #readRemoteState(folder: FolderNode): void {
+    const [file, mirror] = [folder.entries.get(REMOTE_STATE_NAME), this.#mirrors.get(folder)];
+    const tiers = file instanceof FileNode ? decodeTiers(file.content) : null;
+    if (tiers !== null && mirror !== undefined) this.#events.remoteStored(mirror, tiers.remote);
   }
 
   #readMetadata(file: FileNode): void {

@@ -182,6 +182,16 @@ export class TieringFaults {
     slot.volume.replace("", null);
   }
 
+  /** The controller finds that its metadata may be a copy, so every topic gets a new generation. */
+  protected restoreMetadata(): void {
+    const cluster = this.#cluster;
+    for (const slot of cluster.controllers) cluster.crashController(slot);
+    cluster.store.identity = this.#random.id();
+    this.#later(this.#random.between(20, 1000), () => {
+      if (!cluster.activeController.isUp) cluster.startController(0);
+    });
+  }
+
   protected disableTiering(): void {
     this.#setting.client.configure({ "remote.storage.enable": "false", "remote.log.delete.on.disable": "true" });
     this.#change(this.#random.pick([20, 1000, 5000]), { "remote.storage.enable": "true" });

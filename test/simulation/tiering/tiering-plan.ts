@@ -12,6 +12,7 @@ const kindWeights = {
   deposeUploader: 4,
   electUnclean: 1,
   replaceDisk: 1,
+  restoreMetadata: 0.5,
   disableTiering: 0.5,
   disableCopy: 0.5,
 } as const;

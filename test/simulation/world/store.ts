@@ -31,6 +31,8 @@ export class SimulatedStore {
   /** Right after a commit landed, before anybody is told. */
   onCommitted: (version: MetadataVersion, changes: readonly Change[], by: SimulatedProcess) => void = () => {};
   onUnknown: () => void = () => {};
+  /** See `MetadataStore.identity`. Controllers that start later see a change. */
+  identity = "original";
   #state: State;
   #writer = "";
   #recent: readonly StoreWrite[] = [];
@@ -50,6 +52,7 @@ export class SimulatedStore {
   /** The `MetadataStore` port of one controller process. */
   portOf(process: SimulatedProcess): MetadataStore {
     return {
+      identity: this.identity,
       load: () => this.#answer(process, () => this.#loaded()),
       newest: () => this.#answer(process, () => this.#newest()),
       commit: (write) => this.#commit(process, write),
