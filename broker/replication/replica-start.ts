@@ -135,12 +135,12 @@ export class ReplicaStart implements CheckpointedStart {
 
   /**
    * A second source has the log start `offset`: a follower, or this replica itself if the partition has no other.
-   * An offset at or below the first segment confirms nothing, because a follower may have copied it from this log.
+   * An offset at or below the first local segment confirms nothing: a follower may have copied it from this log.
    */
   corroborate(offset: Offset): void {
     const { log } = this.#replica;
     const agreed = lowerOffset(offset, log.logStart);
-    if (agreed <= this.#confirmed || agreed <= lowestStart(log)) return;
+    if (agreed <= this.#confirmed || agreed <= log.copyStart) return;
     this.deleteRecords(agreed, { timeoutMs: CONFIRMED_TIMEOUT_MS }, () => undefined);
   }
 

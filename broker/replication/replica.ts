@@ -184,6 +184,7 @@ export class Replica
     if (!mustForgetRemote(this)) return;
     void this.maintain(async () => {
       await forgetRemote(this);
+      this.following?.storeOffered();
       this.leadership?.pushStart();
     });
   }
@@ -209,7 +210,7 @@ export class Replica
     const { leaderEpoch } = this;
     let isAdopted = false;
     await this.maintain(async () => {
-      if (this.awaitsStore && this.leaderEpoch === leaderEpoch) isAdopted = await adoptRemote(this, point, this.host);
+      if (this.awaitsStore && this.leaderEpoch === leaderEpoch) isAdopted = await adoptRemote(this, point);
     });
     return isAdopted;
   }

@@ -21,6 +21,7 @@ import type { ReplicaStart } from "../replica-start.ts";
 import { isNewer } from "../tiered/remote-states.ts";
 import {
   applyLocalRetention,
+  mustForgetRemote,
   restartAtPoint,
   storeRemote,
   type TieredReplica,
@@ -59,7 +60,7 @@ export class Following {
   #ackedSynced = false;
   /** Where the log ended when the channel was opened, if a transaction was open then that may still be; else −1. */
   #carriedEnd: Offset = NO_OFFSET;
-  /** The leader's remote state, until this follower has its records and its topic's row. */
+  /** The leader's remote state, until this follower can store it. */
   #offered: RemoteState | null = null;
 
   constructor(
@@ -119,11 +120,14 @@ export class Following {
     this.storeOffered();
   }
 
-  /** The high watermark or the topic's row has changed. */
+  /** The high watermark, the log start or the topic's row has changed. */
   storeOffered(): void {
     const state = this.#offered;
     if (state === null || this.partition.highWatermark < state.endOffset) return;
-    if ((this.partition.tiering?.epoch ?? -1) < state.tieringEpoch) return;
+    const { log, tiering } = this.partition;
+    if ((tiering?.epoch ?? -1) < state.tieringEpoch || mustForgetRemote(this.partition)) return;
+    // The state lacks records that this log has dropped, and that the leader has yet to declare deleted.
+    if (log.logStart < lowerOffset(state.startOffset, log.localStart)) return;
     this.#offered = null;
     this.#store(state);
   }

@@ -58,6 +58,14 @@ describe("a follower", () => {
     ]);
   });
 
+  test("does not confirm a log start that it has copied from its leader", async () => {
+    await withHistory(0);
+    // As if recovery had read it from a damaged checkpoint.
+    world.leader.log.advanceLogStart(offset(7));
+    await world.restart(3, { isEmpty: true });
+    expect([world.leader.start.confirmed, world.bounds(1)[0], world.bounds(3)]).toEqual([0, 0, [0, 20, 20, 22]]);
+  });
+
   test("restarts at the leader's first local segment while the store is down", async () => {
     await withHistory(1000);
     world.store = "down";

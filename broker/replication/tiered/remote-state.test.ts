@@ -75,6 +75,18 @@ describe("a confirmed manifest", () => {
     expect(world.bounds(3)).toEqual([0, 0, 3, 3]);
   });
 
+  test("waits on a follower until the leader has confirmed the log start", async () => {
+    await started({ localRetentionBytes: 0 });
+    await world.produce(5);
+    await world.upload();
+    await world.produce(5);
+    world.leader.log.advanceLogStart(offset(3));
+    await world.settled(world.leader.publishRemote({ ...world.writeManifest().remote, startOffset: offset(3) }));
+    expect(world.bounds(2)).toEqual([0, 5, 5, 10]);
+    await world.settled(world.leader.expireBelow(offset(3)));
+    expect(world.bounds(2)).toEqual([3, 10, 10, 10]);
+  });
+
   test("is not replaced by the older one of a new leader", async () => {
     await started();
     await world.produce(3);

@@ -1,5 +1,4 @@
 import { FIRST_OFFSET, higherOffset, type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset } from "#base/ids.ts";
-import type { Logger } from "#base/logging.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { PartitionLog } from "../../storage/partition-log.ts";
 import type { RemoteState, RestartPoint } from "../../storage/remote/remote-state.ts";
@@ -35,7 +34,6 @@ export interface TieredReplica {
 
 export interface TierPorts {
   readonly clock: { now(): number };
-  readonly logger: Logger;
   /** Local retention is ignored: every record that is in the object store is dropped. */
   readonly isShortOfSpace: boolean;
 }
@@ -90,8 +88,8 @@ export async function restartAtPoint(replica: TieredReplica, point: RestartPoint
 }
 
 /** See Replica.adoptRemote. */
-export async function adoptRemote(replica: TieredReplica, point: RestartPoint, ports: TierPorts): Promise<boolean> {
-  const { topic, partition, log, start } = replica;
+export async function adoptRemote(replica: TieredReplica, point: RestartPoint): Promise<boolean> {
+  const { log, start } = replica;
   const { remote, offset } = point;
   const isFromThePast = remote.epochs.every(({ epoch }) => epoch < replica.leaderEpoch);
   if (!isFromThePast || remote.tieringEpoch !== replica.tiering?.epoch) return false;
@@ -105,8 +103,6 @@ export async function adoptRemote(replica: TieredReplica, point: RestartPoint, p
   // DeleteRecords may be newer than the manifest.
   const logStart = lowerOffset(higherOffset(point.logStart, lowerOffset(start.confirmed, commonEnd)), offset);
   if (offset !== remote.endOffset || !isValidPoint({ ...point, logStart })) return false;
-  const fields = { topic, partition, commonEnd, logEnd: log.logEnd, remoteEnd: offset };
-  ports.logger.warn("the log lacks records that are in the object store; restarting it at their end", fields);
   replica.completeFromEpoch = NO_EPOCH;
   await restartAtPoint(replica, { ...point, logStart });
   start.advance(logStart);

@@ -399,6 +399,7 @@ export class LinkToLeader {
     const { partition } = channel.following;
     channel.wantedStart = logStart;
     partition.onLeaderMarks({ highWatermark: partition.highWatermark, logStart });
+    channel.following.storeOffered();
     this.#confirmStart(channel);
   }
 
