@@ -24,8 +24,8 @@ export interface EpochLookup {
 }
 
 /**
- * Leader epoch of the last record below `end`; −1 when neither tier has one. This may be older than the newest epoch that
- * was started: an epoch without records says nothing about what the log holds.
+ * Leader epoch of the last record below `end`; −1 when neither tier has one. This may be older than the newest epoch
+ * that was started: an epoch without records says nothing about what the log holds.
  */
 export function epochBefore(log: EpochLookup, end: Offset): LeaderEpoch {
   if (end <= historyStart(log) || end > log.logEnd) return NO_EPOCH;

@@ -1,7 +1,6 @@
 import type { Offset, TimestampMs } from "#base/ids.ts";
 import type { FoundOffset } from "../storage/read/log-times.ts";
 import type { RestartPoint } from "../storage/remote/remote-state.ts";
-import type { Replica } from "./replica.ts";
 import type { AbortedTransaction } from "./replica-answers.ts";
 
 export type RemoteRead =
@@ -17,7 +16,7 @@ export type RemoteRead =
   | { readonly kind: "failed" };
 
 /** What replicas need of the object store; broker/tiering implements it. A broker without a store has none. */
-export interface RemoteTier {
+export interface RemoteTier<Replica> {
   /** Reads records below the local log start. Never waits. */
   read(replica: Replica, from: Offset, limits: { readonly endOffset: Offset; readonly maxBytes: number }): RemoteRead;
   /** The first record at or above the log start, in the store, whose timestamp is at least `timestampMs`. */

@@ -89,7 +89,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     this.start = new ReplicaStart(this, { isConfirmed: options.isStartConfirmed ?? true });
   }
 
-  abstract get remoteTier(): RemoteTier | null;
+  abstract get remoteTier(): RemoteTier<never> | null;
   abstract scheduleTick(): void;
   abstract onLogFailure(error: unknown): void;
   /** Tells the controller if the row's `synced` flag is out of date. */

@@ -9,7 +9,7 @@ import type { RemoteTier } from "./remote-tier.ts";
 export interface ReplicaHost<Replica> extends LeaderPorts {
   readonly cluster: ClusterView;
   /** Null if the broker has no object store. */
-  readonly remoteTier: RemoteTier | null;
+  readonly remoteTier: RemoteTier<Replica> | null;
   /** The disk will soon be so full that producers are throttled. */
   readonly isShortOfSpace: boolean;
   /** The limit on the producer ids of all partitions. */

@@ -65,7 +65,7 @@ export interface ReplicaManagerOptions extends UpkeepOptions {
   readonly copyRates: CopyRates;
   /** Whether the current `replica.selector.class` sends consumers to followers. */
   followersServeReads(): boolean;
-  readonly remoteTier?: RemoteTier | null | undefined;
+  readonly remoteTier?: RemoteTier<Replica> | null | undefined;
   /** A replica's damaged ranges changed, or its log was opened with some. */
   onDamage?(replica: Replica): void;
   /** A disk failed: the process must report it and exit. Called at most once. */
@@ -85,7 +85,7 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   readonly #options: ReplicaManagerOptions;
   readonly traffics = new TopicTraffics();
   logConflictCount = 0;
-  remoteTier: RemoteTier | null;
+  remoteTier: RemoteTier<Replica> | null;
   isShortOfSpace = false;
   readonly #table = new ReplicaTable();
   readonly #conflicts = new LogConflicts(this);

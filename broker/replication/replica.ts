@@ -64,7 +64,7 @@ export class Replica
   }
 
   /** Null if the broker has no object store. */
-  get remoteTier(): RemoteTier | null {
+  get remoteTier(): RemoteTier<Replica> | null {
     return this.host.remoteTier;
   }
 
@@ -191,8 +191,8 @@ export class Replica
 
   /**
    * On the leader: stores the summary of a confirmed manifest, applies local retention, and sends the summary to the
-   * followers. False if it was not stored: this broker does not lead, the tiering epoch has ended, the remote segments are no
-   * prefix of the log, or they lack records that the log has dropped.
+   * followers. False if it was not stored: this broker does not lead, the tiering epoch has ended, the remote
+   * segments are no prefix of the log, or they lack records that the log has dropped.
    */
   async publishRemote(state: RemoteState): Promise<boolean> {
     if ((!this.isLeading && !this.awaitsStore) || !(await storeRemote(this, state))) return false;
@@ -203,8 +203,8 @@ export class Replica
   }
 
   /**
-   * While `awaitsStore`: makes the log continue the confirmed manifest that ends at `point.offset`. A log that lacks the
-   * manifest's last record is replaced with an empty local log. False if the log does not continue the manifest.
+   * While `awaitsStore`: makes the log continue the confirmed manifest that ends at `point.offset`. A log that lacks
+   * the manifest's last record is replaced with an empty local log. False if the log does not continue the manifest.
    */
   async adoptRemote(point: RestartPoint): Promise<boolean> {
     const { leaderEpoch } = this;

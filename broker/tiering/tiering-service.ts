@@ -22,7 +22,7 @@ const TICK_MS = 1000;
 const AFTER_ROWS_MS = 10;
 
 /** Tiered storage on one broker (docs/adr/0048). A broker without an object store does not load this module. */
-export class TieringService implements RemoteTier {
+export class TieringService implements RemoteTier<Replica> {
   readonly #host: TieringHost;
   readonly #limits: TieringLimits;
   readonly #store: ObjectStore;

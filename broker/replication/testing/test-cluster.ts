@@ -40,7 +40,7 @@ export class TestCluster {
   isControllerOlder = false;
   /** Of both sides of the streams that are opened from now on. */
   streamFeatures = FEATURES;
-  remoteTier: RemoteTier | null = null;
+  remoteTier: RemoteTier<Replica> | null = null;
   /** The field of the topic's row, by broker. */
   readonly tierings = new Map<number, TopicTiering>();
   row: PartitionRow;

@@ -45,7 +45,7 @@ export class TieredCluster {
       if (this.store === "hung") return new Promise(() => undefined);
       return this.store === "up" ? Promise.resolve(this.point!) : Promise.reject(new Error("the store is down"));
     };
-    this.cluster.remoteTier = { restartPoint } as Partial<RemoteTier> as RemoteTier;
+    this.cluster.remoteTier = { restartPoint } as Partial<RemoteTier<Replica>> as RemoteTier<Replica>;
   }
 
   get leader(): Replica {

@@ -47,6 +47,33 @@ describe("a follower", () => {
     expect([world.bounds(1), world.leader.isReadyAsLeader]).toEqual([[0, 0, 20, 22], true]);
   });
 
+  test("gets a producer state of any size", async () => {
+    world = await new TieredCluster({}, { segmentBytes: 100_000 }).start();
+    await world.stop(3);
+    for (let id = 0; id < 200; id++) await world.produce(1, { producer: { ...producer, id } });
+    await world.upload();
+    await world.restart(3, { isEmpty: true });
+    expect([world.bounds(3), world.cluster.replica(3).log.producers.size]).toEqual([[0, 200, 200, 200], 200]);
+  });
+
+  test("knows an aborted transaction that starts in the store and ends in its tail", async () => {
+    world = await new TieredCluster().start();
+    await world.stop(3);
+    await world.produce(3);
+    const batch = (): Uint8Array => batchOf(["a"], { producer, isTransactional: true });
+    const first = world.leader.append(batch(), { acks: -1, nowMs: 0 });
+    world.leader.append(batch(), { acks: -1, nowMs: 0, guard: first.kind === "unverified" ? first.guard : undefined });
+    const { remote } = world.writeManifest();
+    const marker = { producerId: producer.id, producerEpoch: 0, coordinatorEpoch: 0, isCommit: false };
+    world.leader.appendEnd(marker, { nowMs: 0, transactionVersion: 1 });
+    await world.wait();
+    await world.settled(world.leader.publishRemote(remote));
+    await world.restart(3, { isEmpty: true });
+    const { log, lastStableOffset } = world.cluster.replica(3);
+    expect([world.bounds(3), lastStableOffset]).toEqual([[0, 4, 4, 5], 5]);
+    expect(await log.abortedBetween(offset(4), offset(5))).toMatchObject([{ firstOffset: 3, lastOffset: 4 }]);
+  });
+
   test("that is new does not show deleted records", async () => {
     await withHistory(0);
     world.leader.deleteRecords(offset(7), { timeoutMs: 1000 }, () => undefined);

@@ -14,14 +14,14 @@ const COPIED_BYTES_MAX = 16 * 1024 * 1024;
 /** Each lookup holds a producer snapshot in memory. */
 const LOOKUPS_AT_ONCE = 16;
 const STORE_TIMEOUT_MS = 3000;
-/** After a failure that took longer, the store is not asked for a while, so that the waiting partitions do not wait too. */
+/** After a failure that took longer, the store is not asked for a while, so that other partitions do not wait too. */
 const SLOW_FAILURE_MS = 500;
 const STORE_PAUSE_MS = 10_000;
 
 export interface RestartPointsHost {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly remoteTier?: RemoteTier | null;
+  readonly remoteTier?: RemoteTier<Replica> | null;
 }
 
 /** Whether a follower whose log is a prefix of the leader's skips the records that are in the object store. */
