@@ -15,10 +15,12 @@ import {
   type PartitionUsage,
   type SharedNodesOverview,
   type TopicOverview,
+  type UsedStore,
 } from "../ports/cluster-overview.ts";
 import { Census } from "./census.ts";
 import { IdAclIndex } from "./id-acl-index.ts";
 import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
+import { usedStoresOf } from "./used-stores.ts";
 
 /** Answers the reconcilers' questions about one cluster. It runs in the controller's thread, and only when asked. */
 export class Inspector implements ClusterQuestions {
@@ -28,6 +30,7 @@ export class Inspector implements ClusterQuestions {
   /** Topics whose partitions have changed since the census counted them. */
   readonly #uncounted = new Set<TopicId>();
   #partitionsByNamespace: Map<string | undefined, number> | null = null;
+  #usedStores: readonly UsedStore[] | null = null;
   #spread: BrokerSpread | null = null;
   #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
   #idAcls: IdAclIndex | null = null;
@@ -43,7 +46,10 @@ export class Inspector implements ClusterQuestions {
     if (rows === null || rows.security !== undefined) this.#aclsByPrincipal = null;
     if (rows === null) this.#idAcls = null;
     if (rows?.security !== undefined) this.#idAcls?.update(rows.security);
-    if (rows === null || rows.topics.length + rows.deletions.length > 0) this.#partitionsByNamespace = null;
+    if (rows === null || rows.topics.length + rows.deletions.length > 0) {
+      this.#partitionsByNamespace = null;
+      this.#usedStores = null;
+    }
     if (rows === null) this.#census = null;
     if (rows === null || this.#census === null) return;
     for (const some of [rows.partitions, rows.topics, rows.deletions]) {
@@ -60,7 +66,8 @@ export class Inspector implements ClusterQuestions {
 
   overview(): ClusterOverview {
     const view = this.#view();
-    return overviewOf(view, this.#counted(view));
+    this.#usedStores ??= usedStoresOf(view.topics());
+    return overviewOf(view, this.#counted(view), this.#usedStores);
   }
 
   /** Partitions, users and ACLs: what the memory and the work of a controller grow with. */
@@ -129,7 +136,7 @@ export class Inspector implements ClusterQuestions {
 
 /** Of a cluster that has no controller now. */
 export const blankOverview = (condition: ControllerCondition): ClusterOverview =>
-  overviewOf(emptyView(condition), new Census([]));
+  overviewOf(emptyView(condition), new Census([]), []);
 
 function partitionsByNamespace(view: ControllerView): Map<string | undefined, number> {
   const counts = new Map<string | undefined, number>();

@@ -23,7 +23,8 @@ export const isUnsettled = (row: PartitionRow): boolean =>
   row.isr.length < row.replicas.length ||
   isUnderMinIsr(row) ||
   isReassigning(row) ||
-  row.damaged !== undefined;
+  row.damaged !== undefined ||
+  row.awaitsStore === true;
 
 export const hasNoIntactCopy = (row: PartitionRow): boolean => unreadableRanges(row).length > 0;
 
@@ -75,6 +76,7 @@ export function problemsOf(
   return {
     offline: tally(offline),
     waitingFor: brokersIn(offline, (row) => view.waitsFor(row)),
+    awaitingStore: tally(rows.filter((row) => row.awaitsStore === true && !isOffline(row))),
     underReplicated: tally(rows.filter(isUnderReplicated)),
     notWhole: tally(rows.filter((row) => isOffline(row) || isUnderReplicated(row))),
     underMinIsr: tally(rows.filter(isUnderMinIsr)),

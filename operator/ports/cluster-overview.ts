@@ -18,6 +18,8 @@ export interface PartitionHealth {
   readonly offline: Tally;
   /** Brokers that offline partitions wait for. */
   readonly waitingFor: readonly BrokerId[];
+  /** The leader does not serve until it has compared its log with the object store (`awaitsStore`). */
+  readonly awaitingStore: Tally;
   /** A replica that is to stay, and is no newcomer, is not in sync. */
   readonly underReplicated: Tally;
   /** Offline or under-replicated. */
@@ -62,11 +64,20 @@ export interface StopLimit {
   readonly spare: number;
 }
 
+/** An object store that may have the only copy of some records. */
+export interface UsedStore {
+  /** See `storeLocation`. */
+  readonly location: string;
+  /** The topics that are tiered to it. */
+  readonly topics: Tally;
+}
+
 /** A cluster as its reconciler sees it. The size depends on the brokers, not on topics or partitions. */
 export interface ClusterOverview extends Omit<ControllerStanding, "brokers"> {
   readonly brokers: readonly BrokerOverview[];
   readonly topicCount: number;
   readonly deletionCount: number;
+  readonly usedStores: readonly UsedStore[];
   readonly partitions: PartitionHealth;
   /** Partitions with any replica outside the ISR, also one that is being added or removed. */
   readonly partitionsOutOfSync: number;
@@ -156,6 +167,7 @@ export const NO_PARTITIONS: PartitionHealth = {
   count: 0,
   offline: NO_TALLY,
   waitingFor: [],
+  awaitingStore: NO_TALLY,
   underReplicated: NO_TALLY,
   notWhole: NO_TALLY,
   underMinIsr: NO_TALLY,

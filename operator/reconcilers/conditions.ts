@@ -60,6 +60,9 @@ const QUIET_REASONS = new Set([
 /** Every transition of these conditions is an Event. For the others, only the start or end of a problem is. */
 const ALWAYS_REPORTED = new Set(["Ready", "Degraded", "ReconciliationPaused"]);
 
+/** The end of a problem is an Event too. */
+const RECOVERY_REPORTED = new Set(["ReplicasIntact", "ObjectStoreReady"]);
+
 /** These conditions summarize other conditions. */
 const SUMMARIES: ReadonlySet<string> = new Set(SUMMARY_CONDITIONS);
 
@@ -71,7 +74,7 @@ export function changedConditions(before: readonly Condition[], after: readonly 
     if (was === undefined || QUIET_REASONS.has(reason) || SUMMARIES.has(type)) return false;
     if (ALWAYS_REPORTED.has(type)) return was.status !== status || was.reason !== reason;
     if (was.reason === reason || status === "Unknown") return false;
-    if (type === "ReplicasIntact") return status === "False" || was.status === "False";
+    if (RECOVERY_REPORTED.has(type)) return status === "False" || was.status === "False";
     return status === "False" || type === "Progressing";
   });
 }

@@ -3,10 +3,12 @@ import { type ConditionState, type ConditionStates, condition } from "./conditio
 
 /** Reasons that a person must act on, whichever condition has them. */
 const STUCK: ReadonlySet<string> = new Set([
+  "AccessDenied",
   "AccessNotAllowed",
   "AdoptionNotAllowed",
   "AnonymousNotAccepted",
   "AuthenticationRequired",
+  "BucketNotFound",
   "CertManagerMissing",
   "CertificateUnusable",
   "CertificatesNotSigned",
@@ -32,6 +34,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "NodesWithoutRack",
   "NotCreated",
   "ObjectRefused",
+  "ObjectStoreInUse",
   "PartitionLimitExceeded",
   "PartitionsCannotShrink",
   "PasswordMissing",
@@ -49,6 +52,7 @@ const STUCK: ReadonlySet<string> = new Set([
   "TooFewBrokers",
   "TooManyRights",
   "UnknownField",
+  "Unsuitable",
 ]);
 
 export const isStuck = ({ reason }: Pick<ConditionState, "reason">): boolean => STUCK.has(reason);

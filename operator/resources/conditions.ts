@@ -5,7 +5,10 @@ import { closed, wholeNumber } from "./fields.ts";
 export const SUMMARY_CONDITIONS = ["Reconciled", "Reconciling", "Stalled"] as const;
 export type SummaryConditionType = (typeof SUMMARY_CONDITIONS)[number];
 
-/** The conditions that every Cluster has from the first reconcile on. With a console it also has `ConsoleReady`. */
+/**
+ * The conditions that every Cluster has from the first reconcile on. With a console it also has `ConsoleReady`, and
+ * with an object store `ObjectStoreReady`.
+ */
 const CLUSTER_CONDITIONS = [
   "Ready",
   "Progressing",

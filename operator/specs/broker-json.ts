@@ -1,4 +1,6 @@
+import { isObject } from "#base/shape.ts";
 import { brokerConfigKeys } from "#contract/config-keys.ts";
+import { type S3Settings, storeLocation } from "#contract/object-store-settings.ts";
 import { processHostOf } from "#contract/process-host.ts";
 import { ADMIN_PRINCIPAL } from "#contract/users.ts";
 import type { KubernetesObject } from "../ports/kubernetes.ts";
@@ -173,6 +175,19 @@ function listenerJson(listener: Listener, { advertised, cluster }: SpecContext):
 
 /** Each version of the settings has a key of its own: a pod of an old template keeps what it was started with. */
 export const configKeyOf = (hash: string): string => `broker-${hash}.json`;
+
+/** The object store of brokers that start with this version of the configuration; null if it has none, or is unknown. */
+export function storeLocationAt(configMap: KubernetesObject | null, hash: string | null): string | null {
+  const data = configMap?.["data"];
+  const text = isObject(data) && hash !== null ? data[configKeyOf(hash)] : undefined;
+  try {
+    const { objectStore } = JSON.parse(typeof text === "string" ? text : "{}") as { objectStore?: S3Settings };
+    return objectStore === undefined ? null : storeLocation(objectStore);
+  } catch {
+    // Edited by hand: a broker cannot start with it either.
+    return null;
+  }
+}
 
 export interface ConfigMapOptions {
   /** Settings of running brokers that this Cluster set, those included that are about to be taken back. */

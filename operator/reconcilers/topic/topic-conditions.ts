@@ -1,6 +1,7 @@
 import { listNames } from "../../ports/cluster-overview.ts";
 import type { TopicConditionType } from "../../resources/conditions.ts";
 import { isPaused } from "../../specs/custom-resources.ts";
+import { awaitedStoreOf } from "../awaited-store.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
 import { conditionsOf, type ConditionState, type ConditionStates, condition } from "../conditions.ts";
 import { intactOf } from "../damage-condition.ts";
@@ -29,6 +30,8 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): ConditionState {
     const whom = waits.length === 0 ? "" : ` Waiting for broker ${waits.join(", ")} to return.`;
     return condition("False", "PartitionsOffline", `No leader: partition ${listNames(offline)}.${whom}`);
   }
+  const awaited = awaitedStoreOf(partitions, { cluster: clusterNameOf(topic), prefix: "partition " });
+  if (awaited !== null) return awaited;
   if (below.count > 0) return condition("False", "BelowMinIsr", `Below min ISR: partition ${listNames(below)}.`);
   if (problems.length > 0) {
     const message = `${problems.join("; ")}. Correct spec.config; all other settings are applied.`;

@@ -21,12 +21,13 @@ import {
 } from "../../../specs/security-record.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 import { type Action, apply, identityOf } from "../actions/actions.ts";
-import { type RunningBrokers, type RunningProtection, runningProtectionOf } from "../security/running-protection.ts";
+import { type RunningProtection, runningProtectionOf } from "../security/running-protection.ts";
+import { hasTemplateLostStore, objectStoreHold, type StoreHoldInput } from "./object-store-hold.ts";
 import { configHashOf, previousTemplateOf, withPreviousTemplate } from "./stateful-set-plan.ts";
 
 /* The operator fails closed: it does not apply a spec that may have been pruned or mistyped (ADR 36). */
 
-export interface HoldInput extends RunningBrokers {
+export interface HoldInput extends StoreHoldInput {
   /** As it was applied. */
   readonly applied: ClusterResource;
   /** With `security` written out. */
@@ -66,7 +67,8 @@ export function planHold(input: HoldInput): HoldPlan {
   const conditionState =
     securityRemoved(violated?.removed ?? [], lostLimits.length > 0) ??
     unknownFieldOf(applied) ??
-    invalidAuthentication(applied);
+    invalidAuthentication(applied) ??
+    objectStoreHold(input);
   const isDue = stored === null ? requiresAnything(record) : canonical(stored) !== canonical(record);
   return { conditionState, record, running, recordActions: isDue && tokenSecret ? [write(record, tokenSecret)] : [] };
 }
@@ -112,15 +114,21 @@ function invalidAuthentication({ spec }: ClusterResource): ConditionState | null
   return problem === undefined ? null : condition("False", "InvalidAuthentication", `${problem}. ${KEPT}`);
 }
 
-type Held = RunningBrokers & { readonly hold: HoldPlan };
+type Held = StoreHoldInput & { readonly hold: HoldPlan };
 
 /** What is left of a plan during a hold: disruption budgets still follow the ISRs. */
 export function heldActions(planned: readonly Action[], observed: Held, context: SpecContext): Action[] {
   const isHarmless = (action: Action): boolean =>
     "object" in action &&
     (action.object.kind === "PodDisruptionBudget" || (action.object.kind === "Pod" && action.kind === "patch"));
-  const restored = isTemplateOpened(observed) ? withPreviousTemplate(context, observed.statefulSet) : null;
+  const isReverted = isTemplateOpened(observed) || (hasTemplateLostStore(observed) && !isPreviousWeaker(observed));
+  const restored = isReverted ? withPreviousTemplate(context, observed.statefulSet) : null;
   return [...(restored === null ? [] : [apply(restored)]), ...planned.filter(isHarmless)];
+}
+
+function isPreviousWeaker({ hold, statefulSet, configMap }: Held): boolean {
+  const after = protectionAt(configMap, configHashOf(previousTemplateOf(statefulSet)));
+  return after === null || lostProtections({ before: hold.record.protection, after }).length > 0;
 }
 
 /**

@@ -110,6 +110,24 @@ describe("a roll", () => {
     expect(replaced(roll({ ...begun, ...keyless(0, 1) }))).toEqual([0]);
   });
 
+  test("pauses while a restarted broker cannot use the object store that the other brokers can use", () => {
+    const location = "s3://history";
+    const tiering = { isEnabled: true, epoch: 0, location, generation: "a", inherits: [], purges: [] };
+    const failure = { reason: "AccessDenied", message: "" };
+    const failing = (...ids: number[]) => ({
+      status: overviewWith({
+        topics: [topicWith({ tiering })],
+        brokers: [0, 1, 2].map((id) =>
+          brokerWith(id, { objectStore: { location, ...(ids.includes(id) && { failure }) } }),
+        ),
+      }),
+    });
+    const begun = pods(podWith(0), renewed(1), podWith(2));
+    expect(roll({ ...begun, ...failing(1) })).toMatchObject({ kind: "wait", reason: "WaitingForBroker" });
+    expect(replaced(roll({ ...begun, ...failing(0) }))).toEqual([2]);
+    expect(replaced(roll({ ...begun, ...failing(0, 1, 2) }))).toEqual([2]);
+  });
+
   test("is over when every pod has the newest revision", () => {
     expect(roll(pods(renewed(0), renewed(1), renewed(2))).kind).toBe("upToDate");
   });

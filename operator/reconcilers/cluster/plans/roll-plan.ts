@@ -158,10 +158,12 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   if (eligible.length === 0) {
     return wait("WaitingForBroker", `The roll is paused until the OAuth issuer's keys reach ${listed(keyless)}.`);
   }
+  const renewed = input.pods.filter((pod) => !outdated.includes(pod));
+  const storeless = waitsForStore(status, { renewed, outdated });
+  if (storeless !== null) return storeless;
   const next = [...eligible].sort(
     (a, b) => (input.leads.get(a.broker) ?? 0) - (input.leads.get(b.broker) ?? 0) || b.broker - a.broker,
   )[0]!;
-  const renewed = input.pods.filter((pod) => !outdated.includes(pod));
   const held = [next, ...renewed].map((pod) => tallyOf(status, pod, "underReplicated")).find(({ count }) => count > 0);
   if (held !== undefined) {
     return wait(
@@ -193,6 +195,25 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
   const mates = input.restartsNodes && renewed.length > 0 ? eligible.filter(({ node }) => node === next.node) : [];
   const pods = together(next, mates, status);
   return { kind: "replace", pods, message: `Restarting ${listed(pods)}${why}; ${left}.` };
+}
+
+/**
+ * The new template may have a wrong endpoint or wrong credentials, which must not reach the brokers that can still read
+ * the tiered records. A store that fails for every broker does not pause the roll, which may be the fix.
+ */
+function waitsForStore(
+  status: ClusterOverview,
+  { renewed, outdated }: { renewed: readonly BrokerPod[]; outdated: readonly BrokerPod[] },
+): RollPlan | null {
+  if (status.usedStores.length === 0) return null;
+  const canUseStore = (pod: BrokerPod): boolean => {
+    const store = brokerOf(status, pod)?.objectStore;
+    return store !== undefined && store.failure === undefined;
+  };
+  const failing = renewed.filter((pod) => !canUseStore(pod));
+  if (failing.length === 0 || !outdated.some(canUseStore)) return null;
+  const message = `The roll is paused until ${listed(failing)} can use the object store; see ObjectStoreReady.`;
+  return wait("WaitingForBroker", message);
 }
 
 /** `first`, and those of its node's brokers that can be away with it while their partitions keep their min ISR. */

@@ -5,6 +5,7 @@ import {
   listNames,
   type PartitionHealth as Health,
 } from "../../../ports/cluster-overview.ts";
+import { objectNameOf } from "../../../ports/kubernetes.ts";
 import type { ClusterConditionType } from "../../../resources/conditions.ts";
 import { listenersOf } from "../../../specs/broker-json.ts";
 import { consoleUrlOf } from "../../../specs/console-settings.ts";
@@ -12,6 +13,7 @@ import { type ClusterResource, isPaused } from "../../../specs/custom-resources.
 import { RECOVER_ANNOTATION, selectorOf } from "../../../specs/naming.ts";
 import { protectionOf } from "../../../specs/protection.ts";
 import { isExternal } from "../../../specs/services.ts";
+import { awaitedStoreOf } from "../../awaited-store.ts";
 import { conditionOf, conditionsOf, type ConditionState, type ConditionStates, condition } from "../../conditions.ts";
 import { intactOf } from "../../damage-condition.ts";
 import type { Status } from "../../status-writer.ts";
@@ -22,6 +24,7 @@ import { bootstrapOf } from "../listeners/advertised.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import type { ClusterFacts } from "../plans/cluster-plan.ts";
 import { nextStepsFor } from "./lost-broker.ts";
+import { objectStoreReadyOf } from "./object-store-condition.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
 import { cannotStart } from "../observation/pods.ts";
 import { recoveryRefusal } from "./recovery-request.ts";
@@ -108,6 +111,8 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
     const whom = waits.length === 0 ? "" : ` Waiting for broker ${waits.join(", ")} to return.`;
     return condition("False", "PartitionsOffline", `No leader: ${listNames(health.offline)}.${whom}`);
   }
+  const awaited = awaitedStoreOf(health, { cluster: objectNameOf(cluster), prefix: "" });
+  if (awaited !== null) return awaited;
   if (health.underMinIsr.count > 0) {
     return condition("False", "BelowMinIsr", `Below min.insync.replicas: ${listNames(health.underMinIsr)}.`);
   }
@@ -339,6 +344,7 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
         "The operator changes nothing until the annotation is removed. Leader elections continue.",
       )
     : condition("False", "NotPaused", "The operator is reconciling the Cluster.");
+  const objectStore = objectStoreReadyOf(observed.cluster, activeControllerStatus(observed));
   const states = {
     Ready: readyOf(observed, health),
     Progressing: progressingOf(observed, facts, health),
@@ -352,6 +358,7 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
     CertificatesValid: certificatesOf(certificates, observed.nowMs),
     Secured: securedWithConsole(secured, facts.console?.running ?? null),
     ...(facts.console && { ConsoleReady: facts.console.ready }),
+    ...(objectStore && { ObjectStoreReady: objectStore }),
     OperatorMemorySufficient: operatorMemoryOf(observed.host),
     ReconciliationPaused: paused,
   };
@@ -369,6 +376,7 @@ function openOf(states: Readonly<Record<string, ConditionState | undefined>>): (
     unless("ReplicasIntact", ({ status }) => status !== "False"),
     // Missing names are not reported as a problem here, because clients may have hostname verification turned off.
     unless("CertificatesValid", ({ status, reason }) => status === "True" || reason === "NamesMissing"),
+    unless("ObjectStoreReady", ({ status }) => status !== "False"),
     unless("Progressing", ({ reason }) => reason === "UpToDate"),
     unless("ConfigApplied", ({ status }) => status === "True"),
     unless("StorageResized", ({ status }) => status === "True"),
@@ -376,6 +384,8 @@ function openOf(states: Readonly<Record<string, ConditionState | undefined>>): (
     // Only moves in progress are reported here: a Cluster may deliberately have fewer nodes than replicas per
     // partition.
     unless("ReplicasSpread", ({ reason }) => reason !== "MovingApart"),
+    // A roll that brings the store to the brokers says more than the wait for it.
+    unless("ObjectStoreReady", ({ status }) => status !== "Unknown"),
     unless("ConsoleReady", ({ status }) => status === "True"),
   ];
 }

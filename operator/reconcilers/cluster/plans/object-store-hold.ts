@@ -1,0 +1,48 @@
+import { type ClusterOverview, listNames } from "../../../ports/cluster-overview.ts";
+import { storeLocationAt } from "../../../specs/broker-json.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import { objectStoreLocationOf } from "../../../specs/object-store.ts";
+import { type ConditionState, condition } from "../../conditions.ts";
+import type { RunningBrokers } from "../security/running-protection.ts";
+import { configHashOf, previousTemplateOf, templateOf } from "./stateful-set-plan.ts";
+
+/* Tiered topics may have records only in the object store, so the operator neither removes nor redirects it. */
+
+export interface StoreHoldInput extends RunningBrokers {
+  readonly cluster: ClusterResource;
+  /** Null before there is a controller. */
+  readonly status: ClusterOverview | null;
+}
+
+/** Why the spec is not applied; null if its object store has every tiered topic. */
+export function objectStoreHold({ cluster, status, statefulSet, configMap }: StoreHoldInput): ConditionState | null {
+  const desired = objectStoreLocationOf(cluster);
+  const change = desired === null ? "The spec has no objectStore" : `The spec's objectStore is ${desired}`;
+  if (status?.condition !== "active") {
+    const running = storeLocationAt(configMap, configHashOf(templateOf(statefulSet)));
+    if (running === null || running === desired) return null;
+    const message = `${change}. It is applied once the controller is active and no topic is tiered to ${running}.`;
+    return condition("False", "WaitingForController", message);
+  }
+  const used = status.usedStores.find(({ location }) => location !== desired);
+  if (used === undefined) return null;
+  const message =
+    `${change}, but these topics are tiered to ${used.location}: ${listNames(used.topics)}. ` +
+    "The operator keeps the running configuration and restarts no broker. Restore spec.objectStore. To give up " +
+    "the records in the store, first delete these topics, or set remote.storage.enable=false and " +
+    "remote.log.delete.on.disable=true on them.";
+  return condition("False", "ObjectStoreInUse", message);
+}
+
+/**
+ * A topic became tiered just after the pod template had lost the store, and the previous template has it. The
+ * controller would reject a broker that restarts.
+ */
+export function hasTemplateLostStore({ status, statefulSet, configMap }: StoreHoldInput): boolean {
+  const [used] = status?.condition === "active" ? status.usedStores : [];
+  if (used === undefined) return false;
+  const [present, previous] = [templateOf(statefulSet), previousTemplateOf(statefulSet)].map((template) =>
+    storeLocationAt(configMap, configHashOf(template)),
+  );
+  return present !== used.location && previous === used.location;
+}
