@@ -2,6 +2,7 @@ import { printable } from "#base/printable.ts";
 import { withAdmin } from "./client/with-admin.ts";
 import { noSuchTopic } from "../client/admin/admin-client.ts";
 import type { ClientOptions } from "./client/broker-access.ts";
+import { type TierSizes, tierReport } from "../client/admin/tiered-topics.ts";
 import { topicHealth } from "../client/admin/topic-health.ts";
 import { requestDeletion, requestPartitions, requestTopic } from "../client/admin/topic-requests.ts";
 import { EARLIEST, LATEST } from "../client/topic-metadata.ts";
@@ -11,6 +12,7 @@ import { damagedPartitions } from "../client/admin/damage-requests.ts";
 import { endWithReader } from "./terminal/exit.ts";
 import { assignments } from "./terminal/key-values.ts";
 import { idCell, type Output, print } from "./terminal/table.ts";
+import { bytesText } from "./terminal/units.ts";
 
 interface TopicOptions extends ClientOptions {
   readonly output: Output;
@@ -23,22 +25,37 @@ interface CreateOptions extends TopicOptions {
   readonly ifNotExists?: boolean;
 }
 
+const SIZE_COLUMNS = ["LOCAL", "REMOTE"];
+
+/** No cells unless a listed topic is tiered: only then are the sizes requested. */
+const sizeCells = ({ localBytes, remoteBytes = null }: Partial<TierSizes>): string[] =>
+  localBytes === undefined ? [] : [localBytes, remoteBytes].map((bytes) => (bytes === null ? "-" : bytesText(bytes)));
+
 /** `tidemark topics list`: every topic, with how many partitions and replicas it has and what is missing. */
 export async function listTopics(options: TopicOptions): Promise<void> {
   endWithReader();
   await withAdmin(options, async (client) => {
     const found = await client.cluster(null);
     const damaged = Map.groupBy(await damagedPartitions(client, null), ({ topic }) => topic);
+    const tiers = await tierReport(client, { topic: null, brokers: found.brokers.values() });
     const topics = [...found.topics]
       .map(([name, partitions]) => ({
         name,
         partitions: partitions.length,
         replicationFactor: partitions[0]?.replicas.length ?? 0,
-        state: topicHealth(partitions, damaged.get(name) ?? []),
+        state: topicHealth(partitions, damaged.get(name) ?? [], tiers?.awaitingStore(name)),
+        ...tiers?.topicSizes(name, partitions.length),
       }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
-    const rows = topics.map((one) => [one.name, `${one.partitions}`, `${one.replicationFactor}`, one.state]);
-    print(options.output, { json: topics, rows: [["TOPIC", "PARTITIONS", "REPLICAS", "STATE"], ...rows] });
+    const rows = topics.map((one) => [
+      one.name,
+      `${one.partitions}`,
+      `${one.replicationFactor}`,
+      ...sizeCells(one),
+      one.state,
+    ]);
+    const header = ["TOPIC", "PARTITIONS", "REPLICAS", ...(tiers === null ? [] : SIZE_COLUMNS), "STATE"];
+    print(options.output, { json: topics, rows: [header, ...rows] });
   });
 }
 
@@ -46,11 +63,16 @@ export async function listTopics(options: TopicOptions): Promise<void> {
 export async function showTopics(named: string | undefined, options: TopicOptions): Promise<void> {
   endWithReader();
   await withAdmin(options, async (client) => {
-    const { topics } = await client.cluster(named === undefined ? null : [named]);
+    const { topics, brokers } = await client.cluster(named === undefined ? null : [named]);
     if (named !== undefined && !topics.has(named)) throw noSuchTopic(named);
     const sorted = [...topics].sort(([a], [b]) => (a < b ? -1 : 1));
+    const tiers = await tierReport(client, { topic: named ?? null, brokers: brokers.values() });
+    const awaitsStore = (topic: string, partition: number): boolean =>
+      tiers?.awaitingStore(topic).includes(partition) === true;
     const places = sorted.flatMap(([topic, rows]) =>
-      rows.filter(({ leader }) => leader >= 0).map(({ partition }) => ({ topic, partition })),
+      rows
+        .filter(({ leader, partition }) => leader >= 0 && !awaitsStore(topic, partition))
+        .map(({ partition }) => ({ topic, partition })),
     );
     const [beginnings, ends] = [await client.offsetsAt(places, EARLIEST), await client.offsetsAt(places, LATEST)];
     const damaged = await damagedPartitions(client, named ?? null);
@@ -66,11 +88,13 @@ export async function showTopics(named: string | undefined, options: TopicOption
         ...row,
         beginning: beginnings.get(topicPartitionKey({ topic, ...row }))?.toString() ?? null,
         end: ends.get(topicPartitionKey({ topic, ...row }))?.toString() ?? null,
+        ...tiers?.partitionSizes(topic, row.partition),
+        ...(awaitsStore(topic, row.partition) && { awaitsStore: true }),
         ...damageAt.get(topicPartitionKey({ topic, ...row })),
       })),
     }));
     const cells = found.flatMap(({ topic, partitions }) =>
-      partitions.map(({ partition, leader, isr, replicas, beginning, end }) => [
+      partitions.map(({ partition, leader, isr, replicas, beginning, end, ...more }) => [
         topic,
         `${partition}`,
         leader < 0 ? "none" : `${leader}`,
@@ -78,12 +102,17 @@ export async function showTopics(named: string | undefined, options: TopicOption
         idCell(replicas),
         beginning ?? "-",
         end ?? "-",
+        ...sizeCells(more),
       ]),
     );
-    const rows = [["TOPIC", "PARTITION", "LEADER", "ISR", "REPLICAS", "BEGINNING", "END"], ...cells];
+    const header = ["TOPIC", "PARTITION", "LEADER", "ISR", "REPLICAS", "BEGINNING", "END"];
+    const rows = [[...header, ...(tiers === null ? [] : SIZE_COLUMNS)], ...cells];
     if (named === undefined) print(options.output, { json: found, rows });
     else print(options.output, { json: found[0], rows: rows.map((row) => row.slice(1)) });
     if (options.output === "json") return;
+    const waiting = sorted.flatMap(([topic]) => tiers?.awaitingStore(topic).map((one) => `${topic}-${one}`) ?? []);
+    if (waiting.length > 0)
+      process.stdout.write(`\n${printable(`Waiting for the object store: ${waiting.join(", ")}`)}\n`);
     for (const line of damageLines(damaged, options)) process.stdout.write(`${printable(line)}\n`);
   });
 }

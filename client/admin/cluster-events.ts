@@ -38,7 +38,7 @@ export async function clusterEvents(connection: Connection, after: EventCursor |
   return { events: events as ClusterEvent[], cursor };
 }
 
-interface TopicDetails {
+export interface TopicDetails {
   readonly name: string;
   /** The Topic resource that manages the topic, as "namespace/name". Equal on all brokers. */
   readonly owner: string | null;
@@ -47,11 +47,19 @@ interface TopicDetails {
   /** The partitions with a damaged or failed replica. Equal on all brokers. */
   readonly damagedPartitions: readonly number[];
   /** The partitions that this broker leads. A topic's size is the sum over the responses of all brokers. */
-  readonly ledPartitions: readonly { readonly partition: number; readonly sizeBytes: number }[];
+  readonly ledPartitions: readonly {
+    readonly partition: number;
+    readonly sizeBytes: number;
+    readonly remoteBytes: number;
+  }[];
+  /** Equal on all brokers. */
+  readonly isTiered: boolean;
+  /** The partitions that wait for the object store after an election outside ISR and ELR. Equal on all brokers. */
+  readonly awaitingStore: readonly number[];
 }
 
 /**
- * The details of one topic, or with null of all. A topic without owner, damage and led partitions is omitted.
+ * The details of one topic, or with null of all. A topic without owner, damage, tiering and led partitions is omitted.
  * @returns null if the broker does not support the request.
  */
 export async function topicDetails(connection: Connection, topic: string | null): Promise<TopicDetails[] | null> {

@@ -8,7 +8,12 @@ interface PartitionState {
 }
 
 /** Summarizes the problems of a topic's partitions in a word or two. */
-export function topicHealth(partitions: readonly PartitionState[], damaged: readonly PartitionDamage[]): string {
+export function topicHealth(
+  partitions: readonly PartitionState[],
+  damaged: readonly PartitionDamage[],
+  awaitingStore: readonly number[] = [],
+): string {
+  if (awaitingStore.length > 0) return `${awaitingStore.length} waiting for the object store`;
   const offline = partitions.filter(({ leader }) => leader < 0).length;
   if (offline > 0) return `${offline} offline`;
   const lost = damaged.filter(({ noIntactCopy }) => noIntactCopy.length > 0).length;

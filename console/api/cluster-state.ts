@@ -35,6 +35,8 @@ export interface PartitionState {
   readonly damaged?: readonly number[];
   /** Some records are damaged on every replica. */
   readonly isUnreadable?: true;
+  /** It is offline until its leader has compared its log with the object store. */
+  readonly awaitsStore?: true;
 }
 
 /** A Kafka ACL operation, named as in common/contract/acls.ts: `READ`, `ALTER_CONFIGS`. */
@@ -51,8 +53,10 @@ export interface TopicState {
   /** About: the sum of end offsets minus start offsets. */
   readonly records: number | null;
   readonly recordsPerSecond: number | null;
-  /** Of one replica of each partition. */
+  /** On the disk of one replica of each partition. */
   readonly sizeBytes: number | null;
+  /** In the object store. Absent: the topic is not tiered. */
+  readonly remoteBytes?: number | null;
   /** The Topic resource that manages the topic, and would undo an edit. */
   readonly owner: string | null;
   readonly operations: readonly AllowedOperation[] | null;

@@ -20,6 +20,8 @@ export interface PartitionDetail {
   readonly endOffset: number | null;
   /** Of the leader's replica. */
   readonly sizeBytes: number | null;
+  /** In the object store. Absent: the topic is not tiered, or the leader did not report it. */
+  readonly remoteBytes?: number;
 }
 
 /** The position of one group on one topic. */

@@ -10,7 +10,7 @@ import { type Call, handler } from "../handler.ts";
  * DescribeTopicDetails: 0, at every broker for sizes, at any broker for the rest.
  *
  * Behaviour: omits unknown topics, topics that the client may not describe, and topics of which there is nothing to
- * report: no owner, no damage, and no partition that this broker leads.
+ * report: no owner, no damage, no tiering, and no partition that this broker leads.
  */
 
 function describe(
@@ -19,20 +19,24 @@ function describe(
   { image, replicas, brokerId }: BrokerContext,
 ): void {
   const rows = request.topic === null ? image.topics() : [image.topicByName(request.topic) ?? []].flat();
-  const topics = rows.flatMap(({ topicId, name, owner }) => {
+  const topics = rows.flatMap(({ topicId, name, owner, tiering }) => {
     if (!call.sees("DESCRIBE", "TOPIC", name)) return [];
     const damagedPartitions: number[] = [];
-    const ledPartitions: { partition: number; sizeBytes: number }[] = [];
+    const ledPartitions: { partition: number; sizeBytes: number; remoteBytes: number }[] = [];
+    const awaitingStore: number[] = [];
     let minIsr = 1;
-    for (const { partition, leader, damaged, minIsr: own } of image.partitions(topicId)) {
+    for (const { partition, leader, damaged, minIsr: own, awaitsStore } of image.partitions(topicId)) {
       minIsr = Math.max(minIsr, own);
       if (damaged !== undefined) damagedPartitions.push(partition);
-      const replica = leader === brokerId ? replicas.get(topicId, partition) : undefined;
-      if (replica !== undefined) ledPartitions.push({ partition, sizeBytes: replica.log.sizeBytes });
+      if (awaitsStore === true) awaitingStore.push(partition);
+      const log = leader === brokerId ? replicas.get(topicId, partition)?.log : undefined;
+      if (log === undefined) continue;
+      ledPartitions.push({ partition, sizeBytes: log.sizeBytes, remoteBytes: log.remote?.sizeBytes ?? 0 });
     }
-    if (owner === undefined && damagedPartitions.length + ledPartitions.length === 0) return [];
+    const isTiered = tiering?.isEnabled === true;
+    if (owner === undefined && !isTiered && damagedPartitions.length + ledPartitions.length === 0) return [];
     const resource = owner === undefined ? null : `${owner.namespace}/${owner.name}`;
-    return [{ name, owner: resource, minIsr, damagedPartitions, ledPartitions }];
+    return [{ name, owner: resource, minIsr, damagedPartitions, ledPartitions, isTiered, awaitingStore }];
   });
   call.answer({ throttleTimeMs: 0, topics });
 }

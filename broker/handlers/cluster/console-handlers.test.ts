@@ -57,6 +57,7 @@ describe("DescribeClusterEvents", () => {
 });
 
 describe("DescribeTopicDetails", () => {
+  const untiered = { isTiered: false, awaitingStore: [] };
   const details = async (topic: string | null) =>
     (await broker.connect().request(describeTopicDetails, 0, { topic })).topics;
 
@@ -64,8 +65,8 @@ describe("DescribeTopicDetails", () => {
     const [replica] = broker.addTopic({ name: "open", id: 1 });
     Object.defineProperty(replica!.log, "sizeBytes", { value: 2 ** 40 });
     broker.addTopic({ name: "secret", id: 2 });
-    const ledPartitions = [{ partition: 0, sizeBytes: 2 ** 40 }];
-    const open = [{ name: "open", owner: null, minIsr: 2, damagedPartitions: [], ledPartitions }];
+    const ledPartitions = [{ partition: 0, sizeBytes: 2 ** 40, remoteBytes: 0 }];
+    const open = [{ name: "open", owner: null, minIsr: 2, damagedPartitions: [], ledPartitions, ...untiered }];
     expect([await details(null), await details("open")]).toEqual([open, open]);
     expect([await details("secret"), await details("none")]).toEqual([[], []]);
   });
@@ -76,7 +77,23 @@ describe("DescribeTopicDetails", () => {
     const owner = { namespace: "shop", name: "orders", uid: "u", deletionPolicy: "Retain" } as const;
     broker.apply({ topics: [{ topicId: idOf(1), name: "open", config: {}, partitionCount: 1, owner }] });
     expect(await details(null)).toEqual([
-      { name: "open", owner: "shop/orders", minIsr: 2, damagedPartitions: [0], ledPartitions: [] },
+      { name: "open", owner: "shop/orders", minIsr: 2, damagedPartitions: [0], ledPartitions: [], ...untiered },
     ]);
+  });
+
+  const tiering = { isEnabled: true, epoch: 0, location: "s3://history", generation: "a", inherits: [], purges: [] };
+  const tiered = { topicId: idOf(1), name: "open", config: {}, partitionCount: 1, tiering };
+
+  test("has the remote size of a led partition", async () => {
+    const [replica] = broker.addTopic({ name: "open", id: 1 });
+    Object.defineProperty(replica!.log, "remote", { value: { sizeBytes: 2 ** 45 } });
+    broker.apply({ topics: [tiered] });
+    expect(await details("open")).toMatchObject([{ isTiered: true, ledPartitions: [{ remoteBytes: 2 ** 45 }] }]);
+  });
+
+  test("says at every broker that a topic is tiered, and which partitions wait for the object store", async () => {
+    broker.addTopic({ name: "open", id: 1, leader: 2, row: { awaitsStore: true } });
+    broker.apply({ topics: [tiered] });
+    expect(await details(null)).toMatchObject([{ isTiered: true, awaitingStore: [0], ledPartitions: [] }]);
   });
 });

@@ -1,10 +1,11 @@
 import { defineApi } from "../api.ts";
 import type { Draft, Infer } from "../schema.ts";
-import { array, int32, int64, string } from "../schema.ts";
+import { array, boolean, int32, int64, string } from "../schema.ts";
 
 /*
  * DescribeTopicDetails: returns the Topic resource that manages a topic, its min ISR, its damaged partitions, and the
  * sizes of the partitions that the broker leads. Tidemark's own API, which requires only `Describe` on the topic.
+ * The fields of tiered storage are tagged, so that older clients skip them.
  */
 
 const request = {
@@ -21,7 +22,16 @@ const response = {
     /** The `min.insync.replicas` that applies: it is at most the number of replicas. */
     minIsr: int32,
     damagedPartitions: array(int32),
-    ledPartitions: array({ partition: int32, sizeBytes: int64 }),
+    ledPartitions: array({
+      partition: int32,
+      /** On the leader's disk. */
+      sizeBytes: int64,
+      /** In the object store. */
+      remoteBytes: int64.tagged(0),
+    }),
+    isTiered: boolean.tagged(0),
+    /** The partitions whose row has `awaitsStore`. */
+    awaitingStore: array(int32).tagged(1),
   }),
 };
 

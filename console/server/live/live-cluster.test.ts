@@ -111,6 +111,24 @@ test("metadata is sent first, and figures follow from batched requests", async (
   expect(countOf("OffsetFetch")).toBe(3);
 });
 
+test("a tiered topic has a remote size, and a partition that waits for the object store is offline", async () => {
+  let tiering = { isTiered: true, awaitingStore: [0] };
+  const ledPartitions = [{ partition: 0, sizeBytes: 9, remoteBytes: 900 }];
+  brokers[0]!.on(describeTopicDetails, () => ({
+    throttleTimeMs: 0,
+    topics: [{ name: "orders", owner: null, minIsr: 2, damagedPartitions: [], ledPartitions, ...tiering }],
+  }));
+  const page = openPage();
+  expect((await page.until(({ isMeasured }) => isMeasured)).topics).toMatchObject([
+    { sizeBytes: 9, remoteBytes: 900, health: "offline", partitions: [{ awaitsStore: true }] },
+  ]);
+  tiering = { isTiered: false, awaitingStore: [] };
+  await live.refresh();
+  await settle();
+  expect(page.states.at(-1)?.topics[0]).not.toHaveProperty("remoteBytes");
+  expect(page.states.at(-1)?.topics[0]?.health).toBe("healthy");
+});
+
 test("a broker with Tidemark's APIs reports owner, min ISR, size and damage, until it is repaired", async () => {
   let damagedPartitions = [0];
   const ledPartitions = [{ partition: 0, sizeBytes: 9 }];

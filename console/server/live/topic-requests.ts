@@ -58,7 +58,7 @@ export async function readOffsets(leader: Connection, led: LedPartitions, clock:
 }
 
 /**
- * Reads owners, min ISR, and the sizes of the partitions that the broker leads.
+ * Reads owners, min ISR, tiering, and the sizes of the partitions that the broker leads.
  * @param options.mayDescribeCluster  Other brokers than Tidemark's report sizes only with that ACL.
  * @returns whether the broker knows of a damaged partition.
  */
@@ -71,14 +71,21 @@ export async function readDetails(
     if (mayDescribeCluster) await readLogDirs(leader, led);
     return false;
   }
-  for (const { name, owner, minIsr, ledPartitions } of details) {
+  for (const { name, owner, minIsr, ledPartitions, isTiered, awaitingStore } of details) {
     const topic = topics.get(name);
     if (topic === undefined) continue;
     topic.owner = owner;
     topic.minIsr = minIsr;
-    for (const { partition: index, sizeBytes } of ledPartitions) {
+    if (isTiered || topic.isTiered) {
+      const awaiting = new Set(awaitingStore);
+      for (const [index, partition] of topic.partitions.entries()) partition.awaitsStore = awaiting.has(index);
+    }
+    topic.isTiered = isTiered;
+    for (const { partition: index, sizeBytes, remoteBytes } of ledPartitions) {
       const partition = topic.partitions[index];
-      if (partition !== undefined) partition.sizeBytes = sizeBytes;
+      if (partition === undefined) continue;
+      partition.sizeBytes = sizeBytes;
+      partition.remoteBytes = remoteBytes;
     }
   }
   return details.some(({ damagedPartitions }) => damagedPartitions.length > 0);

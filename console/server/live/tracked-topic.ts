@@ -31,7 +31,9 @@ export class TrackedPartition {
   adding = NONE;
   damaged = NONE;
   isUnreadable = false;
+  awaitsStore = false;
   sizeBytes: number | null = null;
+  remoteBytes: number | null = null;
   startOffset: number | null = null;
   endOffset: number | null = null;
   recordsPerSecond: number | null = null;
@@ -97,12 +99,13 @@ export class TrackedPartition {
       ...(this.adding.length > 0 && { adding: this.adding }),
       ...(damaged.length > 0 && { damaged }),
       ...(this.isUnreadable && { isUnreadable: true }),
+      ...(this.awaitsStore && { awaitsStore: true }),
     });
     return this.#state;
   }
 
   #health(minIsr: number | null): Health {
-    if (this.leader < 0) return "offline";
+    if (this.leader < 0 || this.awaitsStore) return "offline";
     const expected = this.replicas.length - this.adding.length;
     if (this.isr.length >= expected) return this.adding.length > 0 ? "reassigning" : "healthy";
     return this.isr.length < (minIsr ?? 0) ? "under-min-isr" : "under-replicated";
@@ -117,6 +120,7 @@ export class TrackedTopic {
   readonly partitions: TrackedPartition[] = [];
   operations: TopicState["operations"] = null;
   owner: string | null = null;
+  isTiered = false;
   minIsr: number | null = null;
   /** When `minIsr` was last read, in monotonic time. */
   minIsrAtMs: number | null = null;
@@ -148,6 +152,7 @@ export class TrackedTopic {
       records: sumOfAll(partitions.map((partition) => partition.recordsFrom(0))),
       recordsPerSecond: rounded(sumOfKnown(partitions.map(({ recordsPerSecond }) => recordsPerSecond))),
       sizeBytes: sumOfAll(partitions.map(({ sizeBytes }) => sizeBytes)),
+      ...(this.isTiered && { remoteBytes: sumOfAll(partitions.map(({ remoteBytes }) => remoteBytes)) }),
       owner,
       operations,
     });

@@ -19,7 +19,8 @@ interface Led {
   readonly partitions: readonly number[];
 }
 
-type Values = readonly (readonly [partition: number, value: number])[];
+type Values<Value = number> = readonly (readonly [partition: number, value: Value])[];
+type Size = Pick<PartitionDetail, "sizeBytes" | "remoteBytes">;
 
 async function offsetsOf(kafka: KafkaClient, led: Led, timestamp: bigint): Promise<Values> {
   const partitions = led.partitions.map((partition) => ({ topic: led.topic, partition }));
@@ -27,22 +28,32 @@ async function offsetsOf(kafka: KafkaClient, led: Led, timestamp: bigint): Promi
   return found.map(({ partition, offset }) => [partition, Number(offset)]);
 }
 
-async function sizesOf(kafka: KafkaClient, { leader, topic, partitions }: Led, sizes: Sizes): Promise<Values> {
+async function sizesOf(kafka: KafkaClient, { leader, topic, partitions }: Led, sizes: Sizes): Promise<Values<Size>> {
   if (sizes === "none") return [];
   const connection = await kafka.connection(leader);
   const details = await topicDetails(connection, topic);
-  if (details !== null) return details.flatMap((one) => one.ledPartitions).map((one) => [one.partition, one.sizeBytes]);
+  if (details !== null) {
+    return details.flatMap(({ isTiered, ledPartitions }) =>
+      ledPartitions.map(
+        ({ partition, sizeBytes, remoteBytes }) =>
+          [partition, { sizeBytes, ...(isTiered && { remoteBytes }) }] as const,
+      ),
+    );
+  }
   if (sizes !== "log-dirs") return [];
   const { results } = await connection.send(describeLogDirs, { topics: [{ topic, partitions }] });
   return results
     .flatMap(({ topics }) => topics.flatMap((one) => one.partitions))
     .filter(({ isFutureKey }) => !isFutureKey)
-    .map(({ partitionIndex, partitionSize }) => [partitionIndex, partitionSize]);
+    .map(({ partitionIndex, partitionSize }) => [partitionIndex, { sizeBytes: partitionSize }]);
 }
 
 /** A leader that has failed or moved leaves gaps, so that the other partitions are still shown. */
-async function fromEach(leaders: readonly Led[], ask: (led: Led) => Promise<Values>): Promise<Map<number, number>> {
-  const orNone = (error: unknown): Values => {
+async function fromEach<Value>(
+  leaders: readonly Led[],
+  ask: (led: Led) => Promise<Values<Value>>,
+): Promise<Map<number, Value>> {
+  const orNone = (error: unknown): Values<Value> => {
     throwIfPermanent(error);
     return [];
   };
@@ -57,7 +68,7 @@ export function partitionDetails(viewer: Viewer, topic: string, sizes: Sizes): P
     const led = [...byLeader].flatMap(([leader, partitions]) =>
       leader === undefined ? [] : [{ leader, topic, partitions }],
     );
-    const [starts, ends, sizesBytes] = await Promise.all([
+    const [starts, ends, reported] = await Promise.all([
       fromEach(led, (one) => offsetsOf(kafka, one, EARLIEST)),
       fromEach(led, (one) => offsetsOf(kafka, one, LATEST)),
       fromEach(led, (one) => sizesOf(kafka, one, sizes)),
@@ -65,7 +76,8 @@ export function partitionDetails(viewer: Viewer, topic: string, sizes: Sizes): P
     return leaders.map((_, partition) => ({
       startOffset: starts.get(partition) ?? null,
       endOffset: ends.get(partition) ?? null,
-      sizeBytes: sizesBytes.get(partition) ?? null,
+      sizeBytes: null,
+      ...reported.get(partition),
     }));
   };
   return needing(viewer, [{ operation: "DESCRIBE", resource: "topic", name: topic }], () =>

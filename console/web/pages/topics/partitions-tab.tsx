@@ -37,6 +37,11 @@ function Replicas({ row }: { row: Row }): VNode {
   return <span class="replicas">{row.replicas.map(replica)}</span>;
 }
 
+function State({ row }: { row: Row }): VNode {
+  if (row.awaitsStore) return <Badge tone="bad">Waiting for store</Badge>;
+  return row.isUnreadable ? <Badge tone="bad">Unreadable records</Badge> : <HealthBadge health={row.health} />;
+}
+
 const Leader = ({ id }: { id: number }): VNode =>
   id < 0 ? <span class="bad">None</span> : <a href={paths.broker(id)}>Broker {id}</a>;
 
@@ -54,8 +59,7 @@ const COLUMNS: readonly Column<Row>[] = [
     label: "State",
     widthRem: 10,
     sortBy: (row) => -HEALTHS.indexOf(row.health),
-    cell: (row) =>
-      row.isUnreadable ? <Badge tone="bad">Unreadable records</Badge> : <HealthBadge health={row.health} />,
+    cell: (row) => <State row={row} />,
   },
   { label: "Leader", widthRem: 6.5, sortBy: (row) => row.leader, cell: (row) => <Leader id={row.leader} /> },
   { label: "Replicas", cell: (row) => <Replicas row={row} /> },
@@ -89,6 +93,17 @@ const COLUMNS: readonly Column<Row>[] = [
   },
 ];
 
+const TIERED_COLUMNS: readonly Column<Row>[] = [
+  ...COLUMNS,
+  {
+    label: "Remote",
+    isNumeric: true,
+    widthRem: 6.25,
+    sortBy: (row) => row.remoteBytes ?? null,
+    cell: (row) => <Bytes value={row.remoteBytes ?? null} />,
+  },
+];
+
 export function PartitionsTab({ topic }: { topic: TopicState }): VNode {
   const mayDescribeCluster = cluster.value?.operations?.includes("DESCRIBE") === true;
   const input = { name: topic.name, mayDescribeCluster };
@@ -105,7 +120,7 @@ export function PartitionsTab({ topic }: { topic: TopicState }): VNode {
       {problem !== null && <ProblemNotice problem={problem} onRetry={reload} />}
       <DataTable
         label="Partitions"
-        columns={COLUMNS}
+        columns={topic.remoteBytes === undefined ? COLUMNS : TIERED_COLUMNS}
         rows={rows}
         keyOf={(row) => row.partition}
         initialSort={{ label: "Partition", isDescending: false }}

@@ -60,6 +60,13 @@ const COLUMNS: readonly Column<Row>[] = [
   numeric("Groups", ({ groups }) => groups, count),
 ];
 
+const remoteColumn: Column<Row> = {
+  ...numeric("Remote", ({ topic }) => topic.remoteBytes ?? null, count),
+  cell: ({ topic }) => (topic.remoteBytes === undefined ? "" : <Bytes value={topic.remoteBytes} />),
+};
+/** For a list with a tiered topic. */
+const TIERED_COLUMNS = COLUMNS.flatMap((column) => (column.label === "Size" ? [column, remoteColumn] : [column]));
+
 function rowsOf({ topics, groups, isMeasured }: ClusterState): Row[] {
   const counts = new Map<string, number>();
   for (const name of groups.flatMap((group) => group.topics ?? [])) counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -128,7 +135,7 @@ function TopicList({ state }: { state: ClusterState }): VNode {
       ) : (
         <DataTable
           label="Topics"
-          columns={COLUMNS}
+          columns={all.some(({ topic }) => topic.remoteBytes !== undefined) ? TIERED_COLUMNS : COLUMNS}
           rows={rows}
           keyOf={({ topic }) => topic.name}
           initialSort={{ label: "Topic", isDescending: false }}
