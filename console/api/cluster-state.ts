@@ -55,8 +55,9 @@ export interface TopicState {
   readonly recordsPerSecond: number | null;
   /** On the disk of one replica of each partition. */
   readonly sizeBytes: number | null;
-  /** In the object store. Absent: the topic is not tiered. */
-  readonly remoteBytes?: number | null;
+  readonly isTiered: boolean;
+  /** In the object store; null unless the topic is tiered. */
+  readonly remoteBytes: number | null;
   /** The Topic resource that manages the topic, and would undo an edit. */
   readonly owner: string | null;
   readonly operations: readonly AllowedOperation[] | null;

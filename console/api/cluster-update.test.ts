@@ -14,6 +14,8 @@ const topic = (name: string, count: number): TopicState => ({
   records: 5,
   recordsPerSecond: 1,
   sizeBytes: null,
+  isTiered: false,
+  remoteBytes: null,
   owner: null,
   operations: ["READ"],
 });

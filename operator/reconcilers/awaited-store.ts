@@ -4,17 +4,20 @@ import { type ConditionState, condition } from "./conditions.ts";
 
 /**
  * `Ready` of a Cluster or a Topic whose partitions wait for the object store; null if none does.
- * @param options.prefix  precedes the names of partitions: those of a Topic are bare numbers.
+ * @param options.topic  for a Topic, whose partitions are named by bare numbers.
  */
 export function awaitedStoreOf(
   { awaitingStore }: PartitionHealth,
-  options: { cluster: ObjectName; prefix: string },
+  options: { cluster: ObjectName; topic?: string },
 ): ConditionState | null {
   if (awaitingStore.count === 0) return null;
   const { namespace, name } = options.cluster;
+  const { topic } = options;
+  const partitions = `${topic === undefined ? "" : "partition "}${listNames(awaitingStore)}`;
+  const command = `tidemark topics skip-store-check ${topic ?? "TOPIC"} --partition N --cluster ${namespace}/${name}`;
+  // The command comes before the partitions, because a long message is truncated.
   const message =
-    `Not serving until a leader from outside the ISR has compared its log with the object store: ` +
-    `${options.prefix}${listNames(awaitingStore)}. See the Cluster's ObjectStoreReady. To serve without the store, ` +
-    `at the risk of losing records, run \`tidemark OVERRIDE --cluster ${namespace}/${name}\`.`;
+    "A leader that may lack records must compare its log with the object store before it serves; see the Cluster's " +
+    `ObjectStoreReady. To serve without the store and risk losing records, run \`${command}\`. Waiting: ${partitions}.`;
   return condition("False", "WaitingForObjectStore", message);
 }

@@ -125,8 +125,7 @@ test("a tiered topic has a remote size, and a partition that waits for the objec
   tiering = { isTiered: false, awaitingStore: [] };
   await live.refresh();
   await settle();
-  expect(page.states.at(-1)?.topics[0]).not.toHaveProperty("remoteBytes");
-  expect(page.states.at(-1)?.topics[0]?.health).toBe("healthy");
+  expect(page.states.at(-1)?.topics).toMatchObject([{ isTiered: false, remoteBytes: null, health: "healthy" }]);
 });
 
 test("a broker with Tidemark's APIs reports owner, min ISR, size and damage, until it is repaired", async () => {

@@ -152,7 +152,8 @@ export class TrackedTopic {
       records: sumOfAll(partitions.map((partition) => partition.recordsFrom(0))),
       recordsPerSecond: rounded(sumOfKnown(partitions.map(({ recordsPerSecond }) => recordsPerSecond))),
       sizeBytes: sumOfAll(partitions.map(({ sizeBytes }) => sizeBytes)),
-      ...(this.isTiered && { remoteBytes: sumOfAll(partitions.map(({ remoteBytes }) => remoteBytes)) }),
+      isTiered: this.isTiered,
+      remoteBytes: this.isTiered ? sumOfAll(partitions.map(({ remoteBytes }) => remoteBytes)) : null,
       owner,
       operations,
     });

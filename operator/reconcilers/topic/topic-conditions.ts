@@ -30,7 +30,7 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): ConditionState {
     const whom = waits.length === 0 ? "" : ` Waiting for broker ${waits.join(", ")} to return.`;
     return condition("False", "PartitionsOffline", `No leader: partition ${listNames(offline)}.${whom}`);
   }
-  const awaited = awaitedStoreOf(partitions, { cluster: clusterNameOf(topic), prefix: "partition " });
+  const awaited = awaitedStoreOf(partitions, { cluster: clusterNameOf(topic), topic: row.name });
   if (awaited !== null) return awaited;
   if (below.count > 0) return condition("False", "BelowMinIsr", `Below min ISR: partition ${listNames(below)}.`);
   if (problems.length > 0) {

@@ -120,7 +120,7 @@ export function PartitionsTab({ topic }: { topic: TopicState }): VNode {
       {problem !== null && <ProblemNotice problem={problem} onRetry={reload} />}
       <DataTable
         label="Partitions"
-        columns={topic.remoteBytes === undefined ? COLUMNS : TIERED_COLUMNS}
+        columns={topic.isTiered ? TIERED_COLUMNS : COLUMNS}
         rows={rows}
         keyOf={(row) => row.partition}
         initialSort={{ label: "Partition", isDescending: false }}

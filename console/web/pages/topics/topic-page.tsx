@@ -52,13 +52,8 @@ function TopicFacts({ topic }: { topic: TopicState }): VNode {
         ["State", <HealthBadge key="state" health={topic.health} />],
         ["Rate", <Count key="rate" value={topic.recordsPerSecond} per="s" />],
         ["Records (about)", <Count key="records" value={topic.records} />],
-        [
-          topic.remoteBytes === undefined ? "Size per replica" : "Local size per replica",
-          <Bytes key="size" value={topic.sizeBytes} />,
-        ],
-        ...(topic.remoteBytes === undefined
-          ? []
-          : [["Remote size", <Bytes key="remote" value={topic.remoteBytes} />] as const]),
+        [topic.isTiered ? "Local size per replica" : "Size per replica", <Bytes key="size" value={topic.sizeBytes} />],
+        ...(topic.isTiered ? [["Remote size", <Bytes key="remote" value={topic.remoteBytes} />] as const] : []),
         ["Partitions", exact(topic.partitions.length)],
         ["Replicas", replicas],
         ...(topic.owner === null ? [] : [["Topic resource", <Name key="owner" text={topic.owner} />] as const]),

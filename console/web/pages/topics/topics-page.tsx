@@ -61,8 +61,8 @@ const COLUMNS: readonly Column<Row>[] = [
 ];
 
 const remoteColumn: Column<Row> = {
-  ...numeric("Remote", ({ topic }) => topic.remoteBytes ?? null, count),
-  cell: ({ topic }) => (topic.remoteBytes === undefined ? "" : <Bytes value={topic.remoteBytes} />),
+  ...numeric("Remote", ({ topic }) => topic.remoteBytes, count),
+  cell: ({ topic }) => (topic.isTiered ? <Bytes value={topic.remoteBytes} /> : ""),
 };
 /** For a list with a tiered topic. */
 const TIERED_COLUMNS = COLUMNS.flatMap((column) => (column.label === "Size" ? [column, remoteColumn] : [column]));
@@ -135,7 +135,7 @@ function TopicList({ state }: { state: ClusterState }): VNode {
       ) : (
         <DataTable
           label="Topics"
-          columns={all.some(({ topic }) => topic.remoteBytes !== undefined) ? TIERED_COLUMNS : COLUMNS}
+          columns={all.some(({ topic }) => topic.isTiered) ? TIERED_COLUMNS : COLUMNS}
           rows={rows}
           keyOf={({ topic }) => topic.name}
           initialSort={{ label: "Topic", isDescending: false }}

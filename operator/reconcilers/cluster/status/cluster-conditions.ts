@@ -111,7 +111,7 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
     const whom = waits.length === 0 ? "" : ` Waiting for broker ${waits.join(", ")} to return.`;
     return condition("False", "PartitionsOffline", `No leader: ${listNames(health.offline)}.${whom}`);
   }
-  const awaited = awaitedStoreOf(health, { cluster: objectNameOf(cluster), prefix: "" });
+  const awaited = awaitedStoreOf(health, { cluster: objectNameOf(cluster) });
   if (awaited !== null) return awaited;
   if (health.underMinIsr.count > 0) {
     return condition("False", "BelowMinIsr", `Below min.insync.replicas: ${listNames(health.underMinIsr)}.`);
