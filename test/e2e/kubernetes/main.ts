@@ -92,6 +92,7 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "restored-team",
     "shared",
     "team",
+    "tiered",
     "with-console",
   ];
   for (const name of names) {
