@@ -175,7 +175,8 @@ spec:
                           message: must be a path such as kafka/production, of letters, digits and '-_.', whose parts do not start with '/' or '.'
                     endpoint:
                       type: string
-                      description: URL of an S3-compatible server. If omitted, Amazon S3 in the region.
+                      description: URL of an S3-compatible server. If omitted, Amazon S3 in the region. It cannot be changed while a topic is
+                        tiered.
                       minLength: 1
                       maxLength: 512
                       x-kubernetes-validations:

@@ -220,6 +220,74 @@ const damage = [
   }),
 ];
 
+const perSecond = (metric: string, by = ""): string =>
+  `sum${by && ` by (${by}) `}(rate(${metric}${c}[$__rate_interval]))`;
+
+const tiering = [
+  graph({
+    title: "Local and remote size",
+    description: "Of tiered topics. The local size counts every replica; the object store has one copy.",
+    unit: "bytes",
+    lines: [
+      { query: `sum(tidemark_tiering_local_bytes${c})`, legend: "local" },
+      { query: `sum(tidemark_tiering_remote_bytes${c})`, legend: "remote" },
+    ],
+  }),
+  graph({
+    title: "Object store traffic",
+    description: "Downloads serve consumers whose records are no longer on disk.",
+    unit: "Bps",
+    lines: ["uploaded", "downloaded"].map((way) => ({
+      query: perSecond(`tidemark_object_store_${way}_bytes_total`),
+      legend: way,
+    })),
+  }),
+  graph({
+    title: "Bytes awaiting upload",
+    description: "For the ten topics with the most. Brokers cannot delete these records from their disks yet.",
+    unit: "bytes",
+    lines: [{ query: `topk(10, sum by (topic) (tidemark_tiering_upload_lag_bytes${c}))`, legend: "{{topic}}" }],
+  }),
+  graph({
+    title: "Upload delay",
+    description: "How long an upload has been due without progress. Runbook: tidemark-uploads-fall-behind.",
+    unit: "s",
+    lines: [{ query: `max by (pod) (tidemark_tiering_upload_lag_seconds${c})`, legend: "{{pod}}" }],
+  }),
+  graph({
+    title: "Object store requests",
+    description: "Per second. Cloud services charge for each request: see docs/sizing.md.",
+    unit: "reqps",
+    lines: [
+      { query: perSecond("tidemark_object_store_requests_total", "operation"), legend: "{{operation}}" },
+      { query: perSecond("tidemark_object_store_errors_total", "operation"), legend: "{{operation}} failed" },
+    ],
+  }),
+  graph({
+    title: "Object store failures",
+    description: "Runbooks: tidemark-object-store-fails, tidemark-partitions-await-object-store.",
+    lines: [
+      { query: `sum(1 - tidemark_object_store_available${c})`, legend: "brokers without the store" },
+      { query: `sum(tidemark_tiering_partitions_awaiting_store${c})`, legend: "partitions waiting" },
+    ],
+  }),
+  graph({
+    title: "Missing or damaged objects",
+    description: "A leader uploads them again while it has the records. Runbook: tidemark-remote-segment-damaged.",
+    lines: [
+      { query: `sum(tidemark_tiering_bad_segments${c})`, legend: "not repaired" },
+      { query: `sum(increase(tidemark_tiering_bad_objects_total${c}[$__rate_interval]))`, legend: "found" },
+      { query: `sum(increase(tidemark_tiering_repaired_objects_total${c}[$__rate_interval]))`, legend: "repaired" },
+    ],
+  }),
+  graph({
+    title: "Remote read cache",
+    description: "Memory of downloaded records and indexes.",
+    unit: "bytes",
+    lines: [{ query: `sum by (pod) (tidemark_tiering_cache_bytes${c})`, legend: "{{pod}}" }],
+  }),
+];
+
 export const cluster = board(
   { uid: "tidemark-cluster", title: "Tidemark: cluster", description: "Health and throughput of a cluster." },
   clusterVariables,
@@ -228,6 +296,7 @@ export const cluster = board(
     { title: "Traffic", panels: traffic },
     { title: "Replication", panels: replication },
     { title: "Damage and repair", panels: damage },
+    { title: "Tiered storage", panels: tiering },
     { title: "Transactions", panels: transactions },
     { title: "Share groups", panels: shareGroups },
   ],

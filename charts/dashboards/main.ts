@@ -35,7 +35,8 @@ const tidemark = (...args: readonly string[]): ChildProcess => {
 
 async function startCluster(): Promise<string> {
   const data = path.join(folder, "data");
-  const child = tidemark("up", "--data", data, "--brokers", "3", "--port", "0", "--http-port", "0");
+  const store = ["--store", path.join(folder, "store")];
+  const child = tidemark("up", "--data", data, ...store, "--brokers", "3", "--port", "0", "--http-port", "0");
   await new Promise<void>((resolve, reject) => {
     child.stdout?.on("data", (text: Buffer) => void (/^ready/m.test(String(text)) && resolve()));
     child.once("exit", (code) => reject(new Error(`the cluster exited with ${code}`)));
@@ -103,6 +104,8 @@ const isEmpty = ({ series, query }: Evaluated): boolean =>
 async function main(): Promise<boolean> {
   const data = await startCluster();
   const prometheus = await startPrometheus(data);
+  const tiered = ["--config", "remote.storage.enable=true"];
+  await once(tidemark("topics", "create", "panels", ...tiered, "--data", data), "exit");
   // Less than `use` writes at once: the producer is told to wait.
   const quota = ["--client-id", "tidemark-produce", "producer_byte_rate=700"];
   await once(tidemark("quotas", "set", ...quota, "--data", data), "exit");

@@ -14,13 +14,12 @@ import {
   countingNamespaceOf,
   type PartitionUsage,
   type SharedNodesOverview,
+  type TieringOverview,
   type TopicOverview,
-  type UsedStore,
 } from "../ports/cluster-overview.ts";
 import { Census } from "./census.ts";
 import { IdAclIndex } from "./id-acl-index.ts";
 import { overviewOf, tallyOf, topicHealthOf } from "./overview.ts";
-import { usedStoresOf } from "./used-stores.ts";
 
 /** Answers the reconcilers' questions about one cluster. It runs in the controller's thread, and only when asked. */
 export class Inspector implements ClusterQuestions {
@@ -30,7 +29,8 @@ export class Inspector implements ClusterQuestions {
   /** Topics whose partitions have changed since the census counted them. */
   readonly #uncounted = new Set<TopicId>();
   #partitionsByNamespace: Map<string | undefined, number> | null = null;
-  #usedStores: readonly UsedStore[] | null = null;
+  /** Undefined: it must be read again. */
+  #tiering: TieringOverview | null | undefined;
   #spread: BrokerSpread | null = null;
   #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
   #idAcls: IdAclIndex | null = null;
@@ -46,10 +46,8 @@ export class Inspector implements ClusterQuestions {
     if (rows === null || rows.security !== undefined) this.#aclsByPrincipal = null;
     if (rows === null) this.#idAcls = null;
     if (rows?.security !== undefined) this.#idAcls?.update(rows.security);
-    if (rows === null || rows.topics.length + rows.deletions.length > 0) {
-      this.#partitionsByNamespace = null;
-      this.#usedStores = null;
-    }
+    if (rows === null || rows.topics.length + rows.deletions.length > 0) this.#partitionsByNamespace = null;
+    if (rows === null || affectsTiering(rows)) this.#tiering = undefined;
     if (rows === null) this.#census = null;
     if (rows === null || this.#census === null) return;
     for (const some of [rows.partitions, rows.topics, rows.deletions]) {
@@ -66,8 +64,8 @@ export class Inspector implements ClusterQuestions {
 
   overview(): ClusterOverview {
     const view = this.#view();
-    this.#usedStores ??= usedStoresOf(view.topics());
-    return overviewOf(view, this.#counted(view), this.#usedStores);
+    if (this.#tiering === undefined) this.#tiering = view.tiering();
+    return overviewOf(view, this.#counted(view), this.#tiering);
   }
 
   /** Partitions, users and ACLs: what the memory and the work of a controller grow with. */
@@ -136,7 +134,10 @@ export class Inspector implements ClusterQuestions {
 
 /** Of a cluster that has no controller now. */
 export const blankOverview = (condition: ControllerCondition): ClusterOverview =>
-  overviewOf(emptyView(condition), new Census([]), []);
+  overviewOf(emptyView(condition), new Census([]), null);
+
+const affectsTiering = ({ topics, deletions, brokers, brokerConfigs, removedBrokers }: MetadataRows): boolean =>
+  topics.length + deletions.length + brokers.length + brokerConfigs.length > 0 || removedBrokers !== undefined;
 
 function partitionsByNamespace(view: ControllerView): Map<string | undefined, number> {
   const counts = new Map<string | undefined, number>();

@@ -9,7 +9,7 @@ import {
   NO_TALLY,
   type PartitionHealth,
   type Tally,
-  type UsedStore,
+  type TieringOverview,
 } from "../ports/cluster-overview.ts";
 import type { Census } from "./census.ts";
 import {
@@ -31,7 +31,7 @@ const NAMES_MAX = 5;
 const NUMBERS_MAX = 10;
 
 /** Costs by the brokers, and by the partitions that something is wrong with. */
-export function overviewOf(view: ControllerView, census: Census, usedStores: readonly UsedStore[]): ClusterOverview {
+export function overviewOf(view: ControllerView, census: Census, tiering: TieringOverview | null): ClusterOverview {
   const standing = view.standing();
   const unsettled = [...census.unsettled];
   const tally = (rows: Iterable<PartitionRow>): Tally => tallyOf(rows, view);
@@ -61,7 +61,7 @@ export function overviewOf(view: ControllerView, census: Census, usedStores: rea
     brokers: standing.brokers.map(brokerOf),
     topicCount: view.topicCount,
     deletionCount: view.deletionCount,
-    usedStores,
+    tiering,
     partitions: {
       count: census.partitionCount,
       factors: [...census.factors.keys()].sort((a, b) => a - b),

@@ -3,6 +3,7 @@ import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { CurrentUser } from "#contract/managed-user.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import type { TieringStatus } from "#contract/tiering.ts";
 import type { BrokerStatus, ControllerStanding } from "../../controller/status.ts";
 
 /** Some partitions: how many, and the first few for a message. */
@@ -64,20 +65,23 @@ export interface StopLimit {
   readonly spare: number;
 }
 
-/** An object store that may have the only copy of some records. */
-export interface UsedStore {
-  /** See `storeLocation`. */
-  readonly location: string;
-  /** The topics that are tiered to it. */
-  readonly topics: Tally;
-}
+/** The part of the controller's tiering status that no partition affects. */
+export type TieringOverview = Pick<
+  TieringStatus,
+  "location" | "tieredTopicCount" | "tieredTopics" | "skippedTopicCount" | "skippedTopics"
+>;
+
+/** The object store that may have the only copy of some records; null if no topic is tiered. */
+export const usedStoreOf = ({ tiering }: ClusterOverview): string | null =>
+  tiering !== null && tiering.tieredTopicCount > 0 ? tiering.location : null;
 
 /** A cluster as its reconciler sees it. The size depends on the brokers, not on topics or partitions. */
 export interface ClusterOverview extends Omit<ControllerStanding, "brokers"> {
   readonly brokers: readonly BrokerOverview[];
   readonly topicCount: number;
   readonly deletionCount: number;
-  readonly usedStores: readonly UsedStore[];
+  /** Null: the cluster has no object store, and no topic asks for one. */
+  readonly tiering: TieringOverview | null;
   readonly partitions: PartitionHealth;
   /** Partitions with any replica outside the ISR, also one that is being added or removed. */
   readonly partitionsOutOfSync: number;

@@ -23,7 +23,8 @@ const credentialsSchema = closed(
     ),
     serviceAccountAnnotations: Type.Optional(
       annotationsSchema(
-        "Annotations of the brokers' service account, such as eks.amazonaws.com/role-arn. A change restarts the brokers.",
+        "Annotations of the brokers' service account, such as eks.amazonaws.com/role-arn. A change restarts " +
+          "the brokers.",
       ),
     ),
   },
@@ -94,7 +95,9 @@ export const objectStoreSchema = closed(
       Type.String({
         minLength: 1,
         maxLength: 512,
-        description: "URL of an S3-compatible server. If omitted, Amazon S3 in the region.",
+        description:
+          "URL of an S3-compatible server. If omitted, Amazon S3 in the region. It cannot be changed while a " +
+          "topic is tiered.",
         ...matching(
           "^https?://([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+\\])(:[0-9]{1,5})?/?$",
           "be a URL such as https://s3.example.org:9000, without credentials, a bucket or a path",

@@ -176,7 +176,7 @@ function listenerJson(listener: Listener, { advertised, cluster }: SpecContext):
 /** Each version of the settings has a key of its own: a pod of an old template keeps what it was started with. */
 export const configKeyOf = (hash: string): string => `broker-${hash}.json`;
 
-/** The object store of brokers that start with this version of the configuration; null if it has none, or is unknown. */
+/** The object store of brokers that start with this version of the configuration; null: none, or unknown. */
 export function storeLocationAt(configMap: KubernetesObject | null, hash: string | null): string | null {
   const data = configMap?.["data"];
   const text = isObject(data) && hash !== null ? data[configKeyOf(hash)] : undefined;

@@ -85,6 +85,51 @@ groups:
           summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: a transaction has blocked consumers of {{ $labels.pod }} for {{ $value | humanizeDuration }}'
           description: 'Consumers with isolation.level=read_committed receive no records after the start of the open transaction.'
           runbook_url: RUNBOOKS/tidemark-transaction-hangs.md
+  - name: tidemark-tiering
+    rules:
+      - alert: TidemarkObjectStoreFails
+        expr: |-
+          count by (namespace, tidemark_cluster) (tidemark_object_store_available == 0)
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} brokers cannot use the object store'
+          description: 'Consumers cannot read records that are only in the store, and disks fill up with records that await upload.'
+          runbook_url: RUNBOOKS/tidemark-object-store-fails.md
+      - alert: TidemarkUploadsFallBehind
+        expr: |-
+          max by (namespace, tidemark_cluster, topic) (tidemark_tiering_upload_lag_seconds) > 600
+          or max by (namespace, tidemark_cluster, topic) (tidemark_tiering_upload_lag_bytes) > 2 ^ 31
+          and max by (namespace, tidemark_cluster, topic) (tidemark_tiering_upload_lag_bytes)
+          > max by (namespace, tidemark_cluster, topic) (tidemark_tiering_upload_lag_bytes offset 15m)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: uploads of {{ $labels.topic }} fall behind'
+          description: 'Uploads make no progress, or are slower than producers. Records stay on disk until they are uploaded.'
+          runbook_url: RUNBOOKS/tidemark-uploads-fall-behind.md
+      - alert: TidemarkPartitionsAwaitObjectStore
+        expr: |-
+          sum by (namespace, tidemark_cluster) (tidemark_tiering_partitions_awaiting_store) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} partitions wait for the object store'
+          description: 'Clients cannot use these partitions until their leader has compared its log with the object store.'
+          runbook_url: RUNBOOKS/tidemark-partitions-await-object-store.md
+      - alert: TidemarkRemoteSegmentDamaged
+        expr: |-
+          sum by (namespace, tidemark_cluster) (tidemark_tiering_bad_segments) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} remote segments are missing or damaged'
+          description: 'Consumers stop at these offsets until the objects are restored or the records are deleted.'
+          runbook_url: RUNBOOKS/tidemark-remote-segment-damaged.md
   - name: tidemark-brokers
     rules:
       - alert: TidemarkBrokerLost

@@ -3,7 +3,7 @@ import type { BrokerStore, TopicTiering } from "#contract/tiering.ts";
 import type { ClusterSpec } from "../../resources/cluster.ts";
 import type { ObjectStoreSpec } from "../../resources/object-store.ts";
 import { configKeyOf } from "../../specs/broker-json.ts";
-import { brokerWith, partitionWith, topicWith } from "../testing/fake-controls.ts";
+import { brokerWith, partitionWith, tieringWith, topicWith } from "../testing/fake-controls.ts";
 import { topicObject, World } from "../testing/world.ts";
 import { configHashOf, templateOf } from "./plans/stateful-set-plan.ts";
 
@@ -44,7 +44,11 @@ async function started(objectStore: ObjectStoreSpec = STORE): Promise<World> {
 }
 
 const setTiering = (world: World, tiering: TopicTiering = TIERING): void =>
-  world.control.set({ topics: [topicWith({ tiering })], partitions: [partitionWith()] });
+  world.control.set({
+    topics: [topicWith({ tiering })],
+    partitions: [partitionWith()],
+    tiering: tieringWith({ tieredTopicCount: Number(tiering.isEnabled) }),
+  });
 
 describe("brokers", () => {
   test("of a Cluster without a store get no setting and no volume for it, and the Cluster no condition", async () => {
@@ -119,6 +123,30 @@ describe("ObjectStoreReady", () => {
     ]);
   });
 
+  const skipped = (reason: string) => {
+    const skippedTopics = ["a", "b"].map((topic) => ({ topic, reason }));
+    return {
+      topics: [topicWith()],
+      tiering: tieringWith({ tieredTopicCount: 0, skippedTopicCount: 2, skippedTopics }),
+    };
+  };
+
+  test("names the topics that the cluster-wide default skips", async () => {
+    const world = await started();
+    world.control.set(skipped("a conflict"));
+    await world.pass();
+    expect(ready(world)).toMatchObject({ status: "True", reason: "TopicsSkipped" });
+    expect(ready(world)?.message).toContain("a, b (a conflict)");
+  });
+
+  test("says that topics ask for a store that the Cluster lacks, which does not affect Reconciled", async () => {
+    const world = new World();
+    await world.start();
+    world.control.set(skipped("no store"));
+    await world.pass();
+    expect([ready(world)?.reason, world.condition("Reconciled")?.status]).toEqual(["NotConfigured", "True"]);
+  });
+
   test("ignores the last report of a fenced broker", async () => {
     const world = await started();
     const fenced = brokerWith(1, { objectStore: failing("Unavailable"), isFenced: true });
@@ -132,6 +160,7 @@ describe("a change of the store", () => {
   test.each<[string, Partial<ClusterSpec>]>([
     ["removal", {}],
     ["another bucket", { objectStore: { ...STORE, bucket: "other" } }],
+    ["another endpoint", { objectStore: { ...STORE, endpoint: "https://new.example.org" } }],
     ["another prefix", { objectStore: { ...STORE, prefix: "other" } }],
   ])("%s is not applied until no topic is tiered", async (_, after) => {
     const world = await started();
@@ -172,13 +201,23 @@ describe("a change of the store", () => {
     expect([restarts(world), world.condition("Reconciled")?.status]).toEqual([0, "True"]);
   });
 
-  test("to another endpoint rolls the brokers of tiered topics", async () => {
+  test("to other credentials rolls the brokers of tiered topics", async () => {
     const world = await started();
     setTiering(world);
-    world.edit({ objectStore: { ...STORE, endpoint: "https://new.example.org" } });
+    world.edit({ objectStore: { ...STORE, credentials: { secretName: "new" } } });
     await world.pass(15_000);
     expect([restarts(world), world.condition("Reconciled")?.status]).toEqual([3, "True"]);
   });
+});
+
+test("a Topic with remote.storage.enable is Reconciled only once its topic is tiered", async () => {
+  const world = await started();
+  world.kubernetes.put(topicObject({ config: { "remote.storage.enable": "true" } }));
+  await world.pass();
+  expect(world.condition("Reconciled", "Topic", "orders")).toMatchObject({ status: "False", reason: "NotTiered" });
+  world.control.set({ topics: world.control.status().topics.map((row) => ({ ...row, tiering: TIERING })) });
+  await world.pass();
+  expect(world.condition("Reconciled", "Topic", "orders")?.status).toBe("True");
 });
 
 test("a Cluster and a Topic are not Ready while a partition waits for the store, and name the override", async () => {

@@ -16,6 +16,7 @@ import { currentQuotasOf } from "#contract/tenant-quotas.ts";
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
 import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { NO_SECURITY, type Security, type SecurityRows, withSecurityRows } from "#contract/security.ts";
+import type { TieringStatus } from "#contract/tiering.ts";
 import { withOwner } from "../../../controller/machine/decide/topics-own-requested.ts";
 import type { BrokerStatus, ControllerCondition, ControllerStatus } from "../../../controller/status.ts";
 import type { ControllerView } from "../../../controller/view.ts";
@@ -74,6 +75,21 @@ export const topicWith = (different: Partial<TopicRow> = {}): TopicRow => ({
   name: "orders",
   config: {},
   partitionCount: 1,
+  ...different,
+});
+
+/** Of a cluster whose topic orders is tiered. */
+export const tieringWith = (different: Partial<TieringStatus> = {}): TieringStatus => ({
+  location: "s3://history/kafka",
+  unavailable: null,
+  failures: [],
+  tieredTopicCount: 1,
+  tieredTopics: ["orders"],
+  skippedTopicCount: 0,
+  skippedTopics: [],
+  waitingPartitionCount: 0,
+  waitingPartitions: [],
+  purgingTopicCount: 0,
   ...different,
 });
 

@@ -1,3 +1,4 @@
+import { REMOTE_STORAGE_KEY } from "#contract/tiering-conflict.ts";
 import { listNames } from "../../ports/cluster-overview.ts";
 import type { TopicConditionType } from "../../resources/conditions.ts";
 import { isPaused } from "../../specs/custom-resources.ts";
@@ -111,6 +112,13 @@ function pendingOf({ cluster }: TopicObserved, { requests }: TopicPlan): Conditi
   return condition("False", "Paused", "The Cluster is paused; the topic is updated when the Cluster is resumed.");
 }
 
+/** The controller accepts `remote.storage.enable` before any broker has reached the store. */
+function untieredOf({ cluster }: TopicObserved, { row }: TopicPlan): ConditionState | null {
+  const isWanted = cluster?.spec.objectStore !== undefined && row?.config[REMOTE_STORAGE_KEY] === "true";
+  if (!isWanted || row.tiering?.isEnabled === true) return null;
+  return condition("False", "NotTiered", "The topic is not tiered yet; see the Cluster's ObjectStoreReady.");
+}
+
 export function topicStatus(observed: TopicObserved, plan: TopicPlan, now: string): Status {
   const { topic } = observed;
   const { row, partitions } = plan;
@@ -121,9 +129,13 @@ export function topicStatus(observed: TopicObserved, plan: TopicPlan, now: strin
     FullyReplicated: replicatedOf(plan),
     ReplicasIntact: replicasIntactOf(observed, plan),
     Reassigning: reassigning,
-    ...summaryOf(ready, [reassigning.status === "True" ? reassigning : null, pendingOf(observed, plan)], {
-      isSettling: isSettling(ready, { resource: topic, cluster: observed.cluster, now }),
-    }),
+    ...summaryOf(
+      ready,
+      [reassigning.status === "True" ? reassigning : null, pendingOf(observed, plan), untieredOf(observed, plan)],
+      {
+        isSettling: isSettling(ready, { resource: topic, cluster: observed.cluster, now }),
+      },
+    ),
   };
   const { reassigning: moving, bytesLeft: bytes } = partitions;
   const counts =

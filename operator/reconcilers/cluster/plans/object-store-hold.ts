@@ -1,4 +1,4 @@
-import { type ClusterOverview, listNames } from "../../../ports/cluster-overview.ts";
+import { type ClusterOverview, listNames, usedStoreOf } from "../../../ports/cluster-overview.ts";
 import { storeLocationAt } from "../../../specs/broker-json.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { objectStoreLocationOf } from "../../../specs/object-store.ts";
@@ -7,6 +7,8 @@ import type { RunningBrokers } from "../security/running-protection.ts";
 import { configHashOf, previousTemplateOf, templateOf } from "./stateful-set-plan.ts";
 
 /* Tiered topics may have records only in the object store, so the operator neither removes nor redirects it. */
+
+const NAMES_MAX = 3;
 
 export interface StoreHoldInput extends RunningBrokers {
   readonly cluster: ClusterResource;
@@ -24,10 +26,12 @@ export function objectStoreHold({ cluster, status, statefulSet, configMap }: Sto
     const message = `${change}. It is applied once the controller is active and no topic is tiered to ${running}.`;
     return condition("False", "WaitingForController", message);
   }
-  const used = status.usedStores.find(({ location }) => location !== desired);
-  if (used === undefined) return null;
+  const used = usedStoreOf(status);
+  if (status.tiering === null || used === null || used === desired) return null;
+  const { tieredTopicCount: count, tieredTopics } = status.tiering;
+  const topics = listNames({ count, names: tieredTopics.slice(0, NAMES_MAX) });
   const message =
-    `${change}, but these topics are tiered to ${used.location}: ${listNames(used.topics)}. ` +
+    `${change}, but these topics are tiered to ${used}: ${topics}. ` +
     "The operator keeps the running configuration and restarts no broker. Restore spec.objectStore. To give up " +
     "the records in the store, first delete these topics, or set remote.storage.enable=false and " +
     "remote.log.delete.on.disable=true on them.";
@@ -39,10 +43,10 @@ export function objectStoreHold({ cluster, status, statefulSet, configMap }: Sto
  * controller would reject a broker that restarts.
  */
 export function hasTemplateLostStore({ status, statefulSet, configMap }: StoreHoldInput): boolean {
-  const [used] = status?.condition === "active" ? status.usedStores : [];
-  if (used === undefined) return false;
+  const used = status?.condition === "active" ? usedStoreOf(status) : null;
+  if (used === null) return false;
   const [present, previous] = [templateOf(statefulSet), previousTemplateOf(statefulSet)].map((template) =>
     storeLocationAt(configMap, configHashOf(template)),
   );
-  return present !== used.location && previous === used.location;
+  return present !== used && previous === used;
 }

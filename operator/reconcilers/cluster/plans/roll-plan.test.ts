@@ -1,7 +1,7 @@
 import { describe, expect, test } from "@jest/globals";
 import { brokerId, partitionIndex } from "#base/ids.ts";
 import type { PartitionRow } from "#contract/rows.ts";
-import { brokerWith, idOf, overviewWith, partitionWith, topicWith } from "../../testing/fake-controls.ts";
+import { brokerWith, idOf, overviewWith, partitionWith, tieringWith, topicWith } from "../../testing/fake-controls.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 import { planRoll, type RollInput } from "./roll-plan.ts";
 
@@ -112,11 +112,10 @@ describe("a roll", () => {
 
   test("pauses while a restarted broker cannot use the object store that the other brokers can use", () => {
     const location = "s3://history";
-    const tiering = { isEnabled: true, epoch: 0, location, generation: "a", inherits: [], purges: [] };
     const failure = { reason: "AccessDenied", message: "" };
     const failing = (...ids: number[]) => ({
       status: overviewWith({
-        topics: [topicWith({ tiering })],
+        tiering: tieringWith({ location }),
         brokers: [0, 1, 2].map((id) =>
           brokerWith(id, { objectStore: { location, ...(ids.includes(id) && { failure }) } }),
         ),

@@ -4,6 +4,7 @@ import {
   NO_TALLY,
   listNames,
   type Tally,
+  usedStoreOf,
 } from "../../../ports/cluster-overview.ts";
 import { type BrokerPod, isPermanentlyStuck } from "../observation/pods.ts";
 
@@ -198,14 +199,14 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
 }
 
 /**
- * The new template may have a wrong endpoint or wrong credentials, which must not reach the brokers that can still read
+ * The new template may have wrong credentials or a wrong CA, which must not reach the brokers that can still read
  * the tiered records. A store that fails for every broker does not pause the roll, which may be the fix.
  */
 function waitsForStore(
   status: ClusterOverview,
   { renewed, outdated }: { renewed: readonly BrokerPod[]; outdated: readonly BrokerPod[] },
 ): RollPlan | null {
-  if (status.usedStores.length === 0) return null;
+  if (usedStoreOf(status) === null) return null;
   const canUseStore = (pod: BrokerPod): boolean => {
     const store = brokerOf(status, pod)?.objectStore;
     return store !== undefined && store.failure === undefined;

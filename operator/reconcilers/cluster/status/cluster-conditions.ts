@@ -376,7 +376,8 @@ function openOf(states: Readonly<Record<string, ConditionState | undefined>>): (
     unless("ReplicasIntact", ({ status }) => status !== "False"),
     // Missing names are not reported as a problem here, because clients may have hostname verification turned off.
     unless("CertificatesValid", ({ status, reason }) => status === "True" || reason === "NamesMissing"),
-    unless("ObjectStoreReady", ({ status }) => status !== "False"),
+    // Released versions stored the keys of tiering without effect, so NotConfigured does not fail such a Cluster.
+    unless("ObjectStoreReady", ({ status, reason }) => status !== "False" || reason === "NotConfigured"),
     unless("Progressing", ({ reason }) => reason === "UpToDate"),
     unless("ConfigApplied", ({ status }) => status === "True"),
     unless("StorageResized", ({ status }) => status === "True"),

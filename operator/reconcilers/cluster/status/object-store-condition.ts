@@ -1,16 +1,16 @@
-import type { ObjectStoreFailure } from "#ports/object-store.ts";
-import type { BrokerOverview, ClusterOverview } from "../../../ports/cluster-overview.ts";
+import { type BrokerOverview, type ClusterOverview, usedStoreOf } from "../../../ports/cluster-overview.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { objectStoreLocationOf } from "../../../specs/object-store.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 
-/** The next step for each failure. Those that need an administrator come first. */
-const NEXT_STEPS: Readonly<Record<ObjectStoreFailure, string>> = {
+/** The next step for each reason of `ObjectStoreError`. Those that need an administrator come first. */
+const NEXT_STEPS = {
   AccessDenied: "Check spec.objectStore.credentials and the bucket's policy.",
   BucketNotFound: "Create the bucket, or correct spec.objectStore.",
   Unsuitable: "Check the endpoint and the other fields of spec.objectStore.",
   Unavailable: "Brokers retry, and keep records on their disks until these are uploaded.",
-};
+} as const;
+type ObjectStoreFailure = keyof typeof NEXT_STEPS;
 const FAILURES = Object.keys(NEXT_STEPS) as ObjectStoreFailure[];
 
 const idsOf = (brokers: readonly BrokerOverview[]): string => brokers.map(({ id }) => id).join(", ");
@@ -33,13 +33,23 @@ function failed(brokers: readonly BrokerOverview[]): ConditionState | null {
   return null;
 }
 
+/** Null if every topic that asks for tiering is tiered. */
+function skippedTopicsOf(status: ClusterOverview | null): string | null {
+  const { skippedTopicCount = 0, skippedTopics = [] } = status?.tiering ?? {};
+  if (skippedTopicCount === 0) return null;
+  const byReason = Map.groupBy(skippedTopics, ({ reason }) => reason);
+  const parts = Array.from(byReason, ([reason, some]) => `${some.map(({ topic }) => topic).join(", ")} (${reason})`);
+  return `Topics that ask for tiering and are not tiered (${skippedTopicCount}): ${parts.join("; ")}.`;
+}
+
 /**
- * The condition `ObjectStoreReady`; null if neither the spec nor a topic has an object store.
+ * The condition `ObjectStoreReady`; null if the spec has no object store, and no topic has or asks for one.
  * @param status  null while the controller is not active.
  */
 export function objectStoreReadyOf(cluster: ClusterResource, status: ClusterOverview | null): ConditionState | null {
-  const location = status?.usedStores[0]?.location ?? objectStoreLocationOf(cluster);
-  if (location === null) return null;
+  const location = (status && usedStoreOf(status)) ?? objectStoreLocationOf(cluster);
+  const skipped = skippedTopicsOf(status);
+  if (location === null) return skipped === null ? null : condition("False", "NotConfigured", skipped);
   if (status === null) return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
   // A fenced broker's last report may be outdated.
   const alive = status.brokers.filter(({ isFenced }) => !isFenced);
@@ -54,5 +64,7 @@ export function objectStoreReadyOf(cluster: ClusterResource, status: ClusterOver
   }
   const probing = alive.filter(({ objectStore }) => objectStore?.failure !== undefined);
   if (probing.length > 0) return condition("Unknown", "Probing", `Broker ${idsOf(probing)} is probing ${location}.`);
-  return condition("True", "Available", `Every running broker can use ${location}.`);
+  const available = `Every running broker can use ${location}.`;
+  if (skipped !== null) return condition("True", "TopicsSkipped", `${available} ${skipped}`);
+  return condition("True", "Available", available);
 }
