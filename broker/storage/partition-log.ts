@@ -426,7 +426,10 @@ export class PartitionLog {
     return setRemote(this.#core, state);
   }
 
-  /** Forgets the object store. The caller has moved the log start to the local log start, and has checkpointed it. */
+  /**
+   * Forgets the object store. The caller has moved the log start to the local log start, and has checkpointed it. If
+   * the local log start has risen since, nothing changes, and the caller repeats both steps.
+   */
   clearRemote(): Promise<void> {
     return clearRemote(this.#core);
   }

@@ -495,7 +495,8 @@ class LogRecovery {
     const promised = Math.max(this.#trusted, checkpoint?.highWatermark ?? 0, this.#supersededEnd, this.#flushedEnd);
     // A log that is longer than it was when it was closed is another copy of the log.
     const isOtherLog = isCleanStart && checkpoint?.isVerified === true && logEnd > checkpoint.recoveryPoint;
-    if (logEnd < promised || isOtherLog) await this.#noteIncomplete();
+    const lacksUploaded = logEnd < (this.#tiers?.remote.endOffset ?? 0);
+    if (logEnd < promised || lacksUploaded || isOtherLog) await this.#noteIncomplete();
     await this.#storeDamaged();
     const recoveryPoint = lowerOffset(this.#trusted, logEnd);
     const cut = await this.#rememberCut(recoveryPoint);
@@ -542,6 +543,8 @@ class LogRecovery {
   /** A power loss may have removed records that the store has. Other records may take their offsets. */
   async #settleTiers(logEnd: Offset): Promise<void> {
     if (this.#tiers === null) return await removeTiers(this.#folder);
+    // Without `remote-state`, only the name of this file would show where an empty local log ends.
+    if (!this.#active.isOnDisk) await unlessFull(createSegment(this.#folder, this.#active).then(() => undefined));
     const tiers = tiersBelow(this.#tiers, logEnd);
     if (tiers !== this.#tiers) this.#tiers = await writeTiersUnlessFull(this.#folder, tiers);
   }

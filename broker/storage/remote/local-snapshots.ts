@@ -11,7 +11,8 @@ import { storeCovers } from "./tiers-state.ts";
 /**
  * Makes sure that a producer snapshot exists at the segment boundary `at`, before the records below it are removed:
  * recovery and the scrub remove snapshots. Runs in a turn of the log. Damage or a full disk may prevent it. A replay
- * then starts with no producers, which accepts any sequence number; every transaction below `at` has ended.
+ * then starts with no producers. That accepts any sequence number, and takes the first local record of a transaction
+ * for its start, which is right for local reads: the store knows how every transaction below `at` ends.
  */
 export async function keepSnapshotAt(log: LogCore, at: Offset): Promise<void> {
   const { folder, persistence, epochs, clock } = log;

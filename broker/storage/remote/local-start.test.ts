@@ -149,6 +149,25 @@ describe("a restart of the broker", () => {
     expect([log.logStart, log.damage.ranges]).toEqual([0, [{ from: 30, to: 40 }]]);
   });
 
+  test("reports the log as incomplete if it lacks records that the store has", async () => {
+    const fixture = await filled();
+    const checkpoint = { ...fixture.checkpoint, isVerified: true };
+    fixture.append(["50"], { epoch: 3 });
+    await fixture.written();
+    await fixture.log.setRemote(uploadedOf(fixture.log, 51));
+    fixture.disk.crash({ losesPageCache: true });
+    const log = await fixture.open({ checkpoint });
+    expect([log.logEnd, log.remote?.endOffset, fixture.recovery.isDamaged]).toEqual([50, 50, true]);
+  });
+
+  test("creates the missing file of an empty local log again", async () => {
+    const fixture = await filled();
+    await fixture.log.setRemote(uploadedOf(fixture.log, 50));
+    await fixture.log.dropLocalBelow(offset(50));
+    const log = await fixture.restart("crash", () => fixture.disk.remove(fixture.pathOf(50)));
+    expect([log.logStart, log.logEnd, fixture.disk.contentOf(fixture.pathOf(50))?.length]).toEqual([0, 50, 0]);
+  });
+
   test("takes the epochs of dropped records from the remote state if their files are lost", async () => {
     const fixture = await dropped();
     const log = await fixture.restart("clean", async () => {
@@ -200,7 +219,8 @@ describe("a remote state", () => {
 
   test("is forgotten once the log starts at the local log start", async () => {
     const fixture = await dropped();
-    await expect(fixture.log.clearRemote()).rejects.toThrow("the log start moves to the local log start first");
+    await fixture.log.clearRemote();
+    expect(fixture.log.remote).not.toBeNull();
     fixture.log.advanceLogStart(offset(30));
     await fixture.log.clearRemote();
     const log = await fixture.restart("crash");

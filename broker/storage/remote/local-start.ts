@@ -63,8 +63,7 @@ function lostEnd({ segments }: LogCore): Offset {
 /** See PartitionLog.clearRemote. */
 export async function clearRemote(log: LogCore): Promise<void> {
   await inTurn(log, async () => {
-    if (log.tiers === null) return;
-    assert(log.tiers.localStart <= log.ends.logStart, "the log start moves to the local log start first");
+    if (log.tiers === null || log.tiers.localStart > log.ends.logStart) return;
     await removeTiers(log.folder);
     log.tiers = null;
   });
