@@ -423,7 +423,7 @@ export class PartitionLog {
    * or lacks an offset between the log start and the local log start. Any disk error but a full disk fails the log.
    */
   setRemote(state: RemoteState): Promise<boolean> {
-    return setRemote(this.#core, state);
+    return setRemote(this.#core, state, this.compaction);
   }
 
   /**
@@ -436,10 +436,10 @@ export class PartitionLog {
 
   /**
    * Moves the local log start up to `offset`, but not above `remote.endOffset`, and deletes the segments below it at
-   * once. Works on a full disk. Any other disk error fails the log.
+   * once. It also moves past what the log cleaner has compacted. Any disk error but a full disk fails the log.
    */
   dropLocalBelow(offset: Offset): Promise<void> {
-    return dropLocalBelow(this.#core, offset);
+    return dropLocalBelow(this.#core, offset, this.compaction);
   }
 
   /**

@@ -79,6 +79,17 @@ describe("dropping local records", () => {
     expect(log.producers.has(7)).toBe(true);
   });
 
+  test("leaves no seam inside the records that the log cleaner has compacted", async () => {
+    const { log } = await filled();
+    await log.compaction.announce(offset(35));
+    await log.setRemote(uploadedOf(log, 30));
+    expect(log.localStart).toBe(0);
+    await log.dropLocalBelow(offset(10));
+    expect(log.localStart).toBe(30);
+    await log.setRemote(uploadedOf(log, 50));
+    expect(log.localStart).toBe(35);
+  });
+
   test("frees space on a full disk, and the log does not fail", async () => {
     const fixture = await filled();
     const { log, disk } = fixture;

@@ -19,13 +19,13 @@ import { adoptRemoteEpochs, endsInSameEpoch, storeCovers, type Tiers } from "./t
  */
 
 /** See PartitionLog.setRemote. */
-export async function setRemote(log: LogCore, remote: RemoteState): Promise<boolean> {
+export async function setRemote(log: LogCore, remote: RemoteState, compaction: Compaction): Promise<boolean> {
   assert(isRemoteState(remote), "a remote state has ordered offsets and epochs");
   const isAccepted = await inTurn(log, async () => {
     if (!accepts(log, remote)) return false;
     const tiers = withRemote(log, remote);
     const offset = higherOffset(remote.cleanedEnd, lostEnd(log));
-    const next = movedTo(log, tiers, { offset, isDamaged: false });
+    const next = movedTo(log, tiers, { offset, isDamaged: false, compaction });
     // A leader sends its state again on every channel that a follower opens.
     const isStored = log.tiers !== null && log.tiers.isUnstored !== true && areSameTiers(next, log.tiers);
     if (!isStored) await apply(log, next);
@@ -70,23 +70,28 @@ export async function clearRemote(log: LogCore): Promise<void> {
 }
 
 /** See PartitionLog.dropLocalBelow. */
-export async function dropLocalBelow(log: LogCore, offset: Offset): Promise<void> {
-  await moveLocalStart(log, { offset, isDamaged: false });
+export async function dropLocalBelow(log: LogCore, offset: Offset, compaction: Compaction): Promise<void> {
+  await moveLocalStart(log, { offset, isDamaged: false, compaction });
 }
 
 /** Moves the local log start past the damaged ranges that no replica can supply, as far as the store has them. */
-export async function leaveToStore(log: LogCore, unavailable: OffsetRanges): Promise<void> {
+export async function leaveToStore(log: LogCore, unavailable: OffsetRanges, compaction: Compaction): Promise<void> {
   const endOffset = log.tiers?.remote.endOffset ?? FIRST_OFFSET;
   const last = unavailable.findLast(({ from }) => from < endOffset);
   if (last === undefined) return;
   const before = log.copyStart;
-  await moveLocalStart(log, { offset: last.to, isDamaged: true });
+  await moveLocalStart(log, { offset: last.to, isDamaged: true, compaction });
   if (log.copyStart === before) return;
   const fields = { folder: log.folder.path, localStart: log.localStart };
   log.logger.info("no replica has the damaged records; serving them from the object store", fields);
 }
 
+interface Compaction {
+  readonly supersededEnd: Offset;
+}
+
 interface Move {
+  readonly compaction: Compaction;
   readonly offset: Offset;
   /** The local records below `offset` cannot be read any more, even if their segment stays. */
   readonly isDamaged: boolean;
@@ -118,7 +123,7 @@ function reachable(log: LogCore, tiers: Tiers | null, offset: Offset): Offset | 
 }
 
 /** The same object if nothing changes. */
-function movedTo(log: LogCore, tiers: Tiers, { offset, isDamaged }: Move): Tiers {
+function movedTo(log: LogCore, tiers: Tiers, { offset, isDamaged, compaction }: Move): Tiers {
   const end = reachable(log, tiers, offset);
   if (end === null) return tiers;
   // Recovery rebuilds leader epochs and producer state from the records above the recovery point.
@@ -126,10 +131,14 @@ function movedTo(log: LogCore, tiers: Tiers, { offset, isDamaged }: Move): Tiers
   const keptFrom = isDamaged && flushedEnd === end ? end : segmentHolding(log.segments, flushedEnd)?.baseOffset;
   const copyStart = higherOffset(tiers.copyStart, keptFrom ?? FIRST_OFFSET);
   const hasDropped = (log.segments[1]?.baseOffset ?? Number.POSITIVE_INFINITY) <= copyStart;
-  if (end <= higherOffset(tiers.localStart, log.ends.logStart) && copyStart <= log.copyStart && !hasDropped)
-    return tiers;
+  const wanted = higherOffset(tiers.localStart, end);
+  // The log cleaner ran before the topic was tiered: a value in the store may have lost its tombstone on this disk.
+  const compactedEnd = lowerOffset(compaction.supersededEnd, tiers.remote.endOffset);
+  const localStart = wanted > log.ends.logStart ? higherOffset(wanted, compactedEnd) : wanted;
+  const hasMoved = localStart > higherOffset(tiers.localStart, log.ends.logStart) || copyStart > log.copyStart;
+  if (!hasMoved && !hasDropped) return tiers;
   const logStart = higherOffset(tiers.logStart, tiers.remote.startOffset);
-  return { remote: tiers.remote, logStart, localStart: higherOffset(tiers.localStart, end), copyStart };
+  return { remote: tiers.remote, logStart, localStart, copyStart };
 }
 
 /** Stores `tiers`, puts them into effect, and removes the segments below them. Runs in a turn of the log. */

@@ -187,7 +187,7 @@ export class RepairAttempt {
   async #leaveToStore(): Promise<void> {
     const log = this.#log;
     this.editor.check();
-    await leaveToStore(log, this.result.unavailable);
+    await leaveToStore(log, this.result.unavailable, this.#repair.compaction);
     this.editor.check();
     this.result.unavailable = rangesWithin(this.result.unavailable, { from: log.copyStart, to: log.ends.logEnd });
   }
