@@ -10,7 +10,7 @@ interface SkipResponse {
   readonly partitions: readonly number[];
 }
 
-/** Without `partition`, for every partition of the topic that waits. Null if the broker does not support the request. */
+/** Without `partition`, for all waiting partitions of the topic. Null if the broker does not support the request. */
 export const requestStoreCheckSkip = (
   client: AdminClient,
   {

@@ -198,6 +198,7 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
   const boolean = (name: string): boolean => isTrue(brokerValue(name, layers));
   const list = (name: string): string[] => listElements(brokerValue(name, layers));
   return {
+    ...tieringValues(number),
     auditLogEnable: boolean("audit.log.enable"),
     autoCreateTopicsEnable: boolean("auto.create.topics.enable"),
     autoLeaderRebalanceEnable: boolean("auto.leader.rebalance.enable"),
@@ -239,14 +240,6 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     offsetsTopicReplicationFactor: number("offsets.topic.replication.factor"),
     offsetsTopicSegmentBytes: number("offsets.topic.segment.bytes"),
     producerIdExpirationMs: number("producer.id.expiration.ms"),
-    remoteCopyBytesPerSecondMax: number("remote.log.manager.copy.max.bytes.per.second"),
-    remoteDeleteDelayMs: number("remote.log.delete.delay.ms"),
-    remoteFetchBytesPerSecondMax: number("remote.log.manager.fetch.max.bytes.per.second"),
-    remoteOrphanCheckIntervalMs: number("remote.log.orphan.check.interval.ms"),
-    remotePendingBytesMax: number("remote.log.pending.max.bytes"),
-    remoteSegmentBytes: number("remote.log.segment.bytes"),
-    remoteSegmentMs: number("remote.log.segment.ms"),
-    remoteTaskIntervalMs: number("remote.log.manager.task.interval.ms"),
     replicaLagTimeMaxMs: number("replica.lag.time.max.ms"),
     replicaSelector: brokerValue("replica.selector.class", layers).endsWith(".LeaderSelector") ? "leader" : "rackAware",
     isPlaintextRefused: brokerValue("security.inter.broker.protocol", layers) === "SSL",
@@ -269,6 +262,19 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     uncleanRecoveryTimeoutMs: number("unclean.recovery.timeout.ms"),
   };
 }
+
+const tieringValues = (
+  number: (name: string) => number,
+): Pick<BrokerConfig, keyof BrokerConfig & `remote${string}`> => ({
+  remoteCopyBytesPerSecondMax: number("remote.log.manager.copy.max.bytes.per.second"),
+  remoteDeleteDelayMs: number("remote.log.delete.delay.ms"),
+  remoteFetchBytesPerSecondMax: number("remote.log.manager.fetch.max.bytes.per.second"),
+  remoteOrphanCheckIntervalMs: number("remote.log.orphan.check.interval.ms"),
+  remotePendingBytesMax: number("remote.log.pending.max.bytes"),
+  remoteSegmentBytes: number("remote.log.segment.bytes"),
+  remoteSegmentMs: number("remote.log.segment.ms"),
+  remoteTaskIntervalMs: number("remote.log.manager.task.interval.ms"),
+});
 
 /** `follower.replication.throttled.rate` of a broker. The leaders that send to it respect it. */
 export const followerThrottledRate = (layers: BrokerConfigLayers): number =>

@@ -25,7 +25,7 @@ export interface BrokerStore {
   readonly failure?: { readonly reason: string; readonly message: string } | undefined;
 }
 
-/** From the leader of a partition whose row has `awaitsStore`: its log continues the manifest, and it has claimed it. */
+/** From a leader whose row has `awaitsStore`: its log continues the manifest, and it has claimed the manifest. */
 export interface StoreChecked {
   readonly type: "storeChecked";
   readonly topicId: TopicId;

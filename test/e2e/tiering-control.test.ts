@@ -59,7 +59,7 @@ test("after a recovery with the store down, the status says what waits, and one 
   await until(async () => (await site.partition("t"))?.awaitsStore === true);
   expect(await tieringOf(site)).toMatchObject({ isEnabled: true, inherits: [generation] });
   expect((await site.told("status")).out).toContain(`tidemark topics skip-store-check t --data ${site.folder}`);
-  expect((await site.told("topics", "list")).out).toContain("1 offline");
+  expect(await site.json("topics", "show", "t")).toMatchObject({ partitions: [{ leader: -1 }] });
   expect(await site.json("topics", "skip-store-check", "t")).toEqual({ topic: "t", partitions: [0], skipped: true });
   await site.produce("t", linesOf(1, 10));
   expect(await site.consume("t")).toHaveLength(11);
