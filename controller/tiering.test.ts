@@ -146,6 +146,7 @@ describe("enabling", () => {
     [{ "retention.bytes": "10", "local.retention.bytes": "-1" }, "local.retention.bytes (-1, no limit) must not"],
     [{ "local.retention.ms": "5", "remote.log.copy.disable": "true" }, "must be -2 or equal to retention.ms"],
     [{ "local.retention.ms": "5", "remote.copy.lag.ms": "6" }, "remote.copy.lag.ms (6) must not exceed local."],
+    [{ "cleanup.policy": "compact", "remote.log.copy.disable": "true" }, "must be false on a compacted topic"],
   ])("%j is inert on a topic that is not tiered, and rejected on a tiered one", async (config, text) => {
     const site = await Site.tiered();
     expect(await site.alter("t", config)).toEqual(rejected(text));

@@ -1,4 +1,4 @@
-import { isTrue, saturated } from "./config-text.ts";
+import { isTrue, listElements, saturated } from "./config-text.ts";
 import { type BrokerConfigLayers, type ConfigMap, topicValue } from "./config-values.ts";
 
 export const REMOTE_STORAGE_KEY = "remote.storage.enable";
@@ -7,10 +7,16 @@ export const REMOTE_STORAGE_KEY = "remote.storage.enable";
 export const wantsTiering = (topic: ConfigMap, layers: BrokerConfigLayers): boolean =>
   isTrue(topicValue(REMOTE_STORAGE_KEY, topic, layers));
 
-/** Which of Kafka's rules for tiered topics the configuration breaks, one line each. */
+/** The rules for tiered topics that the configuration breaks, one line each. All but the last are Kafka's. */
 export function tieringConflicts(topic: ConfigMap, layers: BrokerConfigLayers): string[] {
   const value = (name: string): string => topicValue(name, topic, layers);
-  return ["ms", "bytes"].flatMap((unit) => conflictIn(unit, value) ?? []);
+  const conflicts = ["ms", "bytes"].flatMap((unit) => conflictIn(unit, value) ?? []);
+  if (isTrue(value("remote.log.copy.disable")) && listElements(value("cleanup.policy")).includes("compact")) {
+    conflicts.push(
+      "remote.log.copy.disable must be false on a compacted topic, which is compacted in the object store",
+    );
+  }
+  return conflicts;
 }
 
 function conflictIn(unit: string, value: (name: string) => string): string | null {
