@@ -43,7 +43,10 @@ export interface ObjectStore {
   /** Identifies the bucket and prefix, or the directory. It contains no credentials. */
   readonly location: string;
   put(key: string, body: ObjectBody): Promise<void>;
-  /** Null if the object does not exist. The result is shorter than `range` if the object ends earlier. */
+  /**
+   * Null if the object does not exist. The result is shorter than `range` if the object ends earlier. Its ArrayBuffer
+   * belongs to the caller, who may free it.
+   */
   get(key: string, range?: ByteRange): Promise<Uint8Array | null>;
   /** The objects whose keys start with `prefix` and sort after `after`. */
   list(prefix: string, options?: { readonly after?: string | undefined }): Promise<ObjectPage>;

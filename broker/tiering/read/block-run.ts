@@ -6,6 +6,9 @@ import { BadObjectError } from "../format/bad-object.ts";
 import type { SegmentIndex } from "../format/footer-codec.ts";
 import { readRange } from "./read-footer.ts";
 
+/** Smaller buffers are left to the garbage collector. They may be part of Node's shared pool. */
+const FREED_BYTES_MIN = 128 * 1024;
+
 /** Consecutive blocks of one remote segment, from index `first` to below `end`. */
 export interface BlockSpan {
   readonly first: number;
@@ -63,6 +66,14 @@ export async function readBlocks(
   const endOffsets = index.endOffsets.slice(span.first, span.first + endPositions.length);
   const endOffset = endOffsets.at(-1) as Offset;
   return { bytes: bytes.subarray(0, endPositions.at(-1)), endOffset, endOffsets, endPositions };
+}
+
+/**
+ * Frees the memory of a run now; nothing may refer to it. V8 would collect it only after the process had grown by
+ * several times the reader's budget.
+ */
+export function freeRun({ bytes }: BlockRun): void {
+  if (bytes.buffer.byteLength >= FREED_BYTES_MIN) (bytes.buffer as ArrayBuffer).transfer(0);
 }
 
 /**

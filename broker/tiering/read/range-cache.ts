@@ -2,7 +2,7 @@ import type { Clock, Timer } from "#base/clock.ts";
 import { type Offset, plusRecords } from "#base/ids.ts";
 import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
 import type { RemoteState } from "../../storage/remote/remote-state.ts";
-import type { BlockRun } from "./block-run.ts";
+import { type BlockRun, freeRun } from "./block-run.ts";
 import type { ManifestHistory } from "./manifest-cache.ts";
 
 /** Records that a consumer has not read yet are not evicted for this long after their download or last use. */
@@ -90,6 +90,7 @@ export class RangeCache<Owner> {
 
   remove(range: CachedRange<Owner>): void {
     this.release(range);
+    if (range.content.kind === "ready") freeRun(range.content.run);
     this.#ranges.delete(range);
     const ranges = this.#byOwner.get(range.owner);
     if (ranges?.delete(range) === true && ranges.size === 0) this.#byOwner.delete(range.owner);

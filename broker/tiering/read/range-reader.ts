@@ -2,6 +2,7 @@ import type { Timer } from "#base/clock.ts";
 import { NO_ITEMS } from "#base/empty.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
+import { MemoryPool } from "#base/memory-pool.ts";
 import { isObjectStoreError, type ObjectStore } from "#ports/object-store.ts";
 import type { RemoteRead } from "../../replication/remote-tier.ts";
 import { isBadObjectError } from "../format/bad-object.ts";
@@ -52,6 +53,8 @@ export class RangeReader<Replica extends ReadReplica> {
   readonly #catalog: SegmentCatalog<Replica>;
   readonly #cache: RangeCache<Replica>;
   readonly #gate: DownloadGate;
+  /** The connection returns a block once it is sent (docs/adr/0015). */
+  readonly #responses = new MemoryPool(MIB, 2);
   /** Replicas whose fetches could not start a download yet, in order of arrival. */
   readonly #deferred = new Set<Replica>();
   #wake: Timer | null = null;
@@ -119,18 +122,29 @@ export class RangeReader<Replica extends ReadReplica> {
     if (range.sequentialBytes === 0) {
       range.sequentialBytes = this.#cache.find(range.owner, plusRecords(range.from, -1))?.sequentialBytes ?? 0;
     }
+    const chunks = start === end ? NO_ITEMS : [this.#copyOf(run.bytes.subarray(start, end))];
+    const unreadBytes = run.bytes.length - end;
     range.sequentialBytes += end - start;
-    range.isConsumed = end === run.bytes.length || nextOffset >= wanted.endOffset;
+    range.isConsumed = unreadBytes === 0 || nextOffset >= wanted.endOffset;
     this.#cache.touch(range);
     this.#gate.admit();
-    this.#readAhead(range, { unreadBytes: run.bytes.length - end });
+    this.#readAhead(range, { unreadBytes });
     const overlaps = ({ firstOffset, lastOffset }: (typeof aborted)[number]): boolean =>
       firstOffset < nextOffset && lastOffset >= wanted.from;
     return {
       kind: "records",
-      chunks: start === end ? NO_ITEMS : [run.bytes.subarray(start, end)],
+      chunks,
       aborted: aborted.length === 0 ? NO_ITEMS : aborted.filter(overlaps),
     };
+  }
+
+  /** A response may wait for a slow client, and must not keep a whole range alive outside the budget. */
+  #copyOf(batches: Uint8Array): Uint8Array {
+    const { blockBytes } = this.#responses;
+    if (batches.length > blockBytes || batches.length < blockBytes / 4) return new Uint8Array(batches);
+    const copy = this.#responses.take().subarray(0, batches.length);
+    copy.set(batches);
+    return copy;
   }
 
   /** The window doubles with the bytes read in sequence, up to the partition's share of the budget. */
