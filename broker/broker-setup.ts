@@ -25,7 +25,7 @@ export interface BrokerPorts {
   readonly network: Network;
   readonly logger: Logger;
   /** Left out: compaction shares the broker's own thread. */
-  readonly compactor?: Compactor;
+  readonly newCompactor?: () => Compactor;
   /** Called around large requests, so that the process can collect garbage early. */
   readonly relieveMemory?: () => void;
   /** For tokens. Left out: only keys that stand in the settings themselves are known. */

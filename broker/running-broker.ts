@@ -8,6 +8,7 @@ import { effectiveBrokerConfig, followerThrottledRate } from "#contract/config-v
 import type { PartitionName } from "#contract/control.ts";
 import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { MetadataRows } from "#contract/rows.ts";
+import type { Compactor } from "#ports/compactor.ts";
 import { replaceFile, undisturbed } from "#ports/disk.ts";
 import type { BrokerPorts, BrokerSetup } from "./broker-setup.ts";
 import { StateMemory } from "./client-state/state-memory.ts";
@@ -175,7 +176,7 @@ export class RunningBroker {
     addGroupMetrics(metrics, () => this.lag.lags);
     addTransactionMetrics(metrics, this.context.transactions);
     this.#cleaner = this.#logCleaner();
-    addCleanerMetrics(metrics, this.#cleaner.figures);
+    addCleanerMetrics(metrics, this.#cleaner.figures, ...(this.tiering === null ? [] : [this.tiering.cleanerFigures]));
     this.scrubber = this.#newScrubber();
     addScrubMetrics(metrics, { figures: this.scrubber.figures, nowMs: () => clock.now() });
   }
@@ -291,7 +292,7 @@ export class RunningBroker {
 
   #newTiering(create: NewTiering | null): TieringService | null {
     const { ports, setup, image, session, metrics, onBug } = this.#base;
-    const { clock, random, logger, objectStore: store } = ports;
+    const { clock, random, logger, disk, objectStore: store } = ports;
     if (create === null || store === undefined) return null;
     return create({
       me: setup.brokerId,
@@ -300,6 +301,8 @@ export class RunningBroker {
       logger,
       metrics,
       store,
+      disk,
+      compactor: this.#newCompactor(),
       cluster: image,
       session,
       config: () => this.#config.ofBroker(),
@@ -325,11 +328,15 @@ export class RunningBroker {
     });
   }
 
+  #newCompactor(): Compactor {
+    const { disk, clock, newCompactor } = this.#base.ports;
+    return newCompactor?.() ?? new SegmentCleaner(disk, clock);
+  }
+
   #logCleaner(): LogCleaner {
     const { ports } = this.#base;
-    const { disk, clock, compactor = new SegmentCleaner(disk, clock) } = ports;
     return new LogCleaner(ports, {
-      compactor,
+      compactor: this.#newCompactor(),
       replicas: () => this.replicas.replicas(),
       limits: () => {
         const config = this.#config.ofBroker();

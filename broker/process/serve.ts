@@ -94,9 +94,9 @@ export interface ServePorts {
 /** The dependencies of the broker's background work: compaction, garbage collection and tiering. */
 const backgroundPorts = async (
   options: ServeOptions,
-): Promise<Pick<BrokerPorts, "compactor" | "relieveMemory" | "objectStore">> => ({
+): Promise<Pick<BrokerPorts, "newCompactor" | "relieveMemory" | "objectStore">> => ({
   ...(options.objectStore === null ? {} : { objectStore: await openObjectStore(options.objectStore) }),
-  compactor: new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
+  newCompactor: () => new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
   relieveMemory: collectUnderPressure(),
 });
 

@@ -7,6 +7,8 @@ import type { TimeSlices } from "#base/time-slices.ts";
 import type { BrokerConfig } from "#contract/config-values.ts";
 import type { BrokerRow, DeletionRow, TopicRow, PartitionRow } from "#contract/rows.ts";
 import type { TieringReport } from "#contract/tiering.ts";
+import type { Compactor } from "#ports/compactor.ts";
+import type { Disk } from "#ports/disk.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { Replica } from "../replication/replica.ts";
 
@@ -38,6 +40,10 @@ export interface TieringHost {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly store: ObjectStore;
+  /** The data directory, for the scratch files of compaction. */
+  readonly disk: Disk;
+  /** Works on `disk`. Nothing else uses this instance. */
+  readonly compactor: Compactor;
   readonly cluster: TieringView;
   readonly session: TieringSession;
   slices(): TimeSlices;

@@ -1,8 +1,10 @@
 import { LimitedLogger } from "#base/limited-logger.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
+import type { CleanerFigures } from "../replication/cleanup/log-cleaner.ts";
 import { BackgroundTask } from "./background-task.ts";
 import { GarbageQueue } from "./cleanup/garbage-queue.ts";
 import { Purger } from "./cleanup/purger.ts";
+import { RemoteCleaner } from "./compaction/remote-cleaner.ts";
 import { ObjectKeys } from "./format/object-keys.ts";
 import { ManifestCache } from "./read/manifest-cache.ts";
 import { RemoteReader } from "./read/remote-reader.ts";
@@ -21,11 +23,15 @@ export class TieringParts {
   readonly reader: RemoteReader;
   readonly uploads: Uploads;
   readonly purger: Purger;
+  readonly #cleaner: RemoteCleaner;
   readonly #host: TieringHost;
   readonly #context: UploadContext;
   readonly #tasks: readonly BackgroundTask[];
 
-  constructor(host: TieringHost, options: { limits: TieringLimits; isStoreUsable: () => boolean }) {
+  constructor(
+    host: TieringHost,
+    options: { limits: TieringLimits; isStoreUsable: () => boolean; cleanerFigures: CleanerFigures },
+  ) {
     const { limits, isStoreUsable } = options;
     const context = contextOf(host, limits);
     const { clock, logger, store, keys, manifests, garbage } = context;
@@ -39,6 +45,12 @@ export class TieringParts {
       bytesPerSecond: () => host.config().remoteFetchBytesPerSecondMax,
       onBadSegment: (replica, segment) => this.uploads.get(replica)?.uploader.repair.add(segment, { isReported: true }),
       onBadManifest: (replica) => this.uploads.get(replica)?.uploader.onBadManifest(),
+    });
+    this.#cleaner = new RemoteCleaner(host, {
+      uploads: this.uploads,
+      figures: options.cleanerFigures,
+      isStoreUsable,
+      admitDownload: (sizeBytes) => this.reader.admitDownload(sizeBytes),
     });
     // Without a controller the broker would not hear of a new generation, which inherits the objects.
     const mayDelete = (): boolean => isStoreUsable() && host.session.isRegistered;
@@ -87,11 +99,13 @@ export class TieringParts {
   tick(occasion: { isRound: boolean }): void {
     this.uploads.tick(occasion);
     this.purger.report();
+    this.#cleaner.poke();
     for (const task of this.#tasks) task.poke();
   }
 
   stop(): void {
     this.uploads.stop();
+    this.#cleaner.stop();
     this.reader.close();
   }
 }

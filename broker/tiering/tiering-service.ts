@@ -5,6 +5,7 @@ import type { MetadataRows } from "#contract/rows.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { probeStore } from "#ports/object-store-probe.ts";
+import { CleanerFigures } from "../replication/cleanup/log-cleaner.ts";
 import type { RemoteRead, RemoteTier } from "../replication/remote-tier.ts";
 import type { Replica } from "../replication/replica.ts";
 import type { FoundOffset } from "../storage/read/log-times.ts";
@@ -23,6 +24,7 @@ const AFTER_ROWS_MS = 10;
 
 /** Tiered storage on one broker (docs/adr/0048). A broker without an object store does not load this module. */
 export class TieringService implements RemoteTier<Replica> {
+  readonly cleanerFigures = new CleanerFigures();
   readonly #host: TieringHost;
   readonly #limits: TieringLimits;
   readonly #store: ObjectStore;
@@ -105,7 +107,10 @@ export class TieringService implements RemoteTier<Replica> {
     const host = this.#host;
     assert(host.session.clusterId !== "", "tiering starts after the first registration");
     const isStoreUsable = (): boolean => this.#health.isUsable;
-    this.#parts ??= new TieringParts({ ...host, store: this.#store }, { limits: this.#limits, isStoreUsable });
+    this.#parts ??= new TieringParts(
+      { ...host, store: this.#store },
+      { limits: this.#limits, isStoreUsable, cleanerFigures: this.cleanerFigures },
+    );
     return this.#parts;
   }
 

@@ -21,6 +21,10 @@ export interface KeyJob {
   readonly sources: readonly SourceSegment[];
   /** The first offset to read. */
   readonly from: Offset;
+  /** Where the last key job of the run will end. Default: the end of `sources`. */
+  readonly to?: Offset;
+  /** Adds to the keys of the previous job, which found room for all of its sources. */
+  readonly continues?: boolean;
   /** Memory for keys. */
   readonly keyBytesMax: number;
   /** Secret, so that producers cannot choose keys whose hashes collide. */
@@ -57,6 +61,8 @@ export interface RewriteJob {
    * coordinator.
    */
   readonly rememberedOfProducers: ReadonlyMap<number, Offset>;
+  /** The aborted transactions with a record in `sources`; see `KeyJob`. Default: those of the last key job. */
+  readonly aborted?: Float64Array;
 }
 
 export type RewriteResult =
@@ -73,9 +79,9 @@ export type RewriteResult =
     };
 
 /**
- * Reads and rewrites segments, if possible outside of the thread that serves clients. A run is one `findKeys`, any
- * number of `rewrite`, and `release`; there is one run at a time. Promises reject with TidemarkError LOG_CORRUPT,
- * DISK_FULL or DISK_FAILED (also when a file is missing).
+ * Reads and rewrites segments, if possible outside of the thread that serves clients. A run is one or more
+ * `findKeys`, any number of `rewrite`, and `release`; there is one run at a time. Promises reject with TidemarkError
+ * LOG_CORRUPT, DISK_FULL or DISK_FAILED (also when a file is missing).
  */
 export interface Compactor {
   findKeys(job: KeyJob): Promise<KeyResult>;

@@ -3,6 +3,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
+import type { SipKey } from "#base/sip-hash.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import type { CompactionRun, Dirtiness } from "../../storage/compaction/log-compaction.ts";
 import type { Replica } from "../replica.ts";
@@ -89,7 +90,7 @@ export class LogCleaner {
     if (replica === null || this.#isStopped) return false;
     await this.#attempt(replica, async () => {
       const { keyBytesMax, bytesPerSecond } = this.#options.limits();
-      const limits = { keyBytesMax, bytesPerSecond, hashKey: this.#hashKey() };
+      const limits = { keyBytesMax, bytesPerSecond, hashKey: randomHashKey(this.#random) };
       const request = { ...limits, lastStableOffset: decidedEnd(replica), nowMs: this.#clock.now() };
       this.#note(await replica.log.compaction.run(this.#options.compactor, request));
     });
@@ -145,12 +146,12 @@ export class LogCleaner {
     this.figures.bytesRead += run.readBytes;
     this.figures.bytesRemoved += run.bytesBefore - run.bytesAfter;
   }
+}
 
-  /** Known to this run only, so that no producer can choose keys that hash alike. */
-  #hashKey(): readonly [number, number, number, number] {
-    const word = (): number => Math.floor(this.#random.next() * 2 ** 32);
-    return [word(), word(), word(), word()];
-  }
+/** Each run has its own key, so that no producer can choose record keys whose hashes collide. */
+export function randomHashKey(random: Random): SipKey {
+  const word = (): number => Math.floor(random.next() * 2 ** 32);
+  return [word(), word(), word(), word()];
 }
 
 const isBefore = (one: Dirtiness, other: Dirtiness): boolean =>

@@ -22,13 +22,18 @@ export function packAborted(transactions: readonly AbortedTransaction[]): Float6
  * newest marker of each producer, the second one which transactions still have records when their marker comes.
  */
 export class RunTransactions {
-  readonly #aborted: Float64Array;
+  #aborted: Float64Array;
   readonly #newestMarkers = new Map<number, Offset>();
   /** Producers that have a batch with records since their last marker. */
   readonly #withRecords = new Set<number>();
 
   /** `aborted` is packed by {@link packAborted}. */
   constructor(aborted: Float64Array) {
+    this.#aborted = aborted;
+  }
+
+  /** For a run that gets its segments one at a time: the transactions of the next ones replace the earlier ones. */
+  setAborted(aborted: Float64Array): void {
     this.#aborted = aborted;
   }
 

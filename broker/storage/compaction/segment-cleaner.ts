@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Clock } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
+import type { Offset } from "#base/ids.ts";
 import type { Compactor, KeyJob, KeyResult, RewriteJob, RewriteResult, SourceSegment } from "#ports/compactor.ts";
 import type { Disk } from "#ports/disk.ts";
 import {
@@ -52,11 +53,9 @@ export class SegmentCleaner implements Compactor {
   }
 
   async findKeys(job: KeyJob): Promise<KeyResult> {
-    const { from, bytesPerSecond } = job;
-    this.#pace = new CompactionPace(this.#clock, bytesPerSecond);
+    const { from } = job;
     const logEnd = job.sources.at(-1)?.endOffset ?? from;
-    const map = new KeyMap({ bytesMax: job.keyBytesMax, keysMax: logEnd - from, hashKey: job.hashKey });
-    const transactions = new RunTransactions(job.aborted);
+    const { map, transactions } = job.continues === true ? this.#continue(job) : this.#begin(job, job.to ?? logEnd);
     let fullAt: typeof from | null = null;
     const steps: Steps = {
       take: (bytes, at) => {
@@ -81,13 +80,27 @@ export class SegmentCleaner implements Compactor {
     return { endOffset, readBytes };
   }
 
+  #begin(job: KeyJob, to: Offset): Omit<FoundKeys, "endOffset"> {
+    this.#pace = new CompactionPace(this.#clock, job.bytesPerSecond);
+    const map = new KeyMap({ bytesMax: job.keyBytesMax, keysMax: to - job.from, hashKey: job.hashKey });
+    return { map, transactions: new RunTransactions(job.aborted) };
+  }
+
+  #continue(job: KeyJob): FoundKeys {
+    assert(this.#keys !== null && this.#keys.endOffset <= job.from, "a key job continues an earlier one");
+    this.#keys.transactions.setAborted(job.aborted);
+    return this.#keys;
+  }
+
   async rewrite(job: RewriteJob): Promise<RewriteResult> {
     const [first] = job.sources;
     assert(this.#keys !== null && first !== undefined, "the key map is built before segments are rewritten");
     const { folder, indexIntervalBytes } = job;
     const { baseOffset } = first;
+    const keys = this.#keys;
+    if (job.aborted !== undefined) keys.transactions.setAborted(job.aborted);
     const writer = await CleanedWriter.begin(this.#shared, { folder, baseOffset, indexIntervalBytes });
-    const rewrite = new BatchRewrite(job, { keys: this.#keys, writer });
+    const rewrite = new BatchRewrite(job, { keys, writer });
     try {
       let readBytes = 0;
       for (const source of job.sources) {

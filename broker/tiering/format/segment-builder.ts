@@ -40,6 +40,8 @@ export interface FinishOptions {
    * their transaction is open. Omitted: all producers are kept.
    */
   readonly isProducerKnown?: ((producerId: number) => boolean) | undefined;
+  /** The producer state at the end, for rewritten batches, from which it cannot be derived. */
+  readonly producerSnapshot?: Uint8Array | undefined;
 }
 
 /** The object consists of the batches, followed by `footer`. */
@@ -149,13 +151,13 @@ export class SegmentBuilder {
   }
 
   /** Called once, after at least one batch. */
-  finish({ aborted, isProducerKnown }: FinishOptions): BuiltSegment {
+  finish({ aborted, isProducerKnown, producerSnapshot: known }: FinishOptions): BuiltSegment {
     assert(this.#sizeBytes > 0, "a remote segment has at least one batch");
     if (this.#block.position < this.#sizeBytes) this.#closeBlock();
     const { baseOffset } = this.#options;
     const endOffset = this.#endOffset;
     const producers = isProducerKnown === undefined ? this.#producers : unexpired(this.#producers, isProducerKnown);
-    const producerSnapshot = encodeSnapshot(producers);
+    const producerSnapshot = known ?? encodeSnapshot(producers);
     const fields = aborted
       .filter(({ firstOffset, lastOffset }) => firstOffset < endOffset && lastOffset >= baseOffset)
       .sort((one, other) => one.firstOffset - other.firstOffset)

@@ -72,6 +72,10 @@ export class RangeReader<Replica extends ReadReplica> {
     return this.#cache.reservedBytes;
   }
 
+  admitDownload(sizeBytes: number): Promise<void> {
+    return this.#gate.pass(sizeBytes, () => true);
+  }
+
   read(replica: Replica, from: Offset, limits: Limits): RemoteRead {
     const { remote } = replica.log;
     if (this.#isClosed || remote === null || from >= remote.endOffset) return FAILED;

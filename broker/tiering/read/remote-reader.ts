@@ -54,6 +54,11 @@ export class RemoteReader<Replica extends ReadReplica = BrokerReplica> {
     return this.#ranges.read(replica, from, limits);
   }
 
+  /** Resolves when the rate limit allows a download that does not use the cache. */
+  admitDownload(sizeBytes: number): Promise<void> {
+    return this.#ranges.admitDownload(sizeBytes);
+  }
+
   offsetForTimestamp(replica: Replica, timestampMs: TimestampMs): Promise<FoundOffset | null> {
     return this.#lookUp(replica, (list) => this.#timeLookup(replica, list).first(timestampMs));
   }

@@ -44,6 +44,11 @@ export class LedPartition {
     });
   }
 
+  /** Another leader writes to the store, so this term writes nothing more. */
+  get isFenced(): boolean {
+    return this.#conflict !== null;
+  }
+
   /** Notes what has become due, and repeats the reports that the rows do not show yet. */
   look(occasion: Occasion): void {
     this.#report();

@@ -20,7 +20,7 @@ interface RewriteParts {
 export interface Replacement {
   /** A run of consecutive remote segments. */
   readonly sources: readonly RemoteSegment[];
-  /** Results of `put` for the same offsets. */
+  /** Results of `put` for the same offsets, or `sources` itself if the rewrite relies on them but keeps them. */
   readonly outputs: readonly RemoteSegment[];
 }
 
@@ -54,15 +54,24 @@ export class SegmentRewrite {
 
   /**
    * Applies all replacements and raises `cleanedEnd` in one confirmed manifest. Resolves to false, and changes nothing,
-   * if a source has left the manifest. After a rejection the change may still take effect with the next manifest.
+   * if a source has left the manifest other than by retention. After a rejection the change may still take effect with
+   * the next manifest.
    */
   commit(change: { readonly replacements: readonly Replacement[]; readonly cleanedEnd: Offset }): Promise<boolean> {
     const { session, turns, reserved } = this.#parts;
     return turns.pass(async () => {
       const from = await session.load();
-      const to = change.replacements.reduce<Draft | null>((draft, one) => draft && withReplaced(draft, one), from);
-      if (to === null || change.cleanedEnd > to.endOffset) return false;
-      for (const { name } of change.replacements.flatMap(({ outputs }) => outputs)) {
+      const isNeeded = ({ endOffset }: RemoteSegment): boolean => endOffset > from.logStart;
+      let to: Draft | null = from;
+      const added: RemoteSegment[] = [];
+      for (const { sources, outputs } of change.replacements) {
+        if (!sources.some(isNeeded)) continue;
+        to = withReplaced(to, { sources: sources.filter(isNeeded), outputs: outputs.filter(isNeeded) });
+        if (to === null) return false;
+        if (outputs !== sources) added.push(...outputs.filter(isNeeded));
+      }
+      if (change.cleanedEnd > to.endOffset) return false;
+      for (const { name } of added) {
         assert(this.#unused.delete(name), "a rewrite commits each of its own uploads once");
         reserved.delete(name);
       }

@@ -1,0 +1,176 @@
+import { isTidemarkError } from "#base/errors.ts";
+import { isObjectStoreError } from "#ports/object-store.ts";
+import { type CleanerFigures, randomHashKey } from "../../replication/cleanup/log-cleaner.ts";
+import type { TieringHost } from "../tiering-host.ts";
+import { TermEndedError } from "../upload/leader-term.ts";
+import type { LedPartition } from "../upload/led-partition.ts";
+import type { Uploads } from "../upload/uploads.ts";
+import { type Need, RewriteNeed } from "./rewrite-need.ts";
+import { RewriteRun } from "./rewrite-run.ts";
+import { ScratchDirectory } from "./scratch-directory.ts";
+
+/** The pause after a failure starts at `log.cleaner.backoff.ms`, and doubles up to this. */
+const FAILURE_PAUSE_MS_MAX = 15 * 60_000;
+
+export interface RemoteCleanerOptions {
+  readonly uploads: Uploads;
+  readonly figures: CleanerFigures;
+  isStoreUsable(): boolean;
+  /** Resolves when `remote.log.manager.fetch.max.bytes.per.second` allows a download. */
+  admitDownload(sizeBytes: number): Promise<void>;
+}
+
+/** One partition in one leader term. */
+interface Candidate {
+  readonly led: LedPartition;
+  readonly need: RewriteNeed;
+  failures: number;
+  pausedUntilMs: number;
+}
+
+/**
+ * Compacts and merges the remote segments of the partitions that this broker leads: one partition at a time, the
+ * dirtiest first. It has its own compactor, so a slow store does not delay the compaction of local logs.
+ */
+export class RemoteCleaner {
+  readonly #figures: CleanerFigures;
+  readonly #host: TieringHost;
+  readonly #options: RemoteCleanerOptions;
+  readonly #scratch: ScratchDirectory;
+  readonly #candidates = new WeakMap<LedPartition, Candidate>();
+  #isRunning = false;
+  #isStopped = false;
+  /** Null until the first round, which removes the scratch files of the previous process. */
+  #idleSinceMs: number | null = null;
+
+  constructor(host: TieringHost, options: RemoteCleanerOptions) {
+    this.#host = host;
+    this.#options = options;
+    this.#figures = options.figures;
+    this.#scratch = new ScratchDirectory(host.disk);
+  }
+
+  /** Starts a round if `log.cleaner.backoff.ms` has passed since the last one. */
+  poke(): void {
+    const { clock, config, onBug } = this.#host;
+    const isEarly = this.#idleSinceMs !== null && clock.monotonic() - this.#idleSinceMs < config().logCleanerBackoffMs;
+    if (this.#isRunning || isEarly) return;
+    this.#isRunning = true;
+    void this.#round()
+      .catch(onBug)
+      .finally(() => {
+        this.#isRunning = false;
+        this.#idleSinceMs = clock.monotonic();
+      });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#host.compactor.release();
+  }
+
+  async #round(): Promise<void> {
+    if (this.#idleSinceMs === null) await this.#clearScratch();
+    for (let next = await this.#mostUrgent(); next !== null; next = await this.#mostUrgent()) {
+      const { candidate, need } = next;
+      await this.#attempt(candidate, () => this.#run(candidate, need));
+    }
+  }
+
+  async #mostUrgent(): Promise<{ candidate: Candidate; need: Need } | null> {
+    const candidates = [...this.#ledPartitions()];
+    let most: { candidate: Candidate; need: Need } | null = null;
+    let ratioMax = 0;
+    for (const candidate of candidates) {
+      if (this.#isStopped || !this.#options.isStoreUsable()) return null;
+      if (candidate.pausedUntilMs > this.#host.clock.monotonic()) continue;
+      const need = await this.#attempt(candidate, () => candidate.need.find());
+      if (need === undefined) continue;
+      ratioMax = Math.max(ratioMax, need.ratio);
+      // A merge frees nothing, so it does not take the last free space for its scratch files.
+      if (need.due === null || (need.due === "merge" && this.#host.isShortOfSpace())) candidate.failures = 0;
+      else if (most === null || urgencyOf(need) > urgencyOf(most.need)) most = { candidate, need };
+    }
+    this.#figures.dirtyRatioMax = ratioMax;
+    this.#figures.uncleanable = candidates.filter(({ failures }) => failures > 0).length;
+    return most;
+  }
+
+  *#ledPartitions(): Generator<Candidate> {
+    for (const replica of this.#host.replicas()) {
+      const led = replica.log.remote === null ? undefined : this.#options.uploads.get(replica);
+      if (led === undefined || !mayRewrite(led)) continue;
+      let candidate = this.#candidates.get(led);
+      candidate ??= { led, need: new RewriteNeed(led.uploader.term), failures: 0, pausedUntilMs: 0 };
+      this.#candidates.set(led, candidate);
+      yield candidate;
+    }
+  }
+
+  async #run(candidate: Candidate, { due }: Need): Promise<void> {
+    const { compactor, random, clock, config } = this.#host;
+    const { led } = candidate;
+    const { uploader } = led;
+    const check = (): void => {
+      const isWanted = due === "merge" || uploader.term.replica.config.isCompacted;
+      if (!mayRewrite(led) || !isWanted) throw new TermEndedError("the partition is no longer rewritten here");
+    };
+    check();
+    const rewrite = uploader.beginRewrite();
+    const { admitDownload } = this.#options;
+    const run = new RewriteRun({ uploader, rewrite, scratch: this.#scratch, admitDownload, check });
+    // Unless the run publishes a manifest, the partition stays due and must not be picked again immediately.
+    const before = uploader.term.replica.log.remote;
+    let hasProgress = false;
+    try {
+      const isCommitted = await (due === "merge" ? run.merge() : run.compact(compactor, randomHashKey(random)));
+      hasProgress = isCommitted && uploader.term.replica.log.remote !== before;
+      candidate.failures = 0;
+      if (due === "compaction") this.#figures.runs++;
+    } finally {
+      candidate.pausedUntilMs = hasProgress ? 0 : clock.monotonic() + config().logCleanerBackoffMs;
+      this.#figures.bytesRead += run.readBytes;
+      this.#figures.bytesRemoved += run.removedBytes;
+      rewrite.end();
+      compactor.release();
+      await this.#clearScratch();
+    }
+  }
+
+  /** Undefined if `work` failed. */
+  async #attempt<Result>(candidate: Candidate, work: () => Promise<Result>): Promise<Result | undefined> {
+    const { clock, config } = this.#host;
+    const { led } = candidate;
+    const { context, names } = led.uploader.term;
+    try {
+      return await work();
+    } catch (error) {
+      const pauseMs = Math.min(config().logCleanerBackoffMs * 2 ** candidate.failures, FAILURE_PAUSE_MS_MAX);
+      candidate.pausedUntilMs = clock.monotonic() + pauseMs;
+      if ((isObjectStoreError(error) || isTidemarkError(error)) && mayRewrite(led)) {
+        candidate.failures++;
+        this.#figures.failures++;
+        const fields = { ...names, why: error.message, triedAgainMs: pauseMs };
+        context.logger.error("compaction in the object store failed", fields);
+      } else led.onError(error);
+      return undefined;
+    }
+  }
+
+  /** The next run removes what cannot be removed now, or fails. */
+  async #clearScratch(): Promise<void> {
+    try {
+      if (!this.#isStopped) await this.#scratch.clear();
+    } catch (error) {
+      if (!isTidemarkError(error)) throw error;
+    }
+  }
+}
+
+/** `remote.log.copy.disable` makes the remote segments read-only (KIP-950). */
+function mayRewrite({ uploader: { term }, isFenced }: LedPartition): boolean {
+  const { replica } = term;
+  return term.isActive && !isFenced && !replica.awaitsStore && replica.config.tiering?.isCopyDisabled === false;
+}
+
+const urgencyOf = ({ due, ratio, isOverdue }: Need): number => (due === "merge" ? -1 : ratio + Number(isOverdue));

@@ -1,0 +1,149 @@
+import { TidemarkError } from "#base/errors.ts";
+import { higherOffset, type Offset } from "#base/ids.ts";
+import type { SipKey } from "#base/sip-hash.ts";
+import type { Compactor, SourceSegment } from "#ports/compactor.ts";
+import { packAborted } from "../../storage/compaction/run-transactions.ts";
+import { CLEANED_SUFFIX } from "../../storage/files/file-names.ts";
+import type { RemoteSegment } from "../format/manifest.ts";
+import type { Draft } from "../upload/draft-state.ts";
+import type { LeaderTerm } from "../upload/leader-term.ts";
+import type { Replacement } from "../upload/segment-rewrite.ts";
+import { cleanableSegments, dirtySegments, groupsOf, mergeableRun, type PlanLimits } from "./rewrite-plan.ts";
+import { SCRATCH_DIRECTORY } from "./scratch-directory.ts";
+import { SegmentTransfers, type TransferParts } from "./segment-transfers.ts";
+
+/**
+ * One compaction or merge of a partition's remote segments. The scratch directory holds one group of them at a time.
+ * All results take effect in one manifest, so a run that ends early changes nothing.
+ */
+export class RewriteRun {
+  readBytes = 0;
+  /** The size of the sources minus that of their replacements. */
+  removedBytes = 0;
+  readonly #parts: TransferParts;
+  readonly #term: LeaderTerm;
+  readonly #transfers: SegmentTransfers;
+
+  constructor(parts: TransferParts) {
+    this.#parts = parts;
+    this.#term = parts.uploader.term;
+    this.#transfers = new SegmentTransfers(parts);
+  }
+
+  /** Resolves to false if nothing was committed. Rejects with BAD_INPUT if the keys of one batch do not fit. */
+  async compact(compactor: Compactor, hashKey: SipKey): Promise<boolean> {
+    const { context, replica } = this.#term;
+    const draft = await this.#parts.rewrite.load();
+    const lag = { minLagMs: replica.config.minCompactionLagMs, nowMs: context.clock.now() };
+    const cleanable = cleanableSegments(draft, lag);
+    const dirty = dirtySegments(cleanable, draft.cleanedEnd);
+    if (dirty.length === 0) return false;
+    const cleanedEnd = await this.#findKeys(compactor, { draft, dirty, hashKey });
+    const replacements: Replacement[] = [];
+    const covered = cleanable.filter(({ baseOffset }) => baseOffset < cleanedEnd);
+    for (const group of groupsOf(covered, planLimitsOf(this.#term))) {
+      const sources = this.#undeleted(group);
+      if (sources.length > 0) replacements.push(await this.#rewrite(compactor, { draft, sources }));
+    }
+    return await this.#commit({ replacements, cleanedEnd });
+  }
+
+  /** Joins small remote segments without changing their batches. Resolves to false if nothing was committed. */
+  async merge(): Promise<boolean> {
+    const draft = await this.#parts.rewrite.load();
+    const sources = mergeableRun(draft, planLimitsOf(this.#term));
+    if (sources === null) return false;
+    const output = await this.#transfers.upload(await this.#transfers.download(sources), draft.epochs);
+    return await this.#commit({ replacements: [{ sources, outputs: [output] }], cleanedEnd: draft.cleanedEnd });
+  }
+
+  /** Resolves to the offset below which the compactor knows the newest record of each key. */
+  async #findKeys(
+    compactor: Compactor,
+    { draft, dirty, hashKey }: { draft: Draft; dirty: readonly RemoteSegment[]; hashKey: SipKey },
+  ): Promise<Offset> {
+    const config = this.#term.context.config();
+    const start = higherOffset(draft.cleanedEnd, dirty[0]!.baseOffset);
+    let end = start;
+    let continues = false;
+    for (const segment of dirty) {
+      if (this.#undeleted([segment]).length === 0) {
+        end = segment.endOffset;
+        continue;
+      }
+      const { aborted } = await this.#transfers.download([segment]);
+      this.#parts.check();
+      const found = await compactor.findKeys({
+        folder: SCRATCH_DIRECTORY,
+        sources: sourcesOf([segment], draft),
+        from: end,
+        to: dirty.at(-1)!.endOffset,
+        continues,
+        keyBytesMax: config.logCleanerDedupeBufferBytes,
+        hashKey,
+        aborted: packAborted(aborted),
+        bytesPerSecond: config.logCleanerIoBytesPerSecondMax,
+      });
+      this.readBytes += found.readBytes;
+      continues = true;
+      end = found.endOffset;
+      if (end < segment.endOffset) break;
+    }
+    if (end > start) return end;
+    const why = `the batch at offset ${start} has more keys than fit in log.cleaner.dedupe.buffer.size; increase it`;
+    throw new TidemarkError("BAD_INPUT", why);
+  }
+
+  /** A remote segment from which nothing is removed replaces itself. */
+  async #rewrite(
+    compactor: Compactor,
+    { draft, sources }: { draft: Draft; sources: readonly RemoteSegment[] },
+  ): Promise<Replacement> {
+    const { context, replica } = this.#term;
+    const downloaded = await this.#transfers.download(sources);
+    this.#parts.check();
+    const result = await compactor.rewrite({
+      folder: SCRATCH_DIRECTORY,
+      sources: sourcesOf(sources, draft),
+      // Older values stay readable until the commit, so a tombstone's retention starts as late as possible.
+      nowMs: context.clock.now(),
+      deleteRetentionMs: replica.config.deleteRetentionMs,
+      // Nothing reads the indexes of a scratch file.
+      indexIntervalBytes: Number.MAX_SAFE_INTEGER,
+      rememberedOfProducers: replica.log.producers.oldestOffsets(),
+      aborted: packAborted(downloaded.aborted),
+    });
+    this.readBytes += result.readBytes;
+    if (result.kind === "same") return { sources, outputs: sources };
+    const files = [{ name: `${downloaded.files[0]!.name}${CLEANED_SUFFIX}`, sizeBytes: result.sizeBytes }];
+    // No aborted record is left. An entry whose marker was removed would hide committed records.
+    return { sources, outputs: [await this.#transfers.upload({ ...downloaded, files, aborted: [] }, draft.epochs)] };
+  }
+
+  async #commit(change: { replacements: readonly Replacement[]; cleanedEnd: Offset }): Promise<boolean> {
+    this.#parts.check();
+    if (!(await this.#parts.rewrite.commit(change))) return false;
+    for (const { sources, outputs } of change.replacements) this.removedBytes += bytesOf(sources) - bytesOf(outputs);
+    return true;
+  }
+
+  /** Retention continues during a run. The log start is not used here, because a restart may lower it. */
+  #undeleted(segments: readonly RemoteSegment[]): RemoteSegment[] {
+    const startOffset = this.#term.replica.log.remote?.startOffset ?? 0;
+    return segments.filter(({ endOffset }) => endOffset > startOffset);
+  }
+}
+
+export const planLimitsOf = ({ context, replica }: LeaderTerm): PlanLimits & { readonly countMin: number } => ({
+  config: replica.config,
+  segmentBytes: context.config().remoteSegmentBytes,
+  countMin: context.limits.mergeSegmentsMin,
+});
+
+const bytesOf = (segments: readonly RemoteSegment[]): number =>
+  segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+
+function sourcesOf(segments: readonly RemoteSegment[], draft: Draft): SourceSegment[] {
+  const epochs = draft.epochs.map(({ epoch, startOffset }) => [epoch, startOffset] as const);
+  return segments.map(({ baseOffset, endOffset, sizeBytes }) => ({ baseOffset, endOffset, sizeBytes, epochs }));
+}

@@ -1,0 +1,143 @@
+import { sleep } from "#base/clock.ts";
+import { TidemarkError } from "#base/errors.ts";
+import { NO_EPOCH } from "#base/ids.ts";
+import { isObjectStoreError } from "#ports/object-store.ts";
+import { logName } from "../../storage/files/file-names.ts";
+import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
+import { BadObjectError, isBadObjectError } from "../format/bad-object.ts";
+import { abortedBetween, type SegmentIndex } from "../format/footer-codec.ts";
+import type { RemoteSegment } from "../format/manifest.ts";
+import { SegmentBuilder } from "../format/segment-builder.ts";
+import { type BlockSpan, readBlocks, spanFrom } from "../read/block-run.ts";
+import { readFooter } from "../read/read-footer.ts";
+import { backoffMs } from "../tiering-limits.ts";
+import { type Draft, isSameSegment } from "../upload/draft-state.ts";
+import type { PartitionUploader } from "../upload/partition-uploader.ts";
+import type { SegmentRewrite } from "../upload/segment-rewrite.ts";
+import { retentionTimeOf } from "./rewrite-plan.ts";
+import type { ScratchDirectory, ScratchFile } from "./scratch-directory.ts";
+
+const RANGE_BYTES = 4 * 1024 * 1024;
+const RANGES_AT_ONCE = 2;
+/** A run may have worked for hours, so it outlasts a short outage of the store. */
+const ATTEMPTS = 8;
+/** A download may be damaged while the object is intact. */
+const BAD_OBJECT_ATTEMPTS = 3;
+
+export interface TransferParts {
+  readonly uploader: PartitionUploader;
+  readonly rewrite: SegmentRewrite;
+  readonly scratch: ScratchDirectory;
+  /** Resolves when the rate limit allows a download. */
+  admitDownload(sizeBytes: number): Promise<void>;
+  /** Throws TermEndedError if the run must stop. */
+  check(): void;
+}
+
+/** Consecutive remote segments whose batches are in the scratch directory. */
+export interface Downloaded {
+  readonly segments: readonly RemoteSegment[];
+  readonly files: readonly ScratchFile[];
+  readonly aborted: readonly AbortedTransaction[];
+  /** The producer state at the end of the last one. */
+  readonly producerSnapshot: Uint8Array;
+}
+
+/** Moves remote segments between the object store and the scratch directory, and verifies them in both directions. */
+export class SegmentTransfers {
+  readonly #parts: TransferParts;
+
+  constructor(parts: TransferParts) {
+    this.#parts = parts;
+  }
+
+  /** Replaces the content of the scratch directory. Reports a missing or damaged object for repair. */
+  async download(segments: readonly RemoteSegment[]): Promise<Downloaded> {
+    const { uploader, rewrite, scratch } = this.#parts;
+    const { context, replica } = uploader.term;
+    const files: ScratchFile[] = [];
+    const aborted = new Map<number, AbortedTransaction>();
+    let producerSnapshot: Uint8Array = new Uint8Array();
+    await scratch.clear();
+    for (const segment of segments) {
+      const key = context.keys.segment(replica, segment);
+      const name = logName(segment.baseOffset);
+      try {
+        const footer = await this.#retrying(() => readFooter(context.store, { key, segment }));
+        await scratch.write(name, this.#batchesOf({ key, index: footer.index }));
+        for (const one of abortedBetween(footer.index, { from: segment.baseOffset, to: segment.endOffset })) {
+          if (!aborted.has(one.lastOffset)) aborted.set(one.lastOffset, one);
+        }
+        producerSnapshot = footer.producerSnapshot;
+      } catch (error) {
+        if (!isBadObjectError(error)) throw error;
+        if ((await rewrite.load()).segments.some((one) => isSameSegment(one, segment))) uploader.repair.add(segment);
+        throw error;
+      }
+      files.push({ name, sizeBytes: segment.sizeBytes });
+    }
+    return { segments, files, aborted: [...aborted.values()], producerSnapshot };
+  }
+
+  /** Uploads `files` as one remote segment with the offsets and the producer state of `segments`. */
+  async upload(
+    { segments, files, aborted, producerSnapshot }: Downloaded,
+    epochs: Draft["epochs"],
+  ): Promise<RemoteSegment> {
+    const { rewrite, scratch } = this.#parts;
+    const builder = new SegmentBuilder({
+      baseOffset: segments[0]!.baseOffset,
+      producerSnapshot: null,
+      epochAt: (offset) => epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? NO_EPOCH,
+    });
+    for await (const chunk of scratch.read(files)) builder.add(chunk);
+    const { endOffset } = segments.at(-1)!;
+    if (builder.endOffset !== endOffset) {
+      throw new TidemarkError("LOG_CORRUPT", `a rewritten segment ends at ${builder.endOffset}, not at ${endOffset}`);
+    }
+    const built = builder.finish({ aborted, producerSnapshot });
+    const segment = await this.#retrying(() => rewrite.put(built, () => scratch.read(files)));
+    // Without records, retention counts from the upload time. A rewrite must not restart it.
+    const timeOf = (source: RemoteSegment): number =>
+      segment.maxTimestampMs < 0 ? Math.min(source.uploadedMs, retentionTimeOf(source)) : source.uploadedMs;
+    return { ...segment, uploadedMs: segments.reduce((max, source) => Math.max(max, timeOf(source)), 0) };
+  }
+
+  async *#batchesOf(object: { key: string; index: SegmentIndex }): AsyncGenerator<Uint8Array> {
+    const { index } = object;
+    const { context } = this.#parts.uploader.term;
+    const belowOffset = Number.POSITIVE_INFINITY;
+    for (let first = 0; first < index.endOffsets.length; ) {
+      const maxBytes = Math.min(RANGE_BYTES, context.config().remoteFetchBytesPerSecondMax);
+      const ranges: Promise<Uint8Array>[] = [];
+      while (ranges.length < RANGES_AT_ONCE && first < index.endOffsets.length) {
+        const span = spanFrom(index, { first, maxBytes, belowOffset });
+        ranges.push(this.#retrying(() => this.#readSpan(object, span)));
+        first = span.end;
+      }
+      yield* await Promise.all(ranges);
+    }
+  }
+
+  async #readSpan(object: { key: string; index: SegmentIndex }, span: BlockSpan): Promise<Uint8Array> {
+    await this.#parts.admitDownload(span.sizeBytes);
+    const { bytes, endOffset } = await readBlocks(this.#parts.uploader.term.context.store, object, span);
+    if (endOffset < span.endOffset) throw new BadObjectError(object.key, `has a damaged block at offset ${endOffset}`);
+    return bytes;
+  }
+
+  async #retrying<Result>(request: () => Promise<Result>): Promise<Result> {
+    const { clock, limits } = this.#parts.uploader.term.context;
+    for (let attempt = 1; ; attempt++) {
+      this.#parts.check();
+      try {
+        return await request();
+      } catch (error) {
+        if (!isObjectStoreError(error) || attempt >= (isBadObjectError(error) ? BAD_OBJECT_ATTEMPTS : ATTEMPTS)) {
+          throw error;
+        }
+      }
+      await sleep(clock, backoffMs(attempt, limits));
+    }
+  }
+}
