@@ -42,7 +42,7 @@ export class StoreHealth {
     return this.#failure === undefined ? { location } : { location, failure: this.#failure };
   }
 
-  /** While this is false, the broker writes and deletes nothing: fencing is safe only in a store that passes the probe. */
+  /** While this is false, nothing is written or deleted: fencing is safe only in a store that passes the probe. */
   get isUsable(): boolean {
     return this.#failure === undefined && this.#state !== "stopped";
   }

@@ -16,6 +16,7 @@ import type { TieringHost } from "./tiering-host.ts";
 import { DEFAULT_TIERING_LIMITS, type TieringLimits } from "./tiering-limits.ts";
 import { addTieringMetrics } from "./tiering-metrics.ts";
 import { TieringParts } from "./tiering-parts.ts";
+import type { SegmentRewrite } from "./upload/segment-rewrite.ts";
 
 /** Full remote segments, retries and a shortage of space do not wait for `remote.log.manager.task.interval.ms`. */
 const TICK_MS = 1000;
@@ -91,6 +92,11 @@ export class TieringService implements RemoteTier<Replica> {
 
   restartPoint(replica: Replica): Promise<RestartPoint> {
     return this.#started().reader.restartPoint(replica);
+  }
+
+  /** Null unless this broker leads the tiered partition. The caller must end the rewrite. */
+  beginRewrite(replica: Replica): SegmentRewrite | null {
+    return this.#parts?.uploads.get(replica)?.uploader.beginRewrite() ?? null;
   }
 
   /** Does not wait: a request in progress may still take effect, as after a crash. */

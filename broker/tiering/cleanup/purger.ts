@@ -38,9 +38,9 @@ export class Purger {
     const add = (topicId: TopicId, generation: string, areWritersStopped: boolean): void => {
       const key = `${topicId}/${generation}`;
       const purge = known.get(key) ?? { topicId, generation, isDeleted: false, quietSinceMs: null, isDone: false };
-      // The last pass is valid once writers have stopped: a broker that returns learns of the purge first.
-      const hadStopped = known.get(key)?.areWritersStopped === true;
-      this.#purges.set(key, Object.assign(purge, { areWritersStopped: areWritersStopped || hadStopped }));
+      // A broker that is fenced now may not have heard of the purge.
+      if (!areWritersStopped) purge.quietSinceMs = null;
+      this.#purges.set(key, Object.assign(purge, { areWritersStopped }));
     };
     for (const { topicId, purges = [], waitingFor } of cluster.deletions()) {
       for (const generation of purges) add(topicId, generation, waitingFor.length === 0);
@@ -83,7 +83,7 @@ export class Purger {
       if (!isTruncated) break;
     }
     purge.isDeleted = true;
-    if (!areWritersStopped) return;
+    if (!areWritersStopped || !purge.areWritersStopped) return;
     purge.isDone = wasEmpty && purge.quietSinceMs !== null;
     purge.quietSinceMs = clock.monotonic();
     if (!purge.isDone) return;

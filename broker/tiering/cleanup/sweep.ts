@@ -1,6 +1,7 @@
 import type { Manifest, RemoteSegment } from "../format/manifest.ts";
 import { isSameManifest } from "../format/object-keys.ts";
 import { type FoundObject, listAll } from "../list-all.ts";
+import { rejectRivals } from "../upload/fencing.ts";
 import type { LeaderTerm } from "../upload/leader-term.ts";
 import { isPrefixOf } from "../upload/log-agreement.ts";
 import { readManifest } from "../upload/read-manifest.ts";
@@ -14,8 +15,8 @@ export interface Findings {
 }
 
 /**
- * Compares the objects of a partition's current generation with its manifest. It only reads. `reserved` has the names of
- * remote segments that a later manifest may add.
+ * Compares the objects of a partition's current generation with its manifest. It only reads. `reserved` has the names
+ * of remote segments that a later manifest may add.
  */
 export async function sweep(
   term: LeaderTerm,
@@ -24,6 +25,8 @@ export async function sweep(
   const { context, replica, tiering, leaderEpoch } = term;
   const listed = await listAll(context, { prefix: context.keys.partitionPrefix(replica, tiering.generation) });
   term.check();
+  // Rule 3: the objects of a higher epoch are never deleted.
+  rejectRivals(term, listed);
   const sizes = new Map(
     listed.filter(({ kind }) => kind === "segment").map(({ name, sizeBytes }) => [name, sizeBytes]),
   );
@@ -35,11 +38,7 @@ export async function sweep(
     manifest !== null &&
     one.kind !== "segment" &&
     isSameManifest({ ...one, sequence: manifest.id.sequence }, manifest.id);
-  // Rule 3: the objects of a higher epoch are never deleted, and neither are those of a rival in the same epoch.
-  const candidates = listed.filter(
-    (one) => one.leaderEpoch < leaderEpoch || (one.leaderEpoch === leaderEpoch && one.writer === context.writer),
-  );
-  const earlier = candidates.filter((one) => one.kind === "manifest" && !isCurrent(one));
+  const earlier = listed.filter((one) => one.kind === "manifest" && !isCurrent(one));
   const spared = await sparedBy(term, { earlier, manifest });
   const kept = new Set([...named.map(({ name }) => name), ...spared.names]);
   // An object that no manifest names may be the last copy of a missing remote segment's records.
@@ -50,7 +49,7 @@ export async function sweep(
     return !spared.manifests.has(one.key) && !(isCurrent(one) && one.sequence === manifest?.id.sequence);
   };
   return {
-    garbage: candidates.filter(isGarbage).map(({ key }) => key),
+    garbage: listed.filter(isGarbage).map(({ key }) => key),
     missing,
     isManifestMissing:
       manifest !== null && !listed.some((one) => one.kind === "manifest" && isSameManifest(one, manifest.id)),

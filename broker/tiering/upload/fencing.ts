@@ -29,7 +29,8 @@ export class FencedError extends Error {
 export const isFencedError = (error: unknown): error is FencedError =>
   Error.isError(error) && error.name === "FencedError";
 
-function rejectRivals({ leaderEpoch, context }: LeaderTerm, listed: readonly FoundObject[]): void {
+/** Throws FencedError if another writer has objects of this leader epoch or a higher one. */
+export function rejectRivals({ leaderEpoch, context }: LeaderTerm, listed: readonly FoundObject[]): void {
   const rival = listed.findLast(
     (one) => one.leaderEpoch > leaderEpoch || (one.leaderEpoch === leaderEpoch && one.writer !== context.writer),
   );

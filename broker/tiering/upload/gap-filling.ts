@@ -23,7 +23,9 @@ export async function fillGaps(term: LeaderTerm, draft: Draft): Promise<FilledDr
   const tailFrom = draft.segments.length === 0 ? start : draft.endOffset;
   const holes: RemoteSegment[] = [];
   const tail: RemoteSegment[] = [];
-  if (tailFrom < localFrom) {
+  // Retention has overtaken the uploads. Once the replicas agree, the draft loses all its remote segments instead.
+  const isOvertaken = draft.segments.length > 0 && term.replica.start.propagated >= draft.endOffset;
+  if (tailFrom < localFrom && !isOvertaken) {
     const gap = { from: tailFrom, to: localFrom, mayStartLower: draft.segments.length === 0 };
     const generation = log.remote?.manifest.generation ?? term.tiering.generation;
     const found = localFrom > start ? await recoverSegments(term, { generation, known: draft.segments }) : [];

@@ -5,6 +5,7 @@ import { remoteStateOf } from "../format/manifest-codec.ts";
 import { continueFrom, findPredecessor, type Predecessor } from "./continuation.ts";
 import type { Draft } from "./draft-state.ts";
 import { claim, putAndConfirm } from "./fencing.ts";
+import { type FilledDraft, fillGaps } from "./gap-filling.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import { readManifest } from "./read-manifest.ts";
 
@@ -32,6 +33,11 @@ export class ManifestSession {
     return this.#draft !== null || this.#confirmed !== null;
   }
 
+  /** Null if it has not changed since the last commit. */
+  get draft(): Draft | null {
+    return this.#draft;
+  }
+
   /** `commit` or `publish` has work to do. */
   get isDirty(): boolean {
     return this.#draft !== null || this.#unpublished !== null;
@@ -45,7 +51,15 @@ export class ManifestSession {
   /** Starts the draft from the result of `claim`. */
   async open(predecessor: Manifest | null): Promise<Draft> {
     this.#term.check();
-    const { draft, holes } = await continueFrom(this.#term, predecessor);
+    return this.#accept(await continueFrom(this.#term, predecessor));
+  }
+
+  /** The log lacks records above the draft's end. */
+  async fillGaps(draft: Draft): Promise<void> {
+    this.#accept(await fillGaps(this.#term, draft));
+  }
+
+  #accept({ draft, holes }: FilledDraft): Draft {
     for (const hole of holes) this.#onHole(hole);
     this.#draft = draft;
     return draft;

@@ -4,6 +4,7 @@ import { RemoteRetention } from "../cleanup/remote-retention.ts";
 import { sweep } from "../cleanup/sweep.ts";
 import { isBadObjectError } from "../format/bad-object.ts";
 import type { Manifest } from "../format/manifest.ts";
+import { isSameManifest } from "../format/object-keys.ts";
 import { withLogStart, withSegments } from "./draft-state.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import { ManifestSession } from "./manifest-session.ts";
@@ -85,6 +86,8 @@ export class PartitionUploader {
 
   /** For compaction. The caller must end the rewrite. */
   beginRewrite(): SegmentRewrite {
+    // The rewrite opens the session, and an earlier leader may have left the outputs of its own.
+    this.#isSweepDue ||= !this.#session.isOpen;
     const parts = { session: this.#session, segments: this.#segments, turns: this.#turns, reserved: this.#reserved };
     return new SegmentRewrite(this.term, parts);
   }
@@ -107,16 +110,17 @@ export class PartitionUploader {
     this.#needsManifest = false;
     // A repair comes before the manifest is published, which lets the replica drop the records.
     await this.repair.run({ session, segments: this.#segments });
-    let isStuck = false;
-    try {
-      isStuck = !(await this.#uploadDue());
-    } finally {
-      // A damaged range in the log must not hold back the remote segments before it, nor retention.
-      if (this.term.isActive) await session.commit();
-      if (this.term.isActive) isStuck = !(await session.publish()) || isStuck;
-    }
-    if (!isStuck) this.schedule.onProgress();
-    return !isStuck && !this.repair.isDue;
+    if (from.segments.length === 0) this.schedule.beginFirstManifest();
+    // A damaged range in the log must not hold back the remote segments before it, nor retention.
+    const [upload] = await Promise.allSettled([this.#uploadDue()]);
+    this.term.check();
+    const draft = session.draft;
+    const isHeld = draft !== null && draft.segments.length > 0 && !this.schedule.mayEndAt(draft.endOffset);
+    if (!isHeld) await session.commit();
+    const hasAdvanced = isHeld ? draft.endOffset > from.endOffset : await session.publish();
+    if (upload.status === "rejected") throw upload.reason;
+    if (upload.value && hasAdvanced) this.schedule.onProgress();
+    return upload.value && hasAdvanced && !this.repair.isDue;
   }
 
   /** Resolves to false if records are due that cannot be uploaded now. */
@@ -130,8 +134,8 @@ export class PartitionUploader {
       const from: Offset = previous === undefined ? higherOffset(due.from, draft.logStart) : draft.endOffset;
       if (from < log.copyStart) {
         // Retention has overtaken the uploads, which go on once the replicas agree. Otherwise the log has a gap.
-        if (start.propagated >= from) this.#retention.seekAgreement();
-        else this.#needsGapFilled();
+        if (previous !== undefined && start.propagated >= from) this.#retention.seekAgreement();
+        else await this.#session.fillGaps(draft);
         return false;
       }
       const uploaded = await this.#segments.upload({ previous, from, to: due.to });
@@ -140,10 +144,6 @@ export class PartitionUploader {
       this.#session.edit({ from: draft, to: withSegments(draft, [...draft.segments, segment], epochs) });
     }
     return true;
-  }
-
-  #needsGapFilled(): void {
-    if (!this.#session.isDirty) this.#session.close();
   }
 
   /** Without a confirmed manifest of its own, the leader claims the partition only if there is something to do. */
@@ -155,10 +155,13 @@ export class PartitionUploader {
       await this.#unlessManifestIsLost(async () => void (manifest = await context.manifests.load(replica)));
     }
     if (this.#needsManifest) return;
+    // The cache returns a substitute for a manifest that is lost.
+    const { remote } = replica.log;
+    const isSubstitute = manifest !== null && remote !== null && !isSameManifest(manifest.id, remote.manifest);
     const { garbage, missing, isManifestMissing } = await sweep(this.term, { manifest, reserved: this.#reserved });
     this.#isSweepDue = false;
     for (const segment of missing) this.repair.add(segment);
-    if (isManifestMissing) this.#needsManifest = true;
+    if (isManifestMissing || (confirmed === null && isSubstitute)) this.#needsManifest = true;
     else if (confirmed === null) this.#needsManifest ||= garbage.some((key) => !context.garbage.has(key));
     else context.garbage.add({ topicId: replica.topicId, generation: tiering.generation }, garbage);
   }

@@ -1,3 +1,4 @@
+import { nextTurn } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
 import type { ObjectBody } from "#ports/object-store.ts";
@@ -52,8 +53,8 @@ export class SegmentUploader {
   }
 
   /**
-   * Uploads the batches from `from` on, up to the size of a remote segment or to a damaged range. Null if the log has no
-   * such batch. Rejects with LOG_CORRUPT if the first one is damaged.
+   * Uploads the batches from `from` on, up to the size of a remote segment or to a damaged range. Null if the log has
+   * no such batch. Rejects with LOG_CORRUPT if the first one is damaged.
    */
   async upload(range: SegmentRange): Promise<UploadedSegment | null> {
     const built = await this.#build(range, await this.producersAfter(range.previous));
@@ -155,6 +156,8 @@ export class SegmentUploader {
   }
 
   async #read(from: Offset, limits: { endOffset: Offset; maxBytes: number; verify?: true }): Promise<Uint8Array[]> {
+    // Reads from memory would otherwise keep the event loop from serving clients.
+    await nextTurn(this.#term.context.clock);
     this.#term.check();
     // A log that is truncated or closed during the read may return anything, or fail.
     return await this.#term.replica.log.read(from, limits).finally(() => this.#term.check());

@@ -1,4 +1,4 @@
-import { higherOffset, lowerOffset, NO_EPOCH } from "#base/ids.ts";
+import { higherOffset, NO_EPOCH } from "#base/ids.ts";
 import { encodeSnapshot } from "../../storage/producers/producer-snapshot.ts";
 import { ProducerStates } from "../../storage/producers/producer-state.ts";
 import { BadObjectError } from "../format/bad-object.ts";
@@ -10,41 +10,45 @@ import { isPrefixOf } from "./log-agreement.ts";
 import type { ManifestSession } from "./manifest-session.ts";
 import type { SegmentUploader } from "./segment-uploader.ts";
 
+interface CheckParts {
+  readonly session: ManifestSession;
+  readonly segments: SegmentUploader;
+}
+
 /**
  * The check of a leader whose row has `awaitsStore`. Afterwards the highest manifest is this leader's, and is a prefix
  * of its log. Resolves to false if the replica did not adopt the manifest.
  */
-export async function checkStore(
-  term: LeaderTerm,
-  { session, segments }: { session: ManifestSession; segments: SegmentUploader },
-): Promise<boolean> {
-  const { replica, context } = term;
+export async function checkStore(term: LeaderTerm, parts: CheckParts): Promise<boolean> {
+  const { session } = parts;
   session.close();
   const { manifest, damagedKey } = await session.claim();
   // The damaged manifest may name records that no replica has. Giving them up is an administrator's decision.
   if (damagedKey !== null) throw new BadObjectError(damagedKey, "is damaged");
-  if (manifest === null || isPrefixOf(replica.log, manifest) || !isOfThisCluster(term, manifest)) {
-    await session.open(manifest);
-    await session.commit();
-    return true;
-  }
-  // The log is discarded only for a manifest that this leader has confirmed.
-  session.edit({ from: manifest, to: manifest });
+  if (manifest !== null && !isPrefixOf(term.replica.log, manifest) && isOfThisCluster(term, manifest)) {
+    // An administrator may skip the check at any moment. The session must not continue a manifest that the log lacks.
+    if (!(await adopt(term, parts, manifest).finally(() => session.close()))) return false;
+    await session.open((await session.claim()).manifest);
+  } else await session.open(manifest);
   await session.commit();
-  const confirmed = await session.confirmed();
-  if (confirmed === null) return false;
-  const { endOffset: offset, segments: entries } = confirmed;
-  const producerSnapshot = (await segments.producersAfter(entries.at(-1))) ?? encodeSnapshot(new ProducerStates());
+  return true;
+}
+
+/** Restarts the log at the manifest's end. */
+async function adopt(term: LeaderTerm, { session, segments }: CheckParts, found: Manifest): Promise<boolean> {
+  const { replica } = term;
+  const last = found.segments.at(-1);
+  const producerSnapshot = (await segments.producersAfter(last)) ?? encodeSnapshot(new ProducerStates());
+  // The replica relies only on remote segments that this leader has confirmed. A manifest without any is not copied:
+  // only its writer's epoch tells that the log does not continue it.
+  if (last !== undefined) session.edit({ from: found, to: found });
+  await session.commit();
+  const manifest = last === undefined ? found : await session.confirmed();
+  if (manifest === null) return false;
   term.check();
-  const remote = remoteStateOf(confirmed);
-  const deletedEnd = higherOffset(confirmed.logStart, lowerOffset(replica.start.propagated, offset));
-  context.logger.warn("the leader lacks records that are in the object store; restarting its log after them", {
-    ...term.names,
-    logEnd: replica.log.logEnd,
-    manifestEnd: offset,
-  });
-  const logStart = higherOffset(deletedEnd, remote.startOffset);
-  return await replica.adoptRemote({ offset, logStart, remote, producerSnapshot });
+  const remote = remoteStateOf(manifest);
+  const logStart = higherOffset(manifest.logStart, remote.startOffset);
+  return await replica.adoptRemote({ offset: manifest.endOffset, logStart, remote, producerSnapshot });
 }
 
 /**

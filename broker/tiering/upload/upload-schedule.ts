@@ -21,9 +21,13 @@ export class UploadSchedule {
   /** The first record that is not uploaded, and when the leader first saw it. */
   #oldest: { readonly offset: Offset; readonly sinceMs: number } | null = null;
   #dueSinceMs: number | null = null;
+  /** The log end when the term began. No replica's local cleaner has gone beyond it. */
+  readonly #initialEnd: Offset;
+  #isFirstManifest = false;
 
   constructor(term: LeaderTerm) {
     this.#term = term;
+    this.#initialEnd = term.replica.log.logEnd;
   }
 
   /** Of the records above the published manifest. */
@@ -42,6 +46,7 @@ export class UploadSchedule {
 
   look({ isRound, isShortOfSpace }: Occasion): void {
     const { context, replica } = this.#term;
+    const { config } = replica;
     const { remoteSegmentBytes, remoteSegmentMs } = context.config();
     const nowMs = context.clock.monotonic();
     const offset = higherOffset(this.#publishedEnd, replica.log.logStart);
@@ -52,13 +57,32 @@ export class UploadSchedule {
     const { to, closedEnd, sizeBytes } = this.backlog;
     if (isRound || isShortOfSpace) this.#dueEnd = higherOffset(this.#dueEnd, closedEnd);
     const isUrgent = isShortOfSpace && (isRound || sizeBytes >= remoteSegmentBytes * SHORTAGE_FRACTION);
-    if (isUrgent || (isRound && this.#ageMs >= remoteSegmentMs)) this.#dueEnd = higherOffset(this.#dueEnd, to);
+    // Records are compacted only after their upload.
+    const ageMsMax = Math.min(remoteSegmentMs, config.isCompacted ? config.maxCompactionLagMs : remoteSegmentMs);
+    if (isUrgent || (isRound && this.#ageMs >= ageMsMax)) this.#dueEnd = higherOffset(this.#dueEnd, to);
     this.#dueSinceMs = this.isDue ? (this.#dueSinceMs ?? nowMs) : null;
   }
 
   /** Makes the whole backlog due. */
   hurry(): void {
     this.#dueEnd = higherOffset(this.#dueEnd, this.backlog.to);
+  }
+
+  /** The partition has no remote segments, and is about to get some. */
+  beginFirstManifest(): void {
+    const { config, log } = this.#term.replica;
+    this.#isFirstManifest = config.isCompacted || log.compaction.supersededEnd > 0;
+  }
+
+  /**
+   * Whether a manifest may end at `uploadedEnd`. Replicas that were compacted locally differ. If another replica
+   * continued this one's upload, the store could have a value without its tombstone, or a transaction without its
+   * marker. So one leader uploads all those records before it writes the first manifest.
+   */
+  mayEndAt(uploadedEnd: Offset): boolean {
+    const { isReadyAsLeader, log } = this.#term.replica;
+    this.#isFirstManifest &&= !isReadyAsLeader || higherOffset(uploadedEnd, log.logStart) < this.#firstEnd;
+    return !this.#isFirstManifest;
   }
 
   onProgress(): void {
@@ -68,9 +92,15 @@ export class UploadSchedule {
   /** The bounds of the next remote segment after `uploadedEnd`; null if none is due. */
   next(uploadedEnd: Offset): { readonly from: Offset; readonly to: Offset } | null {
     const { from, to, sizeBytes } = this.#backlogAbove(uploadedEnd);
+    const mayCopy = this.#term.replica.config.tiering?.isCopyDisabled === false;
+    if (this.#isFirstManifest && mayCopy && from < this.#firstEnd) return { from, to: this.#firstEnd };
     if (from >= to) return null;
     if (from < this.#dueEnd) return { from, to: lowerOffset(to, this.#dueEnd) };
     return sizeBytes >= this.#term.context.config().remoteSegmentBytes ? { from, to } : null;
+  }
+
+  get #firstEnd(): Offset {
+    return lowerOffset(this.#initialEnd, this.#term.replica.lastStableOffset);
   }
 
   get #publishedEnd(): Offset {
