@@ -361,6 +361,25 @@ describe("elections", () => {
     expect(site.row()).not.toHaveProperty("awaitsStore");
   });
 
+  const rebooted = (id: number): FakeBroker =>
+    new FakeBroker(id, { ...withStore(), incarnation: `rebooted-${id}`, bootId: "another boot" });
+
+  test("a leader that has lost its page cache and is elected uncleanly at once awaits the store", async () => {
+    const site = await Site.of();
+    await site.createTopic("t", [[1]], { ...TIERED, "unclean.leader.election.enable": "true" });
+    await site.join(rebooted(1));
+    expect(site.row()).toMatchObject({ leader: 1, lossyEpoch: 1, awaitsStore: true });
+  });
+
+  test("a replica whose log equalled the leader's before the check cannot lead without a check", async () => {
+    const site = await Site.tiered({ "min.insync.replicas": "2" });
+    for (const id of [1, 2]) await site.kill(id);
+    for (const id of [1, 2]) await site.join(Object.assign(rebooted(id), { logEnd: 5 }));
+    expect(site.row()).toMatchObject({ leader: 1, elr: [2], awaitsStore: true });
+    await site.report(1, { type: "storeChecked" });
+    expect(site.row()).toMatchObject({ leader: 1, elr: [], lost: [2] });
+  });
+
   test("the mark outlasts the leader, and cannot be skipped while the partition is offline", async () => {
     const site = await Site.tiered();
     await site.electUncleanly();

@@ -6,7 +6,7 @@ import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import { partitionOf, type State } from "../state.ts";
 import { withNewGeneration } from "../tiering/generations.ts";
-import { withoutStoreCheck } from "../tiering/store-check.ts";
+import { withStoreChecked } from "../tiering/store-check.ts";
 
 /** Brokers repeat their reports, so a report that is outdated or already applied changes nothing. */
 export function decideTieringReported(state: State, event: Extract<Event, { kind: "tieringReported" }>): Decision {
@@ -14,7 +14,7 @@ export function decideTieringReported(state: State, event: Extract<Event, { kind
   switch (report.type) {
     case "storeChecked": {
       const row = rowLedBy(state, broker, report);
-      return decided(row?.awaitsStore === true ? [withoutStoreCheck(row)] : []);
+      return decided(row?.awaitsStore === true ? [withStoreChecked(row)] : []);
     }
     case "storeConflict":
       return decided(afterConflict(state, broker, report));

@@ -22,7 +22,19 @@ export function withStoreChecks(state: State, decision: Decision): Decision {
 function isElectedFromOutside(state: State, row: PartitionRow): boolean {
   if (!hasLeader(row) || !isTiered(state.topics.get(row.topicId))) return false;
   const before = partitionOf(state, row);
-  return before !== null && !before.isr.includes(row.leader) && !before.elr.includes(row.leader);
+  if (before === null) return false;
+  // A member that has lost its page cache may leave the ISR and be elected uncleanly in one commit.
+  const isLossy = row.lossyEpoch !== undefined && row.lossyEpoch > before.leaderEpoch;
+  return isLossy || (!before.isr.includes(row.leader) && !before.elr.includes(row.leader));
+}
+
+/**
+ * The leader may have taken records from the object store that the ELR's logs lack. Those replicas are still awaited,
+ * but none of them may lead without a check of its own.
+ */
+export function withStoreChecked(row: PartitionRow): Change {
+  const lost = row.replicas.filter((broker) => row.lost.includes(broker) || row.elr.includes(broker));
+  return { kind: "partition", row: revised(row, { awaitsStore: undefined, elr: [], lost }) };
 }
 
 export const withoutStoreCheck = (row: PartitionRow): Change => ({
