@@ -3,8 +3,10 @@ import type { TopicTiering } from "#contract/tiering.ts";
 import type { RemoteState } from "../../../broker/storage/remote/remote-state.ts";
 import type { ParsedKey } from "../../../broker/tiering/format/object-keys.ts";
 import type { Reading } from "../clients/consumer.ts";
+import { CLUSTER_ID } from "../world/hosts.ts";
 import { checkMembers } from "./committed-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import type { FileMirror } from "./file-mirror.ts";
 import type { Invariant, ReadBatch, RowChange } from "./invariant.ts";
 import { checkDropped, checkRemoteState } from "./invariant-19-local-log-start.ts";
 import { checkNeededObjects } from "./invariant-20-needed-objects.ts";
@@ -17,14 +19,16 @@ import { StoreMirror } from "./store-mirror.ts";
 export class TieringOracle implements Invariant {
   readonly store: StoreMirror;
   readonly #facts: Facts;
+  readonly #said: (text: () => string) => void;
   /** By key: the content of every object so far. */
   readonly #contents = new Map<string, Uint8Array>();
   /** The keys of the manifests that were stored before any claim of a higher epoch. */
   readonly #confirmable = new Set<string>();
 
-  constructor(facts: Facts, clusterId: string) {
+  constructor(facts: Facts, said: (text: () => string) => void) {
     this.#facts = facts;
-    this.store = new StoreMirror(facts, clusterId);
+    this.#said = said;
+    this.store = new StoreMirror(facts, CLUSTER_ID);
   }
 
   /** Null unless the partition exists and is tiered now. */
@@ -74,6 +78,9 @@ export class TieringOracle implements Invariant {
   #manifestStored(partition: PartitionFacts, what: { broker: number; name: ParsedKey; manifest: MirroredManifest }) {
     const { broker, name, manifest } = what;
     const { remote } = partition;
+    const { logStart, segments } = manifest.manifest;
+    const ranges = segments.map((one) => `${one.baseOffset}-${one.endOffset}`);
+    this.#said(() => `${partition.name} has a manifest with log start ${logStart} and [${ranges.join()}]`);
     const facts = this.#facts;
     if (remote === null) return facts.fail(21, `${partition.name} is not tiered, but broker ${broker} uploads it`);
     if (name.leaderEpoch < this.store.generationOf(partition, name.generation).claimedEpoch) {
@@ -131,6 +138,15 @@ export class TieringOracle implements Invariant {
     if (mirror.start > mirror.endBefore && mirror.start > partition.goneTo) this.#facts.counters.fastRestarts++;
     checkDropped(this.#facts, partition, mirror);
     this.#storeChanged(partition);
+  }
+
+  /** The broker could not store its local log start first. After a crash the segment looks like a damaged range. */
+  droppedOnFullDisk({ topicId, partition: index, broker }: ReplicaMirror, { batches, ids, start }: FileMirror): void {
+    const partition = this.#facts.partition(topicId, index);
+    for (const batch of partition.remote === null ? [] : batches) {
+      const names = ids.slice(batch.baseOffset - start, batch.baseOffset - start + batch.count);
+      partition.damageOf(broker).add(batch, names, { isMissing: true });
+    }
   }
 
   read(partition: PartitionFacts, { broker, fetchOffset }: Reading, batches: readonly ReadBatch[]): void {

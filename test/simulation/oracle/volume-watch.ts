@@ -4,13 +4,15 @@ import { decodeTiers } from "../../../broker/storage/remote/tiers-file.ts";
 import { FileNode, FolderNode } from "../world/disk-nodes.ts";
 import type { Volume, VolumeListener } from "../world/volume.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
+import type { FileMirror } from "./file-mirror.ts";
 import { type GoneRecord, isLog, isSwap, ReplicaMirror } from "./replica-mirror.ts";
 
 export interface VolumeEvents {
   grew(mirror: ReplicaMirror, fromOffset: number): void;
   /** What the files held from `fromOffset` on is gone. */
   changed(mirror: ReplicaMirror, fromOffset: number, isPowerLoss: boolean): void;
-  startRose(mirror: ReplicaMirror): void;
+  /** `first` was the first segment before. */
+  startRose(mirror: ReplicaMirror, first: FileMirror | undefined): void;
   remoteStored(mirror: ReplicaMirror, state: RemoteState): void;
   /** Compaction has left of these records their places. */
   cleaned(mirror: ReplicaMirror, records: readonly GoneRecord[]): void;
@@ -158,7 +160,7 @@ export class VolumeWatch implements VolumeListener {
     const { same, gone } = mirror.rebuild();
     if (first !== undefined && mirror.files[0]?.start !== first.start) this.#noteDeleted(mirror, first.end);
     if (mirror.start > startBefore && same === endBefore) this.#facts.counters.retired++;
-    if (mirror.start > startBefore) this.#events.startRose(mirror);
+    if (mirror.start > startBefore) this.#events.startRose(mirror, first);
     if (gone.length > 0) this.#events.cleaned(mirror, gone);
     this.#compareDamage(mirror, mirror.start);
     if (same < endBefore) this.#events.changed(mirror, same, isPowerLoss);

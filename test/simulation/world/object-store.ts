@@ -123,7 +123,7 @@ export class SimulatedObjectStore {
     const [scheduler, random] = [this.#scheduler, this.#random];
     const wayUs = (): number => random.between(300, 5000) + random.below(link.latencyMs * 1000);
     const apply = (how: string): Result => {
-      this.trace?.(`store ${how}${operation} by broker-${broker}: ${key.replaceAll(/\w{26}(\w{6})\b/g, "$1")}`);
+      this.trace?.(`store ${how}${operation} by broker-${broker}: ${key.replaceAll(/\b(\w{6})\w{26}\b/g, "$1")}`);
       return effect();
     };
     const applyLate = (): void => void scheduler.after(random.below(LATE_MS_MAX * 1000), null, () => apply("late "));
