@@ -97,8 +97,9 @@ histories: setup ## Check transactions for anomalies while processes are killed 
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/histories/main.ts $(MINUTES)
 
 .PHONY: chaos
-chaos: setup ## Run histories with damaged files and network partitions too (MINUTES=60, SEED=n; needs Go and Linux)
-	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/main.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED)
+chaos: setup ## Run histories with damaged files and network partitions too (MINUTES=60, SEED=n, STORE=1; needs Go)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/chaos/main.ts --minutes $(or $(MINUTES),2) $(GIVEN_SEED) \
+		$(if $(STORE),--store)
 
 .PHONY: fuzz
 fuzz: setup ## Fuzz all decoders and file readers with Jazzer.js, guided by coverage (MINUTES=10, ONLY=group)

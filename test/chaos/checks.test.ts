@@ -6,6 +6,7 @@ import { SeededRandom } from "../simulation/world/random.ts";
 import { type CleanupHistory, compactionAnomalies, retentionAnomalies } from "./cleanup-check.ts";
 import { DamagedByte } from "./damaged-byte.ts";
 import { trendOf } from "./resources.ts";
+import { areReplicasEqual } from "./stored-replicas.ts";
 
 const written = ["a", "b", "a", "c"].map((key, offset) => ({ offset, key, value: String(offset) }));
 const keeping = (...offsets: number[]): CleanupHistory => ({
@@ -28,6 +29,19 @@ test("retention may remove only the start of the log, up to its limit", () => {
 test("a record at another offset than acknowledged is an anomaly", () => {
   const finalRead = [...written.slice(0, 3), { ...written[3]!, offset: 4 }];
   expect(compactionAnomalies({ ...keeping(), finalRead })).toEqual(["c=3 at 4 was not written there"]);
+});
+
+test("replicas may differ only in where they start, and only if their topic is tiered", () => {
+  const verdicts = (...logs: string[]): boolean[] =>
+    [false, true].map((isTiered) =>
+      areReplicasEqual(
+        logs.map((log) => Buffer.from(log)),
+        { isTiered },
+      ),
+    );
+  expect(verdicts("abc", "abc")).toEqual([true, true]);
+  expect(verdicts("bc", "abc")).toEqual([false, true]);
+  expect(verdicts("ab", "abc")).toEqual([false, false]);
 });
 
 test("warm-up and peaks are flat; steady growth of memory or file descriptors is not", () => {

@@ -9,13 +9,15 @@ import { buildBatch } from "../../broker/wire/records/record-batch-builder.ts";
 import type { SeededRandom } from "../simulation/world/random.ts";
 import { type CleanupHistory, compactionAnomalies, type KeyedRecord, retentionAnomalies } from "./cleanup-check.ts";
 import type { ChaosCluster } from "./cluster.ts";
+import { tieredTopicConfig } from "./tiering.ts";
 
 const RETENTION_BYTES = 65_536;
 /** A header pads each batch, which holds one record, to between these sizes. */
 const BATCH_BYTES = { min: 400, max: 512 };
 const KEYS = 200;
 const TIMEOUT_MS = 3000;
-const SMALL_SEGMENTS = { "internal.segment.bytes": "16384", "file.delete.delay.ms": "1000" };
+const SEGMENT_BYTES = 16_384;
+const SMALL_SEGMENTS = { "internal.segment.bytes": String(SEGMENT_BYTES), "file.delete.delay.ms": "1000" };
 
 const TOPICS = {
   compacted: {
@@ -43,7 +45,8 @@ export class CleanupLoad {
   }
 
   async start(random: SeededRandom, pauseMs: number): Promise<void> {
-    const config = { ...SMALL_SEGMENTS, ...TOPICS[this.#topic].config };
+    const tiering = this.#cluster.options.store === null ? {} : tieredTopicConfig(SEGMENT_BYTES);
+    const config = { ...SMALL_SEGMENTS, ...tiering, ...TOPICS[this.#topic].config };
     await makeTopic(this.#cluster.addresses[0]!, { name: this.#topic, partitions: 1, config });
     this.#running = this.#run(random.split(this.#topic), pauseMs);
   }

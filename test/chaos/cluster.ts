@@ -11,6 +11,7 @@ import { Run, type CommandResult } from "../../cli/up/testing/site.ts";
 import { BROKERS } from "../conformance/cluster.ts";
 import { root } from "../conformance/program.ts";
 import type { HistoryCluster } from "../histories/workload.ts";
+import { type S3Server, STORE_ENV } from "../object-store/s3-server.ts";
 import { Member } from "./member.ts";
 
 /** Broker n runs in namespace n. */
@@ -25,6 +26,8 @@ export interface ClusterOptions {
   /** Null: all processes listen on loopback. */
   readonly islands: Islands | null;
   readonly config: Readonly<Record<string, string>>;
+  /** Null: no topic is tiered. */
+  readonly store: S3Server | null;
 }
 
 type Records = Awaited<ReturnType<HistoryCluster["records"]>>;
@@ -51,8 +54,9 @@ export class ChaosCluster implements HistoryCluster {
     const controller = httpOf(CONTROLLER_ISLAND);
     this.addresses = BROKERS.map((id) => ({ host: hostOf(id), port: ports[ISLANDS + id]! }));
     this.controller = this.#member(CONTROLLER_ISLAND, { http: controller });
+    const objectStore = options.store?.settings();
     this.brokers = BROKERS.map((id) =>
-      this.#member(id, { brokerId: id, controller, kafka: this.addresses[id], http: httpOf(id) }),
+      this.#member(id, { brokerId: id, controller, kafka: this.addresses[id], http: httpOf(id), objectStore }),
     );
   }
 
@@ -68,7 +72,7 @@ export class ChaosCluster implements HistoryCluster {
     const [file, args] = islands?.command(island, process.execPath, nodeArgs) ?? [process.execPath, nodeArgs];
     return new Member({
       name,
-      command: { file, args },
+      command: { file, args, env: STORE_ENV },
       directory,
       logFile: `${directory}.log`,
       http: own.http,

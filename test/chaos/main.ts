@@ -1,7 +1,8 @@
 /*
- * node test/chaos/main.ts [--minutes N] [--seed N]
+ * node test/chaos/main.ts [--minutes N] [--seed N] [--store]
  * The clients and the checker of test/histories, while files are damaged, processes are killed and paused, and the
- * network is partitioned. Exit code 1 on a failure; data and logs stay in .cache/chaos/ then.
+ * network is partitioned. With --store the topics are tiered, and the object store is stopped and paused too.
+ * Exit code 1 on a failure; data and logs stay in .cache/chaos/ then.
  */
 import { spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
@@ -16,14 +17,15 @@ import { SeededRandom } from "../simulation/world/random.ts";
 import { ChaosCluster, ISLANDS } from "./cluster.ts";
 import { tiedToThisProcess } from "./member.ts";
 import { configOf, planOf, run } from "./run.ts";
+import { STORE_ISLAND, startStore, TIERING_CONFIG } from "./tiering.ts";
 
 const SHOWN_MAX = 20;
 
 const messageOf = (error: unknown): string => (Error.isError(error) ? error.message : String(error));
 
-function openIslands(): Islands | null {
+function openIslands(count: number): Islands | null {
   try {
-    return Islands.open(ISLANDS);
+    return Islands.open(count);
   } catch {
     print("chaos: running without network partitions: creating network namespaces requires root and iproute2");
     return null;
@@ -31,7 +33,9 @@ function openIslands(): Islands | null {
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({ options: { minutes: { type: "string" }, seed: { type: "string" } } });
+  const { values } = parseArgs({
+    options: { minutes: { type: "string" }, seed: { type: "string" }, store: { type: "boolean", default: false } },
+  });
   const [minutes, seed] = [Number(values.minutes ?? 2), Number(values.seed ?? randomInt(2 ** 31))];
   if (!(minutes > 0 && Number.isFinite(minutes))) throw new Error("MINUTES must be a number above 0");
   if (!Number.isSafeInteger(seed)) throw new Error("SEED must be an integer");
@@ -44,13 +48,17 @@ async function main(): Promise<void> {
   const directory = mkdtempSync(path.join(runs, `seed-${seed}-`));
   print(`chaos: seed ${seed}, ${minutes} minutes, in ${directory}`);
   const plan = planOf(minutes);
-  const cluster = await ChaosCluster.create({ directory, islands: openIslands(), config: configOf(plan) });
+  const islands = openIslands(values.store ? STORE_ISLAND + 1 : ISLANDS);
+  const store = values.store ? await startStore(directory, islands) : null;
+  const config = { ...configOf(plan), ...(store === null ? {} : TIERING_CONFIG) };
+  const cluster = await ChaosCluster.create({ directory, islands, config, store });
   const options = { plan, random: new SeededRandom(seed, "chaos"), client: tiedToThisProcess(client.command) };
   const failures = await Promise.race([run(cluster, options), cluster.whenFailed]).catch((error: unknown) => [
     messageOf(error),
   ]);
   for (const failure of failures.slice(0, SHOWN_MAX)) print(`FAILED: ${failure}`);
   if (failures.length > 0) throw new Error(`seed ${seed} failed; data, logs and faults.log are in ${directory}`);
+  await store?.stop();
   rmSync(directory, { recursive: true });
   print(`chaos: seed ${seed}, ${minutes} minutes: no anomaly, no unexpected exit, all replicas in sync and intact`);
 }

@@ -47,9 +47,9 @@ export class Member {
 
   start(): void {
     const { name, logFile, note, onFailure } = this.options;
-    const { file, args } = tiedToThisProcess(this.options.command);
+    const { file, args, env } = tiedToThisProcess(this.options.command);
     const log = openSync(logFile, "a");
-    const child = spawn(file, args, { stdio: ["ignore", log, log], detached: true });
+    const child = spawn(file, args, { env: { ...process.env, ...env }, stdio: ["ignore", log, log], detached: true });
     closeSync(log);
     note(`${name} started with pid ${child.pid}`);
     this.#child = child;

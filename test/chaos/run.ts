@@ -3,7 +3,7 @@ import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { makeTopic } from "../../bench/systems/system.ts";
 import type { Command } from "../conformance/program.ts";
-import { clientFaults, strike } from "../histories/faults.ts";
+import { clientFaults, type Faults, strike } from "../histories/faults.ts";
 import type { Worker } from "../histories/worker.ts";
 import { CONFIG, judge, PARTITIONS, print, record, TOPIC, tally } from "../histories/workload.ts";
 import type { SeededRandom } from "../simulation/world/random.ts";
@@ -14,6 +14,7 @@ import { networkFaults, processFaults } from "./faults.ts";
 import type { Member } from "./member.ts";
 import { ResourceWatch } from "./resources.ts";
 import { storedReplicaFailures } from "./stored-replicas.ts";
+import { storeFaults, tieredTopicConfig, untilStartIsRemote, untilUploadsCatchUp } from "./tiering.ts";
 
 /** A run of this length has processes that live long enough to show a leak. */
 const LONG_MINUTES = 10;
@@ -59,10 +60,12 @@ export interface RunOptions {
 
 /** Starts the cluster, injects faults under load, stops the cluster, and returns the failures. */
 export async function run(cluster: ChaosCluster, { plan, random, client }: RunOptions): Promise<string[]> {
-  const { directory, islands } = cluster.options;
+  const { directory, islands, store } = cluster.options;
+  const isTiered = store !== null;
   for (const member of cluster.members) member.start();
   await cluster.untilHealthy();
-  const config = { "internal.segment.bytes": String(plan.segmentBytes) };
+  const tiering = isTiered ? tieredTopicConfig(plan.segmentBytes) : {};
+  const config = { "internal.segment.bytes": String(plan.segmentBytes), ...tiering };
   await makeTopic(cluster.addresses[0]!, { name: TOPIC, partitions: PARTITIONS, config });
   const loads = [new CleanupLoad(cluster, "compacted"), new CleanupLoad(cluster, "retained")];
   for (const load of loads) await load.start(random, 10 + plan.pauseMs / 3);
@@ -73,26 +76,35 @@ export async function run(cluster: ChaosCluster, { plan, random, client }: RunOp
   const network = islands === null ? {} : networkFaults(cluster, islands);
   const strikeAll = async (workers: readonly Worker[]): Promise<string[]> => {
     const startMs = Date.now();
+    const setsOf = (survivors: readonly Member[]): Faults[] => [
+      { ...processFaults(cluster, survivors), ...network },
+      damage.faults(survivors),
+      clientFaults(workers),
+      ...(isTiered ? [storeFaults(cluster, store)] : []),
+    ];
     const phase = (survivors: readonly Member[], share: number): Promise<string[]> =>
-      strike([{ ...processFaults(cluster, survivors), ...network }, damage.faults(survivors), clientFaults(workers)], {
+      strike(setsOf(survivors), {
         random: random.split(`until ${share}`),
         endMs: startMs + share * plan.minutes * 60_000,
         settle: () => cluster.untilHealthy().then(() => sleep(plan.isLong ? LONG_REST_MS : 0)),
       });
     const first = plan.isLong ? await phase(longLived, SURVIVORS_SHARE) : [];
-    return [...first, ...(await phase([], 1))];
+    const last = await phase([], 1);
+    if (isTiered) await untilStartIsRemote(cluster);
+    return [...first, ...last];
   };
   const history = await record(cluster, { command: client, pauseMs: plan.pauseMs, rereads: true, strike: strikeAll });
   const resources = watch.finish(longLived);
   const cleanups = await Promise.all(loads.map((load) => load.finish()));
 
+  if (isTiered) await untilUploadsCatchUp(cluster, plan.segmentBytes);
   await cluster.untilHealthy();
   await Promise.all(cluster.brokers.map((broker) => broker.stop("SIGTERM")));
   await cluster.controller.stop("SIGTERM");
   const failures = [
     ...resources.failures,
     ...cleanups.flatMap(({ anomalies }) => anomalies),
-    ...(await storedReplicaFailures(cluster.brokers)),
+    ...(await storedReplicaFailures(cluster.brokers, { isTiered })),
   ];
   print(`${damage.inflicted.length} bytes damaged: ${tally(damage.inflicted).join(", ")}`);
   if (damage.harmless.length > 0) print(`of these, harmless and not rewritten: ${tally(damage.harmless).join(", ")}`);

@@ -1,6 +1,6 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, openSync, renameSync, rmSync } from "node:fs";
+import { closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -47,12 +47,14 @@ export async function installed(program: string, spec: string): Promise<string> 
 
 interface ServerOptions {
   readonly directory: string;
+  /** Default: loopback. */
+  readonly host?: string;
   readonly port: number;
   readonly program: string;
   readonly args: readonly string[];
 }
 
-/** A real S3 server on loopback, with one bucket. It keeps its data and ports when it is started again. */
+/** A real S3 server with one bucket. It keeps its data and ports when it is started again. */
 export class S3Server {
   readonly endpoint: string;
   readonly #options: ServerOptions;
@@ -60,7 +62,7 @@ export class S3Server {
 
   constructor(options: ServerOptions) {
     this.#options = options;
-    this.endpoint = `http://${HOST}:${options.port}`;
+    this.endpoint = `http://${options.host ?? HOST}:${options.port}`;
   }
 
   get pid(): number | undefined {
@@ -84,9 +86,13 @@ export class S3Server {
     mkdirSync(directory, { recursive: true });
     const logFile = path.join(directory, "server.log");
     const log = openSync(logFile, "a");
-    const server = spawn(program, args, { cwd: directory, env: STORE_ENV, stdio: ["ignore", log, log] });
+    const env = { ...STORE_ENV, PATH: process.env["PATH"] };
+    const server = spawn(program, args, { cwd: directory, env, stdio: ["ignore", log, log] });
+    closeSync(log);
     this.#process = server;
-    process.once("exit", () => server.kill("SIGKILL"));
+    const kill = (): void => void server.kill("SIGKILL");
+    process.once("exit", kill);
+    server.once("exit", () => process.off("exit", kill));
     const client = new S3Client({
       ...{ endpoint: this.endpoint, region: REGION, forcePathStyle: true, credentials: { ...ACCESS_KEY } },
       ...{ maxAttempts: 1, requestChecksumCalculation: "WHEN_REQUIRED" as const },
