@@ -70,9 +70,7 @@ export async function showTopics(named: string | undefined, options: TopicOption
     const awaitsStore = (topic: string, partition: number): boolean =>
       tiers?.awaitingStore(topic).includes(partition) === true;
     const places = sorted.flatMap(([topic, rows]) =>
-      rows
-        .filter(({ leader, partition }) => leader >= 0 && !awaitsStore(topic, partition))
-        .map(({ partition }) => ({ topic, partition })),
+      rows.filter(({ leader }) => leader >= 0).map(({ partition }) => ({ topic, partition })),
     );
     const [beginnings, ends] = [await client.offsetsAt(places, EARLIEST), await client.offsetsAt(places, LATEST)];
     const damaged = await damagedPartitions(client, named ?? null);

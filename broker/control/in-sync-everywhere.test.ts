@@ -34,4 +34,6 @@ test("a broker is in sync everywhere when it is in the ISR of whatever it was no
   expect(inSync()).toEqual([false, true, true]);
   image.applyDelta({ ...none, partitions: [row("b", { isr: [2], adding: [1], partitionEpoch: 2 })] }, version(2));
   expect(inSync()).toEqual([true, true, true]);
+  image.applyDelta({ ...none, partitions: [row("b", { isr: [2], awaitsStore: true, partitionEpoch: 3 })] }, version(3));
+  expect(inSync()).toEqual([true, true, true]);
 });

@@ -103,10 +103,14 @@ export class MetadataImage {
     return this.#partitions.get(topic)?.[index];
   }
 
-  /** In the ISR of every partition that it is a replica of; one that it is only being given does not count. */
+  /**
+   * In the ISR of every partition that it is a replica of. A partition that it is only being given does not count.
+   * Neither does one that waits for the object store: no follower can join, and a roll may have to fix the store.
+   */
   isInSyncEverywhere(broker: BrokerId): boolean {
     for (const rows of this.#partitions.values()) {
-      for (const { replicas, adding, isr } of rows) {
+      for (const { replicas, adding, isr, awaitsStore } of rows) {
+        if (awaitsStore === true) continue;
         if (replicas.includes(broker) && !isr.includes(broker) && !adding.includes(broker)) return false;
       }
     }

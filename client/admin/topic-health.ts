@@ -13,9 +13,10 @@ export function topicHealth(
   damaged: readonly PartitionDamage[],
   awaitingStore: readonly number[] = [],
 ): string {
-  if (awaitingStore.length > 0) return `${awaitingStore.length} waiting for the object store`;
   const offline = partitions.filter(({ leader }) => leader < 0).length;
-  if (offline > 0) return `${offline} offline`;
+  // Metadata reports no leader for a partition that waits for the object store.
+  if (offline > awaitingStore.length) return `${offline} offline`;
+  if (awaitingStore.length > 0) return `${awaitingStore.length} waiting for the object store`;
   const lost = damaged.filter(({ noIntactCopy }) => noIntactCopy.length > 0).length;
   if (lost > 0) return `${lost} with unreadable records`;
   if (damaged.length > 0) return `${damaged.length} damaged`;

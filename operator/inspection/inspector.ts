@@ -151,10 +151,12 @@ function partitionsByNamespace(view: ControllerView): Map<string | undefined, nu
 function spreadOf(view: ControllerView): BrokerSpread {
   const { brokers } = view.standing();
   const alive = brokers.filter(({ isFenced }) => !isFenced);
+  const stores = new Set(brokers.map(({ objectStore }) => objectStore?.location));
   return {
     count: brokers.length,
     nodeCount: new Set(brokers.map(({ node }) => node)).size,
     areRacksKnown: alive.every(({ rack }) => rack !== null),
     areNodesKnown: alive.every(({ node }) => node !== undefined),
+    hasObjectStore: stores.size === 1 && !stores.has(undefined),
   };
 }

@@ -40,6 +40,8 @@ export function overviewOf(view: ControllerView, census: Census, tiering: Tierin
   const brokerOf = (broker: RegisteredBroker): BrokerOverview => {
     const { id } = broker;
     const rows = hosted.get(id) ?? [];
+    // A partition that waits for the object store serves nobody, and a roll may be what fixes the store.
+    const serving = rows.filter(({ awaitsStore }) => awaitsStore !== true);
     const isLastCopy = ({ isr, elr }: PartitionRow): boolean =>
       isr.every((member) => member === id) && elr.every((member) => member === id);
     return {
@@ -47,9 +49,9 @@ export function overviewOf(view: ControllerView, census: Census, tiering: Tierin
       leads: census.leads.get(id) ?? 0,
       assigned: census.assigned.get(id) ?? 0,
       unconfirmed: census.unconfirmed.get(id) ?? 0,
-      underReplicated: tally(rows.filter((row) => isUnderReplicated(row) && !hasNoIntactCopy(row))),
+      underReplicated: tally(serving.filter((row) => isUnderReplicated(row) && !hasNoIntactCopy(row))),
       behind: tally(rows.filter((row) => isMissing(row, id))),
-      dependent: tally(rows.filter((row) => dependsOn(row, id))),
+      dependent: tally(serving.filter((row) => dependsOn(row, id))),
       lastCopies: broker.isFenced ? tally(rows.filter(isLastCopy)) : NO_TALLY,
       lastIntactCopies: tally(
         rows.filter((row) => (broker.isFenced ? rangesOnlyOn(row, id).length > 0 : isOnlyRepairSource(row, id))),

@@ -44,7 +44,7 @@ export interface PartitionHealth {
 }
 
 export interface BrokerOverview extends BrokerStatus {
-  /** Under-replicated partitions that it hosts, except those that cannot catch up past lost records. */
+  /** Under-replicated partitions that it hosts, except those that have lost records or wait for the store. */
   readonly underReplicated: Tally;
   /** Partitions that it has yet to catch up with. */
   readonly behind: Tally;
@@ -68,7 +68,7 @@ export interface StopLimit {
 /** The part of the controller's tiering status that no partition affects. */
 export type TieringOverview = Pick<
   TieringStatus,
-  "location" | "tieredTopicCount" | "tieredTopics" | "skippedTopicCount" | "skippedTopics"
+  "location" | "tieredTopicCount" | "tieredTopics" | "skippedTopicCount" | "skippedTopics" | "purgingTopicCount"
 >;
 
 /** The object store that may have the only copy of some records; null if no topic is tiered. */
@@ -116,6 +116,8 @@ export interface BrokerSpread {
   /** Of every broker with a session. */
   readonly areRacksKnown: boolean;
   readonly areNodesKnown: boolean;
+  /** Every registered broker has the same object store. */
+  readonly hasObjectStore: boolean;
 }
 
 export interface PartitionUsage {

@@ -28,7 +28,7 @@ function describe(
     for (const { partition, leader, damaged, minIsr: own, awaitsStore } of image.partitions(topicId)) {
       minIsr = Math.max(minIsr, own);
       if (damaged !== undefined) damagedPartitions.push(partition);
-      if (awaitsStore === true) awaitingStore.push(partition);
+      if (awaitsStore === true && leader >= 0) awaitingStore.push(partition);
       const log = leader === brokerId ? replicas.get(topicId, partition)?.log : undefined;
       if (log === undefined) continue;
       ledPartitions.push({ partition, sizeBytes: log.sizeBytes, remoteBytes: log.remote?.sizeBytes ?? 0 });

@@ -30,7 +30,7 @@ const response = {
       remoteBytes: int64.tagged(0),
     }),
     isTiered: boolean.tagged(0),
-    /** The partitions whose row has `awaitsStore`. */
+    /** The partitions whose elected leader waits for the object store. */
     awaitingStore: array(int32).tagged(1),
   }),
 };

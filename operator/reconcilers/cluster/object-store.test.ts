@@ -176,6 +176,18 @@ describe("a change of the store", () => {
     expect(restarts(world)).toBe(3);
   });
 
+  test("waits until objects are deleted, unless no broker can use the store", async () => {
+    const world = await started();
+    world.control.set({ topics: [topicWith()], tiering: tieringWith({ tieredTopicCount: 0, purgingTopicCount: 1 }) });
+    world.replaceSpec(BARE);
+    await world.pass();
+    expect(world.condition("Reconciling")).toMatchObject({ status: "True", reason: "DeletingObjects" });
+    expect(restarts(world)).toBe(0);
+    await report(world, failing("BucketNotFound"), failing("BucketNotFound"), failing("BucketNotFound"));
+    await world.pass(15_000);
+    expect(restarts(world)).toBe(3);
+  });
+
   test("is not applied while the controller cannot say which topics are tiered", async () => {
     const world = await started();
     const running = template(world);
@@ -208,6 +220,17 @@ describe("a change of the store", () => {
     await world.pass(15_000);
     expect([restarts(world), world.condition("Reconciled")?.status]).toEqual([3, "True"]);
   });
+});
+
+test("a tiered Topic that is applied together with the store is not Stalled while brokers roll", async () => {
+  const world = await started();
+  await report(world, WORKS, null, null);
+  world.control.answers.set("createTopics", { kind: "failed", errorCode: 40, errorMessage: "no object store" });
+  world.kubernetes.put(topicObject({ config: { "remote.storage.enable": "true" } }));
+  await world.pass();
+  expect(world.condition("Stalled", "Topic", "orders")).toMatchObject({ status: "False", reason: "WaitingForBrokers" });
+  await report(world, WORKS, WORKS, WORKS);
+  expect(world.condition("Ready", "Topic", "orders")?.reason).toBe("NotCreated");
 });
 
 test("a Topic with remote.storage.enable is Reconciled only once its topic is tiered", async () => {

@@ -1,6 +1,7 @@
 import { REMOTE_STORAGE_KEY } from "#contract/tiering-conflict.ts";
 import { listNames } from "../../ports/cluster-overview.ts";
 import type { TopicConditionType } from "../../resources/conditions.ts";
+import { configTexts } from "../../resources/kafka-config.ts";
 import { isPaused } from "../../specs/custom-resources.ts";
 import { awaitedStoreOf } from "../awaited-store.ts";
 import { clusterNameOf } from "../cluster-reference.ts";
@@ -22,6 +23,7 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): ConditionState {
   if (row === null) {
     if (refusal !== undefined) {
       if (awaitsBrokers(observed)) return waitingForBrokers(observed);
+      if (lacksObjectStore(observed)) return WAITING_FOR_STORE;
       return condition("False", "NotCreated", `The controller rejected the topic: ${refusal} The operator retries.`);
     }
     return condition("False", "Creating", "The topic is being created.");
@@ -58,6 +60,18 @@ function awaitsBrokers({ topic, cluster, status }: TopicObserved): boolean {
   return (status?.brokers.count ?? 0) < needed && needed <= replicas;
 }
 
+/** The controller rejects `remote.storage.enable` until a roll has brought the Cluster's store to every broker. */
+function lacksObjectStore({ topic, cluster, status }: TopicObserved): boolean {
+  const isWanted = configTexts(topic.spec.config)[REMOTE_STORAGE_KEY]?.toLowerCase() === "true";
+  return isWanted && cluster?.spec.objectStore !== undefined && status?.brokers.hasObjectStore === false;
+}
+
+const WAITING_FOR_STORE = condition(
+  "False",
+  "WaitingForBrokers",
+  "The spec is applied once every broker runs with the Cluster's object store.",
+);
+
 function waitingForBrokers({ cluster, status }: TopicObserved): ConditionState {
   const message = `Waiting for brokers: ${status?.brokers.count} of ${cluster?.spec.replicas} have registered.`;
   return condition("False", "WaitingForBrokers", message);
@@ -74,6 +88,7 @@ function unfulfilled(observed: TopicObserved, { partitions }: TopicPlan): Condit
     partitions.factors.some((one) => one !== replicationFactor);
   const refused = [...refusals].filter(([key]) => !isShort || key !== "replicate").map(([, message]) => message);
   const also = refused.length === 0 ? "" : `The controller rejected the change: ${refused.join("; ")}`;
+  if (refusals.has("configure") && lacksObjectStore(observed)) return WAITING_FOR_STORE;
   if (!isShort) return also === "" ? null : condition("False", "ChangeRefused", also);
   if (also === "" && awaitsBrokers(observed)) return waitingForBrokers(observed);
   const message =

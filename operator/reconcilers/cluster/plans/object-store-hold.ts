@@ -27,7 +27,8 @@ export function objectStoreHold({ cluster, status, statefulSet, configMap }: Sto
     return condition("False", "WaitingForController", message);
   }
   const used = usedStoreOf(status);
-  if (status.tiering === null || used === null || used === desired) return null;
+  if (used === null) return purgeHold(status, desired);
+  if (status.tiering === null || used === desired) return null;
   const { tieredTopicCount: count, tieredTopics } = status.tiering;
   const topics = listNames({ count, names: tieredTopics.slice(0, NAMES_MAX) });
   const message =
@@ -36,6 +37,18 @@ export function objectStoreHold({ cluster, status, statefulSet, configMap }: Sto
     "the records in the store, first delete these topics, or set remote.storage.enable=false and " +
     "remote.log.delete.on.disable=true on them.";
   return condition("False", "ObjectStoreInUse", message);
+}
+
+/** Brokers could no longer delete the objects afterwards. A store that no broker can use may be removed at once. */
+function purgeHold({ tiering, brokers }: ClusterOverview, desired: string | null): ConditionState | null {
+  if (tiering === null || tiering.purgingTopicCount === 0) return null;
+  const { location, purgingTopicCount } = tiering;
+  const isUsable = brokers.some(({ isFenced, objectStore }) => !isFenced && objectStore?.failure === undefined);
+  if (location === null || location === desired || !isUsable) return null;
+  const message =
+    `The spec is applied once brokers have deleted the objects of ${purgingTopicCount} topics from ${location}, ` +
+    "which takes at least remote.log.delete.delay.ms.";
+  return condition("False", "DeletingObjects", message);
 }
 
 /**

@@ -127,6 +127,11 @@ describe("a roll", () => {
     expect(replaced(roll({ ...begun, ...failing(0, 1, 2) }))).toEqual([2]);
   });
 
+  test("is not blocked by a partition that waits for the object store", () => {
+    const partitions = [named("orders-0", [0], { awaitsStore: true })];
+    expect(replaced(roll({ ...pods(podWith(0), renewed(1), renewed(2)), partitions }))).toEqual([0]);
+  });
+
   test("is over when every pod has the newest revision", () => {
     expect(roll(pods(renewed(0), renewed(1), renewed(2))).kind).toBe("upToDate");
   });
