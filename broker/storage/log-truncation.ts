@@ -98,6 +98,7 @@ export class LogTruncation {
     await endReset(log.folder, offset);
     log.segments = [segment];
     log.tiers = null;
+    log.damage.keepWithin({ from: offset, to: offset });
     await this.#cutState(offset);
     log.ends.restartAt(offset);
   }

@@ -334,3 +334,16 @@ test("another partition's batches on a source do not replace the batches before 
   await one.repairFrom([misdirected]);
   expect([one.log.damage.ranges, await one.values()]).toEqual([[], VALUES]);
 });
+
+test("a reset above the log end leaves no damaged range, also while an attempt runs", async () => {
+  const [one, other] = await replicas(2);
+  await one.damage(2, 12);
+  let reset: Promise<void> | undefined;
+  const source: typeof other.source = async (request) => {
+    reset ??= one.log.resetTo(offset(60));
+    await reset;
+    return await other.source(request);
+  };
+  await one.during(one.log.repair.attempt({ sources: [source], highWatermark: offset(40), skip: [] }));
+  expect(one.log.damage.ranges).toEqual([]);
+});

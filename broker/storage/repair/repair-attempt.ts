@@ -269,6 +269,8 @@ export class RepairAttempt {
   async #locate(range: OffsetRange): Promise<Located | null> {
     const log = this.#log;
     let cleanedAt = -1;
+    // A log has no segment while it is being reset.
+    this.editor.check();
     for (let from = higherOffset(range.from, log.segments[0]!.baseOffset); from < range.to; ) {
       this.editor.check();
       const segment = segmentHolding(log.segments, from);
