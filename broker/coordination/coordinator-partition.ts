@@ -76,6 +76,11 @@ export abstract class CoordinatorPartition<Ports extends CoordinatorPorts = Coor
     whenNotReplaced(this.#replica(), this.epoch, done);
   }
 
+  /** This coordinator has restarted, and an absent replica may have committed records that its log has lost. */
+  get mayLackRecords(): boolean {
+    return this.#replica()?.mayBeShort ?? false;
+  }
+
   protected get hasEnded(): boolean {
     return this.#hasEnded;
   }

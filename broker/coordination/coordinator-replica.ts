@@ -9,6 +9,7 @@ export type CoordinatorReplica = Pick<
   | "role"
   | "leaderEpoch"
   | "isReadyAsLeader"
+  | "mayBeShort"
   | "highWatermark"
   | "append"
   | "appendEnd"

@@ -25,6 +25,7 @@ export type HostedReplica = Pick<
   | "lastStableOffset"
   | "leaderEpoch"
   | "isReadyAsLeader"
+  | "mayBeShort"
   | "errorForEpoch"
   | "append"
   | "appendEnd"

@@ -157,6 +157,11 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     return this.leadership?.isReady ?? false;
   }
 
+  /** This broker leads, but another replica may have committed records beyond its log end; see Leadership. */
+  get mayBeShort(): boolean {
+    return this.leadership?.mayBeShort ?? false;
+  }
+
   /** Kafka's error code for a request with this leader epoch, or 0. An epoch of −1 is not checked. */
   errorForEpoch(named: LeaderEpoch): number {
     if (named < 0) return 0;

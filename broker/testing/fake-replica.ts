@@ -99,6 +99,7 @@ export class FakeReplica implements HostedReplica {
   isHeld = false;
   /** What becomes of a check whether another broker led before. */
   leaderCheck = 0;
+  mayBeShort = false;
   /** What leaders know of their followers. */
   followers: { broker: BrokerId; logEnd: Offset }[] = [];
   readonly epochEnds = new Map<number, { epoch: LeaderEpoch; endOffset: Offset }>();

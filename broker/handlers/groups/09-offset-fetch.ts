@@ -5,7 +5,7 @@ import type { CommittedOffset } from "../../groups/group-records.ts";
 import { type OffsetFetchRequest, type OffsetFetchResponse, offsetFetch } from "../../wire/apis/09-offset-fetch.ts";
 import { deduplicated, deduplicatedPartitions } from "../shared/deduplicate.ts";
 import type { BrokerContext } from "../../context/context.ts";
-import { findGroup, onceRead, replacedAmong } from "./group-calls.ts";
+import { findGroup, mayLackRecords, onceRead, replacedAmong } from "./group-calls.ts";
 import { type Call, handler } from "../handler.ts";
 import type { Purpose } from "../shared/leaders.ts";
 
@@ -20,7 +20,8 @@ import type { Purpose } from "../shared/leaders.ts";
  *
  * A coordinator that was replaced and does not know it yet may have stale offsets. A client that requires stable
  * offsets would then process records twice, so the broker first confirms with its followers that it still leads.
- * Without that confirmation, the client gets NOT_COORDINATOR and looks up the coordinator again.
+ * Without that confirmation, the client gets NOT_COORDINATOR and looks up the coordinator again. Every client waits
+ * for it while a restarted coordinator may have lost the end of its log unnoticed.
  *
  * From v9, members of a group with the `consumer` protocol send their id and epoch, and get no offsets if these are
  * wrong.
@@ -56,7 +57,8 @@ const TOPIC_DENIED = kafkaErrors.TOPIC_AUTHORIZATION_FAILED;
 const NO_NAMES: ReadonlySet<string> = new Set();
 
 function fetch(request: OffsetFetchRequest, call: Call<OffsetFetchResponse>, broker: BrokerContext): void {
-  if (!request.requireStable) return answer(request, { call, broker, replaced: NO_NAMES });
+  const mustCheck = request.requireStable || mayLackRecords(broker, groupsOf(request));
+  if (!mustCheck) return answer(request, { call, broker, replaced: NO_NAMES });
   // The connection's next requests do not wait for this one.
   replacedAmong(broker, groupsOf(request))
     .then((replaced) => answer(request, { call, broker, replaced }))

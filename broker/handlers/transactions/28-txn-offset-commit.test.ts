@@ -210,3 +210,20 @@ test("a coordinator that may have been replaced tells no stable offsets, and too
   expect((await fetch(true)).groups).toMatchObject([{ errorCode: kafkaErrors.NOT_COORDINATOR, topics: [] }]);
   expect(await scene.fetch(false)).toEqual([1, 0]);
 });
+
+test("a coordinator whose log may have lost its end returns offsets only after a leader check", async () => {
+  const scene = new Scene();
+  await scene.commit(1);
+  scene.log.mayBeShort = true;
+  scene.log.leaderCheck = kafkaErrors.REQUEST_TIMED_OUT;
+  const groups = [{ groupId: "g", topics: [{ name: "t", partitionIndexes: [0] }] }];
+  const response = await scene.client.request(offsetFetch, 9, {
+    groupId: "",
+    topics: [],
+    groups,
+    requireStable: false,
+  });
+  expect(response.groups).toMatchObject([{ errorCode: kafkaErrors.NOT_COORDINATOR, topics: [] }]);
+  scene.log.leaderCheck = 0;
+  expect(await scene.fetch(false)).toEqual([1, 0]);
+});
