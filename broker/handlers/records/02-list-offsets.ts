@@ -176,10 +176,8 @@ async function find(replica: HostedReplica, partition: Partition, version: numbe
       return success(partitionIndex, lastTiered(replica));
     case special.earliestPendingUpload.timestamp: {
       if (replica.tiering?.isEnabled !== true) return success(partitionIndex, null);
-      return success(
-        partitionIndex,
-        withEpoch(replica, higherOffset(log.logStart, log.remote?.endOffset ?? NO_OFFSET)),
-      );
+      const pending = withEpoch(replica, higherOffset(log.logStart, log.remote?.endOffset ?? NO_OFFSET));
+      return success(partitionIndex, below(end, pending));
     }
     case special.greatestTimestamp.timestamp:
       return success(partitionIndex, below(end, await offsetOfMaxTimestamp(replica)));

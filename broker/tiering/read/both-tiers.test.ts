@@ -239,6 +239,13 @@ describe("ListOffsets", () => {
     expect([await specials(), store.calls]).toEqual([[0, 1, 2, 3], []]);
   });
 
+  test("reports no pending offset while no record awaits its upload, as Kafka does", async () => {
+    expect(await offsetAt(-6)).toBe(-1);
+    await produce([1, 2]);
+    await upload(2);
+    expect(await offsetAt(-6)).toBe(-1);
+  });
+
   test("finds timestamps in both tiers, and needs no request for those above the store's", async () => {
     await produce([10, 50, 20, 50, 60]);
     await tier(3);
