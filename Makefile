@@ -199,6 +199,10 @@ conformance-ci: setup ## Run the two-minute subset of conformance that CI runs; 
 conformance-security: setup ## Compare authentication and ACLs of three users with a real Kafka (needs Java and Maven)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/security/main.ts $(ARGS)
 
+.PHONY: conformance-tiering
+conformance-tiering: setup ## Compare tiered storage with a real Kafka, using Kafka's tools (needs Java and Maven)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/tiering/main.ts $(ARGS)
+
 .PHONY: client-config-check
 client-config-check: setup ## Check our properties files against Kafka's own classes (needs Java and Maven)
 	@$(NODE) test/conformance/client-config/main.ts

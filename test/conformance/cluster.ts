@@ -54,11 +54,12 @@ export class Cluster {
   /**
    * Resolves once it is ready. Started by `tidemark up`, which also starts again whatever is killed.
    * @param config  settings of the brokers.
+   * @param flags  further arguments of `tidemark up`.
    */
-  async start(config: Readonly<Record<string, string>> = {}): Promise<void> {
+  async start(config: Readonly<Record<string, string>> = {}, flags: readonly string[] = []): Promise<void> {
     const file = path.join(this.#site.folder, "conformance.yaml");
     writeFileSync(file, resourcesFor(this.#users, config));
-    this.#supervisor = this.#site.up("-f", file, ...(this.#users.length === 0 ? [] : ["--secure"]));
+    this.#supervisor = this.#site.up("-f", file, ...flags, ...(this.#users.length === 0 ? [] : ["--secure"]));
     await this.#supervisor.says("ready in ");
     const brokers = this.bootstrap.split(",");
     const [first] = this.#users;

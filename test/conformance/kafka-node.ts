@@ -17,6 +17,12 @@ const CLOSED = [
   `listener.name.closed.scram-sha-512.${SCRAM_LOGIN}`,
 ];
 
+interface NodeOptions {
+  readonly isClosed?: boolean;
+  /** Further lines of server.properties. */
+  readonly settings?: readonly string[];
+}
+
 /** A real Apache Kafka of one node, with its own defaults but for the number of copies. */
 export class KafkaNode {
   readonly bootstrap: string;
@@ -38,7 +44,8 @@ export class KafkaNode {
    * Resolves once it answers. `java` starts a program of Kafka's jars; data and settings go into `folder`. With
    * `isClosed` users may do what ACLs allow, and log in at a second listener. Clients of the first may do everything.
    */
-  static async start(java: Command, folder: string, { isClosed } = { isClosed: false }): Promise<KafkaNode> {
+  static async start(java: Command, folder: string, options: NodeOptions = {}): Promise<KafkaNode> {
+    const { isClosed = false, settings = [] } = options;
     const [port, controllerPort, closedPort] = (await freePorts("127.0.0.1", 3)) as [number, number, number];
     const bootstrap = `127.0.0.1:${port}`;
     const closed = `127.0.0.1:${closedPort}`;
@@ -60,6 +67,7 @@ export class KafkaNode {
       "share.coordinator.state.topic.min.isr=1",
       "group.initial.rebalance.delay.ms=0",
       ...(isClosed ? CLOSED : []),
+      ...settings,
     ];
     writeFileSync(file, lines.join("\n"));
     await run(java, ["kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", file], LIMIT_MS);

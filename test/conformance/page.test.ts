@@ -3,7 +3,7 @@ import { describe, expect, test } from "@jest/globals";
 import type { Cell } from "./cell.ts";
 import type { Client } from "./client.ts";
 import type { Feature } from "./features/feature.ts";
-import { lostSince, page, partOf, worksIn } from "./page.ts";
+import { lostSince, page, partOf, withTieringPart, worksIn } from "./page.ts";
 
 const feature = (name: string): Feature => ({ name, what: `what ${name} is.`, run: async () => undefined });
 const shared = [feature("none"), feature("gzip")];
@@ -76,6 +76,13 @@ describe("the page of compatibility", () => {
     expect(page({ clients, versions, cells }, { committed: both, isSecure: false })).toBe(both);
     expect(page(secured, { committed: both, isSecure: true })).toBe(both);
     expect(partOf(text, { isSecure: true })).toBe("");
+  });
+
+  test("keeps its part about tiered storage last when another part is written", () => {
+    const committed = withTieringPart(withTieringPart(text, "old\n"), "new\n");
+    expect(committed).toBe(`${text}\n## Tiered storage\nnew\n`);
+    expect(page({ clients, versions, cells }, { committed, isSecure: false })).toBe(committed);
+    expect(page({ clients, versions, cells }, { committed, isSecure: true })).toMatch(/With TLS.*storage\nnew\n$/s);
   });
 
   test("that is committed says what works", () => {

@@ -59,17 +59,26 @@ function passing(cells: readonly Cell[]): string {
 /** Begins the part about clients that log in. */
 const SECURE = "\n## With TLS and authentication\n";
 
+/** Begins the last part, which `make conformance-tiering` writes. */
+const TIERING = "\n## Tiered storage\n";
+
+const beforeTiering = (text: string): string => text.split(TIERING)[0]!;
+
+export const withTieringPart = (committed: string, body: string): string => beforeTiering(committed) + TIERING + body;
+
 /** What a page says of clients that log in, or of those that do not. */
-export function partOf(text: string, { isSecure }: { isSecure: boolean }): string {
+export function partOf(committed: string, { isSecure }: { isSecure: boolean }): string {
+  const text = beforeTiering(committed);
   const at = text.indexOf(SECURE);
   if (isSecure) return at === -1 ? "" : text.slice(at);
   return at === -1 ? text : text.slice(0, at);
 }
 
-/** docs/compatibility.md: the part that the results are of is written anew, the other stays as it was committed. */
+/** docs/compatibility.md: the part that the results are of is written anew, the others stay as committed. */
 export function page(results: Results, { committed, isSecure }: { committed: string; isSecure: boolean }): string {
   const kept = partOf(committed, { isSecure: !isSecure });
-  return isSecure ? kept + securePart(results, kept) : openPart(results) + kept;
+  const tiering = committed.slice(beforeTiering(committed).length);
+  return (isSecure ? kept + securePart(results, kept) : openPart(results) + kept) + tiering;
 }
 
 function openPart(results: Results): string {

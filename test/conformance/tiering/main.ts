@@ -1,0 +1,128 @@
+/*
+ * node test/conformance/tiering/main.ts [--verbose]
+ * Runs the same steps with Kafka's tools against Kafka with tiered storage and against Tidemark. Every difference must
+ * be listed in `differences.ts`, and every listed step must differ. If so, it writes the result into
+ * docs/compatibility.md. `--verbose` prints the equal answers too.
+ */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { parseArgs } from "node:util";
+import { BROKERS, Cluster } from "../cluster.ts";
+import { ofMaven } from "../installers.ts";
+import { KafkaNode } from "../kafka-node.ts";
+import { withTieringPart } from "../page.ts";
+import { type Command, killStarted, root } from "../program.ts";
+import { configSteps } from "./config-steps.ts";
+import { differences } from "./differences.ts";
+import { recordSteps } from "./record-steps.ts";
+import { Session } from "./session.ts";
+import { type System, Tools } from "./tools.ts";
+
+const INTERVALS = { "remote.log.manager.task.interval.ms": "500", "log.retention.check.interval.ms": "500" };
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+async function runSteps(java: Command, system: System): Promise<Session> {
+  const session = new Session(new Tools(java, system));
+  await recordSteps(session);
+  await configSteps(session);
+  await session.tools.close();
+  return session;
+}
+
+async function askKafka(java: Command, directory: string): Promise<Session> {
+  const settings = [
+    ...Object.entries(INTERVALS).map(([key, value]) => `${key}=${value}`),
+    "log.initial.task.delay.ms=500",
+    "remote.log.storage.system.enable=true",
+    "remote.log.storage.manager.class.name=org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
+    "remote.log.metadata.manager.listener.name=PLAINTEXT",
+    `rsm.config.dir=${path.join(directory, "store")}`,
+    "rlmm.config.remote.log.metadata.topic.replication.factor=1",
+    "rlmm.config.remote.log.metadata.topic.min.isr=1",
+    "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+    "log.cleaner.dedupe.buffer.size=2000000",
+  ];
+  const node = await KafkaNode.start(java, directory, { settings });
+  const session = await runSteps(java, { bootstrap: node.bootstrap, brokerCount: 1, directory });
+  await node.stop();
+  return session;
+}
+
+async function askTidemark(java: Command, directory: string): Promise<Session> {
+  const cluster = new Cluster([]);
+  process.once("exit", () => cluster.abandon());
+  try {
+    await cluster.start(INTERVALS, ["--store", path.join(directory, "store")]);
+    return await runSteps(java, { bootstrap: cluster.bootstrap, brokerCount: BROKERS.length, directory });
+  } finally {
+    await cluster.dispose();
+  }
+}
+
+/** Prints the comparison, and returns whether it is as expected. */
+function judge({ kafka, tidemark }: { kafka: Session; tidemark: Session }, isVerbose: boolean): boolean {
+  const counts = { same: 0, intended: 0, UNEXPECTED: 0 };
+  for (const step of new Set([...kafka.answers.keys(), ...Object.keys(differences)])) {
+    const [theirs, ours, reason] = [kafka.answers.get(step), tidemark.answers.get(step), differences[step]];
+    const expected = reason === undefined ? "same" : "intended";
+    const verdict = (theirs === ours) === (expected === "same") ? expected : "UNEXPECTED";
+    counts[verdict]++;
+    if (verdict === "same" && isVerbose) print(`same: ${step}: ${JSON.stringify(ours)}`);
+    if (verdict === "same") continue;
+    print(`${verdict}: ${step}${reason === undefined ? "" : ` (${reason})`}`);
+    print(`  Kafka    ${JSON.stringify(theirs)}\n  Tidemark ${JSON.stringify(ours)}`);
+  }
+  for (const what of kafka.failures) print(`FAILED: Kafka timed out before ${what}`);
+  for (const what of tidemark.failures) print(`FAILED: Tidemark timed out before ${what}`);
+  print(`tiering: ${counts.same} equal answers, ${counts.intended} intended differences, ${counts.UNEXPECTED} others`);
+  return counts.UNEXPECTED + kafka.failures.length + tidemark.failures.length === 0;
+}
+
+function pagePart(version: string, stepCount: number): string {
+  const groups = Map.groupBy(Object.keys(differences), (step) => differences[step]);
+  const rows = [...groups].map(
+    ([reason, steps]) => `| ${reason} | ${steps.map((step) => `\`${step}\``).join("<br>")} |`,
+  );
+  const equalCount = stepCount - Object.keys(differences).length;
+  return `\`make conformance-tiering\` runs ${stepCount} steps with Kafka's tools and Java client, and writes this
+part. It compares one node of Kafka ${version} with \`LocalTieredStorage\` and three Tidemark brokers with a
+directory as their object store. ${equalCount} answers are equal. Errors are compared by their exception class.
+
+The steps use \`kafka-topics\`, \`kafka-configs\`, \`kafka-get-offsets\` with every special time,
+\`kafka-console-consumer\` with both isolation levels, \`offsetsForTimes\`, \`kafka-delete-records\` and
+\`kafka-log-dirs\`. They cover retention, delayed and stopped uploads, disabling and enabling again, and valid and
+invalid configurations.
+
+A remote segment of Tidemark can hold several local segments, so retention may remove records later than in Kafka. The
+retention steps upload one segment at a time.
+
+| intended difference | steps |
+| --- | --- |
+${rows.join("\n")}
+`;
+}
+
+const { values } = parseArgs({ options: { verbose: { type: "boolean", default: false } } });
+const scratch = mkdtempSync(path.join(tmpdir(), "tidemark-conformance-"));
+process.once("exit", () => {
+  killStarted();
+  rmSync(scratch, { recursive: true, force: true, maxRetries: 5 });
+});
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(1));
+const installed = await ofMaven("java-tiering", []);
+if (!installed.ok) {
+  print(`tiering: this test needs Java and Maven: ${installed.reason}`);
+  process.exit(1);
+}
+const directoryOf = (name: string): string => mkdirSync(path.join(scratch, name), { recursive: true })!;
+const [kafka, tidemark] = await Promise.all([
+  askKafka(installed.command, directoryOf("kafka")),
+  askTidemark(installed.command, directoryOf("tidemark")),
+]);
+if (!judge({ kafka, tidemark }, values.verbose)) process.exit(1);
+const pageFile = path.join(root, "docs", "compatibility.md");
+const part = pagePart(installed.version, kafka.answers.size);
+writeFileSync(pageFile, withTieringPart(readFileSync(pageFile, "utf8"), part));
+process.exit(0);
