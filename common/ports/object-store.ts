@@ -3,7 +3,10 @@ export interface ObjectBody {
   readonly sizeBytes: number;
   /** The MD5 digest of the content, 16 bytes. The store rejects content that does not match it. */
   readonly md5: Uint8Array;
-  /** Called once for each attempt. A chunk must not change until the upload has ended. An error fails the upload. */
+  /**
+   * Called once for each attempt. An error fails the upload. A chunk must not change until the upload has ended, unless
+   * it comes from a MemoryPool: the store may release such a chunk once it has sent it.
+   */
   chunks(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 }
 

@@ -38,6 +38,10 @@ export class GarbageQueue {
     for (const key of keys) if (!this.#queued.has(key)) this.#queued.set(key, entry);
   }
 
+  remove(keys: Iterable<string>): void {
+    for (const key of keys) this.#queued.delete(key);
+  }
+
   has(key: string): boolean {
     return this.#queued.has(key);
   }

@@ -77,6 +77,20 @@ test("a rebuilt manifest keeps the offsets of a lost remote segment, so that no 
   expect(await scene.consume()).toEqual([...values(0, 4), STORAGE_ERROR]);
 });
 
+test("a rebuilt manifest takes an object back that awaits deletion", async () => {
+  const scene = await TieredScene.start({ topic: NO_LOCAL_RETENTION });
+  scene.store().fail({ operation: "put", key: "/segments/", afterEffect: true, times: 1 });
+  await scene.produce(4);
+  await scene.run(700);
+  const [abandoned, named] = scene.keysOf("segment");
+  for (const key of [named!, ...scene.keysOf("manifest")]) scene.bucket.remove(key);
+  await scene.elect(1, [1]);
+  await scene.produce(4);
+  await scene.run(2 * DELETE_DELAY_MS);
+  expect(scene.keysOf("segment")).toContain(abandoned);
+  expect(await scene.consume()).toEqual(values(0, 8));
+});
+
 test("a replica that has lost its remote state deletes nothing, and gets the state back from the store", async () => {
   const scene = await withRemoteRecords(8);
   await scene.disks.get(1)!.remove("orders-0/remote-state");

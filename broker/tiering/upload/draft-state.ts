@@ -63,5 +63,11 @@ export function withReplaced(
   return withSegments(draft, draft.segments.toSpliced(at, sources.length, ...outputs));
 }
 
+/** By name, because the two drafts may come from different downloads of a manifest. */
+export function droppedSegments({ from, to }: { readonly from: Draft; readonly to: Draft }): RemoteSegment[] {
+  const kept = new Set(to.segments.map(({ name }) => name));
+  return from.segments.filter(({ name }) => !kept.has(name));
+}
+
 export const isSameSegment = (one: RemoteSegment | undefined, other: RemoteSegment): boolean =>
   one?.name === other.name && one.generation === other.generation;

@@ -53,7 +53,7 @@ interface Gap {
   readonly mayStartLower: boolean;
 }
 
-/** Covers the gap from its end downwards, each time with the newest object that fits. `found` is newest first. */
+/** Covers the gap from its end downwards, each time with the first object of `found` that fits. */
 function chain(
   term: LeaderTerm,
   { gap, found, holes }: { gap: Gap; found: readonly RemoteSegment[]; holes: RemoteSegment[] },

@@ -3,7 +3,7 @@ import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.
 import type { Manifest, RemoteSegment } from "../format/manifest.ts";
 import { remoteStateOf } from "../format/manifest-codec.ts";
 import { continueFrom, findPredecessor, type Predecessor } from "./continuation.ts";
-import type { Draft } from "./draft-state.ts";
+import { type Draft, droppedSegments } from "./draft-state.ts";
 import { claim, putAndConfirm } from "./fencing.ts";
 import { type FilledDraft, fillGaps } from "./gap-filling.ts";
 import type { LeaderTerm } from "./leader-term.ts";
@@ -60,6 +60,11 @@ export class ManifestSession {
   }
 
   #accept({ draft, holes }: FilledDraft): Draft {
+    const { context, replica } = this.#term;
+    // A draft that replaces a lost manifest may name objects that were released.
+    const keys = new Set(draft.segments.map((segment) => context.keys.segment(replica, segment)));
+    context.garbage.remove(keys);
+    this.#released = this.#released.filter((key) => !keys.has(key));
     for (const hole of holes) this.#onHole(hole);
     this.#draft = draft;
     return draft;
@@ -89,8 +94,7 @@ export class ManifestSession {
 
   /** Replaces the draft `from` with `to`. */
   edit({ from, to }: { readonly from: Draft; readonly to: Draft }): void {
-    const kept = new Set(to.segments);
-    for (const segment of from.segments) if (!kept.has(segment)) this.release(segment);
+    for (const segment of droppedSegments({ from, to })) this.release(segment);
     this.#draft = to;
   }
 

@@ -98,7 +98,9 @@ export class PartitionUploader {
     // The owner of an inherited generation deletes its old manifests. A lost state looks like a damaged range.
     const isUnknown = remote === null ? damage.ranges.length > 0 : remote.manifest.generation !== tiering.generation;
     if (this.#needsManifest || this.#session.isDirty || (isUnknown && !this.#session.isOpen)) return true;
-    return this.#retention.isTrimDue || this.repair.isDue || this.schedule.isDue;
+    return (
+      this.#retention.isTrimDue || this.repair.isDue || (this.schedule.isDue && !this.term.context.throttle.isExhausted)
+    );
   }
 
   async #write(): Promise<boolean> {
@@ -130,7 +132,7 @@ export class PartitionUploader {
       const draft = await this.#session.load();
       const previous = draft.segments.at(-1);
       const due = this.schedule.next(draft.endOffset);
-      if (due === null) return true;
+      if (due === null || this.term.context.throttle.isExhausted) return true;
       const from: Offset = previous === undefined ? higherOffset(due.from, draft.logStart) : draft.endOffset;
       if (from < log.copyStart) {
         // Retention has overtaken the uploads, which go on once the replicas agree. Otherwise the log has a gap.

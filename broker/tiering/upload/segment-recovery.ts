@@ -1,19 +1,23 @@
 import { HEADER_BYTES, readRecord } from "#base/checked-record.ts";
 import type { Offset } from "#base/ids.ts";
-import { BATCH_HEADER_BYTES, batchEnd, leaderEpochOf } from "../../wire/records/record-batch.ts";
+import { batchPositions, lastOffsetOf, leaderEpochOf } from "../../wire/records/record-batch.ts";
+import { isBadObjectError } from "../format/bad-object.ts";
 import { decodeFooter, type SegmentIndex } from "../format/footer-codec.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
 import { compareNames } from "../format/object-keys.ts";
 import { type FoundObject, listAll } from "../list-all.ts";
+import { readBlocks, spanFrom } from "../read/block-run.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 
 /** How much of an object's end is searched for its footer, first and at most. */
 const TAIL_BYTES = [64 * 1024, 16 * 1024 * 1024];
+/** A download may be damaged while the object is intact. */
+const ATTEMPTS = 3;
 const INDEX_START = '{"baseOffset":';
 
 /**
- * Describes a generation's remote segments without a manifest, from their footers; newest first. Only objects that
- * agree with the log's leader epochs are returned. It takes two requests for each object that is not in `known`.
+ * Describes a generation's remote segments without a manifest, from their footers: newest first, and those that
+ * await deletion last. They agree with the log's leader epochs. Each object that is not in `known` takes two requests.
  */
 export async function recoverSegments(
   term: LeaderTerm,
@@ -23,10 +27,16 @@ export async function recoverSegments(
   const names = new Set(known.map(({ name }) => name));
   const listed = await listAll(context, { prefix: context.keys.segmentsPrefix(replica, generation) });
   const recovered: RemoteSegment[] = [];
-  for (const object of listed.sort(compareNames).reverse()) {
-    term.check();
-    const found = names.has(object.name) ? null : await describe(term, object);
-    if (found !== null && (await agrees(term, object.key, found.index))) recovered.push(found.segment);
+  const isReleased = ({ key }: FoundObject): number => Number(context.garbage.has(key));
+  listed.sort((one, other) => isReleased(one) - isReleased(other) || compareNames(other, one));
+  for (const object of listed.filter(({ name }) => !names.has(name))) {
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      term.check();
+      const found = await describe(term, object);
+      if (found === null || !(await agrees(term, object.key, found.index))) continue;
+      recovered.push(found.segment);
+      break;
+    }
   }
   return recovered;
 }
@@ -72,14 +82,13 @@ function findIndex(tail: Buffer, position: number): SegmentIndex | null {
 
 /** Compares the leader epoch of the last batch: an object from before an unclean election has other records. */
 async function agrees({ context, replica }: LeaderTerm, key: string, index: SegmentIndex): Promise<boolean> {
-  const position = index.endPositions.at(-2) ?? 0;
-  const block = await context.store.get(key, { position, sizeBytes: index.endPositions.at(-1)! - position });
-  if (block === null) return false;
-  let last = 0;
-  for (let at = 0, end = 0; at + BATCH_HEADER_BYTES <= block.length; at = end) {
-    end = batchEnd(block, at, block.length);
-    if (end < 0) return false;
-    last = at;
+  try {
+    const span = spanFrom(index, { first: index.endOffsets.length - 1 });
+    const { bytes } = await readBlocks(context.store, { key, index }, span);
+    const last = [...batchPositions(bytes)].at(-1)!;
+    return leaderEpochOf(bytes, last) === replica.log.epochAt(lastOffsetOf(bytes, last));
+  } catch (error) {
+    if (!isBadObjectError(error)) throw error;
+    return false;
   }
-  return leaderEpochOf(block, last) === replica.log.epochAt((index.endOffsets.at(-1)! - 1) as Offset);
 }

@@ -35,15 +35,26 @@ test("a rewritten remote segment survives sweeps, and the deletion of its source
   expect(scene.orphans()).toEqual([]);
 });
 
-test("a rewrite whose source has expired changes nothing, and its upload is deleted", async () => {
+test("a remote segment that replaces itself stays, even if the manifest was downloaded again meanwhile", async () => {
+  const scene = await TieredScene.start();
+  await scene.produce(8);
+  const rewrite = scene.processes.get(1)!.service.beginRewrite(scene.replica())!;
+  const sources = (await rewrite.load()).segments.map((segment) => ({ ...segment }));
+  const committed = rewrite.commit({ replacements: [{ sources, outputs: sources }], cleanedEnd: 8 as Offset });
+  await scene.run(2 * DELETE_DELAY_MS);
+  expect(await committed).toBe(true);
+  expect(await scene.consume()).toEqual(values(0, 8));
+});
+
+test("a rewrite whose source was replaced meanwhile changes nothing, and its upload is deleted", async () => {
   const scene = await TieredScene.start();
   await scene.produce(8);
   const { rewrite, replacement } = await merged(scene);
-  scene.replica().deleteRecords(4 as Offset, { timeoutMs: 1000 }, () => {});
-  await scene.run(500);
+  scene.bucket.remove(scene.keysOf("segment")[0]!);
+  await scene.run(SWEEP_MS + 500);
   expect(await rewrite.commit({ replacements: [replacement], cleanedEnd: 8 as Offset })).toBe(false);
   rewrite.end();
   await scene.run(2 * DELETE_DELAY_MS);
-  expect(scene.ranges()).toEqual(["4-8"]);
+  expect(scene.ranges()).toEqual(["0-4", "4-8"]);
   expect(scene.orphans()).toEqual([]);
 });

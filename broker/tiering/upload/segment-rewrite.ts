@@ -46,6 +46,7 @@ export class SegmentRewrite {
 
   /** Uploads a remote segment that no manifest names yet. `batches` yields what was added to the builder. */
   async put(built: BuiltSegment, batches: ObjectBody["chunks"]): Promise<RemoteSegment> {
+    await this.#term.context.throttle.admit(built.sizeBytes + built.footer.length, () => this.#term.check());
     const name = this.#term.newSegmentName();
     this.#unused.add(name.name);
     this.#parts.reserved.add(name.name);

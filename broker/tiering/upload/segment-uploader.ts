@@ -1,9 +1,11 @@
 import { nextTurn } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
+import { releaseBlock } from "#base/memory-pool.ts";
 import type { ObjectBody } from "#ports/object-store.ts";
 import { offsetAfter } from "../../replication/batch-walk.ts";
 import type { EpochStart } from "../../storage/remote/remote-state.ts";
+import { READ_BLOCK_BYTES } from "../../storage/shared-storage.ts";
 import { baseOffsetOf } from "../../wire/records/record-batch.ts";
 import { isBadObjectError } from "../format/bad-object.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
@@ -12,8 +14,6 @@ import { readFooter } from "../read/read-footer.ts";
 import { isSameSegment } from "./draft-state.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 
-/** Small enough not to take a block of the pool that fetches use. */
-const READ_BYTES = 240 * 1024;
 /** A larger producer state is kept in memory only for a busy partition. The others read it from the footer again. */
 const IDLE_SNAPSHOT_BYTES_MAX = 1024;
 /** A download may be damaged while the object is intact. */
@@ -57,11 +57,18 @@ export class SegmentUploader {
    * no such batch. Rejects with LOG_CORRUPT if the first one is damaged.
    */
   async upload(range: SegmentRange): Promise<UploadedSegment | null> {
-    const built = await this.#build(range, await this.producersAfter(range.previous));
+    const { throttle } = this.#term.context;
+    const { remoteSegmentBytes } = this.#term.context.config();
+    // Charged in advance, so that concurrent uploads do not all start below the limit.
+    throttle.charge(remoteSegmentBytes);
+    const built = await this.producersAfter(range.previous)
+      .then((snapshot) => this.#build(range, snapshot))
+      .finally(() => throttle.charge(-remoteSegmentBytes));
     if (built === null) return null;
+    throttle.charge(built.sizeBytes + built.footer.length);
     const segment = await this.put(built, () => this.#batches(built));
     const { producerSnapshot, sizeBytes } = built;
-    const isBusy = sizeBytes >= this.#term.context.config().remoteSegmentBytes;
+    const isBusy = sizeBytes >= remoteSegmentBytes;
     this.#last = isBusy || producerSnapshot.length <= IDLE_SNAPSHOT_BYTES_MAX ? { segment, producerSnapshot } : null;
     return { segment, epochs: built.epochs };
   }
@@ -74,7 +81,6 @@ export class SegmentUploader {
   ): Promise<RemoteSegment> {
     const { context, replica } = this.#term;
     const { baseOffset, endOffset, sizeBytes, maxTimestampMs, footer, md5 } = built;
-    await context.throttle.admit(sizeBytes + footer.length, () => this.#term.check());
     this.#term.check();
     async function* chunks(): AsyncGenerator<Uint8Array> {
       yield* batches();
@@ -121,7 +127,7 @@ export class SegmentUploader {
     for (let at = from, leftBytes = segmentBytes; leftBytes > 0; ) {
       const damaged = log.damage.firstFrom(at);
       const endOffset = damaged === undefined || damaged.from <= from ? to : lowerOffset(to, damaged.from);
-      const bounds = { endOffset, maxBytes: Math.min(READ_BYTES, leftBytes) };
+      const bounds = { endOffset, maxBytes: Math.min(READ_BLOCK_BYTES, leftBytes) };
       const chunks = at < endOffset ? await this.#read(at, bounds) : [];
       if (chunks.length === 0) break;
       builder ??= new SegmentBuilder({
@@ -136,6 +142,7 @@ export class SegmentUploader {
         if (isTidemarkError(error)) await this.#read(builder.endOffset, { ...bounds, verify: true });
         throw error;
       }
+      for (const chunk of chunks) releaseBlock(chunk);
       at = builder.endOffset;
       leftBytes = segmentBytes - builder.sizeBytes;
     }
@@ -148,7 +155,7 @@ export class SegmentUploader {
 
   async *#batches({ baseOffset, endOffset }: BuiltSegment): AsyncGenerator<Uint8Array> {
     for (let at = baseOffset; at < endOffset; ) {
-      const chunks = await this.#read(at, { endOffset, maxBytes: READ_BYTES });
+      const chunks = await this.#read(at, { endOffset, maxBytes: READ_BLOCK_BYTES });
       if (chunks.length === 0) throw new TidemarkError("REFUSED", `offset ${at} was deleted during its upload`);
       at = offsetAfter(chunks.at(-1)!);
       yield* chunks;

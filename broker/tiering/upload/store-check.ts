@@ -25,11 +25,24 @@ export async function checkStore(term: LeaderTerm, parts: CheckParts): Promise<b
   const { manifest, damagedKey } = await session.claim();
   // The damaged manifest may name records that no replica has. Giving them up is an administrator's decision.
   if (damagedKey !== null) throw new BadObjectError(damagedKey, "is damaged");
-  if (manifest !== null && !isPrefixOf(term.replica.log, manifest) && isOfThisCluster(term, manifest)) {
+  const { log } = term.replica;
+  const lacked = manifest === null || isPrefixOf(log, manifest) ? null : manifest;
+  if (lacked !== null && isOfThisCluster(term, lacked)) {
     // An administrator may skip the check at any moment. The session must not continue a manifest that the log lacks.
-    if (!(await adopt(term, parts, manifest).finally(() => session.close()))) return false;
+    if (!(await adopt(term, parts, lacked).finally(() => session.close()))) return false;
     await session.open((await session.claim()).manifest);
-  } else await session.open(manifest);
+  } else {
+    if (lacked !== null) {
+      const fields = {
+        ...term.names,
+        generation: lacked.id.generation,
+        logEnd: log.logEnd,
+        manifestEnd: lacked.endOffset,
+      };
+      term.context.logger.warn("an earlier generation has records that the leader lacks; they are not served", fields);
+    }
+    await session.open(manifest);
+  }
   await session.commit();
   return true;
 }

@@ -1,11 +1,10 @@
 import { type Clock, sleep } from "#base/clock.ts";
 
-/** A waiting upload notices a new limit within this time. */
-const WAIT_MS_MAX = 1000;
+const POLL_MS = 100;
 
 /**
  * `remote.log.manager.copy.max.bytes.per.second`. As in Kafka, it delays whole remote segments: a body that trickles
- * would run into the store's timeouts.
+ * would run into the store's timeouts. Uploads may run one second ahead of the limit.
  */
 export class UploadThrottle {
   readonly #clock: Clock;
@@ -19,20 +18,26 @@ export class UploadThrottle {
     this.#bytesPerSecond = bytesPerSecond;
   }
 
-  /** Resolves when an upload of `sizeBytes` may start. `check` throws to end the wait. */
-  async admit(sizeBytes: number, check: () => void): Promise<void> {
-    for (let waitMs = this.#waitMs(); waitMs >= 1; waitMs = this.#waitMs()) {
-      await sleep(this.#clock, Math.min(waitMs, WAIT_MS_MAX));
-      check();
-    }
-    this.#debtBytes += sizeBytes;
+  /** No upload may start now. Leaders check this instead of waiting, which would delay retention too. */
+  get isExhausted(): boolean {
+    this.charge(0);
+    return this.#debtBytes >= this.#bytesPerSecond();
   }
 
-  #waitMs(): number {
+  /** A negative size returns what was charged in advance. */
+  charge(sizeBytes: number): void {
     const nowMs = this.#clock.monotonic();
-    const bytesPerMs = this.#bytesPerSecond() / 1000;
-    this.#debtBytes = Math.max(0, this.#debtBytes - (nowMs - this.#paidAtMs) * bytesPerMs);
+    const paidBytes = ((nowMs - this.#paidAtMs) / 1000) * this.#bytesPerSecond();
+    this.#debtBytes = Math.max(0, Math.max(0, this.#debtBytes - paidBytes) + sizeBytes);
     this.#paidAtMs = nowMs;
-    return this.#debtBytes / bytesPerMs;
+  }
+
+  /** Waits until an upload may start, and charges it. `check` throws to end the wait. */
+  async admit(sizeBytes: number, check: () => void): Promise<void> {
+    while (this.isExhausted) {
+      await sleep(this.#clock, POLL_MS);
+      check();
+    }
+    this.charge(sizeBytes);
   }
 }

@@ -90,11 +90,20 @@ describe("a leader uploads", () => {
   test("no faster than remote.log.manager.copy.max.bytes.per.second", async () => {
     const scene = await TieredScene.start({ config: { "remote.log.manager.copy.max.bytes.per.second": "1300" } });
     await scene.produce(16);
-    expect(scene.keysOf("segment")).toHaveLength(1);
-    await scene.run(1000);
     expect(scene.keysOf("segment")).toHaveLength(2);
+    await scene.run(1000);
+    expect(scene.keysOf("segment")).toHaveLength(3);
     await scene.run(2500);
     expect(uploadedEnd(scene)).toBe(16);
+  });
+
+  test("within the rate limit without delaying the deletion of records", async () => {
+    const scene = await TieredScene.start({ config: { "remote.log.manager.copy.max.bytes.per.second": "1" } });
+    await scene.produce(16);
+    expect(scene.ranges()).toEqual(["0-4"]);
+    scene.replica().deleteRecords(4 as Offset, { timeoutMs: 1000 }, () => {});
+    await scene.run(3 * ROUND_MS);
+    expect(scene.ranges()).toEqual([]);
   });
 
   test("only committed records", async () => {

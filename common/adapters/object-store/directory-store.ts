@@ -1,6 +1,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import { type FileHandle, mkdir, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import path from "node:path";
+import { releaseBlock } from "../../base/memory-pool.ts";
 import { assert } from "../../base/assert.ts";
 import { isTidemarkError } from "../../base/errors.ts";
 import { Semaphore } from "../../base/semaphore.ts";
@@ -145,6 +146,7 @@ export class DirectoryStore implements ObjectStore {
       call.signal.throwIfAborted();
       md5.update(chunk);
       for (let at = 0; at < chunk.length; ) at += (await this.#io(() => file.write(chunk, at))).bytesWritten;
+      releaseBlock(chunk);
       call.onProgress();
     }
     if (!md5.digest().equals(body.md5)) {

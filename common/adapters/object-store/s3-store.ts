@@ -6,6 +6,7 @@ import {
   PutObjectCommand,
   type S3Client,
 } from "@aws-sdk/client-s3";
+import { releaseBlock } from "../../base/memory-pool.ts";
 import { assert } from "../../base/assert.ts";
 import { type Clock, sleep } from "../../base/clock.ts";
 import { type S3Settings, storeLocation } from "../../contract/object-store-settings.ts";
@@ -177,6 +178,12 @@ export class S3Store implements ObjectStore {
   }
 }
 
+/**
+ * When the stream asks for another chunk, it may hold one, and the socket another. A pooled chunk fills the socket's
+ * buffer, so the stream pauses until that chunk is sent.
+ */
+const UNSENT_CHUNKS_MAX = 2;
+
 /** The SDK does not listen for errors of a body, so an error aborts the request instead of being thrown. */
 async function* chunksOf(
   body: ObjectBody,
@@ -184,11 +191,14 @@ async function* chunksOf(
 ): AsyncGenerator<Uint8Array> {
   try {
     let sentBytes = 0;
+    const unsent: Uint8Array[] = [];
     for await (const chunk of body.chunks()) {
       sentBytes += chunk.length;
       if (sentBytes > body.sizeBytes) break;
       call.onProgress();
       yield chunk;
+      unsent.push(chunk);
+      if (unsent.length > UNSENT_CHUNKS_MAX) releaseBlock(unsent.shift()!);
     }
     if (sentBytes !== body.sizeBytes) throw new ObjectStoreError("Unavailable", "an upload has changed its size");
   } catch (error) {
