@@ -3,6 +3,7 @@ import https from "node:https";
 import { S3Client } from "@aws-sdk/client-s3";
 import type { Clock } from "../../base/clock.ts";
 import type { S3Settings } from "../../contract/object-store-settings.ts";
+import { intoOneBuffer } from "../receive-buffer.ts";
 import { readSecrets, type S3Secrets } from "./s3-credentials.ts";
 import { CALL_TIMEOUT_MS } from "./store-calls.ts";
 
@@ -59,8 +60,8 @@ export class S3Connection {
       forcePathStyle,
       credentials: accessKey === null ? (await import("./pod-identity.ts")).podIdentity(region) : { ...accessKey },
       requestHandler: {
-        httpAgent: new http.Agent(pool),
-        httpsAgent: new https.Agent({ ...pool, ...(ca === null ? {} : { ca }) }),
+        httpAgent: withOneBuffer(new http.Agent(pool)),
+        httpsAgent: withOneBuffer(new https.Agent({ ...pool, ...(ca === null ? {} : { ca }) })),
       },
       // The SDK cannot repeat a streamed body, so the adapter retries.
       maxAttempts: 1,
@@ -74,6 +75,20 @@ export class S3Connection {
       logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
     });
   }
+}
+
+/**
+ * Makes the agent's sockets read into the shared buffer, instead of allocating 64 KiB for each read (docs/adr/0012).
+ * Node's HTTP parser takes each chunk synchronously, and copies what it passes on.
+ */
+function withOneBuffer<Agent extends http.Agent>(agent: Agent): Agent {
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (options, callback) => {
+    const onread = intoOneBuffer((chunk) => socket?.emit("data", chunk));
+    const socket = connect({ ...options, onread } as typeof options, callback);
+    return socket;
+  };
+  return agent;
 }
 
 /** The SDK would print warnings to the console. Every failure reaches the broker's log as an error instead. */
