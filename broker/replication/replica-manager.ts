@@ -444,6 +444,8 @@ export class ReplicaManager implements ReplicaHost<Replica>, LinkToFollowerHost,
   #add(stored: StoredPartition): Replica {
     const { topic } = stored;
     const config = this.#options.logConfig(topic);
+    // The topic's row may have changed while the log was being opened.
+    stored.log.configure(config);
     const traffic = this.traffics.add(topic);
     const replica = new Replica(this, { ...stored, config, traffic });
     this.#table.add(replica);

@@ -117,6 +117,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   }
 
   configure(config: LogConfig): void {
+    if (config === this.config) return;
     this.config = config;
     this.#raiseAckable();
     this.syncIfDue();
