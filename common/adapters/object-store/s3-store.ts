@@ -216,6 +216,8 @@ async function readBody(stream: Readable, sizeBytes: number, call: StoreCall): P
     stream.on("data", (chunk: Uint8Array) => {
       bytes.set(chunk, at);
       at += chunk.length;
+      // A download allocates few other objects, so V8 would let over 100 MB of chunks pile up.
+      if (chunk.length === chunk.buffer.byteLength) (chunk.buffer as ArrayBuffer).transfer(0);
       call.onProgress();
     });
     stream.once("end", resolve).once("error", reject);
