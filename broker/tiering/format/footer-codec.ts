@@ -7,7 +7,8 @@ import { isIntegerList, readVersioned } from "./versioned-record.ts";
 
 /*
  * A footer is a checksummed JSON record, the index, followed by the producer state in the format of a `.snapshot` file.
- * Consumers need only the index, so it comes first.
+ * Consumers need only the index, so it comes first. Its first field is `baseOffset`: a leader that has lost its
+ * manifests finds the footer by that text.
  */
 
 const VERSION = 1;

@@ -11,10 +11,12 @@ import { decodeManifest, encodeManifest, remoteStateOf } from "./manifest-codec.
 import { ObjectKeys, objectNameOf } from "./object-keys.ts";
 import { type FinishOptions, SegmentBuilder, type SegmentBuilderOptions } from "./segment-builder.ts";
 
-function build(chunks: readonly Uint8Array[], options: Partial<SegmentBuilderOptions & FinishOptions> = {}) {
+type BuildOptions = Partial<SegmentBuilderOptions & Omit<FinishOptions, "producerSnapshot">>;
+
+function build(chunks: readonly Uint8Array[], { aborted = [], isProducerKnown, ...options }: BuildOptions = {}) {
   const builder = new SegmentBuilder({ baseOffset: offset(0), producerSnapshot: null, ...options });
   for (const chunk of chunks) builder.add(chunk);
-  return builder.finish({ aborted: [], ...options });
+  return builder.finish({ aborted, isProducerKnown });
 }
 
 const three = (): Uint8Array[] => stamped([batchOf(["a", "b"]), batchOf(["c"], { timestamp: 9000 }), batchOf(["d"])]);

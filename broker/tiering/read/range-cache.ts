@@ -9,6 +9,11 @@ import type { ManifestHistory } from "./manifest-cache.ts";
 const PROTECTED_MS = 1000;
 /** A range that was not used for this long is removed, so an idle broker has none. */
 const IDLE_MS = 10_000;
+/**
+ * A fetch with other records returns before the download ends, and its consumer may need this long for them: the
+ * default of `max.poll.interval.ms`.
+ */
+const AWAITED_IDLE_MS = 300_000;
 /** The part of the budget for ranges that were read to their end. Other consumers and share groups read them again. */
 const CONSUMED_PART = 1 / 8;
 /** Limits the number of small and failed ranges. */
@@ -123,7 +128,9 @@ export class RangeCache<Owner> {
       if (other.isConsumed && (keptBytes += other.reservedBytes) > this.budgetBytes * CONSUMED_PART) this.remove(other);
     }
     this.#evict((other) => isFull() && other.isConsumed);
-    this.#evict((other) => isFull() && other.reservedBytes > 0 && isEvictable(other, nowMs));
+    const isStale = (other: CachedRange<Owner>): boolean => other.reservedBytes > 0 && isEvictable(other, nowMs);
+    this.#evict((other) => isFull() && isStale(other) && !isAwaited(other));
+    this.#evict((other) => isFull() && isStale(other));
     if (isFull()) return false;
     range.reservedBytes = sizeBytes;
     this.reservedBytes += sizeBytes;
@@ -138,7 +145,7 @@ export class RangeCache<Owner> {
     this.#sweep ??= this.#clock.after(IDLE_MS, () => {
       this.#sweep = null;
       const nowMs = this.#clock.monotonic();
-      this.#evict(({ usedMs }) => nowMs - usedMs >= IDLE_MS);
+      this.#evict((range) => nowMs - range.usedMs >= (isAwaited(range) ? AWAITED_IDLE_MS : IDLE_MS));
       if (this.#ranges.size > 0) this.#sweepLater();
     });
   }
@@ -151,6 +158,10 @@ export class RangeCache<Owner> {
     }
   }
 }
+
+/** A consumer has asked for the range, and has received neither its records nor its error. */
+const isAwaited = ({ content, isRequested, sequentialBytes }: CachedRange<unknown>): boolean =>
+  isRequested && (content.kind === "failed" ? content.errorsSent === 0 : sequentialBytes === 0);
 
 const isEvictable = ({ content, isConsumed, usedMs }: CachedRange<unknown>, nowMs: number): boolean =>
   content.kind === "failed" || (content.kind === "ready" && (isConsumed || nowMs - usedMs >= PROTECTED_MS));

@@ -8,6 +8,7 @@ import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import type { RemoteRead } from "../../replication/remote-tier.ts";
 import { decodeSnapshot } from "../../storage/producers/producer-snapshot.ts";
 import { batchOf, endOf, valuesOf } from "../../storage/testing/log-fixture.ts";
+import { withBody } from "../../wire/records/record-batch.ts";
 import { buildBatch } from "../../wire/records/record-batch-builder.ts";
 import { ManifestCache } from "./manifest-cache.ts";
 import { RemoteReader } from "./remote-reader.ts";
@@ -99,6 +100,13 @@ describe("a read", () => {
     expect(store.calls).toHaveLength(3);
   });
 
+  test("finds its download when the consumer returns minutes later", async () => {
+    partition.append(each("a"));
+    read(0);
+    await clock.advance(240_000);
+    expect(read(0).kind).toBe("records");
+  });
+
   test("takes aborted transactions from its own remote segment, however far away their markers are", async () => {
     const aborted = [{ producerId: 7, firstOffset: offset(1), lastOffset: offset(40), stableEnd: offset(41) }];
     partition.append(each("a", "b"), { aborted });
@@ -151,13 +159,13 @@ describe("consumers in sequence", () => {
     const other = new StoredPartition(store, { partition: 1 });
     for (const one of [partition, other]) one.append(mebibytes(2));
     read(0, { of: other });
-    await consume([partition]);
+    expect((await consume([partition])).peakBytes).toBeLessThanOrEqual(1.5 * MIB);
   });
 
   test("get a batch that is larger than the budget", async () => {
     reader = newReader(1000);
     partition.append(mebibytes(0.25));
-    await consume([partition]);
+    expect(await readAfterDownload(0)).toHaveLength(4);
   });
 
   test("download no faster than the rate limit, which can change while they wait", async () => {
@@ -203,6 +211,18 @@ describe("a bad object", () => {
     store.damage(store.keys("manifests")[0]!, 30);
     expect(await readAfterDownload(0)).toBe("failed");
     expect(reported).toEqual(["manifest"]);
+  });
+
+  test("is not reported by a follower that has not heard of retention yet", async () => {
+    partition.append(each("a"));
+    const [stale, deleted] = [partition.log.remote!, partition.keyOf(0)];
+    partition.append(each("b"));
+    const newer = partition.log.remote!;
+    partition.publish({ segments: partition.manifest.segments.slice(1), logStart: offset(1) });
+    for (const key of [deleted, ...[stale, newer].map(({ manifest }) => KEYS.manifest(partition, manifest))])
+      store.remove(key);
+    partition.log.remote = newer;
+    expect([await readAfterDownload(0), reported, errors]).toEqual(["failed", [], []]);
   });
 
   test("is not reported if the manifest has replaced it", async () => {
@@ -275,6 +295,13 @@ describe("a lookup by timestamp", () => {
     expect(await reader.offsetOfMaxTimestamp(partition)).toMatchObject({ offset: 8, timestampMs: 70 });
     partition.log.localStart = offset(7);
     expect(await find(60)).toBeNull();
+  });
+
+  test("for the max timestamp passes over a batch that compaction has emptied", async () => {
+    const emptied = withBody(at(99, 99), 0, { body: new Uint8Array(), recordsCount: 0 });
+    partition.replace(1, [emptied, at(95)]);
+    expect(await reader.offsetOfMaxTimestamp(partition)).toMatchObject({ offset: 6, timestampMs: 95 });
+    expect(store.calls).toHaveLength(3);
   });
 
   test("continues in the next remote segment when retention deletes the one that it reads", async () => {

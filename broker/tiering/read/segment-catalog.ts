@@ -101,7 +101,10 @@ export class SegmentCatalog<Replica extends ReadReplica> {
   segmentAt(replica: Replica, { manifest, remote }: SegmentList, offset: Offset): RemoteSegment {
     const segment = segmentAt(manifest, offset);
     if (segment !== undefined) return segment;
-    if (offset < replica.log.logStart) throw new ObjectStoreError("Unavailable", `offset ${offset} was deleted`);
+    // A follower may not have heard of the manifest's log start yet.
+    if (offset < replica.log.logStart || offset < manifest.logStart) {
+      throw new ObjectStoreError("Unavailable", `offset ${offset} was deleted`);
+    }
     const key = this.#options.keys.manifest(replica, remote.manifest);
     throw new BadObjectError(key, `is missing, is damaged or lacks offset ${offset}`);
   }

@@ -22,6 +22,13 @@ export interface LookupPorts<Replica extends ReadReplica> {
   readonly slices: Pick<TimeSlices, "run">;
 }
 
+/** Of a remote segment, a block or a batch. */
+interface Bounds {
+  readonly baseOffset: number;
+  readonly endOffset: number;
+  readonly maxTimestampMs: number;
+}
+
 /** One search by timestamp in the remote segments that have the offsets from the log start to the local log start. */
 export class TimeLookup<Replica extends ReadReplica> {
   readonly #ports: LookupPorts<Replica>;
@@ -29,6 +36,7 @@ export class TimeLookup<Replica extends ReadReplica> {
   readonly #from: Offset;
   readonly #to: Offset;
   readonly #segments: readonly RemoteSegment[];
+  #newest: FoundOffset | null = null;
 
   /** Throws BadObjectError if the manifest lacks some of the offsets: the search must not skip them. */
   constructor(ports: LookupPorts<Replica>, replica: Replica, list: SegmentList) {
@@ -76,29 +84,44 @@ export class TimeLookup<Replica extends ReadReplica> {
     return null;
   }
 
-  /** The first record with the max timestamp. Null if there is none, or if a local record has a higher timestamp. */
+  /**
+   * The first record with the max timestamp. An index or a batch header only gives an upper bound, because its record
+   * may be deleted or compacted. So the search continues with lower bounds until none exceeds its result.
+   */
   async newest(): Promise<FoundOffset | null> {
-    const max = this.#segments.reduce((most, { maxTimestampMs }) => Math.max(most, maxTimestampMs), -1);
-    const found = max < 0 ? null : await this.first(max as TimestampMs);
-    const [oldest] = this.#segments;
-    if (found !== null || oldest?.maxTimestampMs !== max || oldest.baseOffset >= this.#from) return found;
-    // The record with that timestamp may be below the log start.
-    const visible = await this.#maxAboveLogStart(oldest);
-    const others = this.#segments.reduce((most, one) => Math.max(most, one === oldest ? -1 : one.maxTimestampMs), -1);
-    const target = Math.max(visible, others);
-    return target < 0 ? null : await this.first(target as TimestampMs);
+    const { store, catalog } = this.#ports;
+    for (const segment of this.#promising(this.#segments)) {
+      const indexed = await catalog.indexOf(this.#replica, segment);
+      const { index } = indexed;
+      const blocks = index.maxTimestamps.map((maxTimestampMs, first) => ({
+        ...spanFrom(index, { first }),
+        maxTimestampMs,
+      }));
+      for (const block of this.#promising(blocks))
+        await this.#newestIn((await readBlocks(store, indexed, block)).bytes);
+    }
+    return this.#newest;
   }
 
-  /** The max timestamp of a remote segment that contains the log start. */
-  async #maxAboveLogStart(segment: RemoteSegment): Promise<number> {
-    const indexed = await this.#ports.catalog.indexOf(this.#replica, segment);
-    const { index } = indexed;
-    const first = blockAt(index, this.#from);
-    let max = index.maxTimestamps.reduce((most, value, block) => (block > first ? Math.max(most, value) : most), -1);
-    const { bytes } = await readBlocks(this.#ports.store, indexed, spanFrom(index, { first }));
-    for (const at of batchPositions(bytes)) {
-      if (baseOffsetOf(bytes, at) >= this.#from) max = Math.max(max, newestTimestampOf(bytes, at));
+  async #newestIn(bytes: Uint8Array): Promise<void> {
+    const batches = Array.from(batchPositions(bytes), (at) => ({
+      ...{ at, baseOffset: baseOffsetOf(bytes, at), endOffset: lastOffsetOf(bytes, at) + 1 },
+      maxTimestampMs: newestTimestampOf(bytes, at),
+    }));
+    for (const { at, maxTimestampMs } of this.#promising(batches)) {
+      this.#newest =
+        (await this.#firstIn(bytes.subarray(at, at + sizeBytesOf(bytes, at)), maxTimestampMs)) ?? this.#newest;
     }
-    return max;
+  }
+
+  /** The parts that may have a better record than the best one so far, highest bound first. */
+  *#promising<Part extends Bounds>(parts: readonly Part[]): Generator<Part> {
+    const visible = parts.filter(({ baseOffset, endOffset }) => endOffset > this.#from && baseOffset < this.#to);
+    for (const part of visible.sort((one, other) => other.maxTimestampMs - one.maxTimestampMs)) {
+      const { timestampMs = -1, offset = -1 } = this.#newest ?? {};
+      if (part.maxTimestampMs < timestampMs || (part.maxTimestampMs === timestampMs && part.baseOffset > offset))
+        return;
+      yield part;
+    }
   }
 }
