@@ -93,16 +93,19 @@ const COLUMNS: readonly Column<Row>[] = [
   },
 ];
 
-const TIERED_COLUMNS: readonly Column<Row>[] = [
-  ...COLUMNS,
-  {
-    label: "Remote",
-    isNumeric: true,
-    widthRem: 6.25,
-    sortBy: (row) => row.remoteBytes ?? null,
-    cell: (row) => <Bytes value={row.remoteBytes ?? null} />,
-  },
-];
+const tierColumn = (label: string, key: "sizeBytes" | "remoteBytes"): Column<Row> => ({
+  label,
+  isNumeric: true,
+  widthRem: 6,
+  sortBy: (row) => row[key] ?? null,
+  cell: (row) => <Bytes value={row[key] ?? null} />,
+});
+
+/** The second size fits only without the bar, and with a narrower column of replicas. */
+const TIERED_COLUMNS: readonly Column<Row>[] = COLUMNS.flatMap((column) => {
+  if (column.label === "Size") return [tierColumn("Local", "sizeBytes"), tierColumn("Remote", "remoteBytes")];
+  return column.label === "Replicas" ? { ...column, widthRem: 10.5 } : column;
+});
 
 export function PartitionsTab({ topic }: { topic: TopicState }): VNode {
   const mayDescribeCluster = cluster.value?.operations?.includes("DESCRIBE") === true;
