@@ -1,6 +1,7 @@
 import { isTidemarkError } from "#base/errors.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { type CleanerFigures, randomHashKey } from "../../replication/cleanup/log-cleaner.ts";
+import type { LogConfig } from "../../storage/log-config.ts";
 import type { TieringHost } from "../tiering-host.ts";
 import { TermEndedError } from "../upload/leader-term.ts";
 import type { LedPartition } from "../upload/led-partition.ts";
@@ -38,6 +39,7 @@ export class RemoteCleaner {
   readonly #options: RemoteCleanerOptions;
   readonly #scratch: ScratchDirectory;
   readonly #candidates = new WeakMap<LedPartition, Candidate>();
+  readonly #warned = new WeakSet<LedPartition>();
   #isRunning = false;
   #isStopped = false;
   /** Null until the first round, which removes the scratch files of the previous process. */
@@ -99,7 +101,10 @@ export class RemoteCleaner {
   *#ledPartitions(): Generator<Candidate> {
     for (const replica of this.#host.replicas()) {
       const led = replica.log.remote === null ? undefined : this.#options.uploads.get(replica);
-      if (led === undefined || !mayRewrite(led)) continue;
+      if (led === undefined) continue;
+      this.#warnIfUncompactable(led);
+      // An ELR member may be offline, and the leader check at the end of a run would wait for it.
+      if (!mayRewrite(led) || replica.row.elr.length > 0) continue;
       let candidate = this.#candidates.get(led);
       candidate ??= { led, need: new RewriteNeed(led.uploader.term), failures: 0, pausedUntilMs: 0 };
       this.#candidates.set(led, candidate);
@@ -107,12 +112,23 @@ export class RemoteCleaner {
     }
   }
 
+  /** The controller rejects this combination of topic configs, but a broker default can still produce it. */
+  #warnIfUncompactable(led: LedPartition): void {
+    const { context, replica, names } = led.uploader.term;
+    const { isCompacted, tiering } = replica.config;
+    if (!isCompacted || tiering?.isCopyDisabled !== true || this.#warned.has(led)) return;
+    this.#warned.add(led);
+    context.logger.warn("partition is not compacted; set remote.log.copy.disable=false", names);
+  }
+
   async #run(candidate: Candidate, { due }: Need): Promise<void> {
     const { compactor, random, clock, config } = this.#host;
     const { led } = candidate;
     const { uploader } = led;
+    const { replica } = uploader.term;
+    const planned = replica.config;
     const check = (): void => {
-      const isWanted = due === "merge" || uploader.term.replica.config.isCompacted;
+      const isWanted = due === "merge" || stillAllows(replica.config, planned);
       if (!mayRewrite(led) || !isWanted) throw new TermEndedError("the partition is no longer rewritten here");
     };
     check();
@@ -120,11 +136,11 @@ export class RemoteCleaner {
     const { admitDownload } = this.#options;
     const run = new RewriteRun({ uploader, rewrite, scratch: this.#scratch, admitDownload, check });
     // Unless the run publishes a manifest, the partition stays due and must not be picked again immediately.
-    const before = uploader.term.replica.log.remote;
+    const before = replica.log.remote;
     let hasProgress = false;
     try {
       const isCommitted = await (due === "merge" ? run.merge() : run.compact(compactor, randomHashKey(random)));
-      hasProgress = isCommitted && uploader.term.replica.log.remote !== before;
+      hasProgress = isCommitted && replica.log.remote !== before;
       candidate.failures = 0;
       if (due === "compaction") this.#figures.runs++;
     } finally {
@@ -170,7 +186,16 @@ export class RemoteCleaner {
 /** `remote.log.copy.disable` makes the remote segments read-only (KIP-950). */
 function mayRewrite({ uploader: { term }, isFenced }: LedPartition): boolean {
   const { replica } = term;
+  const { remote } = replica.log;
+  // Without published records, the draft may be a first upload that must not be committed yet.
+  if (remote === null || remote.endOffset === remote.startOffset) return false;
   return term.isActive && !isFenced && !replica.awaitsStore && replica.config.tiering?.isCopyDisabled === false;
 }
+
+/** Whether `config` allows everything that a compaction under `planned` removes. */
+const stillAllows = (config: LogConfig, planned: LogConfig): boolean =>
+  config.isCompacted &&
+  config.minCompactionLagMs <= planned.minCompactionLagMs &&
+  config.deleteRetentionMs <= planned.deleteRetentionMs;
 
 const urgencyOf = ({ due, ratio, isOverdue }: Need): number => (due === "merge" ? -1 : ratio + Number(isOverdue));

@@ -36,8 +36,8 @@ export function groupsOf(segments: readonly RemoteSegment[], limits: PlanLimits)
 }
 
 /**
- * The first run of at least `countMin` remote segments that fit into one; null if there is none. No source has more than
- * half of the bytes, so a byte is rewritten only when its remote segment at least doubles.
+ * The first run of at least `countMin` remote segments that fit into one; null if there is none. No source has more
+ * than half of the bytes, so a byte is rewritten only when its remote segment at least doubles.
  */
 export function mergeableRun(
   { segments, cleanedEnd }: Listed,

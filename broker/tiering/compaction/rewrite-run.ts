@@ -12,6 +12,8 @@ import { cleanableSegments, dirtySegments, groupsOf, mergeableRun, type PlanLimi
 import { SCRATCH_DIRECTORY } from "./scratch-directory.ts";
 import { SegmentTransfers, type TransferParts } from "./segment-transfers.ts";
 
+const LEADER_CHECK_TIMEOUT_MS = 30_000;
+
 /**
  * One compaction or merge of a partition's remote segments. The scratch directory holds one group of them at a time.
  * All results take effect in one manifest, so a run that ends early changes nothing.
@@ -45,6 +47,7 @@ export class RewriteRun {
       const sources = this.#undeleted(group);
       if (sources.length > 0) replacements.push(await this.#rewrite(compactor, { draft, sources }));
     }
+    await this.#confirmLeadership();
     return await this.#commit({ replacements, cleanedEnd });
   }
 
@@ -118,6 +121,14 @@ export class RewriteRun {
     const files = [{ name: `${downloaded.files[0]!.name}${CLEANED_SUFFIX}`, sizeBytes: result.sizeBytes }];
     // No aborted record is left. An entry whose marker was removed would hide committed records.
     return { sources, outputs: [await this.#transfers.upload({ ...downloaded, files, aborted: [] }, draft.epochs)] };
+  }
+
+  /** A deposed leader can confirm manifests until its successor claims, and may have missed a change of the config. */
+  async #confirmLeadership(): Promise<void> {
+    const errorCode = await new Promise<number>((resolve) =>
+      this.#term.replica.checkLeader({ timeoutMs: LEADER_CHECK_TIMEOUT_MS }, resolve),
+    );
+    if (errorCode !== 0) throw new TidemarkError("REFUSED", "the followers did not confirm that this broker leads");
   }
 
   async #commit(change: { replacements: readonly Replacement[]; cleanedEnd: Offset }): Promise<boolean> {
