@@ -62,7 +62,7 @@ const listing = (...keys: string[]) =>
   `<ListBucketResult>${keys.map((key) => `<Contents><Key>p/${key}</Key></Contents>`).join("")}</ListBucketResult>`;
 const keyIdOf = (request: IncomingMessage) => /Credential=(\w+)\//.exec(request.headers.authorization ?? "")?.[1];
 
-test("an upload has Content-MD5 and the encryption headers, and none of the SDK's checksums or conditions", async () => {
+test("an upload has Content-MD5 and the encryption headers, but no checksums of the SDK", async () => {
   const store = storeAt(await serve((_, response) => response.end()), {
     encryption: { type: "aws:kms", kmsKeyId: "k" },
   });
