@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import http, { type IncomingMessage, type RequestListener } from "node:http";
@@ -139,6 +139,20 @@ test("the endpoint is verified against the private CA, which rotates without a r
   writeFileSync(caFile, own.certificate);
   await clock.advance(1000);
   expect(Buffer.from((await store.get("a"))!).toString()).toBe("body");
+});
+
+test.each(["http", "https"])("concurrent downloads over %s do not overwrite each other's chunks", async (scheme) => {
+  const ca = authorityOf("own");
+  const { certificate, key } = newCertificate(ca, { name: "s3", hosts: ["127.0.0.1"], validity: thisHour() });
+  const caFile = path.join(directory, "ca.crt");
+  writeFileSync(caFile, ca.certificate);
+  const bodies = Array.from({ length: 4 }, () => randomBytes(2 ** 21));
+  const respond: RequestListener = ({ url = "" }, response) => response.end(bodies[Number(/part(\d)/.exec(url)?.[1])]);
+  const store = storeAt(await serve(respond, scheme === "https" ? { cert: certificate, key } : undefined), { caFile });
+  for (let round = 0; round < 2; round++) {
+    const areEqual = await Promise.all(bodies.map(async (body, at) => body.equals((await store.get(`part${at}`))!)));
+    expect(areEqual).toEqual([true, true, true, true]);
+  }
 });
 
 test("pod identity gets credentials from the endpoint that the platform names", async () => {

@@ -18,7 +18,10 @@ import { ABORTED, CLUSTER_ID, MANIFEST_ID, PARTITION } from "./store-objects.ts"
 
 test("a manifest and remote segments of the first format open with records, aborts, times and producers", async () => {
   const store = new MemoryObjectStore();
-  const stored = JSON.parse(readFileSync(fixtureOf(WRITERS[0], "store-objects.json"), "utf8")) as Record<string, string>;
+  const stored = JSON.parse(readFileSync(fixtureOf(WRITERS[0], "store-objects.json"), "utf8")) as Record<
+    string,
+    string
+  >;
   for (const [key, text] of Object.entries(stored)) {
     store.objects.set(key, { bytes: new Uint8Array(Buffer.from(text, "base64")), modifiedMs: 0 });
   }
@@ -36,7 +39,12 @@ test("a manifest and remote segments of the first format open with records, abor
     ...{ store, keys, manifests, clock, logger: silent, slices: new TimeSlices(clock) },
     ...{ bytesPerSecond: () => 1e9, onBadSegment: () => {}, onBadManifest: () => {} },
   });
-  const replica = { ...PARTITION, topic: "t", log: { remote, logStart: offset(0), localStart: offset(5) }, notify() {} };
+  const replica = {
+    ...PARTITION,
+    topic: "t",
+    log: { remote, logStart: offset(0), localStart: offset(5) },
+    notify() {},
+  };
   const limits = { endOffset: offset(5), maxBytes: 1000 };
   reader.read(replica, offset(0), limits);
   await settle();
