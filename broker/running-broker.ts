@@ -307,6 +307,7 @@ export class RunningBroker {
       session,
       config: () => this.#config.ofBroker(),
       replicas: () => this.replicas.replicas(),
+      sourcesOf: (replica) => this.repair.sourcesOf(replica) ?? [],
       isShortOfSpace: () => this.replicas.isShortOfSpace,
       slices: () => this.context.slices,
       onBug,

@@ -157,7 +157,7 @@ export class RepairService {
   }
 
   async #attempt(replica: Replica, job: Job): Promise<void> {
-    const sources = this.#needsRepair(replica) ? this.#sourcesOf(replica) : null;
+    const sources = this.#needsRepair(replica) ? this.sourcesOf(replica) : null;
     if (sources === null) return;
     const { log, highWatermark, start } = replica;
     job.tried = log.damage.ranges;
@@ -169,7 +169,7 @@ export class RepairService {
   }
 
   /** The brokers most likely to respond come first. Null if the metadata does not list the partition. */
-  #sourcesOf({ topicId, partition }: Replica): Source[] | null {
+  sourcesOf({ topicId, partition }: Replica): Source[] | null {
     const { cluster, replicas } = this.#host;
     const row = cluster.partition(topicId, partition);
     if (row === undefined) return null;

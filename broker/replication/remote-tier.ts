@@ -25,4 +25,6 @@ export interface RemoteTier<Replica> {
   offsetOfMaxTimestamp(replica: Replica): Promise<FoundOffset | null>;
   /** The state at the end of the replica's remote segments, for a follower that copies only the tail. */
   restartPoint(replica: Replica): Promise<RestartPoint>;
+  /** The first local offset that the leader needs to replace a bad remote segment; null if it needs none. */
+  keptFrom?(replica: Replica): Offset | null;
 }

@@ -68,6 +68,10 @@ export class Replica
     return this.host.remoteTier;
   }
 
+  get keptFrom(): Offset | null {
+    return this.host.remoteTier?.keptFrom?.(this) ?? null;
+  }
+
   /** This broker is the elected leader, and serves nobody until its log has been compared with the manifest. */
   get awaitsStore(): boolean {
     return !this.#isClosed && this.acceptedRow?.leader === this.host.me && this.acceptedRow.awaitsStore === true;

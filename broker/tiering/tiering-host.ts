@@ -11,6 +11,7 @@ import type { Compactor } from "#ports/compactor.ts";
 import type { Disk } from "#ports/disk.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { Replica } from "../replication/replica.ts";
+import type { Source } from "../storage/repair/supply.ts";
 
 /** What tiering reads of the metadata. `MetadataImage` implements it. */
 export interface TieringView {
@@ -49,6 +50,8 @@ export interface TieringHost {
   slices(): TimeSlices;
   config(): BrokerConfig;
   replicas(): Iterable<Replica>;
+  /** The other replicas of the partition, those most likely to respond first. */
+  sourcesOf(replica: Replica): readonly Source[];
   /** The broker's disk is filling up. It is true before producers are throttled. */
   isShortOfSpace(): boolean;
   /** Called with errors that are neither the store's nor a disk's. A violated invariant stops the broker. */

@@ -111,11 +111,11 @@ export class TieringParts {
 }
 
 function contextOf(host: TieringHost, limits: TieringLimits): UploadContext {
-  const { me, clock, store, session, cluster, config, onBug } = host;
+  const { me, clock, store, session, cluster, config, sourcesOf, onBug } = host;
   const keys = new ObjectKeys(session.clusterId);
   let sequence = 0;
   return {
-    ...{ me, clock, store, keys, limits, config, onBug },
+    ...{ me, clock, store, keys, limits, config, sourcesOf, onBug },
     logger: new LimitedLogger(host),
     manifests: new ManifestCache({ store, keys }),
     garbage: new GarbageQueue({

@@ -94,6 +94,10 @@ export class TieringService implements RemoteTier<Replica> {
     return this.#started().reader.restartPoint(replica);
   }
 
+  keptFrom(replica: Replica): Offset | null {
+    return this.#parts?.uploads.get(replica)?.uploader.repair.keptFrom ?? null;
+  }
+
   /** Null unless this broker leads the tiered partition. The caller must end the rewrite. */
   beginRewrite(replica: Replica): SegmentRewrite | null {
     return this.#parts?.uploads.get(replica)?.uploader.beginRewrite() ?? null;

@@ -23,6 +23,8 @@ export interface TieredReplica {
   completeFromEpoch: LeaderEpoch;
   /** From the topic's row; null if the topic has never been tiered. */
   readonly tiering: TopicTiering | null;
+  /** See RemoteTier.keptFrom. */
+  readonly keptFrom: Offset | null;
   /** The log start has moved. */
   onRetention(): void;
   /** Moves the high watermark into the bounds of the log after a truncation or a restart. */
@@ -52,7 +54,8 @@ export async function applyLocalRetention(replica: TieredReplica, ports: TierPor
   const { isShortOfSpace } = ports;
   try {
     const end = await log.localRetentionEnd({ nowMs: ports.clock.now(), highWatermark, isShortOfSpace });
-    if (log.remote !== null && !mustForgetRemote(replica)) await log.dropLocalBelow(end);
+    if (log.remote === null || mustForgetRemote(replica)) return;
+    await log.dropLocalBelow(isShortOfSpace ? end : lowerOffset(end, replica.keptFrom ?? end));
   } catch (error) {
     replica.onLogFailure(error);
   }

@@ -77,6 +77,12 @@ export class TieredScene extends PlayedCluster {
     }
   }
 
+  endTransaction(producerId: number, { isCommit }: { isCommit: boolean }): void {
+    const end = { producerId, producerEpoch: 0, coordinatorEpoch: 0, isCommit };
+    const result = this.replica().appendEnd(end, { nowMs: this.clock.now(), transactionVersion: 0 });
+    assert(result.kind === "appended", `the leader appends the marker, instead of ${result.kind}`);
+  }
+
   /** Appends, and waits for the uploads that this makes due. */
   async produce(count: number, options: ProduceOptions = {}): Promise<void> {
     this.append(count, options);

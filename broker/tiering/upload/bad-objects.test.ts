@@ -1,6 +1,15 @@
 import { expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { DELETE_DELAY_MS, NO_LOCAL_RETENTION, SWEEP_MS, TieredScene, values } from "../testing/tiered-scene.ts";
+import { readFooter } from "../read/read-footer.ts";
+import {
+  DELETE_DELAY_MS,
+  KEYS,
+  NO_LOCAL_RETENTION,
+  SWEEP_MS,
+  TieredScene,
+  UPLOAD_AGE_MS,
+  values,
+} from "../testing/tiered-scene.ts";
 
 const STORAGE_ERROR = `error ${kafkaErrors.KAFKA_STORAGE_ERROR}`;
 
@@ -24,6 +33,43 @@ test("a missing remote segment is uploaded again under a new name while the lead
   expect(await scene.consume()).toEqual(values(0, 12));
   expect(scene.metric("tidemark_tiering_repaired_objects_total")).toBe(1);
   expect(scene.metric("tidemark_tiering_bad_segments")).toBe(0);
+});
+
+test("a leader without the records uploads a missing remote segment again from a follower that has them", async () => {
+  const scene = await TieredScene.start({ brokers: [1, 2] });
+  scene.append(1, { producer: { id: 7, epoch: 0, baseSequence: 0 }, isTransactional: true });
+  scene.append(4);
+  scene.endTransaction(7, { isCommit: false });
+  await scene.produce(3);
+  await scene.run(UPLOAD_AGE_MS + 300);
+  const { log } = scene.replica();
+  await log.dropLocalBelow(log.remote!.endOffset);
+  expect(log.copyStart).toBe(9);
+  scene.kill(2);
+  scene.bucket.remove(scene.keysOf("segment")[0]!);
+  await scene.run(SWEEP_MS + 300);
+  expect(scene.metric("tidemark_tiering_bad_segments")).toBe(1);
+  await scene.start(2);
+  await scene.run(2 * SWEEP_MS);
+  expect(await scene.consume()).toEqual([...values(0, 5), ...values(6, 9)]);
+  const segment = scene.manifest().segments[0]!;
+  const { index } = await readFooter(scene.bucket, { key: KEYS.segment(scene.rows[0]!, segment), segment });
+  expect(index.aborted.slice(0, 3)).toEqual([7, 0, 5]);
+  expect(scene.metric("tidemark_tiering_bad_segments")).toBe(0);
+});
+
+test("a leader keeps the local records of a missing remote segment until it has replaced it", async () => {
+  const scene = await TieredScene.start();
+  await scene.produce(8);
+  scene.bucket.remove(scene.keysOf("segment")[0]!);
+  const outage = scene.store().fail({ operation: "put", key: "/segments/" });
+  await scene.run(SWEEP_MS + 300);
+  await scene.setTopic({ config: NO_LOCAL_RETENTION });
+  await scene.run(2000);
+  outage.end();
+  await scene.run(2000);
+  expect(scene.replica().log.localStart).toBe(8);
+  expect(await scene.consume()).toEqual(values(0, 8));
 });
 
 test("a damaged footer that the next upload needs is repaired, and the damaged object is deleted", async () => {

@@ -120,6 +120,7 @@ export class PartitionUploader {
     const isHeld = draft !== null && draft.segments.length > 0 && !this.schedule.mayEndAt(draft.endOffset);
     if (!isHeld) await session.commit();
     const hasAdvanced = isHeld ? draft.endOffset > from.endOffset : await session.publish();
+    if (!session.isDirty) this.repair.onPublished();
     if (upload.status === "rejected") throw upload.reason;
     if (upload.value && hasAdvanced) this.schedule.onProgress();
     return upload.value && hasAdvanced && !this.repair.isDue;

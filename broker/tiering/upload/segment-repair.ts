@@ -1,6 +1,8 @@
 import { isTidemarkError } from "#base/errors.ts";
-import { higherOffset, type Offset } from "#base/ids.ts";
+import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import type { Source } from "../../storage/repair/supply.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
+import { type BatchSource, SuppliedLog } from "./batch-source.ts";
 import { type Draft, isSameSegment, withReplaced } from "./draft-state.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import type { ManifestSession } from "./manifest-session.ts";
@@ -8,11 +10,27 @@ import type { SegmentUploader } from "./segment-uploader.ts";
 
 /** More are reported and counted, but are repaired only when they are found again. */
 const SEGMENTS_MAX = 1000;
+/** The other replicas are asked at least this often. */
+const ASK_BACKOFF_MS_MAX = 60_000;
 
-/** The missing and damaged remote segments of one partition. The leader uploads them again if it has their records. */
+interface RepairParts {
+  readonly session: ManifestSession;
+  readonly segments: SegmentUploader;
+}
+
+interface Target {
+  readonly draft: Draft;
+  readonly source: RemoteSegment;
+}
+
+/** The missing and damaged remote segments of one partition. They are uploaded again if a replica has their records. */
 export class SegmentRepair {
   readonly #term: LeaderTerm;
   #bad: RemoteSegment[] = [];
+  /** Those that are replaced only in a manifest that is not published yet. */
+  #replaced: RemoteSegment[] = [];
+  #askAtMs = 0;
+  #askBackoffMs = 0;
 
   constructor(term: LeaderTerm) {
     this.#term = term;
@@ -24,7 +42,18 @@ export class SegmentRepair {
   }
 
   get isDue(): boolean {
-    return this.#bad.length > 0 && this.#needed().some((segment) => this.#isLocal(segment));
+    if (this.#bad.length === 0) return false;
+    return this.#mayAsk || this.#needed().some((segment) => this.#isLocal(segment));
+  }
+
+  /** Local retention must keep the records from this offset on. Null if no repair needs any. */
+  get keptFrom(): Offset | null {
+    const kept = [...this.#needed(), ...this.#replaced].filter((segment) => this.#isLocal(segment));
+    return kept.length === 0 ? null : kept.map(({ baseOffset }) => baseOffset).reduce(lowerOffset);
+  }
+
+  onPublished(): void {
+    this.#replaced = [];
   }
 
   /** `isReported`: the reader has logged and counted it. */
@@ -41,25 +70,70 @@ export class SegmentRepair {
     });
   }
 
-  /** Replaces in the draft what the log can supply. */
-  async run({ session, segments }: { session: ManifestSession; segments: SegmentUploader }): Promise<void> {
-    const { context } = this.#term;
-    for (const bad of this.#needed().sort((one, other) => one.baseOffset - other.baseOffset)) {
-      const from = await session.load();
-      const source = from.segments.find((one) => isSameSegment(one, bad));
-      if (source !== undefined) {
-        if (!this.#isLocal(source)) continue;
-        const outputs = await this.#uploadAgain({ session, segments }, { draft: from, source });
-        const to = outputs === null ? null : withReplaced(from, { sources: [source], outputs });
-        if (to !== null) {
-          session.edit({ from, to });
-          context.figures.repairedObjects++;
-          context.logger.info("remote segment was uploaded again", { ...this.#term.names, offset: source.baseOffset });
-        }
+  /** Replaces in the draft what the log or another replica can supply. */
+  async run(parts: RepairParts): Promise<void> {
+    const { context, replica } = this.#term;
+    const isAsking = this.#mayAsk;
+    const peers = new Set(isAsking ? context.sourcesOf(replica) : []);
+    try {
+      for (const bad of this.#needed().sort((one, other) => one.baseOffset - other.baseOffset)) {
+        if (await this.#repair(parts, bad, peers)) this.#bad = this.#bad.filter((one) => one !== bad);
       }
-      // If the log's batches do not fit, the next read or sweep reports the remote segment again.
-      this.#bad = this.#bad.filter((one) => one !== bad);
+    } finally {
+      if (isAsking) {
+        const backoffMs = Math.max(context.limits.backoffMsMin, 2 * this.#askBackoffMs);
+        this.#askBackoffMs = this.count === 0 ? 0 : Math.min(ASK_BACKOFF_MS_MAX, backoffMs);
+        this.#askAtMs = context.clock.monotonic() + this.#askBackoffMs;
+      }
     }
+  }
+
+  /** Resolves to false if the remote segment still waits for a replica that has its records. */
+  async #repair(parts: RepairParts, bad: RemoteSegment, peers: Set<Source>): Promise<boolean> {
+    const { context, replica } = this.#term;
+    const draft = await parts.session.load();
+    const source = draft.segments.find((one) => isSameSegment(one, bad));
+    if (source === undefined) return true;
+    const target = { draft, source };
+    const isLocal = this.#isLocal(source);
+    const start = higherOffset(source.baseOffset, replica.log.copyStart);
+    let outputs = isLocal ? await this.#uploadAgain(parts, target, { log: replica.log, start }) : null;
+    outputs ??= await this.#uploadFromPeers(parts, target, peers);
+    const to = outputs === null ? null : withReplaced(draft, { sources: [source], outputs });
+    // If the log's batches do not fit, the next read or sweep reports the remote segment again.
+    if (to === null) return isLocal;
+    parts.session.edit({ from: draft, to });
+    this.#replaced.push(source);
+    context.figures.repairedObjects++;
+    context.logger.info("remote segment was uploaded again", { ...this.#term.names, offset: source.baseOffset });
+    return true;
+  }
+
+  /** Removes from `peers` the replicas that do not respond. */
+  async #uploadFromPeers(parts: RepairParts, target: Target, peers: Set<Source>): Promise<RemoteSegment[] | null> {
+    const { replica } = this.#term;
+    const { draft, source } = target;
+    const start = source === draft.segments[0] ? higherOffset(source.baseOffset, draft.logStart) : source.baseOffset;
+    if (source.baseOffset < draft.cleanedEnd) return null;
+    for (const peer of peers) {
+      const log = new SuppliedLog(replica, peer, { from: start, to: source.endOffset });
+      const outputs = (await log.hasFirstBatch()) ? await this.#uploadAgain(parts, target, { log, start }) : null;
+      if (log.isDown) peers.delete(peer);
+      if (outputs === null) continue;
+      // The first uploader may have compacted its log. Another copy would bring back values without their tombstones.
+      const sizeBytes = outputs.reduce((sum, output) => sum + output.sizeBytes, 0);
+      if (!replica.config.isCompacted || sizeBytes === source.sizeBytes) return outputs;
+      for (const output of outputs) parts.session.release(output);
+    }
+    return null;
+  }
+
+  get #mayAsk(): boolean {
+    const { context, replica } = this.#term;
+    if (this.#bad.length === 0 || replica.row.replicas.length === 1) return false;
+    const cleanedEnd = replica.log.remote?.cleanedEnd ?? 0;
+    const isWanted = this.#needed().some(({ baseOffset }) => baseOffset >= cleanedEnd);
+    return isWanted && context.clock.monotonic() >= this.#askAtMs;
   }
 
   #needed(): RemoteSegment[] {
@@ -77,18 +151,18 @@ export class SegmentRepair {
   }
 
   async #uploadAgain(
-    { session, segments }: { session: ManifestSession; segments: SegmentUploader },
-    { draft, source }: { draft: Draft; source: RemoteSegment },
+    { session, segments }: RepairParts,
+    { draft, source }: Target,
+    { log, start }: { log: BatchSource; start: Offset },
   ): Promise<RemoteSegment[] | null> {
     const before = draft.segments[draft.segments.indexOf(source) - 1];
-    const start = higherOffset(source.baseOffset, this.#term.replica.log.copyStart);
     if (source.baseOffset < draft.cleanedEnd) return null;
     if (start > source.baseOffset && (before !== undefined || start > draft.logStart)) return null;
     const outputs: RemoteSegment[] = [];
     let from: Offset = start;
     try {
       while (from < source.endOffset) {
-        const uploaded = await segments.upload({ previous: outputs.at(-1) ?? before, from, to: source.endOffset });
+        const uploaded = await segments.upload({ previous: outputs.at(-1) ?? before, from, to: source.endOffset }, log);
         if (uploaded === null) break;
         outputs.push(uploaded.segment);
         from = uploaded.segment.endOffset;

@@ -11,6 +11,7 @@ import { isBadObjectError } from "../format/bad-object.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
 import { type BuiltSegment, SegmentBuilder } from "../format/segment-builder.ts";
 import { readFooter } from "../read/read-footer.ts";
+import type { BatchSource, ReadLimits } from "./batch-source.ts";
 import { isSameSegment } from "./draft-state.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 
@@ -56,17 +57,17 @@ export class SegmentUploader {
    * Uploads the batches from `from` on, up to the size of a remote segment or to a damaged range. Null if the log has
    * no such batch. Rejects with LOG_CORRUPT if the first one is damaged.
    */
-  async upload(range: SegmentRange): Promise<UploadedSegment | null> {
+  async upload(range: SegmentRange, source: BatchSource = this.#term.replica.log): Promise<UploadedSegment | null> {
     const { throttle } = this.#term.context;
     const { remoteSegmentBytes } = this.#term.context.config();
     // Charged in advance, so that concurrent uploads do not all start below the limit.
     throttle.charge(remoteSegmentBytes);
     const built = await this.producersAfter(range.previous)
-      .then((snapshot) => this.#build(range, snapshot))
+      .then((snapshot) => this.#build(source, range, snapshot))
       .finally(() => throttle.charge(-remoteSegmentBytes));
     if (built === null) return null;
     throttle.charge(built.sizeBytes + built.footer.length);
-    const segment = await this.put(built, () => this.#batches(built));
+    const segment = await this.put(built, () => this.#batches(source, built));
     const { producerSnapshot, sizeBytes } = built;
     const isBusy = sizeBytes >= remoteSegmentBytes;
     this.#last = isBusy || producerSnapshot.length <= IDLE_SNAPSHOT_BYTES_MAX ? { segment, producerSnapshot } : null;
@@ -118,6 +119,7 @@ export class SegmentUploader {
   }
 
   async #build(
+    source: BatchSource,
     { previous, from, to }: SegmentRange,
     producerSnapshot: Uint8Array | null,
   ): Promise<BuiltSegment | null> {
@@ -125,10 +127,10 @@ export class SegmentUploader {
     const segmentBytes = this.#term.context.config().remoteSegmentBytes;
     let builder: SegmentBuilder | null = null;
     for (let at = from, leftBytes = segmentBytes; leftBytes > 0; ) {
-      const damaged = log.damage.firstFrom(at);
+      const damaged = source.damage.firstFrom(at);
       const endOffset = damaged === undefined || damaged.from <= from ? to : lowerOffset(to, damaged.from);
       const bounds = { endOffset, maxBytes: Math.min(READ_BLOCK_BYTES, leftBytes) };
-      const chunks = at < endOffset ? await this.#read(at, bounds) : [];
+      const chunks = at < endOffset ? await this.#read(source, at, bounds) : [];
       if (chunks.length === 0) break;
       builder ??= new SegmentBuilder({
         baseOffset: previous === undefined ? lowerOffset(from, baseOffsetOf(chunks[0]!, 0)) : from,
@@ -139,7 +141,7 @@ export class SegmentUploader {
         for (const chunk of chunks) builder.add(chunk);
       } catch (error) {
         // A verified read records the damage in the log, which starts its repair.
-        if (isTidemarkError(error)) await this.#read(builder.endOffset, { ...bounds, verify: true });
+        if (isTidemarkError(error)) await this.#read(source, builder.endOffset, { ...bounds, verify: true });
         throw error;
       }
       for (const chunk of chunks) releaseBlock(chunk);
@@ -147,26 +149,26 @@ export class SegmentUploader {
       leftBytes = segmentBytes - builder.sizeBytes;
     }
     if (builder === null) return null;
-    const aborted = builder.hasTransactions ? await log.abortedBetween(from, builder.endOffset) : [];
+    const aborted = builder.hasTransactions ? await source.abortedBetween(from, builder.endOffset) : [];
     this.#term.check();
     const { producers } = log;
     return builder.finish({ aborted, isProducerKnown: (id) => producers.gap !== null || producers.has(id) });
   }
 
-  async *#batches({ baseOffset, endOffset }: BuiltSegment): AsyncGenerator<Uint8Array> {
+  async *#batches(source: BatchSource, { baseOffset, endOffset }: BuiltSegment): AsyncGenerator<Uint8Array> {
     for (let at = baseOffset; at < endOffset; ) {
-      const chunks = await this.#read(at, { endOffset, maxBytes: READ_BLOCK_BYTES });
+      const chunks = await this.#read(source, at, { endOffset, maxBytes: READ_BLOCK_BYTES });
       if (chunks.length === 0) throw new TidemarkError("REFUSED", `offset ${at} was deleted during its upload`);
       at = offsetAfter(chunks.at(-1)!);
       yield* chunks;
     }
   }
 
-  async #read(from: Offset, limits: { endOffset: Offset; maxBytes: number; verify?: true }): Promise<Uint8Array[]> {
+  async #read(source: BatchSource, from: Offset, limits: ReadLimits): Promise<Uint8Array[]> {
     // Reads from memory would otherwise keep the event loop from serving clients.
     await nextTurn(this.#term.context.clock);
     this.#term.check();
     // A log that is truncated or closed during the read may return anything, or fail.
-    return await this.#term.replica.log.read(from, limits).finally(() => this.#term.check());
+    return await source.read(from, limits).finally(() => this.#term.check());
   }
 }

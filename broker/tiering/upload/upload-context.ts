@@ -4,6 +4,8 @@ import type { Logger } from "#base/logging.ts";
 import type { BrokerConfig } from "#contract/config-values.ts";
 import type { TieringReport } from "#contract/tiering.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
+import type { Replica } from "../../replication/replica.ts";
+import type { Source } from "../../storage/repair/supply.ts";
 import type { GarbageQueue } from "../cleanup/garbage-queue.ts";
 import type { ObjectKeys } from "../format/object-keys.ts";
 import type { ManifestCache } from "../read/manifest-cache.ts";
@@ -31,5 +33,6 @@ export interface UploadContext {
   nextSequence(): number;
   config(): BrokerConfig;
   report(report: TieringReport): void;
+  sourcesOf(replica: Replica): readonly Source[];
   onBug(error: unknown): void;
 }
