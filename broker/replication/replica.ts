@@ -7,6 +7,7 @@ import type { PartitionRow } from "#contract/rows.ts";
 import { type LogConfig, mustSync } from "../storage/log-config.ts";
 import type { LogListener } from "../storage/log-core.ts";
 import type { RemoteState, RestartPoint } from "../storage/remote/remote-state.ts";
+import { endMarker, type TransactionEnd } from "../wire/records/end-marker.ts";
 import { emptyForCopy, whenToCopyAgain } from "./follower/compacted-copy.ts";
 import { completeFromAfterRow } from "./completeness.ts";
 import { reportOf } from "./damage/damage-reports.ts";
@@ -217,6 +218,23 @@ export class Replica
       if (this.awaitsStore && this.leaderEpoch === leaderEpoch) isAdopted = await adoptRemote(this, point);
     });
     return isAdopted;
+  }
+
+  /** While `awaitsStore`: appends transaction markers, and syncs them. False if the replica no longer waits. */
+  async restoreMarkers(ends: readonly TransactionEnd[]): Promise<boolean> {
+    const { leaderEpoch, log } = this;
+    let isRestored = false;
+    await this.maintain(async () => {
+      if (!this.awaitsStore || this.leaderEpoch !== leaderEpoch || epochBefore(log, log.logEnd) > leaderEpoch) return;
+      const nowMs = this.host.clock.now();
+      // Records of its own epoch must not make the leader trust its log end.
+      this.hasLedWithUnknownEnd = true;
+      log.forgetEmptyEpochs();
+      for (const end of ends) log.appendAsLeader(endMarker(end, nowMs), { leaderEpoch, nowMs });
+      await log.flush();
+      isRestored = true;
+    });
+    return isRestored;
   }
 
   /**

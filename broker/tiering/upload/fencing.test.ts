@@ -114,6 +114,34 @@ describe("a leader that awaits the store", () => {
     expect(scene.orphans()).toEqual([]);
   });
 
+  test.each([
+    { isCommit: true, hasRecords: false },
+    { isCommit: false, hasRecords: false },
+    { isCommit: false, hasRecords: true },
+  ])("ends a transaction whose marker is lost: %j", async ({ isCommit, hasRecords }) => {
+    const scene = await TieredScene.start({ brokers: [1, 2] });
+    const stopFollower = async (): Promise<void> => {
+      scene.kill(2);
+      await scene.setRows({ isr: scene.rows[0]!.isr.slice(0, 1) });
+    };
+    if (!hasRecords) await stopFollower();
+    scene.append(1, { producer: { id: 7, epoch: 0, baseSequence: 0 }, isTransactional: true });
+    await scene.produce(8);
+    if (hasRecords) await stopFollower();
+    scene.endTransaction(7, { isCommit });
+    await scene.run(300);
+    expect(scene.ranges()).toEqual(["0-4", "4-8"]);
+    scene.kill(1);
+    await scene.elect(2, [2], { awaitsStore: true });
+    await scene.start(2);
+    await scene.run(300);
+    await clearMark(scene);
+    await scene.produce(1);
+    const { log, lastStableOffset } = scene.replica();
+    expect(lastStableOffset).toBe(hasRecords ? 11 : 10);
+    expect(await log.abortedBetween(log.localStart, log.logEnd)).toHaveLength(isCommit ? 0 : 1);
+  });
+
   test("keeps a log that continues the manifest", async () => {
     const scene = await TieredScene.start();
     await scene.produce(6);

@@ -8,6 +8,7 @@ import type { EpochStart } from "../../storage/remote/remote-state.ts";
 import { READ_BLOCK_BYTES } from "../../storage/shared-storage.ts";
 import { baseOffsetOf } from "../../wire/records/record-batch.ts";
 import { isBadObjectError } from "../format/bad-object.ts";
+import type { Footer } from "../format/footer-codec.ts";
 import type { RemoteSegment } from "../format/manifest.ts";
 import { type BuiltSegment, SegmentBuilder } from "../format/segment-builder.ts";
 import { readFooter } from "../read/read-footer.ts";
@@ -103,13 +104,18 @@ export class SegmentUploader {
 
   /** The producer state at the end of a remote segment. Null if there is none, or if its footer is lost. */
   async producersAfter(segment: RemoteSegment | undefined): Promise<Uint8Array | null> {
-    const { context, replica } = this.#term;
     if (segment === undefined) return null;
     if (this.#last !== null && isSameSegment(this.#last.segment, segment)) return this.#last.producerSnapshot;
+    return (await this.footerOf(segment))?.producerSnapshot ?? null;
+  }
+
+  /** Null if it is lost; the remote segment is then reported for repair. */
+  async footerOf(segment: RemoteSegment): Promise<Footer | null> {
+    const { context, replica } = this.#term;
     const key = context.keys.segment(replica, segment);
     for (let attempt = 0; attempt < FOOTER_ATTEMPTS; attempt++) {
       try {
-        return (await readFooter(context.store, { key, segment })).producerSnapshot;
+        return await readFooter(context.store, { key, segment });
       } catch (error) {
         if (!isBadObjectError(error)) throw error;
       }

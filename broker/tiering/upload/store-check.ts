@@ -7,6 +7,7 @@ import { remoteStateOf } from "../format/manifest-codec.ts";
 import { isSameManifest } from "../format/object-keys.ts";
 import type { LeaderTerm } from "./leader-term.ts";
 import { isPrefixOf } from "./log-agreement.ts";
+import { lostMarkers } from "./lost-markers.ts";
 import type { ManifestSession } from "./manifest-session.ts";
 import type { SegmentUploader } from "./segment-uploader.ts";
 
@@ -17,7 +18,7 @@ interface CheckParts {
 
 /**
  * The check of a leader whose row has `awaitsStore`. Afterwards the highest manifest is this leader's, and is a prefix
- * of its log. Resolves to false if the replica did not adopt the manifest.
+ * of its log, and no transaction that begins in it is open. Resolves to false if the check must be repeated.
  */
 export async function checkStore(term: LeaderTerm, parts: CheckParts): Promise<boolean> {
   const { session } = parts;
@@ -44,6 +45,21 @@ export async function checkStore(term: LeaderTerm, parts: CheckParts): Promise<b
     await session.open(manifest);
   }
   await session.commit();
+  return await endTransactions(term, parts);
+}
+
+/** Every check repeats this, so a crash after a restart of the log leaves no transaction open. */
+async function endTransactions(term: LeaderTerm, { session, segments }: CheckParts): Promise<boolean> {
+  if (!term.replica.log.producers.hasOpenTransaction) return true;
+  const manifest = await session.confirmed();
+  if (manifest === null) return false;
+  const ends = await lostMarkers(term, { manifest, segments });
+  if (ends.length === 0) return true;
+  term.check();
+  if (!(await term.replica.restoreMarkers(ends))) return false;
+  const aborted = ends.filter(({ isCommit }) => !isCommit).length;
+  const fields = { ...term.names, committed: ends.length - aborted, aborted };
+  term.context.logger.warn("ended transactions whose markers were lost in an election", fields);
   return true;
 }
 
