@@ -95,9 +95,9 @@ export class SegmentBuilder {
     return this.#sizeBytes;
   }
 
-  /** False: no transaction overlaps the batches, so `finish` needs no aborted transactions. */
+  /** False: no batch is transactional, so `finish` needs no aborted transactions. */
   get hasTransactions(): boolean {
-    return this.#hasTransactions || this.#producers.hasOpenTransaction;
+    return this.#hasTransactions;
   }
 
   /** Adds whole batches. Throws LOG_CORRUPT if the batch at `endOffset` is invalid; the builder is then unusable. */

@@ -1,3 +1,4 @@
+import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
 import type { TransactionEnd } from "../../wire/records/end-marker.ts";
 import { abortedBetween } from "../format/footer-codec.ts";
 import type { Manifest } from "../format/manifest.ts";
@@ -13,18 +14,24 @@ export async function lostMarkers(
   { manifest, segments }: { readonly manifest: Manifest; readonly segments: SegmentUploader },
 ): Promise<TransactionEnd[]> {
   const { endOffset, cleanedEnd } = manifest;
-  const last = manifest.segments.at(-1);
   // With a gap, the marker may be among the damaged records.
-  if (last === undefined || log.producers.gap !== null) return [];
+  if (manifest.segments.length === 0 || log.producers.gap !== null) return [];
   const open = [...log.producers.stored()].filter(({ openSince }) => openSince >= 0 && openSince < endOffset);
   if (open.length === 0) return [];
-  const footer = await segments.footerOf(last);
-  const aborted = footer && abortedBetween(footer.index, { from: endOffset, to: endOffset });
-  return open.map(({ batches, coordinatorEpoch }) => {
+  const aborted: AbortedTransaction[] = [];
+  let lostEnd = 0;
+  for (const segment of manifest.segments.filter((one) => one.endOffset > log.producers.firstOpen)) {
+    const footer = await segments.footerOf(segment);
+    if (footer === null) lostEnd = segment.endOffset;
+    else aborted.push(...abortedBetween(footer.index, { from: endOffset, to: endOffset }));
+  }
+  return open.map(({ batches, coordinatorEpoch, openSince }) => {
     const { producerId, epoch, lastOffset } = batches.at(-1)!;
-    // Compaction removes aborted records with their entries, so the outcome of later records is unknown.
-    const isKnown = aborted !== null && (cleanedEnd < endOffset || lastOffset < endOffset);
-    const isCommit = isKnown && !aborted.some((one) => one.producerId === producerId);
+    const { baseOffset } = manifest.segments.find((one) => one.endOffset > openSince)!;
+    // Compaction and retention remove records with their entries. That matters only if the log has later records.
+    const mayBeUnlisted = (baseOffset < cleanedEnd || openSince < baseOffset) && lastOffset >= endOffset;
+    const isListed = aborted.some((one) => one.producerId === producerId && one.firstOffset >= openSince);
+    const isCommit = !isListed && !mayBeUnlisted && openSince >= lostEnd;
     return { producerId, producerEpoch: epoch, coordinatorEpoch: Math.max(0, coordinatorEpoch), isCommit };
   });
 }
