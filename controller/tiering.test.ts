@@ -1,6 +1,6 @@
 import { describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
-import { brokerId } from "#base/ids.ts";
+import { brokerId, type Incarnation } from "#base/ids.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { ABILITIES, TIERED_STORAGE } from "#contract/abilities.ts";
 import type { ConfigChange, Outcome, Registration } from "#contract/control.ts";
@@ -362,7 +362,7 @@ describe("elections", () => {
   });
 
   const rebooted = (id: number): FakeBroker =>
-    new FakeBroker(id, { ...withStore(), incarnation: `rebooted-${id}`, bootId: "another boot" });
+    new FakeBroker(id, { ...withStore(), incarnation: `rebooted-${id}` as Incarnation, bootId: "another boot" });
 
   test("a leader that has lost its page cache and is elected uncleanly at once awaits the store", async () => {
     const site = await Site.of();
