@@ -182,6 +182,10 @@ bench-start: setup ## Compare the time of a clean start with 10,000 partitions w
 bench-damage: setup ## Measure consumer delay and repair time for a damaged batch, and produce latency during a scrub
 	@$(NODE) bench/damage/main.ts
 
+.PHONY: bench-tiering
+bench-tiering: setup ## Measure tiered storage in about 20 minutes (ARGS="cold memory" selects parts; --help lists sizes)
+	@$(NODE) bench/tiering/main.ts $(ARGS)
+
 .PHONY: bench-console
 bench-console: setup ## Measure the web console in four minutes (ARGS="search idle" selects parts; --smoke tests the run)
 	@$(NODE) bench/console/main.ts $(ARGS)

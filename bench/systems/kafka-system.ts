@@ -50,6 +50,16 @@ function settingsOf(
   };
 }
 
+/** Tiered storage in a directory that all nodes share. */
+const tieringSettings = (directory: string): Record<string, string> => ({
+  "remote.log.storage.system.enable": "true",
+  "remote.log.storage.manager.class.name": "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
+  "remote.log.metadata.manager.listener.name": "PLAINTEXT",
+  "rsm.config.dir": directory,
+  "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
+  "log.initial.task.delay.ms": "1000",
+});
+
 async function format(jars: string, file: string): Promise<void> {
   const clusterId = "VGlkZW1hcmtCZW5jaE5vMQ";
   const tool = [...javaArguments(jars, "256m"), "kafka.tools.StorageTool", "format", "-t", clusterId, "-c", file];
@@ -94,7 +104,8 @@ async function activeController(
 export const kafkaSystem = (jars: string): System => ({
   name: "Apache Kafka",
   async start(folder, startOptions = {}): Promise<Running> {
-    const { config, hasTls } = startOptions;
+    const { hasTls, store } = startOptions;
+    const config = { ...(store === undefined ? {} : tieringSettings(store)), ...startOptions.config };
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
     const tls = hasTls === true ? kafkaTls(folder) : undefined;

@@ -28,6 +28,10 @@ export interface StartOptions {
   readonly hasTls?: boolean;
   /** One broker in the place of three, for what a single process costs. Tidemark then runs as it is packaged. */
   readonly isAlone?: boolean;
+  /** The object store: a directory, or for Tidemark also a URL. */
+  readonly store?: string;
+  /** Tidemark only: runs as it is packaged, whatever the number of brokers. */
+  readonly isPackaged?: boolean;
   /** Tidemark only: the number of brokers, run from the checkout. */
   readonly brokers?: number;
   /** Tidemark only: the heap limit of each process. */

@@ -12,6 +12,7 @@ import {
   type Running,
   type RunningBroker,
   remember,
+  signal,
   start,
   type StartOptions,
   type System,
@@ -74,6 +75,7 @@ function flagsFor(folder: string, options: StartOptions): string[] {
   if (restartsBrokers === false) flags.push("--no-restart");
   if (servesHttp === true) flags.push("--http-port", "0");
   if (hasTls === true) flags.push("--secure");
+  if (options.store !== undefined) flags.push("--store", options.store);
   if (config === undefined) return flags;
   const file = path.join(folder, "cluster.yaml");
   const spec = { replicas, config, ...(options.hasAuthorizer === true ? AUTHORIZER : {}) };
@@ -92,7 +94,7 @@ export const tidemarkOf = (checkout: string): System => ({
     const data = path.join(folder, "data");
     const logFile = path.join(folder, "log");
     const count = brokerCountOf(startOptions);
-    const packaged = startOptions.isAlone === true ? [await packagedCommand()] : [];
+    const packaged = startOptions.isAlone === true || startOptions.isPackaged === true ? [await packagedCommand()] : [];
     const command = packaged.length > 0 ? process.execPath : path.join(checkout, "cli", "tidemark");
     const flags = [...packaged, ...flagsFor(folder, startOptions)];
     const startAtMs = nowMs();
@@ -122,14 +124,16 @@ export const tidemarkOf = (checkout: string): System => ({
       pids,
       startMs,
       controllerPid: async () => (readCluster(data) as ClusterFile).controller.pid,
-      // `up` starts it again by itself.
-      revive: () =>
-        until("the broker's next process", { limitMs: 300_000, pids: [supervisor] }, async () => {
+      revive: () => {
+        // Otherwise `up` starts it again by itself.
+        if (startOptions.restartsBrokers === false) signal(supervisor, "SIGUSR2");
+        return until("the broker's next process", { limitMs: 300_000, pids: [supervisor] }, async () => {
           const pid = readCluster(data)?.brokers[0]?.pid;
           if (pid === undefined || !isAlive(pid)) return undefined;
           remember(pid);
           return pid;
-        }),
+        });
+      },
       stop: async (options = {}) => {
         const now = readCluster(data);
         await end([supervisor], 10_000);
