@@ -18,17 +18,19 @@ import {
 
 /** Of the bulk producer, and of the consumer. */
 const BYTES_PER_SECOND = 20e6;
-const BACKLOG_BYTES = 200e6;
 const SETTLE_MS = 500;
 
 /** The first broker leads all partitions, so its event loop has all the work. */
-async function prepare(running: Running, { isTiered }: { isTiered: boolean }): Promise<void> {
+async function prepare(
+  running: Running,
+  { isTiered, sizeBytes }: { isTiered: boolean; sizeBytes: number },
+): Promise<void> {
   const layout = { partitions: 1, replicas: running.brokers.map(({ id }) => id) };
   for (const name of ["steady", "bulk"]) {
     await makeTopic(running.brokers[0]!, { name, ...layout, config: isTiered ? TIERED : {} });
     await writeToEach(running, name);
   }
-  await writeHistory(running, { name: "backlog", ...layout, sizeBytes: BACKLOG_BYTES, config: isTiered ? COLD : {} });
+  await writeHistory(running, { name: "backlog", ...layout, sizeBytes, config: isTiered ? COLD : {} });
   if (isTiered) await untilDropped(running, "backlog");
 }
 
@@ -62,8 +64,10 @@ export const measureLatency = ({ rounds, windowMs }: Sizes): Promise<void> =>
           "×",
         );
       };
-      await prepare(plain, { isTiered: false });
-      await prepare(tiered, { isTiered: true });
+      // One round reads the backlog once.
+      const sizeBytes = (BYTES_PER_SECOND * windowMs) / 1000;
+      await prepare(plain, { isTiered: false, sizeBytes });
+      await prepare(tiered, { isTiered: true, sizeBytes });
       for (const running of [plain, tiered]) await p99Beside(running, { windowMs: windowMs / 2, reads: true });
       await compare("beside uploads and cold reads", { reads: true });
       say(

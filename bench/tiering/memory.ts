@@ -9,15 +9,14 @@ import { COLD, PROMPT_RETENTION, readHistory, TIERED, untilDropped, writeHistory
 import { LARGE_BATCHES } from "./produce.ts";
 
 const PARTITIONS = 6;
-const BACKLOG_BYTES = 400e6;
 
 const residentMegabytes = ({ brokers }: Running): number[] => brokers.map(({ pid }) => residentBytes(pid) / 1e6);
 
 /** Each broker's highest resident memory while a producer and six consumers run at full speed. */
-async function busyMegabytes(running: Running, load: { windowMs: number; isTiered: boolean }): Promise<number[]> {
-  const { windowMs, isTiered } = load;
+async function busyMegabytes(running: Running, load: Sizes & { isTiered: boolean }): Promise<number[]> {
+  const { windowMs, backlogBytes, isTiered } = load;
   const config = isTiered ? COLD : {};
-  await writeHistory(running, { name: "backlog", partitions: PARTITIONS, sizeBytes: BACKLOG_BYTES, config });
+  await writeHistory(running, { name: "backlog", partitions: PARTITIONS, sizeBytes: backlogBytes / 2, config });
   if (isTiered) await untilDropped(running, "backlog");
   let peaks = residentMegabytes(running);
   const sampler = setInterval(() => {
@@ -41,19 +40,23 @@ function reportAdded(name: string, { plain, tiered }: Record<"plain" | "tiered",
   );
 }
 
-export const measureMemory = ({ windowMs }: Sizes): Promise<void> =>
+export const measureMemory = (sizes: Sizes): Promise<void> =>
   withStore(STORE_DELAY_MS, ({ url }) =>
     withBothClusters({ store: url, config: PROMPT_RETENTION, isPackaged: true }, async (plain, tiered) => {
+      const { windowMs } = sizes;
       for (const running of [plain, tiered]) {
         const config = running === tiered ? TIERED : {};
         await makeTopic(running.brokers[0]!, { name: "load", partitions: PARTITIONS, config });
         await writeToEach(running, "load");
       }
-      await sleep(2 * windowMs);
-      reportAdded("idle", { plain: residentMegabytes(plain), tiered: residentMegabytes(tiered) });
+      // A broker collects its garbage after 30 to 40 s of idleness.
+      for (const [name, waitMs] of [["just started", windowMs / 2] as const, ["idle", 4 * windowMs] as const]) {
+        await sleep(waitMs);
+        reportAdded(name, { plain: residentMegabytes(plain), tiered: residentMegabytes(tiered) });
+      }
       reportAdded("busy", {
-        plain: await busyMegabytes(plain, { windowMs: 1.5 * windowMs, isTiered: false }),
-        tiered: await busyMegabytes(tiered, { windowMs: 1.5 * windowMs, isTiered: true }),
+        plain: await busyMegabytes(plain, { ...sizes, isTiered: false }),
+        tiered: await busyMegabytes(tiered, { ...sizes, isTiered: true }),
       });
     }),
   );
