@@ -102,10 +102,12 @@ export const tieringBrokerKeys: ConfigKeyDrafts = {
   },
   "remote.log.pending.max.bytes": {
     type: "long",
-    defaultValue: "1073741824",
+    defaultValue: "268435456",
     least: 1,
     update: "clusterWide",
-    doc: "Bytes awaiting upload on one broker above which it uploads early, starting with the largest backlog.",
+    doc:
+      "Bytes awaiting upload on one broker above which it uploads early, starting with the largest backlog. " +
+      "It bounds what a new replica copies from that broker.",
   },
   "remote.log.segment.bytes": {
     type: "int",
