@@ -183,7 +183,7 @@ bench-damage: setup ## Measure consumer delay and repair time for a damaged batc
 	@$(NODE) bench/damage/main.ts
 
 .PHONY: bench-tiering
-bench-tiering: setup ## Measure tiered storage in about 20 minutes (ARGS="cold memory" selects parts; --help lists sizes)
+bench-tiering: setup ## Measure tiered storage in half an hour (ARGS="cold memory" selects parts; --help lists sizes)
 	@$(NODE) bench/tiering/main.ts $(ARGS)
 
 .PHONY: bench-console

@@ -13,8 +13,8 @@ import { produceRound } from "./produce.ts";
 
 /** Kafka's warm-up rounds of produce last this many windows, so that little time goes into the client's start. */
 const KAFKA_ROUND_WINDOWS = 3;
-/** The limit of a warm-up, beyond its minimum. */
-const WARM_UP_WINDOWS = 9;
+/** The time limit for both systems' warm-ups on one workload. */
+const WARM_UP_ROUNDS_MAX = 20;
 
 function withDirectoryStore(system: System, use: (pair: Pair) => Promise<void>): Promise<void> {
   const config = { ...PROMPT_RETENTION, ...(system === tidemarkSystem ? { "remote.log.delete.delay.ms": "0" } : {}) };
@@ -29,7 +29,7 @@ function contextOf(sizes: Sizes, { jars, roundMs }: { jars: string; roundMs: num
     systems: [],
     client: javaClient(jars),
     extent: { runs, windowMs, warmUp: { roundMs, kafkaMinimumMs }, ...unused },
-    warmUpUntilMs: nowMs() + WARM_UP_WINDOWS * windowMs,
+    warmUpUntilMs: nowMs() + WARM_UP_ROUNDS_MAX * roundMs,
     onWarmUp: ({ system, workload, seconds, rounds, isSettled }) =>
       say(`RESULT warm-up of ${system}, ${workload}: ${seconds} s, ${rounds.length} rounds, settled: ${isSettled}`),
   };
