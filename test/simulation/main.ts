@@ -4,7 +4,7 @@ import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
 
 /*
- * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--with copiers|members|sharers|damage|tiering]
+ * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--with copiers|members|sharers|compaction|damage|tiering]
  *   [--plant NAME] [--trace]
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and

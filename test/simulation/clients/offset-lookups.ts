@@ -58,7 +58,8 @@ export async function lookUpOffsets(
     const batches = observer.remoteBatches(target);
     if (earliest === null || batches.length === 0) continue;
     const asked = random.pick(batches);
-    const found = await listOffset(lookup, asked.maxTimestampMs);
+    // A placeholder has no timestamp.
+    const found = asked.maxTimestampMs < 0 ? null : await listOffset(lookup, asked.maxTimestampMs);
     if (found !== null) observer.foundByTime(target, asked, found);
     const lastTiered = await listOffset(lookup, LAST_TIERED);
     if (lastTiered !== null) observer.foundLastTiered(target, lastTiered.offset);

@@ -75,7 +75,9 @@ export function firstLacking(facts: Facts, partition: PartitionFacts, broker: nu
 /** What goes is committed and the oldest: a replica may lack what lies below its files, as long as it may be gone. */
 export function expectedFrom(partition: PartitionFacts, mirror: ReplicaMirror | undefined): number {
   if (mirror === undefined) return 0;
-  if (partition.remote !== null) return Math.min(mirror.start, partition.droppableTo);
+  if (partition.remote !== null) {
+    return mirror.files.length === 0 ? partition.goneTo : Math.min(mirror.start, partition.droppableTo);
+  }
   const committedEnd = Math.max(partition.committed.length, partition.deletedBeforeLoss);
   return mirror.start <= Math.min(partition.goneTo, committedEnd) ? mirror.start : 0;
 }

@@ -140,7 +140,7 @@ function isFromPartialCopy(
 }
 
 /** Whether a record went before its `min.compaction.lag.ms`, by any clock. */
-const isTooYoung = (facts: Facts, partition: PartitionFacts, { timestampMs }: KeyedRecord): boolean =>
+export const isTooYoung = (facts: Facts, partition: PartitionFacts, { timestampMs }: KeyedRecord): boolean =>
   timestampMs + partition.minCompactionLagMs > WALL_START_MS + facts.nowMs + SKEW_MS_MAX + 1;
 
 function nextOfKey(
@@ -174,7 +174,7 @@ function committedEnd(facts: Facts, partition: PartitionFacts): number {
 }
 
 /** Null when a tombstone could go: a compaction had set it a time, `delete.retention.ms` ahead, and that has come. */
-function whyTooEarly(facts: Facts, partition: PartitionFacts, { offset, batch }: GoneRecord): string | null {
+export function whyTooEarly(facts: Facts, partition: PartitionFacts, { offset, batch }: GoneRecord): string | null {
   const { deleteHorizonMs } = batch;
   if (deleteHorizonMs === null) return "it had no time to go";
   const writtenMs = WALL_START_MS + (partition.writtenAtUs[offset] ?? 0) / 1000;

@@ -85,15 +85,17 @@ export function notRepaired(partition: PartitionFacts, row: PartitionRow): strin
   if ((row.damaged?.length ?? 0) > 0) return `${partition.name} lists damage: ${JSON.stringify(row.damaged)}`;
   for (const broker of row.replicas.filter((id) => partition.damage.has(id))) {
     const mirror = partition.mirrors.get(broker);
-    const isShort = (mirror?.start ?? 0) > partition.droppableTo;
-    if (isShort) return `${partition.name} lacks its first segment on broker ${broker}`;
-    const gap = mirror?.batches.find(({ isIntact }) => !isIntact);
+    const copyStart = mirror?.copyStart ?? 0;
+    if (copyStart > partition.droppableTo) return `${partition.name} lacks its first segment on broker ${broker}`;
+    const gap = mirror?.batches.find(({ isIntact, baseOffset }) => !isIntact && baseOffset >= copyStart);
     if (gap !== undefined) return `${partition.name} lacks offset ${gap.baseOffset} on broker ${broker}`;
-    const file = filesOf(mirror).find(
-      ({ name, isDamaged }) => isDamaged && (isLog(name) || isSyncedIndex(mirror, name)),
-    );
+    const isLeftToStore = copyStart > (mirror?.start ?? 0);
+    const isChecked = (name: string): boolean =>
+      (isLog(name) || isSyncedIndex(mirror, name)) && !(isLeftToStore && Number(name.slice(0, 20)) < copyStart);
+    const file = filesOf(mirror).find(({ name, isDamaged }) => isDamaged && isChecked(name));
     if (file !== undefined) return `${partition.name} has a damaged ${file.name} on broker ${broker}`;
-    if (mirror?.hasOtherBytes === true) return `${partition.name} has bytes outside batches on broker ${broker}`;
+    if (isLeftToStore || mirror?.hasOtherBytes !== true) continue;
+    return `${partition.name} has bytes outside batches on broker ${broker}`;
   }
   return null;
 }

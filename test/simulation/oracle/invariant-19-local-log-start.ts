@@ -16,6 +16,8 @@ export function checkDropped(facts: Facts, partition: PartitionFacts, { broker, 
     remote.reliedEnd = Math.max(remote.reliedEnd, start);
     return;
   }
+  // A fault has destroyed the first segments, and the broker has yet to repair them.
+  if (partition.isMissing(broker, start - 1)) return;
   const what = `has dropped the records below ${start}, but confirmed manifests end at ${remote.confirmedEnd}`;
   facts.fail(19, `${name}: broker ${broker} ${what}`);
 }

@@ -25,6 +25,6 @@ export function checkNeededObjects(
     }
   }
   if (coveredEnd >= remote.reliedEnd) return;
-  const what = `replicas rely on the store below ${remote.reliedEnd}, but its newest manifest lacks offset ${coveredEnd}`;
+  const what = `replicas rely on the store below ${remote.reliedEnd}, but its newest manifest lacks ${coveredEnd}`;
   facts.fail(20, `${name}: ${what}`);
 }

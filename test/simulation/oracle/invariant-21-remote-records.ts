@@ -57,7 +57,8 @@ export function checkContinues(facts: Facts, partition: PartitionFacts, leader: 
   for (const { baseOffset, ids } of partition.remote?.newest?.batches ?? []) {
     const place = ids.findIndex((id, at) => {
       const held = mirror?.idAt(baseOffset + at);
-      return baseOffset + at >= from && held !== id && held !== GONE && !partition.isMissing(leader, baseOffset + at);
+      const isOther = held !== id && held !== GONE && (id !== GONE || held === undefined);
+      return baseOffset + at >= from && isOther && !partition.isMissing(leader, baseOffset + at);
     });
     if (place < 0) continue;
     return facts.fail(21, `${partition.name}: broker ${leader} leads without the store's offset ${baseOffset + place}`);

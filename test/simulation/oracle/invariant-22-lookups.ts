@@ -28,12 +28,13 @@ export class LookupOracle implements LookupObserver {
     const batch = batches.find(
       ({ baseOffset, count }) => found.offset >= baseOffset && found.offset < baseOffset + count,
     );
+    const isCompactedSince = partition.goneIn[found.offset] !== undefined;
     const isRight =
       found.offset >= 0 &&
       found.offset < first.baseOffset + first.count &&
       (batch === undefined
         ? found.offset < partition.goneTo
-        : isLater(batch) && batch.leaderEpoch === found.leaderEpoch);
+        : (isLater(batch) || isCompactedSince) && batch.leaderEpoch === found.leaderEpoch);
     if (isRight) return;
     const expected = `offset ${first.baseOffset} of epoch ${first.leaderEpoch}`;
     this.#fail(target, `finds offset ${found.offset} of epoch ${found.leaderEpoch} for the time of ${expected}`);

@@ -23,6 +23,13 @@ function isWrittenAgain(partition: PartitionFacts, gone: { offset: number; leade
   return current !== undefined && current.leaderEpoch !== gone.leaderEpoch;
 }
 
+const logStartOf = ({ remote, mirrors, row, goneTo }: PartitionFacts): number =>
+  remote === null ? (mirrors.get(row?.leader ?? -1)?.start ?? 0) : goneTo;
+
+/** As in Kafka, a replica that was copied after retention removed every batch of a producer accepts any sequence. */
+const isCopiedWithout = ({ hasRetention, goneTo, mirrors }: PartitionFacts, endOffset: number): boolean =>
+  hasRetention && endOffset <= goneTo && mirrors.values().some(({ copiedFrom }) => endOffset <= copiedFrom);
+
 /** Records of one producer session keep their order, each once, with none left out. */
 export function orderOfProducers(facts: Facts): Invariant {
   const progress = new Map<PartitionFacts, Progress>();
@@ -47,15 +54,8 @@ export function orderOfProducers(facts: Facts): Invariant {
     const session = `${batch.producerId}/${batch.producerEpoch}`;
     const known = state.next.get(session);
     // What a loss left of it, retention may have deleted since.
-    const localStart = partition.mirrors.get(partition.row?.leader ?? -1)?.start ?? 0;
-    const logStart = partition.remote === null ? localStart : partition.goneTo;
-    const isForgotten = known === undefined || (partition.hasLost && known.endOffset <= logStart);
-    // As in Kafka, a replica that was copied after retention removed every batch of a producer accepts any sequence.
-    const isRetired =
-      partition.hasRetention &&
-      known !== undefined &&
-      known.endOffset <= partition.goneTo &&
-      partition.mirrors.values().some(({ copiedFrom }) => known.endOffset <= copiedFrom);
+    const isForgotten = known === undefined || (partition.hasLost && known.endOffset <= logStartOf(partition));
+    const isRetired = known !== undefined && isCopiedWithout(partition, known.endOffset);
     const expected = isRetired ? batch.baseSequence : isForgotten ? first : known.sequence;
     if (batch.baseSequence !== expected && !facts.isVolatile(partition.topicId)) {
       const what = `sequence ${batch.baseSequence} where ${expected} must come, offset ${batch.baseOffset}`;

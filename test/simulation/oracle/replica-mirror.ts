@@ -1,3 +1,5 @@
+import { REMOTE_STATE_NAME } from "../../../broker/storage/files/file-names.ts";
+import { decodeTiers } from "../../../broker/storage/remote/tiers-file.ts";
 import { FileNode, type FolderNode } from "../world/disk-nodes.ts";
 import type { DamagedRecords } from "./damaged-records.ts";
 import { FileMirror, startOf } from "./file-mirror.ts";
@@ -17,6 +19,12 @@ export interface Rebuilt {
   /** The first offset that is not what it was; compaction leaves offsets what they were. */
   readonly same: number;
   readonly gone: readonly GoneRecord[];
+}
+
+/** See PartitionFacts. */
+interface TieredBounds {
+  readonly goneTo: number;
+  readonly droppableTo: number;
 }
 
 export const isLog = (name: string): boolean => name.endsWith(".log");
@@ -53,6 +61,7 @@ export class ReplicaMirror {
   files: FileMirror[] = [];
   readonly #namesOf: NamesOf;
   readonly #damage: () => DamagedRecords | null;
+  readonly #tiered: () => TieredBounds | null;
   /** The file that the log ends in; null when what stands behind its end is no log. */
   #last: FileMirror | null = null;
   readonly #parsed = new WeakMap<FileNode, FileMirror>();
@@ -64,6 +73,8 @@ export class ReplicaMirror {
     partition: number;
     namesOf: NamesOf;
     damage: () => DamagedRecords | null;
+    /** Null unless the partition is tiered. */
+    tiered: () => TieredBounds | null;
   }) {
     this.broker = options.broker;
     this.folder = options.folder;
@@ -71,10 +82,17 @@ export class ReplicaMirror {
     this.partition = options.partition;
     this.#namesOf = options.namesOf;
     this.#damage = options.damage;
+    this.#tiered = options.tiered;
   }
 
   get end(): number {
     return this.start + this.ids.length;
+  }
+
+  /** The broker has left the damaged records below this offset to the store, and does not repair them. */
+  get copyStart(): number {
+    const file = this.folder.entries.get(REMOTE_STATE_NAME);
+    return Math.max(this.start, (file instanceof FileNode ? decodeTiers(file.content)?.copyStart : 0) ?? 0);
   }
 
   /** Undefined where the files hold nothing, `GONE` where they hold a place only. */
@@ -134,6 +152,8 @@ export class ReplicaMirror {
     this.lastBefore = this.batches.at(-1);
     this.hadUnconfirmedEnd = this.files.at(-1)?.batches.at(-2)?.isIntact === false;
     this.#readAll();
+    // Retention has removed the last segment, and the next one has no file yet.
+    if (this.files.length === 0 && this.endBefore <= (this.#tiered()?.goneTo ?? -1)) this.start = this.endBefore;
     if (this.start > this.endBefore) this.copiedFrom = this.start;
     const gone: GoneRecord[] = [];
     let same = Math.max(before.start, this.start);
@@ -148,8 +168,7 @@ export class ReplicaMirror {
     return { same, gone };
   }
 
-  #readAll(): void {
-    const files = this.#listFiles();
+  #readAll(files = this.#listFiles()): void {
     this.version++;
     this.#last = null;
     this.batches = [];
@@ -159,6 +178,9 @@ export class ReplicaMirror {
     const damage = this.#damage();
     for (const one of files) {
       if (damage !== null && damage.knownTo(this.end) >= one.start) damage.fill(this, this.end, one.start);
+      // Recovery has lost `remote-state`, and takes the records in the store for a damaged range.
+      const isInStore = (): boolean => (damage?.knownTo(this.#tiered()?.droppableTo ?? -1) ?? -1) >= one.start;
+      if (one.start > this.end && isInStore()) return this.#readAll(files.slice(files.indexOf(one)));
       if (one.start !== this.end) return;
       this.files.push(one);
       this.#takeUntilFall(one);

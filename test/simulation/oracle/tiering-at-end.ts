@@ -1,6 +1,7 @@
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import { checkLogStart } from "./invariant-19-local-log-start.ts";
+import type { MirroredManifest } from "./remote-records.ts";
 import type { TieringOracle } from "./tiering.ts";
 
 /** What tiered storage has yet to do after the last fault; null if nothing is left. */
@@ -18,7 +19,7 @@ export function notTiered(facts: Facts, oracle: TieringOracle): string | null {
     if (config["remote.storage.enable"] === "true" && tiering?.isEnabled !== true) return `topic ${name} is not tiered`;
     if ((tiering?.purges.length ?? 0) > 0) return `topic ${name} still lists generations to purge`;
   }
-  const orphan = oracle.store.existing.values().find((key) => !needed.has(key));
+  const orphan = oracle.store.existing.values().find((key) => !needed.has(key) && !oracle.isInherited(key));
   return orphan === undefined ? null : `the object ${orphan} is an orphan`;
 }
 
@@ -44,18 +45,26 @@ function notUploaded(facts: Facts, partition: PartitionFacts): string | null {
   return `${name} is deleted below ${logStart}, but the store keeps offsets ${first.baseOffset} to ${first.endOffset}`;
 }
 
-/** The newest manifest, its remote segments and the claims since. Inherited generations are never deleted. */
+/** The newest manifest, its remote segments and the claims since. */
 function* neededKeys({ store }: TieringOracle, partition: PartitionFacts, tiering: TopicTiering): Generator<string> {
-  const { newest, names } = store.generationOf(partition, tiering.generation);
-  if (newest !== null) yield newest.key;
-  for (const segment of newest?.manifest.segments ?? []) yield store.keys.segment(partition as never, segment);
+  const { newest, names, manifests } = store.generationOf(partition, tiering.generation);
+  for (const one of manifests.values()) {
+    if (one !== newest && (newest === null || !hasOtherRecords(one, newest))) continue;
+    yield one.key;
+    for (const segment of one.manifest.segments) yield store.keys.segment(partition as never, segment);
+  }
   for (const [key, { kind, leaderEpoch }] of names) {
     if (kind === "claim" && leaderEpoch >= (newest?.manifest.id.leaderEpoch ?? 0)) yield key;
   }
-  for (const generation of tiering.inherits) {
-    const prefix = store.keys.partitionPrefix(partition as never, generation);
-    yield* store.existing.values().filter((key) => key.startsWith(prefix));
-  }
+}
+
+/** A deposed leader has uploaded records that a lossy election gave up. They stay until retention passes them. */
+function hasOtherRecords({ manifest, batches }: MirroredManifest, newest: MirroredManifest): boolean {
+  const { id, logStart, epochs, endOffset } = newest.manifest;
+  const last = batches.at(-1);
+  if (last === undefined || manifest.id.leaderEpoch >= id.leaderEpoch || manifest.endOffset <= logStart) return false;
+  const epoch = epochs.findLast(({ startOffset }) => startOffset < manifest.endOffset)?.epoch;
+  return manifest.endOffset > endOffset || epoch !== last.leaderEpoch;
 }
 
 /** Auditors have read all history that is not deleted. */

@@ -2,9 +2,11 @@ import type { TopicRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { RemoteState } from "../../../broker/storage/remote/remote-state.ts";
 import type { ParsedKey } from "../../../broker/tiering/format/object-keys.ts";
+import type { Change } from "../../../controller/machine/changes.ts";
 import type { Reading } from "../clients/consumer.ts";
 import { CLUSTER_ID } from "../world/hosts.ts";
-import { checkMembers } from "./committed-records.ts";
+import { checkMembers, excuse, firstLacking } from "./committed-records.ts";
+import { CompactedStore } from "./compacted-store.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { FileMirror } from "./file-mirror.ts";
 import type { Invariant, ReadBatch, RowChange } from "./invariant.ts";
@@ -19,15 +21,26 @@ import { StoreMirror } from "./store-mirror.ts";
 export class TieringOracle implements Invariant {
   readonly store: StoreMirror;
   readonly #facts: Facts;
+  readonly #tellExcused: Invariant["excused"];
+  readonly #compacted: CompactedStore;
   readonly #said: (text: () => string) => void;
   /** By key: the content of every object so far. */
   readonly #contents = new Map<string, Uint8Array>();
   /** The keys of the manifests that were stored before any claim of a higher epoch. */
   readonly #confirmable = new Set<string>();
+  /** By `TOPIC-ID/GENERATION`. */
+  readonly #inherited = new Set<string>();
+  /**
+   * A leader that awaits the store has written the first manifest of a new generation. Beyond its own state it cannot
+   * tell the inherited records from those of a copy of the cluster, so the election loses them.
+   */
+  readonly #inheritedBlindly = new Set<PartitionFacts>();
 
-  constructor(facts: Facts, said: (text: () => string) => void) {
+  constructor(facts: Facts, said: (text: () => string) => void, tellExcused: Invariant["excused"]) {
+    this.#tellExcused = tellExcused;
     this.#facts = facts;
     this.#said = said;
+    this.#compacted = new CompactedStore(facts);
     this.store = new StoreMirror(facts, CLUSTER_ID);
   }
 
@@ -37,8 +50,24 @@ export class TieringOracle implements Invariant {
     return !isDeleted && tiering?.isEnabled === true ? tiering : null;
   }
 
+  /** Another cluster may need an inherited generation, so its objects outlast even the topic. */
+  isInherited(key: string): boolean {
+    const name = this.store.keys.parse(key);
+    return name !== null && this.#inherited.has(`${name.topicId}/${name.generation}`);
+  }
+
+  /** The rows of the partitions precede that of their topic in the commit that disables tiering. */
+  committing(changes: readonly Change[]): void {
+    for (const change of changes) {
+      if (change.kind !== "topic" || change.row.tiering?.isEnabled !== false) continue;
+      this.#facts.topics.set(change.row.topicId, change.row);
+      this.topicCommitted(change.row);
+    }
+  }
+
   topicCommitted({ topicId, partitionCount, config, tiering }: TopicRow): void {
     if (tiering === undefined) return;
+    for (const generation of tiering.inherits) this.#inherited.add(`${topicId}/${generation}`);
     for (let index = 0; index < partitionCount; index++) {
       const partition = this.#facts.partition(topicId, index);
       const remote = partition.remote ?? this.#startWatching(partition);
@@ -70,6 +99,9 @@ export class TieringOracle implements Invariant {
     }
     this.#contents.set(key, bytes);
     if (name.kind === "segment" && known === undefined) this.#facts.counters.remoteSegments++;
+    if (name.kind === "manifest" && name.leaderEpoch > this.store.generationOf(name, name.generation).claimedEpoch) {
+      this.#facts.fail(20, `${partition.name}: broker ${broker} has put a manifest without fencing earlier leaders`);
+    }
     const manifest = this.store.add(key, name, bytes);
     if (manifest !== null && known === undefined) this.#manifestStored(partition, { broker, name, manifest });
     this.#storeChanged(partition);
@@ -78,11 +110,13 @@ export class TieringOracle implements Invariant {
   #manifestStored(partition: PartitionFacts, what: { broker: number; name: ParsedKey; manifest: MirroredManifest }) {
     const { broker, name, manifest } = what;
     const { remote } = partition;
-    const { logStart, segments } = manifest.manifest;
+    const { logStart, cleanedEnd, segments } = manifest.manifest;
     const ranges = segments.map((one) => `${one.baseOffset}-${one.endOffset}`);
-    this.#said(() => `${partition.name} has a manifest with log start ${logStart} and [${ranges.join()}]`);
+    const bounds = `log start ${logStart}, cleaned end ${cleanedEnd}`;
+    this.#said(() => `${partition.name} has a manifest with ${bounds} and [${ranges.join()}]`);
     const facts = this.#facts;
     if (remote === null) return facts.fail(21, `${partition.name} is not tiered, but broker ${broker} uploads it`);
+    if (partition.isCompacted) this.#compacted.check(partition, manifest);
     if (name.leaderEpoch < this.store.generationOf(partition, name.generation).claimedEpoch) {
       facts.counters.fencedManifests++;
       return;
@@ -96,8 +130,10 @@ export class TieringOracle implements Invariant {
     if (tiering?.generation !== name.generation) return;
     checkManifest(facts, partition, manifest);
     checkStable(facts, partition, { broker, end });
-    if (partition.row?.awaitsStore === true || facts.isVolatile(partition.topicId)) return;
-    commitManifest(facts, partition, manifest);
+    if (facts.isVolatile(partition.topicId)) return;
+    if (partition.row?.awaitsStore !== true) return commitManifest(facts, partition, manifest);
+    const isInheriting = (remote.newest?.manifest.id.generation ?? name.generation) !== name.generation;
+    if (isInheriting) this.#inheritedBlindly.add(partition);
   }
 
   deleted(keys: readonly string[]): void {
@@ -157,7 +193,17 @@ export class TieringOracle implements Invariant {
   /** Must precede invariant 1, because the records of the store count again when the leader starts to serve. */
   rowCommitted({ partition, before, after }: RowChange): void {
     const facts = this.#facts;
-    if (before?.awaitsStore !== true || after.awaitsStore === true || partition.remote === null) return;
+    if (before === null || after.awaitsStore === true || partition.remote === null) return;
+    if (before.awaitsStore !== true) {
+      const isLossy = after.lossyEpoch !== before.lossyEpoch || ![...before.isr, ...before.elr].includes(after.leader);
+      if (isLossy && after.leader >= 0 && after.leaderEpoch > before.leaderEpoch) {
+        checkContinues(facts, partition, after.leader);
+      }
+      return;
+    }
+    const isTiered = this.tieringOf(partition) !== null;
+    if (this.#inheritedBlindly.delete(partition) || !isTiered) this.#giveUpStore(partition);
+    if (!isTiered) return;
     facts.counters.storeChecks++;
     const { newest } = partition.remote;
     if (after.leader < 0 || facts.isVolatile(partition.topicId) || facts.isUnsettled(partition, after.leader)) return;
@@ -167,5 +213,16 @@ export class TieringOracle implements Invariant {
     checkContinues(facts, partition, after.leader);
     if (newest !== null) commitManifest(facts, partition, newest);
     checkMembers(facts, partition);
+  }
+
+  /** The leader could not take the store's records, so the lossy election loses them too. */
+  #giveUpStore(partition: PartitionFacts): void {
+    const facts = this.#facts;
+    const { unclean, members, mirrors } = partition;
+    if (unclean !== null) partition.unclean = { ...unclean, from: mirrors.get(unclean.broker)?.end ?? 0 };
+    const lacking = members.flatMap((broker) => firstLacking(facts, partition, broker) ?? []);
+    if (lacking.length === 0) return;
+    excuse(facts, partition, Math.min(...lacking));
+    this.#tellExcused?.(partition, Math.min(...lacking));
   }
 }

@@ -3,6 +3,7 @@ import type { RemoteState } from "../../../broker/storage/remote/remote-state.ts
 import { decodeTiers } from "../../../broker/storage/remote/tiers-file.ts";
 import { FileNode, FolderNode } from "../world/disk-nodes.ts";
 import type { Volume, VolumeListener } from "../world/volume.ts";
+import type { DamagedRecords } from "./damaged-records.ts";
 import type { Facts, PartitionFacts } from "./facts.ts";
 import type { FileMirror } from "./file-mirror.ts";
 import { type GoneRecord, isLog, isSwap, ReplicaMirror } from "./replica-mirror.ts";
@@ -131,12 +132,14 @@ export class VolumeWatch implements VolumeListener {
     const topicId = topicIdOf(folder) ?? this.#topicIdBeforeDamage(folder);
     if (partition === undefined || topicId === null || folder.parent !== this.#volume.root) return null;
     const place = { broker: this.#broker, folder, topicId, partition: Number(partition) };
-    const { mirrors, damage } = this.#facts.partition(topicId, place.partition);
+    const facts = this.#facts.partition(topicId, place.partition);
     const namesOf = this.#facts.namesOf(topicId, place.partition);
-    const mirror = new ReplicaMirror({ ...place, namesOf, damage: () => damage.get(this.#broker) ?? null });
+    const damage = (): DamagedRecords | null => facts.damage.get(this.#broker) ?? null;
+    const tiered = (): PartitionFacts | null => (facts.remote === null ? null : facts);
+    const mirror = new ReplicaMirror({ ...place, namesOf, damage, tiered });
     this.#mirrors.set(folder, mirror);
     this.#topicIds.set(folder, topicId);
-    mirrors.set(this.#broker, mirror);
+    facts.mirrors.set(this.#broker, mirror);
     return mirror;
   }
 

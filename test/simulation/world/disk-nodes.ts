@@ -1,4 +1,5 @@
 import { type ByteRange, touches, without } from "./byte-ranges.ts";
+import { WALL_START_MS } from "./process.ts";
 import type { SeededRandom } from "./random.ts";
 
 export const SECTOR_BYTES = 512;
@@ -32,6 +33,7 @@ export class FileNode {
   parent: FolderNode | null;
   name: string;
   sizeBytes = 0;
+  modifiedMs = WALL_START_MS;
   /** Changes when the file is replaced by a copy, as its inode and change time do. */
   generation = 0;
   /** A fault has removed the file. Writes through open handles fail. */
