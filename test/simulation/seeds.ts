@@ -1,9 +1,15 @@
+export interface KnownSeed {
+  readonly seed: number;
+  readonly story: string;
+  readonly isDense?: true;
+}
+
 /**
  * Seeds that once found a bug, and what it was. They always run first. A change of the workload changes what a seed
  * does, so that a seed is a reminder to look there, and the smallest test beside the code holds the rule.
  * `isDense`: the seed runs `--with damage`.
  */
-export const seeds: readonly { readonly seed: number; readonly story: string; readonly isDense?: true }[] = [
+export const seeds: readonly KnownSeed[] = [
   { seed: 1, story: "a silent follower was removed from the ISR and added again every few milliseconds" },
   { seed: 6, story: "an announcement that came during recovery made a broker register before it knew its logs" },
   { seed: 32, story: "a broker kept dialling the address of a controller that was gone for good" },
@@ -51,4 +57,10 @@ export const seeds: readonly { readonly seed: number; readonly story: string; re
   { seed: 33493, isDense: true, story: "a repair whose fsync failed was trusted, because its range was not stored" },
   { seed: 34302, isDense: true, story: "the scrub closed a segment file unsynced during a write" },
   { seed: 32659, isDense: true, story: "a crash during a reset left an ELR member with a short log" },
+];
+
+/** The same for seeds that run `--with tiering`. */
+export const tieredSeeds: readonly KnownSeed[] = [
+  { seed: 16, story: "an ELR member could lead without the records that the leader had taken from the store" },
+  { seed: 34, story: "a manifest named a remote segment that never existed, after retention overtook the uploads" },
 ];

@@ -1,13 +1,15 @@
 import type { ClientKind } from "../plan.ts";
 
+type Need = ClientKind | "damage" | "tiering";
+
 export interface InjectedBug {
   /** Also the name of the file beside this one. */
   readonly name: string;
   readonly replaces: string;
   /** What goes wrong with it, in a sentence. */
   readonly story: string;
-  /** Seeds without these clients cannot find it, and are skipped. With `damage` the seeds run in their dense form. */
-  readonly needs?: ClientKind | "damage" | readonly (ClientKind | "damage")[];
+  /** As for `--with`: seeds without these clients are skipped, and `damage` and `tiering` select the seeds' form. */
+  readonly needs?: Need | readonly Need[];
   /** Of a bug that few seeds bring out: where the search begins, since it was found soon after. */
   readonly rareFrom?: number;
   /** The simulation that is to find it, if not that of the whole cluster. */
@@ -327,5 +329,71 @@ export const injectedBugs: readonly InjectedBug[] = [
     replaces: "broker/storage/repair/source-cursor.ts",
     story: "repair accepts a batch of another leader epoch",
     needs: "damage",
+  },
+  {
+    name: "claim-omitted",
+    replaces: "broker/tiering/upload/fencing.ts",
+    story: "a new leader continues the newest manifest without a claim",
+    needs: "tiering",
+  },
+  {
+    name: "manifest-unconfirmed",
+    replaces: "broker/tiering/upload/fencing.ts",
+    story: "a leader publishes a manifest without a list that confirms it",
+    needs: "tiering",
+  },
+  {
+    name: "deleted-before-confirmed",
+    replaces: "broker/tiering/upload/manifest-session.ts",
+    story: "a leader deletes a remote segment before a manifest without it is confirmed",
+    needs: "tiering",
+  },
+  {
+    name: "higher-epoch-swept",
+    replaces: "broker/tiering/cleanup/sweep.ts",
+    story: "a deposed leader takes the objects of its successor for orphans",
+    needs: "tiering",
+  },
+  {
+    name: "store-unchecked",
+    replaces: "controller/machine/tiering/store-check.ts",
+    story: "a leader from outside the ISR and ELR serves without a look at the manifest",
+    needs: "tiering",
+  },
+  {
+    name: "log-start-from-local-start",
+    replaces: "broker/storage/remote/tiers-file.ts",
+    story: "recovery takes the local log start for the log start",
+    needs: "tiering",
+  },
+  {
+    name: "restart-hides-history",
+    replaces: "broker/replication/tiered/tiered-replica.ts",
+    story: "a follower that copies only the tail raises its log start to the tail",
+    needs: "tiering",
+  },
+  {
+    name: "remote-bytes-count-twice",
+    replaces: "broker/tiering/cleanup/remote-retention.ts",
+    story: "retention.bytes counts uploaded records twice",
+    needs: "tiering",
+  },
+  {
+    name: "aborts-beside-marker",
+    replaces: "broker/tiering/format/segment-builder.ts",
+    story: "a remote segment lists only the aborted transactions whose marker it has",
+    needs: ["tiering", "copiers"],
+  },
+  {
+    name: "uploads-open-transactions",
+    replaces: "broker/tiering/upload/backlog.ts",
+    story: "a leader uploads up to the high watermark instead of the last stable offset",
+    needs: ["tiering", "copiers"],
+  },
+  {
+    name: "time-lookup-local-only",
+    replaces: "broker/tiering/read/time-lookup.ts",
+    story: "a lookup by time finds nothing in the store",
+    needs: "tiering",
   },
 ];

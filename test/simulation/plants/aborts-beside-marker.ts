@@ -1,0 +1,10 @@
+import { SegmentBuilder as Original } from "../../../broker/tiering/format/segment-builder.ts";
+
+export * from "../../../broker/tiering/format/segment-builder.ts";
+
+export class SegmentBuilder extends Original {
+  override finish(...[options]: Parameters<Original["finish"]>) {
+    const aborted = options.aborted.filter(({ lastOffset }) => lastOffset < this.endOffset);
+    return super.finish({ ...options, aborted });
+  }
+}

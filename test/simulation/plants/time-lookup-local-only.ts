@@ -1,0 +1,8 @@
+import { TimeLookup as Original } from "../../../broker/tiering/read/time-lookup.ts";
+import type { ReadReplica } from "../../../broker/tiering/read/segment-catalog.ts";
+
+export class TimeLookup<Replica extends ReadReplica> extends Original<Replica> {
+  override first(): Promise<null> {
+    return Promise.resolve(null);
+  }
+}
