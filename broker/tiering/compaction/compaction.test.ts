@@ -201,6 +201,35 @@ describe("with transactions, compaction in the object store", () => {
     expect(await scene.read()).toBe("a=1");
   });
 
+  test("removes aborted records whose marker has the offset of one that an election has lost", async () => {
+    const topic = { ...EAGER, "min.compaction.lag.ms": "1000000" };
+    const scene = await CompactedScene.start({
+      brokers: [1, 2],
+      topic,
+      config: { "remote.log.segment.bytes": "100000" },
+    });
+    const producer = newProducer(1);
+    scene.kill(2);
+    await scene.setRows({ isr: scene.rows[0]!.isr.slice(0, 1) });
+    scene.write("a=x", producer);
+    scene.write("a=y a=z", newProducer(2));
+    scene.end(producer, "abort");
+    await scene.run(SETTLE_MS);
+    expect(scene.ranges()).toEqual(["0-1"]);
+    scene.kill(1);
+    await scene.elect(2, [2], { awaitsStore: true });
+    await scene.start(2);
+    await scene.run(SETTLE_MS);
+    await scene.setRows({ awaitsStore: undefined as never });
+    scene.write("b=x", producer);
+    scene.end(producer, "abort");
+    await scene.run(SETTLE_MS);
+    await scene.setTopic({ config: { "min.compaction.lag.ms": "0" } });
+    await scene.run(SETTLE_MS);
+    expect(scene.manifest().cleanedEnd).toBe(4);
+    expect(await scene.read()).toBe("");
+  });
+
   test("keeps a marker while an earlier remote segment has a record of its transaction", async () => {
     const scene = await CompactedScene.start({ topic: EAGER });
     const producer = newProducer(1);

@@ -56,7 +56,7 @@ export class SegmentTransfers {
     const { uploader, rewrite, scratch } = this.#parts;
     const { context, replica } = uploader.term;
     const files: ScratchFile[] = [];
-    const aborted = new Map<number, AbortedTransaction>();
+    const aborted = new Map<string, AbortedTransaction>();
     let producerSnapshot: Uint8Array = new Uint8Array();
     await scratch.clear();
     for (const segment of segments) {
@@ -66,7 +66,8 @@ export class SegmentTransfers {
         const footer = await this.#retrying(() => readFooter(context.store, { key, segment }));
         await scratch.write(name, this.#batchesOf({ key, index: footer.index }));
         for (const one of abortedBetween(footer.index, { from: segment.baseOffset, to: segment.endOffset })) {
-          if (!aborted.has(one.lastOffset)) aborted.set(one.lastOffset, one);
+          // The later footer wins: a marker that an election has lost was appended again at another offset.
+          aborted.set(`${one.producerId}/${one.firstOffset}`, one);
         }
         producerSnapshot = footer.producerSnapshot;
       } catch (error) {
