@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import path from "node:path";
-import { startSeaweedFs } from "../../test/object-store/seaweedfs.ts";
-import type { S3Server } from "../../test/object-store/s3-server.ts";
+import { startSeaweedFs } from "../systems/seaweedfs.ts";
+import type { S3Server } from "../systems/s3-server.ts";
 import { say } from "../figures/context.ts";
 import { summarise } from "../measurement/statistics.ts";
 import { digits } from "../report/report.ts";

@@ -5,7 +5,7 @@
 import { rmSync } from "node:fs";
 import { loadavg } from "node:os";
 import { Argument, Command, InvalidArgumentError } from "commander";
-import { STORE_ENV } from "../../test/object-store/s3-server.ts";
+import { STORE_ENV } from "../systems/s3-server.ts";
 import { say } from "../figures/context.ts";
 import { describeMachine } from "../measurement/machine.ts";
 import { holdMemory } from "../measurement/memory.ts";

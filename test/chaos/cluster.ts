@@ -11,7 +11,7 @@ import { Run, type CommandResult } from "../../cli/up/testing/site.ts";
 import { BROKERS } from "../conformance/cluster.ts";
 import { root } from "../conformance/program.ts";
 import type { HistoryCluster } from "../histories/workload.ts";
-import { type S3Server, STORE_ENV } from "../object-store/s3-server.ts";
+import { type S3Server, STORE_ENV } from "../../bench/systems/s3-server.ts";
 import { Member } from "./member.ts";
 
 /** Broker n runs in namespace n. */

@@ -9,7 +9,7 @@ import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { probeStore } from "#ports/object-store-probe.ts";
 import { bodyOf } from "../../broker/tiering/format/object-body.ts";
-import { type S3Server, STORE_ENV } from "./s3-server.ts";
+import { type S3Server, STORE_ENV } from "../../bench/systems/s3-server.ts";
 import { startTestServer } from "./test-server.ts";
 
 const root = mkdtempSync(path.join(tmpdir(), "tidemark-store-"));

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { freePorts } from "#adapters/free-port.ts";
-import { ACCESS_KEY, HOST, installed, REGION, run, S3Server } from "./s3-server.ts";
+import { ACCESS_KEY, HOST, installed, REGION, run, S3Server } from "../../bench/systems/s3-server.ts";
 
 /** Installs Garage if necessary, and starts it with its data in `directory`. It ignores conditional writes. */
 export async function startGarage(directory: string): Promise<S3Server> {

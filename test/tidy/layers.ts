@@ -413,11 +413,6 @@ const around: readonly Layer[] = [
     may: ["bench", "common", "broker/wire", "console/api"],
     hint: "the console is measured as a process of its own, through a browser or its API",
   },
-  {
-    path: "bench/tiering",
-    may: ["bench", "common", "broker/wire", "test/object-store"],
-    hint: "tiered storage is measured through the Kafka protocol, against the S3 server of the tests",
-  },
   { path: "examples", may: [base], hint: "an example uses the system as its users do" },
 ];
 

@@ -3,7 +3,7 @@ import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { PLACE_HEADER } from "../../../../examples/demo/lanes.ts";
 import { readTopic } from "../../../../examples/demo/reader.ts";
-import { ACCESS_KEY, BUCKET } from "../../../object-store/s3-server.ts";
+import { ACCESS_KEY, BUCKET } from "../../../../bench/systems/s3-server.ts";
 import { startBridgedStore } from "../bridged-store.ts";
 import { run as runToEnd, until } from "../cluster/shell.ts";
 import type { Context } from "../context.ts";
