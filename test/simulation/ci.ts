@@ -55,6 +55,7 @@ const TIERED_SHARE = 0.15;
 const LEAST_OF_2000_TIERED: Partial<Counters> = {
   remoteSegments: 80_000,
   deletedRemoteSegments: 8000,
+  cleanedRemoteRecords: 200_000,
   droppedSegments: 150_000,
   remoteReads: 150_000,
   remoteLookups: 100_000,
