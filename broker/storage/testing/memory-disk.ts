@@ -21,7 +21,7 @@ class Inode {
 
   write(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length;
-    if (end > this.cached.length) this.cached = resized(this.cached, end);
+    if (end > this.cached.length) this.cached = grown(this.cached, end);
     this.cached.set(bytes, position);
   }
 }
@@ -330,6 +330,19 @@ function resized(bytes: Uint8Array, sizeBytes: number): Uint8Array {
   const result = new Uint8Array(sizeBytes);
   result.set(bytes.subarray(0, Math.min(bytes.length, sizeBytes)));
   return result;
+}
+
+const withSpareRoom = new WeakSet<ArrayBufferLike>();
+
+/** Doubles the memory, because a file grows sector by sector: exact copies would take quadratic time. */
+function grown(bytes: Uint8Array, sizeBytes: number): Uint8Array {
+  const { buffer, byteOffset, length } = bytes;
+  if (withSpareRoom.has(buffer) && byteOffset === 0 && sizeBytes <= buffer.byteLength) {
+    return new Uint8Array(buffer, 0, sizeBytes).fill(0, length);
+  }
+  const larger = resized(bytes, 2 * sizeBytes);
+  withSpareRoom.add(larger.buffer);
+  return larger.subarray(0, sizeBytes);
 }
 
 const union = <T>(one: ReadonlyMap<string, T>, other: ReadonlyMap<string, T>): string[] =>
