@@ -16,7 +16,12 @@ test.each([
   file.write(own, 512);
   const facts = new Facts(() => 0);
   const place = { broker: 0, folder: volume.root, topicId: "t", partition: 0 };
-  const mirror = new ReplicaMirror({ ...place, namesOf: facts.namesOf("t", 0), damage: () => null });
+  const mirror = new ReplicaMirror({
+    ...place,
+    namesOf: facts.namesOf("t", 0),
+    damage: () => null,
+    tiered: () => null,
+  });
   mirror.rebuild();
   const after = file.content.slice();
   after.set(value === "own" ? own : batchOf([value]), 100);
