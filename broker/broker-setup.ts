@@ -30,9 +30,9 @@ export interface BrokerPorts {
   readonly relieveMemory?: () => void;
   /** For tokens. Left out: only keys that stand in the settings themselves are known. */
   readonly readKeys?: ReadKeys;
-  /** Left out: the broker has no tiered storage. The broker closes the store when it stops. */
+  /** If omitted, the broker has no tiered storage. The broker closes the store when it stops. */
   readonly objectStore?: ObjectStore;
-  /** Left out: a broker with an object store imports the service during its start, and uses its default limits. */
+  /** If omitted, a broker with an object store imports the service at startup, and uses its default limits. */
   readonly newTiering?: (host: TieringHost) => TieringService;
 }
 

@@ -118,7 +118,7 @@ export class S3Server {
     this.#process?.kill("SIGCONT");
   }
 
-  /** SIGTERM lets the server sync the objects that it has acknowledged; the default is for data that nobody reads. */
+  /** SIGTERM lets the server sync the objects that it has acknowledged. Use the default if the data is discarded. */
   async stop(signal: "SIGKILL" | "SIGTERM" = "SIGKILL"): Promise<void> {
     const server = this.#process;
     if (server === null || server.exitCode !== null || server.signalCode !== null) return;

@@ -73,7 +73,7 @@ export class Replica
     return this.host.remoteTier?.keptFrom?.(this) ?? null;
   }
 
-  /** This broker is the elected leader, and serves nobody until its log has been compared with the manifest. */
+  /** This broker is the elected leader, and serves no client until its log has been compared with the manifest. */
   get awaitsStore(): boolean {
     return !this.#isClosed && this.acceptedRow?.leader === this.host.me && this.acceptedRow.awaitsStore === true;
   }

@@ -3,7 +3,7 @@ import type { ObjectKeys, ParsedKey } from "./format/object-keys.ts";
 
 export type FoundObject = ListedObject & ParsedKey;
 
-/** The claims, manifests and remote segments under `prefix`, from all pages. Objects with other names are left out. */
+/** The claims, manifests and remote segments under `prefix`, from all pages. Objects with other names are omitted. */
 export async function listAll(
   { store, keys }: { readonly store: ObjectStore; readonly keys: ObjectKeys },
   query: { readonly prefix: string; readonly after?: string },

@@ -30,7 +30,7 @@ export interface DescribedConfig extends ConfigSetting {
 }
 
 /**
- * Every key of a topic. Keys without a default are left out unless they are set.
+ * Every key of a topic. Keys without a default are omitted unless they are set.
  * @param isTiered  shown for an unset `remote.storage.enable`: the default skips some topics, and never disables one.
  */
 export function describeTopicConfig(

@@ -40,7 +40,7 @@ export function overviewOf(view: ControllerView, census: Census, tiering: Tierin
   const brokerOf = (broker: RegisteredBroker): BrokerOverview => {
     const { id } = broker;
     const rows = hosted.get(id) ?? [];
-    // A partition that waits for the object store serves nobody, and a roll may be what fixes the store.
+    // A partition that waits for the object store serves no client, and a roll may fix the store settings.
     const serving = rows.filter(({ awaitsStore }) => awaitsStore !== true);
     const isLastCopy = ({ isr, elr }: PartitionRow): boolean =>
       isr.every((member) => member === id) && elr.every((member) => member === id);

@@ -74,7 +74,7 @@ export function partOf(committed: string, { isSecure }: { isSecure: boolean }): 
   return at === -1 ? text : text.slice(0, at);
 }
 
-/** docs/compatibility.md: the part that the results are of is written anew, the others stay as committed. */
+/** docs/compatibility.md: the section of these results is rewritten, and the others stay as committed. */
 export function page(results: Results, { committed, isSecure }: { committed: string; isSecure: boolean }): string {
   const kept = partOf(committed, { isSecure: !isSecure });
   const tiering = committed.slice(beforeTiering(committed).length);

@@ -36,7 +36,7 @@ export interface FinishOptions {
   /** Every aborted transaction that overlaps the batches, including those whose marker follows them. */
   readonly aborted: readonly AbortedTransaction[];
   /**
-   * Whether the leader still has state for the producer. Others have expired, and are left out of the snapshot unless
+   * Whether the leader still has state for the producer. Others have expired, and are omitted from the snapshot unless
    * their transaction is open. Omitted: all producers are kept.
    */
   readonly isProducerKnown?: ((producerId: number) => boolean) | undefined;

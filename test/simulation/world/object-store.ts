@@ -29,7 +29,7 @@ export class StoreLink {
 }
 
 export interface ObjectStoreListener {
-  /** A call is about to leave a broker. Returns the milliseconds for which its request is held back. */
+  /** A call is about to leave a broker. Returns the milliseconds for which its request is delayed. */
   sending(broker: number, operation: StoreOperation, key: string): number;
   /** Called after the change. */
   stored(broker: number, key: string, bytes: Uint8Array): void;
