@@ -10,6 +10,7 @@ import type {
   TopicId,
 } from "../base/ids.ts";
 import type { Able } from "./abilities.ts";
+import type { BackupRow, TopicRestore } from "./backup.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
 import type { GroupConfigRow } from "./group-settings.ts";
 import type { QuotaRow } from "./quotas.ts";
@@ -66,6 +67,8 @@ export interface PartitionRow {
    * until it has compared its log with the manifest (`storeChecked`), or an administrator overrides that.
    */
   readonly awaitsStore?: true | undefined;
+  /** No leader serves until it has loaded the restore point of the topic's `restore`. Nothing overrides that. */
+  readonly awaitsRestore?: true | undefined;
 }
 
 /** The Topic resource that manages a topic. */
@@ -83,6 +86,10 @@ export interface TopicRow {
   readonly madeIn?: string;
   /** Absent: the topic has never been tiered. */
   readonly tiering?: TopicTiering;
+  /** Absent: the topic was not restored, or it has its own copy of all records. */
+  readonly restore?: TopicRestore;
+  /** After a restore, nothing of the topic expires until an administrator resumes retention. */
+  readonly isRetentionPaused?: true;
 }
 
 /** A deleted topic. The row stays until every replica has deleted its data, or has left the cluster. */
@@ -174,4 +181,6 @@ export interface MetadataRows {
   readonly quotas?: readonly QuotaRow[];
   /** Absent in a delta: they are as they were. Absent in a snapshot: the controller knows no settings of groups. */
   readonly groupConfigs?: readonly GroupConfigRow[];
+  /** Absent in a delta: it is as it was. Absent in a snapshot: backup has never been enabled. */
+  readonly backup?: BackupRow;
 }

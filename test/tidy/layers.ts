@@ -104,6 +104,20 @@ const broker: readonly Layer[] = [
     hint: "tiering moves batches between replicas and the object store; replicas reach it through remote-tier.ts",
   },
   {
+    path: "broker/backup",
+    may: [
+      base,
+      ports,
+      contract,
+      "broker/storage",
+      "broker/replication",
+      "broker/tiering",
+      "broker/transactions",
+      "broker/wire",
+    ],
+    hint: "backup reaches the rest of its broker through a host interface",
+  },
+  {
     path: "broker/coordination",
     may: [base, ports, clientState, "broker/wire", "broker/replication"],
     hint: "code that coordinators share depends on neither groups nor transactions",

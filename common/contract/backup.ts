@@ -1,0 +1,96 @@
+import type { TimestampMs, TopicId } from "../base/ids.ts";
+
+/* Backup (docs/adr/0049). */
+
+/** `spec.backup`, or the options of `tidemark up --backup`. */
+export interface BackupSettings {
+  /** How far back a restore can go. */
+  readonly windowMs: number;
+  /** The time between restore points while the cluster changes. */
+  readonly intervalMs: number;
+}
+
+export const DEFAULT_BACKUP_SETTINGS: BackupSettings = { windowMs: 86_400_000, intervalMs: 5000 };
+
+/** Names the restore points that one cluster has written under one generation. */
+export interface BackupId {
+  readonly clusterId: string;
+  /** Random, `[0-9a-f]+`. A copy of a cluster has the same cluster id, but another generation. */
+  readonly generation: string;
+}
+
+export interface PointRef extends BackupId {
+  /** Unique within the backup; contains `timeMs`. */
+  readonly pointId: string;
+  readonly timeMs: TimestampMs;
+}
+
+/** Describes a cluster to those who have only the object store. */
+export interface ClusterDescription {
+  readonly name: string;
+  /** Absent on one machine. */
+  readonly namespace?: string | undefined;
+  /** The restore points that this cluster and its ancestors were restored from, newest first. */
+  readonly ancestors: readonly PointRef[];
+}
+
+/** The cluster's backup, from the first time that it is enabled. Brokers back up only while `isEnabled`. */
+export interface BackupRow extends BackupSettings, ClusterDescription {
+  readonly isEnabled: boolean;
+  readonly generation: string;
+  /** The `ObjectStore.location` that has the backup. */
+  readonly location: string;
+  /** Every producer id that the cluster has issued is lower. The controller raises it in large steps. */
+  readonly producerIdBound: number;
+  /** Identifies the metadata store that named `generation`, as `TopicTiering.origin` does. For the controller. */
+  readonly origin?: string | undefined;
+}
+
+export interface BackupWindow {
+  /** The times of the oldest and the newest complete restore point. */
+  readonly fromMs: TimestampMs;
+  readonly toMs: TimestampMs;
+}
+
+/** From the backup coordinator to the controller, which keeps only the latest report, in memory. */
+export interface BackupProgress {
+  readonly generation: string;
+  /** Null until the first complete restore point exists. */
+  readonly window: BackupWindow | null;
+  /** The age of the oldest committed change that no complete restore point covers; 0 if there is none. */
+  readonly ageMs: number;
+  /** Why the last attempts gave no complete restore point. `reason` is also the reason of a condition. */
+  readonly failure?: { readonly reason: string; readonly message: string } | undefined;
+}
+
+/** Backup in the controller's status. */
+export interface BackupStatus {
+  readonly settings: BackupSettings;
+  /** Why backup has not started, in one line. Null: it runs. */
+  readonly waiting: { readonly reason: string; readonly message: string } | null;
+  /** Null until a backup coordinator has reported. */
+  readonly progress: BackupProgress | null;
+}
+
+/** Selects a restore point in an object store. Without `timeMs` and `name`, the latest. */
+export interface RestoreTarget {
+  /** `CLUSTER-ID` or `CLUSTER-ID/GENERATION`. Required if the store has several backups that could be meant. */
+  readonly clusterId?: string | undefined;
+  /** The last restore point at or before this time. */
+  readonly timeMs?: number | undefined;
+  /** The name of a pin, or the id of a restore point. */
+  readonly name?: string | undefined;
+  /** Also considers restore points in which some partitions are older than the rest. */
+  readonly allowPartial?: boolean | undefined;
+}
+
+/** The field `restore` of a topic's row, until the topic no longer needs the restore point's objects. */
+export interface TopicRestore {
+  readonly point: PointRef;
+  /** The topic's id in the restore point. */
+  readonly topicId: TopicId;
+  /** `cluster`: the point is in the store of the brokers' option `restore`. `topic`: it is in the cluster's own. */
+  readonly scope: "cluster" | "topic";
+  /** Where history is copied to. With `disks`, the topic is tiered only until then, and uploads nothing. */
+  readonly history: "store" | "disks";
+}
