@@ -247,6 +247,7 @@ export class Broker {
   #onChange(change: ImageChange, update: ImageUpdate): void {
     this.#running?.replicas.applyRows(change.rows);
     this.#running?.tiering?.onRows(change.rows);
+    this.#running?.backup?.onRows(change.rows);
     this.#updateCoordinators(change);
     if (change.rows.brokers.length > 0) {
       this.#running?.peers.refresh();
@@ -293,6 +294,7 @@ export class Broker {
     this.#running.repair.onSession();
     this.#running.scrubber.refresh();
     this.#running.tiering?.onSession();
+    this.#running.backup?.onSession();
     this.#departure?.ask();
     const waiting = this.#onRegistered;
     this.#onRegistered = [];
@@ -322,6 +324,7 @@ export class Broker {
     this.#session.send({ type: "storageFailed" });
     this.#session.stop();
     this.#running?.server.stop();
+    this.#running?.backup?.stop();
     this.#running?.tiering?.stop();
     const { promise: isOver, resolve: giveUp } = Promise.withResolvers<void>();
     const timer = this.#ports.clock.after(MARK_MS_MAX, giveUp);

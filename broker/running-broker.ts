@@ -10,6 +10,7 @@ import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import { replaceFile, undisturbed } from "#ports/disk.ts";
+import type { BackupService } from "./backup/backup-service.ts";
 import type { BrokerPorts, BrokerSetup } from "./broker-setup.ts";
 import { StateMemory } from "./client-state/state-memory.ts";
 import type { ControlSession } from "./control/control-session.ts";
@@ -66,6 +67,19 @@ async function importTiering(): Promise<NewTiering> {
   return (host) => new Service(host);
 }
 
+type NewBackup = NonNullable<BrokerPorts["newBackup"]>;
+
+async function importBackup(): Promise<NewBackup> {
+  const { BackupService: Service } = await import("./backup/backup-service.ts");
+  return (host) => new Service(host);
+}
+
+interface Recovered {
+  readonly earlierRows: MetadataRows | null;
+  readonly newTiering: NewTiering | null;
+  readonly newBackup: NewBackup | null;
+}
+
 /** The components of a broker that exist from the recovery of its data directory until shutdown. */
 export class RunningBroker {
   readonly folder: DataFolder;
@@ -85,6 +99,8 @@ export class RunningBroker {
   readonly scrubber: Scrubber;
   /** Null without an object store. */
   readonly tiering: TieringService | null;
+  /** Null without an object store and a restore source. */
+  readonly backup: BackupService | null;
   /** Partitions that have lost records or their directory. Every registration reports them to the controller. */
   damaged: readonly PartitionName[] = [];
   readonly #base: BrokerBase;
@@ -104,7 +120,10 @@ export class RunningBroker {
     const earlier = await base.metadata.load(logger);
     const partitions = earlier?.partitions.filter(({ replicas }) => replicas.includes(brokerId)) ?? [];
     const newTiering = base.ports.objectStore === undefined ? null : (base.ports.newTiering ?? (await importTiering()));
-    const broker = new RunningBroker(base, folder, { earlierRows: earlier && { ...earlier, partitions }, newTiering });
+    const hasStore = base.ports.objectStore !== undefined || base.ports.restore !== undefined;
+    const newBackup = hasStore ? (base.ports.newBackup ?? (await importBackup())) : null;
+    const earlierRows = earlier && { ...earlier, partitions };
+    const broker = new RunningBroker(base, folder, { earlierRows, newTiering, newBackup });
     const damaged = await undisturbed(disk, () => broker.replicas.recover());
     folder.noteIncomplete([...damaged, ...broker.#missingPartitions()]);
     broker.damaged = folder.unreported;
@@ -115,11 +134,7 @@ export class RunningBroker {
     return broker;
   }
 
-  private constructor(
-    base: BrokerBase,
-    folder: DataFolder,
-    { earlierRows, newTiering }: { earlierRows: MetadataRows | null; newTiering: NewTiering | null },
-  ) {
+  private constructor(base: BrokerBase, folder: DataFolder, { earlierRows, newTiering, newBackup }: Recovered) {
     const { ports, setup, image, session, metrics, onBug } = base;
     const { clock, random, logger } = ports;
     this.#base = base;
@@ -140,6 +155,7 @@ export class RunningBroker {
     addDamageMetrics(metrics, replicas, this.repair.figures);
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
     addStableOffsetMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
+    this.backup = this.#newBackup(newBackup);
     this.context = new BrokerContext({
       brokerId: setup.brokerId,
       clusterId: () => session.clusterId,
@@ -152,6 +168,7 @@ export class RunningBroker {
       controller: session,
       config: this.#config,
       stateMemory: this.#memory,
+      backup: this.backup,
       ask: (broker, question) => this.peers.ask(broker, question),
       access: this.#accessControl(),
       lookAtDisk: async () => (await ports.disk.space?.()) ?? null,
@@ -216,6 +233,7 @@ export class RunningBroker {
     const keysStored = this.authentication?.issuers.stop();
     this.#expiry?.cancel();
     this.#cleaner.stop();
+    this.backup?.stop();
     this.tiering?.stop();
     const repairStopped = this.repair.stop();
     this.context.space.stop();
@@ -311,6 +329,28 @@ export class RunningBroker {
       isShortOfSpace: () => this.replicas.isShortOfSpace,
       slices: () => this.context.slices,
       onBug,
+    });
+  }
+
+  #newBackup(create: NewBackup | null): BackupService | null {
+    if (create === null) return null;
+    const { ports, setup, image, session, metrics, onBug } = this.#base;
+    const { clock, random, logger, disk } = ports;
+    const { security } = setup;
+    return create({
+      ...{ clock, random, logger, metrics, disk, session, onBug },
+      me: setup.brokerId,
+      store: ports.objectStore === undefined ? null : (this.tiering?.ownStore ?? null),
+      restore: ports.restore ?? null,
+      tiering: this.tiering,
+      cluster: image,
+      ask: (broker, question) => this.peers.ask(broker, question),
+      isSecured: security !== undefined && (security.logins.size > 0 || security.authorization !== null),
+      slices: () => this.context.slices,
+      config: () => this.#config.ofBroker(),
+      replicas: () => this.replicas.replicas(),
+      replica: (topicId, partition) => this.replicas.get(topicId, partition),
+      isShortOfSpace: () => this.replicas.isShortOfSpace,
     });
   }
 

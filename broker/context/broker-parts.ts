@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
+import type { BackupService } from "../backup/backup-service.ts";
 import type { StateMemory } from "../client-state/state-memory.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
 import type { ReceivedEvents } from "../control/received-events.ts";
@@ -27,6 +28,8 @@ export interface BrokerParts {
   readonly controller: ControllerCalls;
   readonly config: EffectiveConfig;
   readonly stateMemory: StateMemory;
+  /** Null or omitted without an object store and a restore source. */
+  readonly backup?: BackupService | null;
   /** Other brokers, and this one, as a client of theirs. */
   readonly ask: AskBroker;
   /** What clients may do; null or left out: everything. */

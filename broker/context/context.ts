@@ -6,6 +6,7 @@ import { TimeSlices } from "#base/time-slices.ts";
 import type { BrokerConfig, BrokerConfigLayers, TopicConfig } from "#contract/config-values.ts";
 import type { GroupConfig } from "#contract/group-config.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import type { BackupService } from "../backup/backup-service.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
 import type { ReceivedEvents } from "../control/received-events.ts";
 import type { GroupCoordinator } from "../groups/coordinator.ts";
@@ -42,6 +43,8 @@ export class BrokerContext {
   readonly replicas: Replicas;
   readonly controller: ControllerCalls;
   readonly ask: AskBroker;
+  /** Null without an object store and a restore source. */
+  readonly backup: BackupService | null;
   /** What clients may do; null: everything. */
   readonly access: AccessControl | null;
   /** Clients log in here: then the cluster itself keeps its first user. */
@@ -77,6 +80,7 @@ export class BrokerContext {
     this.replicas = parts.replicas;
     this.controller = new MetadataLimit(parts.controller, parts.image, parts.stateMemory.pools.metadata);
     this.ask = parts.ask;
+    this.backup = parts.backup ?? null;
     this.access = parts.access ?? null;
     this.keepsFirstUser = parts.keepsFirstUser ?? false;
     this.quotas = new ClientQuotas(parts.clock, () => parts.image.quotas, parts.stateMemory.pools.quota_usage);

@@ -5,7 +5,7 @@ import { OptionsReader } from "./options-reader.ts";
 import { authorizationOf, loginsOf } from "./security-options.ts";
 import { isLogLevel, type LogLevel } from "#adapters/winston-logger.ts";
 import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
-import { objectStoreOf } from "./store-options.ts";
+import { objectStoreOf, type RestoreOptions, restoreOf } from "./store-options.ts";
 import type { Address } from "#ports/network.ts";
 
 /** The options file of a broker process, written by the local supervisor (`tidemark up`). */
@@ -40,6 +40,7 @@ export interface BrokerOptions {
    */
   readonly copy: string;
   readonly objectStore: ObjectStoreSettings | null;
+  readonly restore: RestoreOptions | null;
   readonly logLevel: LogLevel;
 }
 
@@ -66,6 +67,7 @@ export function parseBrokerOptions(json: string, source: string): BrokerOptions 
     "tlsFolder",
     "copy",
     "objectStore",
+    "restore",
   ];
   const root = reader.object(value, "the file", keys);
   const kafka = reader.object(root["kafka"], "kafka", [
@@ -99,6 +101,7 @@ export function parseBrokerOptions(json: string, source: string): BrokerOptions 
     tlsFolder: root["tlsFolder"] === undefined ? null : reader.text(root["tlsFolder"], "tlsFolder"),
     copy: reader.text(root["copy"] ?? "", "copy"),
     objectStore: objectStoreOf(reader, root["objectStore"]),
+    restore: restoreOf(reader, root["restore"]),
     logLevel: level,
   };
 }

@@ -27,6 +27,7 @@ test("a pod knows its number, its addresses and its controller", () => {
   expect(read()).toEqual({
     brokerId: 12,
     objectStore: null,
+    restore: null,
     clusterId: "",
     controller: { host: "tidemark-operator.ops.svc", port: 8080, path: "/clusters/prod/shop" },
     listeners: [

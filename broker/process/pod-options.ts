@@ -5,7 +5,7 @@ import { validateStaticConfig } from "#contract/config-validation.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import { isLogLevel, type LogLevel } from "#adapters/winston-logger.ts";
 import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
-import { objectStoreOf } from "./store-options.ts";
+import { objectStoreOf, type RestoreOptions, restoreOf } from "./store-options.ts";
 import type { Address } from "#ports/network.ts";
 import { OptionsReader } from "./options-reader.ts";
 import type { AuthorizationRules } from "../security/access-control.ts";
@@ -50,6 +50,7 @@ export interface PodOptions {
   readonly config: ConfigMap;
   readonly authorization: AuthorizationRules | null;
   readonly objectStore: ObjectStoreSettings | null;
+  readonly restore: RestoreOptions | null;
   readonly logLevel: LogLevel;
 }
 
@@ -62,6 +63,7 @@ const KEYS = [
   "config",
   "authorization",
   "objectStore",
+  "restore",
   "logLevel",
 ];
 const LISTENER_KEYS = ["name", "port", "advertisedHost", "advertisedPort", "authentication", "tls", "brokers"];
@@ -96,6 +98,7 @@ export function podOptions(json: string, env: NodeJS.ProcessEnv, source: string)
     config,
     authorization: authorizationOf(reader, root["authorization"]),
     objectStore: objectStoreOf(reader, root["objectStore"]),
+    restore: restoreOf(reader, root["restore"]),
     logLevel: level,
   };
 }

@@ -35,6 +35,7 @@ import { METADATA_FILES } from "../control/metadata-file.ts";
 import type { HttpApi } from "../http/api/http-api.ts";
 import type { Address, ExchangeServer } from "#ports/network.ts";
 import type { Tokens } from "#ports/tokens.ts";
+import type { RestoreOptions } from "./store-options.ts";
 
 /** How long a shutdown waits for HTTP API requests in flight. */
 const API_GRACE_MS = 5000;
@@ -82,6 +83,7 @@ export interface ServeOptions {
   /** Set if the data directory is a copy of another one; see `BrokerOptions.copy`. Default: "". */
   readonly copy?: string;
   readonly objectStore: ObjectStoreSettings | null;
+  readonly restore: RestoreOptions | null;
 }
 
 export interface ServePorts {
@@ -91,11 +93,14 @@ export interface ServePorts {
   readonly certificates: Certificates | null;
 }
 
-/** The dependencies of the broker's background work: compaction, garbage collection and tiering. */
+/** The dependencies of the broker's background work: compaction, garbage collection, tiering and restore. */
 const backgroundPorts = async (
   options: ServeOptions,
-): Promise<Pick<BrokerPorts, "newCompactor" | "relieveMemory" | "objectStore">> => ({
+): Promise<Pick<BrokerPorts, "newCompactor" | "relieveMemory" | "objectStore" | "restore">> => ({
   ...(options.objectStore === null ? {} : { objectStore: await openObjectStore(options.objectStore) }),
+  ...(options.restore === null
+    ? {}
+    : { restore: { store: await openObjectStore(options.restore.source), target: options.restore.target } }),
   newCompactor: () => new ThreadCompactor(COMPACTION_THREAD, options.dataFolder),
   relieveMemory: collectUnderPressure(),
 });

@@ -57,6 +57,16 @@ export class TieringService implements RemoteTier<Replica> {
     });
   }
 
+  /** The cluster's object store, with metrics of its requests. */
+  get ownStore(): ObjectStore {
+    return this.#store;
+  }
+
+  /** Whether the probe of the object store succeeds. */
+  get isStoreUsable(): boolean {
+    return this.#health.isUsable;
+  }
+
   /** For the broker's registration and heartbeats. */
   get report(): BrokerStore {
     return this.#health.report;

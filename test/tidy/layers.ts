@@ -109,6 +109,7 @@ const broker: readonly Layer[] = [
       base,
       ports,
       contract,
+      "broker/control",
       "broker/storage",
       "broker/replication",
       "broker/tiering",
@@ -168,7 +169,7 @@ const broker: readonly Layer[] = [
   },
   {
     path: "broker/context",
-    may: belowHandlers,
+    may: [...belowHandlers, "broker/backup/backup-service"],
     hint: "the context holds what handlers use, and imports no handler",
   },
   {

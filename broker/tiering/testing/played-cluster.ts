@@ -8,6 +8,7 @@ import type { TieringReport, TopicTiering } from "#contract/tiering.ts";
 import type { ByteStream, ExchangeResult, Network } from "#ports/network.ts";
 import { MemoryObjectStore, type StoredObject } from "#ports/testing/memory-object-store.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
+import { BackupService } from "../../backup/backup-service.ts";
 import { Broker } from "../../broker.ts";
 import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { EMPTY, TOPIC } from "../../testing/played-controller.ts";
@@ -84,7 +85,16 @@ export class PlayedCluster {
     const host = { bootId: "boot", device: "disk", mountId: "mount" };
     const network = this.#network(id, () => this.processes.get(id)?.broker === broker);
     const broker: Broker = new Broker(
-      { clock, random, disk, network, logger, objectStore: store, newTiering },
+      {
+        clock,
+        random,
+        disk,
+        network,
+        logger,
+        objectStore: store,
+        newTiering,
+        newBackup: (host) => new BackupService(host),
+      },
       {
         brokerId: brokerId(id),
         clusterId: "c",

@@ -1,0 +1,49 @@
+import type { MetadataRows } from "#contract/rows.ts";
+import type { BackupHost } from "./backup-host.ts";
+
+/**
+ * A component of backup or restore. It is created at the broker's first registration, because keys need the cluster id
+ * and stored metadata may be a copy's. It starts no timer and draws no random number until the metadata gives it work.
+ */
+export interface BackupPart {
+  /** The broker has registered, and its metadata is current. */
+  onSession(): void;
+  /** The metadata has changed, and the replicas have their rows. `rows` lacks security, quotas and group settings. */
+  onRows(rows: MetadataRows): void;
+  /** Does not wait: a request in progress may still take effect, as after a crash. */
+  stop(): void;
+}
+
+/** Backup and restore on one broker (docs/adr/0049). Loaded only with an object store or a restore source. */
+export class BackupService {
+  readonly #host: BackupHost;
+  #parts: readonly BackupPart[] | null = null;
+  #isStopped = false;
+
+  constructor(host: BackupHost) {
+    this.#host = host;
+  }
+
+  onSession(): void {
+    if (this.#isStopped) return;
+    this.#parts ??= this.#newParts();
+    for (const part of this.#parts) part.onSession();
+  }
+
+  onRows(rows: MetadataRows): void {
+    if (this.#isStopped) return;
+    for (const part of this.#parts ?? []) part.onRows(rows);
+  }
+
+  stop(): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    for (const part of this.#parts ?? []) part.stop();
+    this.#host.restore?.store.close();
+  }
+
+  #newParts(): BackupPart[] {
+    const parts: BackupPart[] = [];
+    return parts;
+  }
+}
