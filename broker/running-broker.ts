@@ -6,7 +6,7 @@ import type { Logger } from "#base/logging.ts";
 import type { Metrics } from "#base/metrics.ts";
 import { effectiveBrokerConfig, followerThrottledRate } from "#contract/config-values.ts";
 import type { PartitionName } from "#contract/control.ts";
-import { isCoordinatorTopic } from "#contract/internal-topics.ts";
+import { isCoordinatorTopic, OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import { replaceFile, undisturbed } from "#ports/disk.ts";
@@ -222,6 +222,7 @@ export class RunningBroker {
     this.authentication?.issuers.start();
     context.transactions.start();
     this.#expiry = every(this.#base.ports.clock, context.config().offsetsRetentionCheckIntervalMs, () => {
+      if (this.#base.image.topicByName(OFFSETS_TOPIC)?.isRetentionPaused) return;
       context.groups.expire(context.config().offsetsRetentionMinutes * MINUTE_MS);
     });
   }

@@ -29,10 +29,11 @@ export function composeTransactions(
     rewriteBytesMin: () => config.ofBroker().transactionsTopicSegmentBytes,
     limits: () => {
       const values = config.ofBroker();
+      const isPaused = image.topicByName(TRANSACTIONS_TOPIC)?.isRetentionPaused === true;
       return {
         abortIntervalMs: values.transactionAbortIntervalMs,
         expiryIntervalMs: values.transactionalIdCheckIntervalMs,
-        idExpirationMs: values.transactionalIdExpirationMs,
+        idExpirationMs: isPaused ? Number.POSITIVE_INFINITY : values.transactionalIdExpirationMs,
         idsMax: values.transactionalIdsMax,
         idRestMs: values.transactionMaxTimeoutMs,
       };

@@ -17,10 +17,15 @@ function withTiering(config: TopicConfig, { tiering }: TopicRow): LogConfig {
   return { ...config, tiering: { localRetentionMs, localRetentionBytes, isCopyDisabled, ...lag } };
 }
 
+function withRow(config: TopicConfig, topic: TopicRow): LogConfig {
+  const ofLog = withTiering(config, topic);
+  return topic.isRetentionPaused ? { ...ofLog, retentionMs: -1, retentionBytes: -1, keepsTombstones: true } : ofLog;
+}
+
 /** A topic's configuration, as its partitions' logs use it: the same object until something changes. */
 export function logConfigOf(config: EffectiveConfig, topic: TopicRow = UNKNOWN_TOPIC): LogConfig {
   const ofTopic = config.ofTopic(topic);
-  const ofLog = logConfigs.get(ofTopic) ?? withTiering(ofTopic, topic);
+  const ofLog = logConfigs.get(ofTopic) ?? withRow(ofTopic, topic);
   logConfigs.set(ofTopic, ofLog);
   return ofLog;
 }
@@ -44,8 +49,8 @@ export function earlierLogConfigs(
   return (topic) => {
     const row = ofTopics.get(topic) ?? UNKNOWN_TOPIC;
     const own = withFixedConfig(topic, row.config);
-    const key = JSON.stringify([own, row.tiering?.isEnabled]);
-    const config = known.get(key) ?? withTiering(effectiveTopicConfig(own, layers), row);
+    const key = JSON.stringify([own, row.tiering?.isEnabled, row.isRetentionPaused]);
+    const config = known.get(key) ?? withRow(effectiveTopicConfig(own, layers), row);
     known.set(key, config);
     return config;
   };

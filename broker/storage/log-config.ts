@@ -36,6 +36,8 @@ export interface LogConfig {
   readonly maxCompactionLagMs: number;
   /** `delete.retention.ms`: a tombstone stays so long after it was first compacted. */
   readonly deleteRetentionMs: number;
+  /** Retention is paused after a restore: compaction removes no tombstone or marker, however old. */
+  readonly keepsTombstones?: true | undefined;
   /** `retention.ms`; −1 = for ever. */
   readonly retentionMs: number;
   /** `retention.bytes`; −1 = without bound. */

@@ -53,6 +53,8 @@ export interface RewriteJob {
   readonly nowMs: number;
   /** How long a tombstone stays after its first compaction. */
   readonly deleteRetentionMs: number;
+  /** Tombstones and markers stay even after that time. */
+  readonly keepsTombstones?: true | undefined;
   readonly indexIntervalBytes: number;
   /**
    * For each producer id that the partition knows, the last offset of the oldest batch that it remembers, or −1. The

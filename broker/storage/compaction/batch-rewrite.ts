@@ -102,7 +102,7 @@ export class BatchRewrite {
 
   #isPastHorizon(batch: Uint8Array): boolean {
     const horizonMs = deleteHorizonOf(batch, 0);
-    return horizonMs !== null && this.#job.nowMs >= horizonMs;
+    return horizonMs !== null && this.#job.nowMs >= horizonMs && this.#job.keepsTombstones !== true;
   }
 
   #addRecords(batch: Uint8Array): void {

@@ -278,13 +278,14 @@ class Run {
   /** Writes a group of segments anew and puts it in their place; `announce` before that can no longer be undone. */
   async rewrite(group: readonly Planned[], announce: () => Promise<void>): Promise<void> {
     if (this.isOvertaken()) return;
-    const { deleteRetentionMs, indexIntervalBytes } = this.#log.config;
+    const { deleteRetentionMs, keepsTombstones, indexIntervalBytes } = this.#log.config;
     this.#reading = group;
     const result = await this.#compactor.rewrite({
       folder: this.#log.folder.path,
       sources: sourcesOf(this.#log, group),
       nowMs: this.#request.nowMs,
       deleteRetentionMs,
+      keepsTombstones,
       indexIntervalBytes,
       rememberedOfProducers: this.#log.producers.oldestOffsets(),
     });

@@ -111,6 +111,7 @@ export class RewriteRun {
       // Older values stay readable until the commit, so a tombstone's retention starts as late as possible.
       nowMs: context.clock.now(),
       deleteRetentionMs: replica.config.deleteRetentionMs,
+      keepsTombstones: replica.config.keepsTombstones,
       // Nothing reads the indexes of a scratch file.
       indexIntervalBytes: Number.MAX_SAFE_INTEGER,
       rememberedOfProducers: replica.log.producers.oldestOffsets(),
