@@ -1,7 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { assert } from "#base/assert.ts";
 import { higherOffset, lowerOffset, NO_OFFSET, type Offset, plusRecords, type TimestampMs } from "#base/ids.ts";
-import { readEndMarker, type TransactionEnd } from "../../wire/records/end-marker.ts";
+import { FORGET_PRODUCERS_EPOCH, readEndMarker, type TransactionEnd } from "../../wire/records/end-marker.ts";
 import {
   BATCH_HEADER_BYTES,
   baseSequenceOf,
@@ -322,6 +322,10 @@ export class ProducerStates {
   ): AbortedTransaction | null {
     const marker = readEndMarker(bytes, at);
     if (marker === null) return null;
+    if (marker.coordinatorEpoch === FORGET_PRODUCERS_EPOCH) {
+      this.expire({ nowMs, expirationMs: Number.NEGATIVE_INFINITY });
+      return null;
+    }
     const producerId = producerIdOf(bytes, at);
     const epoch = Math.max(producerEpochOf(bytes, at), this.#producers.get(producerId)?.epoch ?? 0);
     const producer = this.#noted({ producerId, epoch, lastOffset, timestampMs: maxTimestampOf(bytes, at) }, nowMs);

@@ -17,6 +17,12 @@ export interface TransactionEnd {
   readonly isCommit: boolean;
 }
 
+/**
+ * No coordinator has this epoch. A marker with it makes every replica forget all producers without an open
+ * transaction; it ends the log of a topic that was restored into a live cluster. Clients skip it like any marker.
+ */
+export const FORGET_PRODUCERS_EPOCH = -0x8000_0000;
+
 /*
  * The marker's record, as it stands behind the header. Its key is a version (int16 0) and a type (int16), its value a
  * version (int16 0) and the coordinator's epoch (int32). Lengths are zigzag varints, so each byte shows twice the
