@@ -109,8 +109,8 @@ export class MetadataImage {
    */
   isInSyncEverywhere(broker: BrokerId): boolean {
     for (const rows of this.#partitions.values()) {
-      for (const { replicas, adding, isr, awaitsStore } of rows) {
-        if (awaitsStore === true) continue;
+      for (const { replicas, adding, isr, awaitsStore, awaitsRestore } of rows) {
+        if (awaitsStore === true || awaitsRestore === true) continue;
         if (replicas.includes(broker) && !isr.includes(broker) && !adding.includes(broker)) return false;
       }
     }

@@ -105,8 +105,14 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     return this.acceptedRow;
   }
 
+  /** The role towards clients. A partition that is being restored is replicated, but serves no client. */
   get role(): Role["kind"] {
-    return this.currentRole.kind;
+    return this.awaitsRestore ? "opening" : this.currentRole.kind;
+  }
+
+  /** The restore point is not yet on every replica that may be elected (docs/adr/0049). */
+  get awaitsRestore(): boolean {
+    return this.acceptedRow?.awaitsRestore === true;
   }
 
   get highWatermark(): Offset {
@@ -154,7 +160,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
    * latest offset gets OFFSET_NOT_AVAILABLE.
    */
   get isReadyAsLeader(): boolean {
-    return this.leadership?.isReady ?? false;
+    return this.leadership?.isReady === true && !this.awaitsRestore;
   }
 
   /** This broker leads, but another replica may have committed records beyond its log end; see Leadership. */

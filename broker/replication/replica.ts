@@ -1,5 +1,5 @@
 import { DONE, NO_ITEMS } from "#base/empty.ts";
-import { lowerOffset, type Offset } from "#base/ids.ts";
+import { type LeaderEpoch, lowerOffset, NO_EPOCH, type Offset } from "#base/ids.ts";
 import type { OffsetRanges } from "#base/offset-ranges.ts";
 import type { ReplicaDamage } from "#contract/damage.ts";
 import type { IsrRefused } from "#contract/control.ts";
@@ -49,6 +49,8 @@ export class Replica
   hasLedWithUnknownEnd = false;
   readonly #queue = new SerialQueue(this);
   readonly #syncedReport: SyncedReport;
+  /** The leader epoch in which this replica has loaded its restore point. */
+  #loadedEpoch = NO_EPOCH;
   #isTicking = false;
   #isClosed = false;
   #unavailable: OffsetRanges = NO_ITEMS;
@@ -78,6 +80,19 @@ export class Replica
     return !this.#isClosed && this.acceptedRow?.leader === this.host.me && this.acceptedRow.awaitsStore === true;
   }
 
+  /** This broker is the elected leader, and leads only after it has loaded the restore point into its log. */
+  get mustLoad(): boolean {
+    const isElected = !this.#isClosed && this.acceptedRow?.leader === this.host.me;
+    return isElected && this.awaitsRestore && this.#loadedEpoch !== this.leaderEpoch;
+  }
+
+  /** The log has the whole restore point: the replica starts to lead, so that its followers can copy the log. */
+  finishLoad(leaderEpoch: LeaderEpoch): void {
+    if (!this.mustLoad || this.leaderEpoch !== leaderEpoch) return;
+    this.#loadedEpoch = leaderEpoch;
+    this.#queue.run(() => this.#enterRole());
+  }
+
   /** The controller sent a row of this partition. A late or repeated row changes nothing. */
   applyRow(row: PartitionRow): void {
     const current = this.acceptedRow;
@@ -103,7 +118,7 @@ export class Replica
     const { me } = this.host;
     if (current.leaderEpoch !== next.leaderEpoch || current.leader !== next.leader) return false;
     if (next.leader === me && current.awaitsStore !== next.awaitsStore) return false;
-    return this.role !== "offline" || whenToCopyAgain(this, me) !== "now";
+    return this.currentRole.kind !== "offline" || whenToCopyAgain(this, me) !== "now";
   }
 
   /** A leader that resigns stays offline until the next leader epoch, or until this is called again. */
@@ -136,7 +151,7 @@ export class Replica
     if (copy === "now") return emptyForCopy(this, this.host.logger).then(() => this.#enterRole());
     this.scheduleTick();
     const { row } = this;
-    if (this.awaitsStore) return this.failWaiters();
+    if (this.awaitsStore || this.mustLoad) return this.failWaiters();
     if (row.leader === this.host.me && this.#mayLead(row)) return this.#lead(row);
     this.failWaiters();
     if (row.leader < 0 || row.leader === this.host.me || copy === "later") this.currentRole = { kind: "offline" };

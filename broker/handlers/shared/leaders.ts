@@ -36,7 +36,7 @@ export function controllerOf(broker: BrokerContext, listed: readonly ListedBroke
 
 /** The leader of a partition, if it serves and has a session and an address on `listener`; −1 otherwise. */
 export function reachableLeader(broker: BrokerContext, row: PartitionRow, listener: string): BrokerId {
-  if (row.awaitsStore === true) return -1 as BrokerId;
+  if (row.awaitsStore === true || row.awaitsRestore === true) return -1 as BrokerId;
   const leader = broker.image.broker(row.leader);
   if (leader === undefined || leader.isFenced || endpointOf(leader, listener) === undefined) return -1 as BrokerId;
   return row.leader;

@@ -223,7 +223,9 @@ export class Leadership {
       : alignmentOf(view, open);
     const isAligned = alignment.kind === "aligned";
     const { brokerEpoch, logEnd } = open;
-    const lacksCommitted = logEnd < this.#partition.highWatermark && this.#partition.row.isr.includes(broker);
+    const { row, highWatermark } = this.#partition;
+    // The followers of a partition that is being restored start in the ISR, with empty logs.
+    const lacksCommitted = logEnd < highWatermark && row.isr.includes(broker) && row.awaitsRestore !== true;
     const after = afterOpen(follower.progress, { brokerEpoch, logEnd, isAligned, lacksCommitted });
     follower.progress = after.progress;
     follower.earlyAck = null;
