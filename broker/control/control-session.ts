@@ -8,6 +8,7 @@ import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
 import { AdaptiveTimeout } from "#base/adaptive-timeout.ts";
 import { TIERED_STORAGE } from "#contract/abilities.ts";
+import type { BackupReport } from "#contract/backup-control.ts";
 import {
   type AdminCall,
   type AdminRequest,
@@ -34,22 +35,14 @@ import type { SkipDamaged } from "#contract/damage.ts";
 import type { CheckConflict, TruncateLog } from "#contract/log-conflict.ts";
 import { inRowPieces, PieceJoiner } from "#contract/row-pieces.ts";
 import { type DiskShortage, isSameVersion, type MetadataVersion } from "#contract/rows.ts";
-import {
-  DAMAGE_FEATURE,
-  EVENTS_FEATURE,
-  GROUP_CONFIGS_FEATURE,
-  NO_FEATURES,
-  PIECES_FEATURE,
-  QUOTAS_FEATURE,
-  SECURITY_FEATURE,
-  TIERING_FEATURE,
-} from "#contract/features.ts";
+import { EVENTS_FEATURE, NO_FEATURES, PIECES_FEATURE, TIERING_FEATURE } from "#contract/features.ts";
 import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
 import { ADMIN_TIMEOUT_MS, AdminCalls } from "./admin-calls.ts";
 import { type ImageChange, type ImageUpdate, MetadataImage } from "./metadata-image.ts";
 import { parseRedirect, parseToBroker } from "./parse.ts";
 import { ReceivedEvents } from "./received-events.ts";
+import { hasBackupRows, responseIfUnsupported } from "./request-support.ts";
 
 /** A controller's instruction to a broker's replicas, or to the broker itself. */
 export type Directive =
@@ -107,28 +100,6 @@ type State =
   | { readonly kind: "registering"; readonly stream: ByteStream; snapshot?: MetadataImage }
   | { readonly kind: "registered"; readonly stream: ByteStream }
   | { readonly kind: "stopped" };
-
-const featuresOfRequests: { readonly [K in AdminRequest["kind"]]?: string } = {
-  alterUsers: SECURITY_FEATURE,
-  createAcls: SECURITY_FEATURE,
-  deleteAcls: SECURITY_FEATURE,
-  alterQuotas: QUOTAS_FEATURE,
-  skipDamaged: DAMAGE_FEATURE,
-  skipStoreCheck: TIERING_FEATURE,
-};
-
-/** The controller feature that this request requires. A controller without it would close the session. */
-function featureOf(request: AdminRequest): string | undefined {
-  if (request.kind !== "alterConfigs") return featuresOfRequests[request.kind];
-  return request.resources.some(({ kind }) => kind === "group") ? GROUP_CONFIGS_FEATURE : undefined;
-}
-
-const wordsFor: Readonly<Record<string, string>> = {
-  [SECURITY_FEATURE]: "users",
-  [GROUP_CONFIGS_FEATURE]: "group configurations",
-  [DAMAGE_FEATURE]: "repair of damaged replicas",
-  [TIERING_FEATURE]: "tiered storage",
-};
 
 /**
  * The broker's side of its control stream: it registers with the active controller, applies metadata in order, sends
@@ -221,6 +192,11 @@ export class ControlSession {
     if (this.hasFeature(TIERING_FEATURE)) this.send(report);
   }
 
+  /** Like `send`. The report is also dropped if the cluster has neither a backup nor a restore. */
+  sendBackup(report: BackupReport): void {
+    if (hasBackupRows(this.#image)) this.send(report);
+  }
+
   /** Whether the controller of the latest session has the feature. False before the first session. */
   hasFeature(name: string): boolean {
     return this.#features.has(name);
@@ -241,12 +217,8 @@ export class ControlSession {
       return { kind: "failed", errorCode: kafkaErrors.NOT_CONTROLLER, errorMessage };
     }
     const { stream } = this.#state as { readonly stream: ByteStream };
-    const feature = featureOf(request);
-    if (feature !== undefined && !stream.features.has(feature)) {
-      const what = wordsFor[feature] ?? feature;
-      const errorMessage = `the controller's version does not support ${what}; retry after the controller is upgraded`;
-      return { kind: "failed", errorCode: kafkaErrors.UNSUPPORTED_VERSION, errorMessage };
-    }
+    const unsupported = responseIfUnsupported(request, { features: stream.features, image: this.#image });
+    if (unsupported !== null) return unsupported;
     return this.#calls.ask(request, (call) => this.#sendCall(stream, call));
   }
 

@@ -1,8 +1,10 @@
 import { assert } from "#base/assert.ts";
 import type { BrokerId, PartitionIndex, TopicId } from "#base/ids.ts";
 import { canAll, CONSUMER_GROUPS, SHARE_GROUPS, TRANSACTIONS } from "#contract/abilities.ts";
+import type { BackupRow } from "#contract/backup.ts";
 import { type GroupConfigs, NO_GROUP_CONFIGS, withGroupConfigRows } from "#contract/group-settings.ts";
 import { NO_QUOTAS, type Quotas, withQuotaRows } from "#contract/quotas.ts";
+import type { RestoreRow } from "#contract/restore.ts";
 import { NO_SECURITY, type Security, securityRowsOf, withSecurityRows } from "#contract/security.ts";
 import type {
   BrokerRow,
@@ -55,6 +57,8 @@ export class MetadataImage {
   #quotas: Quotas | null = null;
   /** Null before a controller has told any. */
   #groupConfigs: GroupConfigs | null = null;
+  #backup: BackupRow | null = null;
+  #restore: RestoreRow | null = null;
 
   /** Newest version applied; null before the first snapshot. */
   get version(): MetadataVersion | null {
@@ -168,6 +172,16 @@ export class MetadataImage {
     return this.#groupConfigs ?? NO_GROUP_CONFIGS;
   }
 
+  /** Null: backup has never been enabled. */
+  get backup(): BackupRow | null {
+    return this.#backup;
+  }
+
+  /** Null: the cluster was not created by a restore. */
+  get restore(): RestoreRow | null {
+    return this.#restore;
+  }
+
   /** All rows, as a snapshot of this version. */
   snapshot(): MetadataRows {
     return {
@@ -179,6 +193,8 @@ export class MetadataImage {
       ...(this.#security === null ? {} : { security: securityRowsOf(this.#security) }),
       ...(this.#quotas === null ? {} : { quotas: [...this.#quotas.values()] }),
       ...(this.#groupConfigs === null ? {} : { groupConfigs: [...this.#groupConfigs.values()] }),
+      ...(this.#backup === null ? {} : { backup: this.#backup }),
+      ...(this.#restore === null ? {} : { restore: this.#restore }),
     };
   }
 
@@ -223,6 +239,8 @@ export class MetadataImage {
     if (rows.security !== undefined) this.#security = NO_SECURITY;
     if (rows.quotas !== undefined) this.#quotas = NO_QUOTAS;
     if (rows.groupConfigs !== undefined) this.#groupConfigs = NO_GROUP_CONFIGS;
+    this.#backup = null;
+    this.#restore = null;
     this.#version = version;
     return { rows: this.#applyRows(rows), unmentioned };
   }
@@ -262,6 +280,8 @@ export class MetadataImage {
     if (rows.security !== undefined) this.#security = withSecurityRows(this.#security ?? NO_SECURITY, rows.security);
     if (rows.quotas !== undefined) this.#quotas = withQuotaRows(this.quotas, rows.quotas);
     if (rows.groupConfigs !== undefined) this.#groupConfigs = withGroupConfigRows(this.groupConfigs, rows.groupConfigs);
+    this.#backup = rows.backup ?? this.#backup;
+    this.#restore = rows.restore ?? this.#restore;
     return { brokers, topics, partitions, deletions: rows.deletions, brokerConfigs: rows.brokerConfigs };
   }
 

@@ -56,6 +56,10 @@ const responses: Readonly<Record<AdminResponse["kind"], Check>> = {
   manageUser: object(outcome),
   removeManagedUser: object(outcome),
   alterQuotas: object({ changes: list(object(outcome)) }),
+  offerRestore: object(outcome),
+  restoreTopic: object(outcome),
+  resumeRetention: object({ ...outcome, topics: list(text) }),
+  describeBackup: object({ backup: nullable(isObject), restore: nullable(isObject) }),
   failed: object(outcome),
 };
 

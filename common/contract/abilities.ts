@@ -13,6 +13,12 @@ export const RECORDS_INCARNATION = "records-incarnation";
 /** A broker has an object store and serves tiered topics. It is not in `ABILITIES`, because it needs the store. */
 export const TIERED_STORAGE = "tiered-storage";
 
+/** A broker takes part in backup, and loads restored topics. It has an object store or a restore source. */
+export const BACKUP = "backup";
+
+/** A broker has the object store that its cluster is restored from. */
+export const RESTORE_SOURCE = "restore-source";
+
 /**
  * What a broker of this version can do beyond those of the first release, as far as it takes the whole cluster: clients
  * are told of it only once every broker can.

@@ -12,6 +12,12 @@ export interface BackupSettings {
 
 export const DEFAULT_BACKUP_SETTINGS: BackupSettings = { windowMs: 86_400_000, intervalMs: 5000 };
 
+/** `reason` is also the reason of a condition. `message` is one line. */
+export interface Problem {
+  readonly reason: string;
+  readonly message: string;
+}
+
 /** Names the restore points that one cluster has written under one generation. */
 export interface BackupId {
   readonly clusterId: string;
@@ -44,6 +50,10 @@ export interface BackupRow extends BackupSettings, ClusterDescription {
   readonly producerIdBound: number;
   /** Identifies the metadata store that named `generation`, as `TopicTiering.origin` does. For the controller. */
   readonly origin?: string | undefined;
+  /** The Unix time at which `generation` replaced one that another cluster wrote to as well. */
+  readonly conflictAtMs?: number | undefined;
+  /** Pins of finished topic restores. The live broker with the lowest id deletes each, and sends `restoreUnpinned`. */
+  readonly unpins?: readonly { readonly name: string; readonly point: PointRef }[] | undefined;
 }
 
 export interface BackupWindow {
@@ -59,15 +69,17 @@ export interface BackupProgress {
   readonly window: BackupWindow | null;
   /** The age of the oldest committed change that no complete restore point covers; 0 if there is none. */
   readonly ageMs: number;
-  /** Why the last attempts gave no complete restore point. `reason` is also the reason of a condition. */
-  readonly failure?: { readonly reason: string; readonly message: string } | undefined;
+  /** Why the last attempts gave no complete restore point. */
+  readonly failure?: Problem | undefined;
 }
 
 /** Backup in the controller's status. */
 export interface BackupStatus {
   readonly settings: BackupSettings;
   /** Why backup has not started, in one line. Null: it runs. */
-  readonly waiting: { readonly reason: string; readonly message: string } | null;
+  readonly waiting: Problem | null;
+  /** For one window after the cluster has left a generation that another cluster wrote to. Backup continues. */
+  readonly conflict: Problem | null;
   /** Null until a backup coordinator has reported. */
   readonly progress: BackupProgress | null;
 }
@@ -89,8 +101,17 @@ export interface TopicRestore {
   readonly point: PointRef;
   /** The topic's id in the restore point. */
   readonly topicId: TopicId;
+  /** Partitions from this one on were added later, and have nothing to restore. */
+  readonly partitionCount: number;
   /** `cluster`: the point is in the store of the brokers' option `restore`. `topic`: it is in the cluster's own. */
   readonly scope: "cluster" | "topic";
-  /** Where history is copied to. With `disks`, the topic is tiered only until then, and uploads nothing. */
+  /**
+   * Where history is copied to. With `disks`, the topic is tiered only until then, and uploads nothing. A topic without
+   * history has `disks`, and is not tiered.
+   */
   readonly history: "store" | "disks";
 }
+
+/** The reasons of `BackupStatus.waiting` and `BackupStatus.conflict`. */
+export const BACKUP_REASONS = ["WaitingForBrokers", "WaitingForStore", "WaitingForRestore", "PrefixConflict"] as const;
+export type BackupReason = (typeof BACKUP_REASONS)[number];

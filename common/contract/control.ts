@@ -14,6 +14,7 @@ import type { OffsetRanges } from "../base/offset-ranges.ts";
 import type { Able } from "./abilities.ts";
 import type { DiskShortage, Endpoint, MetadataRows, MetadataVersion, ProcessAddress, TopicOwner } from "./rows.ts";
 import type { AclFilter, AclRow } from "./acls.ts";
+import type { BackupReport, BackupRequest, BackupResponse } from "./backup-control.ts";
 import type { ClusterEventMessage } from "./cluster-events.ts";
 import type { DamageReport, SkipDamaged } from "./damage.ts";
 import type { CheckConflict, ConflictChecked, ConflictReport, TruncateLog } from "./log-conflict.ts";
@@ -245,6 +246,7 @@ export type ToController =
   | ConflictReport
   | ConflictChecked
   | TieringReport
+  | BackupReport
   | MetadataReport
   | AdminCall;
 
@@ -414,6 +416,7 @@ export interface Outcome {
 }
 
 export type AdminRequest =
+  | BackupRequest
   | { readonly kind: "createTopics"; readonly topics: readonly NewTopic[]; readonly validateOnly: boolean }
   | {
       readonly kind: "deleteTopics";
@@ -518,6 +521,7 @@ export interface Reassignment {
 }
 
 export type AdminResponse =
+  | BackupResponse
   | {
       readonly kind: "createTopics";
       readonly topics: readonly (Outcome & {

@@ -13,6 +13,7 @@ import {
   whole,
 } from "../base/shape.ts";
 import { operations, patternTypes, permissions, resourceTypes } from "./acls.ts";
+import { backupRow, clusterDescription, generation, pointRef, restoreRow } from "./backup-shapes.ts";
 import { groupConfigRowShape } from "./group-settings.ts";
 import { quotaRowShape } from "./quotas.ts";
 import { scramMechanismNames } from "./users.ts";
@@ -40,8 +41,7 @@ export const diskShortage = oneOf("slowed", "refused");
 
 export const brokerStore = object({ location: text, failure: optional(object({ reason: text, message: text })) });
 
-/** It becomes a part of object keys. */
-export const generation: Check = (value) => typeof value === "string" && /^[0-9a-f]{1,64}$/.test(value);
+const mark = optional((value) => value === true);
 
 const topicTiering = object({
   isEnabled: flag,
@@ -67,14 +67,32 @@ const brokerRow = object({
   objectStore: optional(brokerStore),
 });
 
-export const topicRow = object({
+const topicFields = {
   topicId,
   name: text,
   config: textMap,
   partitionCount: whole(0),
   owner: optional(nullable(topicOwner)),
   madeIn: optional(text),
+};
+const topicRestore = object({
+  point: pointRef,
+  topicId,
+  partitionCount: whole(0),
+  scope: oneOf("cluster", "topic"),
+  history: oneOf("store", "disks"),
+});
+export const topicRow = object({
+  ...topicFields,
   tiering: optional(topicTiering),
+  restore: optional(topicRestore),
+  isRetentionPaused: mark,
+});
+export const backedUpTopic = object({
+  ...topicFields,
+  partitionCount: whole(1),
+  replicationFactor: whole(1),
+  isTiered: flag,
 });
 
 const offsetRange = object({ from: whole(0), to: whole(1) });
@@ -93,7 +111,8 @@ export const partitionFaults = {
   damaged: optional(list(object({ broker: whole(0), ...replicaDamage }))),
   lossyEpoch: optional(whole(0)),
   incomplete: optional(brokerIds),
-  awaitsStore: optional((value) => value === true),
+  awaitsStore: mark,
+  awaitsRestore: mark,
 };
 
 const partitionFields = {
@@ -162,6 +181,20 @@ const securityRows = object({
   acls: list(aclRow),
 });
 
+const brokerConfigRows = list(object({ broker: text, config: textMap }));
+
+export const backupMetadata = object({
+  ...clusterDescription,
+  topics: list(backedUpTopic),
+  brokerConfigs: brokerConfigRows,
+  security: nullable(securityRows),
+  quotas: list(quotaRowShape),
+  groupConfigs: list(groupConfigRowShape),
+  isSecured: flag,
+  producerIdBound: whole(0),
+  windowMs: whole(0),
+});
+
 export const metadataRows = object({
   brokers: list(brokerRow),
   removedBrokers: optional(brokerIds),
@@ -169,8 +202,10 @@ export const metadataRows = object({
   goneTopics: optional(list(topicId)),
   partitions: list(partitionRow),
   deletions: list(deletionRow),
-  brokerConfigs: list(object({ broker: text, config: textMap })),
+  brokerConfigs: brokerConfigRows,
   security: optional(securityRows),
   quotas: optional(list(quotaRowShape)),
   groupConfigs: optional(list(groupConfigRowShape)),
+  backup: optional(backupRow),
+  restore: optional(restoreRow),
 });

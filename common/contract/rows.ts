@@ -12,6 +12,7 @@ import type {
 import type { Able } from "./abilities.ts";
 import type { BackupRow, TopicRestore } from "./backup.ts";
 import type { ResourceOwner } from "./resource-owner.ts";
+import type { RestoreRow } from "./restore.ts";
 import type { GroupConfigRow } from "./group-settings.ts";
 import type { QuotaRow } from "./quotas.ts";
 import type { SecurityRows } from "./security.ts";
@@ -183,4 +184,6 @@ export interface MetadataRows {
   readonly groupConfigs?: readonly GroupConfigRow[];
   /** Absent in a delta: it is as it was. Absent in a snapshot: backup has never been enabled. */
   readonly backup?: BackupRow;
+  /** Absent in a delta: it is as it was. Absent in a snapshot: the cluster was not created by a restore. */
+  readonly restore?: RestoreRow;
 }

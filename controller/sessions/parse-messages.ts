@@ -12,17 +12,19 @@ import {
   whole,
 } from "#base/shape.ts";
 import { patternTypes } from "#contract/acls.ts";
+import { backupProgress, generation, pointRef, problem, restoreSource } from "#contract/backup-shapes.ts";
 import type { AdminRequest, ToController } from "#contract/control.ts";
 import { quotaEntityShape, quotaValuesShape } from "#contract/quotas.ts";
 import {
   aclFields,
   aclRow,
   address,
+  backedUpTopic,
+  backupMetadata,
   brokerIds,
   brokerStore,
   diskShortage,
   endpoints,
-  generation,
   logConflict,
   metadataRows,
   metadataVersion,
@@ -127,7 +129,26 @@ const adminRequests: Readonly<Record<AdminRequest["kind"], Check>> = {
     changes: list(object({ entity: quotaEntityShape, values: quotaValues, replaces: optional(flag) })),
     validateOnly: flag,
   }),
+  offerRestore: object({
+    ...restoreSource,
+    metadata: backupMetadata,
+    leaderEpochMax: whole(-1),
+    topicsWithHistory: list(topicId),
+  }),
+  restoreTopic: object({
+    point: pointRef,
+    topic: backedUpTopic,
+    newName: text,
+    newTopicId: topicId,
+    leaderEpochMax: whole(-1),
+    hasHistory: flag,
+    validateOnly: flag,
+  }),
+  resumeRetention: object({ topic: nullable(text) }),
+  describeBackup: object({}),
 };
+
+const partitionsInEpoch = object({ partitions: list(object({ ...partitionName, leaderEpoch: whole(0) })) });
 
 const admin: Check = (value) => {
   if (!isObject(value) || typeof value["kind"] !== "string" || !Object.hasOwn(adminRequests, value["kind"]))
@@ -218,6 +239,17 @@ const messages: Readonly<Record<ToController["type"], Check>> = {
   storeChecked: object({ ...partitionName, leaderEpoch: whole(0) }),
   storeConflict: object({ ...partitionName, generation, leaderEpoch: whole(0), claimedEpoch: whole(0) }),
   storePurged: object({ topicId, generation }),
+  backupProgress: object({ progress: backupProgress }),
+  backupConflict: object({ generation }),
+  restoreLoaded: partitionsInEpoch,
+  historyCopied: partitionsInEpoch,
+  restoreProgress: object({
+    stage: oneOf("resolve", "load", "copy"),
+    copiedBytes: optional(whole(0)),
+    totalBytes: optional(whole(0)),
+    failure: optional(problem),
+  }),
+  restoreUnpinned: object({ name: text }),
   metadataReport: object({
     version: metadataVersion,
     rows: metadataRows,

@@ -1,0 +1,112 @@
+import type { LeaderEpoch, PartitionIndex, TopicId } from "../base/ids.ts";
+import type { BackedUpTopic, BackupMetadata } from "./backup-metadata.ts";
+import type { BackupProgress, BackupStatus, PointRef, Problem } from "./backup.ts";
+import type { RestoreSource, RestoreStatus } from "./restore.ts";
+
+/*
+ * Control messages of backup and restore. They need no feature: a broker sends them only while its metadata has the row
+ * `backup` or `restore`, which no earlier controller sends.
+ */
+
+/** A partition, and the leader epoch in the sender's row. The controller ignores an entry of any other leader epoch. */
+export interface PartitionInEpoch {
+  readonly topicId: TopicId;
+  readonly partition: PartitionIndex;
+  readonly leaderEpoch: LeaderEpoch;
+}
+
+/** From the backup coordinator, after each round. */
+export interface BackupProgressReport {
+  readonly type: "backupProgress";
+  readonly progress: BackupProgress;
+}
+
+/** From the backup coordinator: another cluster writes restore points under `generation`. */
+export interface BackupConflict {
+  readonly type: "backupConflict";
+  readonly generation: string;
+}
+
+/** From a leader: these partitions are loaded, synced, and committed on the ISR. Clears `awaitsRestore`. */
+export interface RestoreLoaded {
+  readonly type: "restoreLoaded";
+  readonly partitions: readonly PartitionInEpoch[];
+}
+
+/**
+ * All partitions of topics with `restore` and `tiering` whose history this broker has copied, or that have none: as the
+ * leader for `store`, as any replica for `disks`. It replaces the broker's earlier list.
+ */
+export interface HistoryCopied {
+  readonly type: "historyCopied";
+  readonly partitions: readonly PartitionInEpoch[];
+}
+
+/** For the status only. It replaces the broker's earlier report of the same stage. */
+export interface RestoreProgress {
+  readonly type: "restoreProgress";
+  readonly stage: "resolve" | "load" | "copy";
+  /** In stage `copy`. */
+  readonly copiedBytes?: number | undefined;
+  readonly totalBytes?: number | undefined;
+  readonly failure?: Problem | undefined;
+}
+
+/** The pin is deleted: that of the cluster's restore in phase `unpinning`, or one in `BackupRow.unpins`. */
+export interface RestoreUnpinned {
+  readonly type: "restoreUnpinned";
+  readonly name: string;
+}
+
+/** Brokers repeat these messages until the rows show their effect, because a new controller knows none of them. */
+export type BackupReport =
+  | BackupProgressReport
+  | BackupConflict
+  | RestoreLoaded
+  | HistoryCopied
+  | RestoreProgress
+  | RestoreUnpinned;
+
+/** Creates the topics, users, ACLs, quotas and settings of a restore point in a cluster whose restore is pending. */
+export interface OfferRestore extends RestoreSource {
+  readonly kind: "offerRestore";
+  readonly metadata: BackupMetadata;
+  /** The highest leader epoch of any entry in the restore point. */
+  readonly leaderEpochMax: number;
+  /** The topics in which at least one partition's entry has `history`. */
+  readonly topicsWithHistory: readonly TopicId[];
+}
+
+/** Restores one topic from the cluster's own store. A repetition with the same `newTopicId` succeeds. */
+export interface RestoreTopic {
+  readonly kind: "restoreTopic";
+  readonly point: PointRef;
+  /** From the restore point's metadata. */
+  readonly topic: BackedUpTopic;
+  readonly newName: string;
+  /** Random. The sender has pinned the point as `restorePinName(newTopicId)`, and unpins it if it is rejected. */
+  readonly newTopicId: TopicId;
+  readonly leaderEpochMax: number;
+  readonly hasHistory: boolean;
+  readonly validateOnly: boolean;
+}
+
+export type BackupRequest =
+  | OfferRestore
+  | RestoreTopic
+  /** `topic` null: all topics. */
+  | { readonly kind: "resumeRetention"; readonly topic: string | null }
+  | { readonly kind: "describeBackup" };
+
+interface Outcome {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+}
+
+export type BackupResponse =
+  /** The controller shows a rejection in its status. INVALID_REQUEST: another restore point is imported already. */
+  | ({ readonly kind: "offerRestore" } & Outcome)
+  | ({ readonly kind: "restoreTopic" } & Outcome)
+  /** `topics`: those whose retention was paused until now. */
+  | ({ readonly kind: "resumeRetention"; readonly topics: readonly string[] } & Outcome)
+  | { readonly kind: "describeBackup"; readonly backup: BackupStatus | null; readonly restore: RestoreStatus | null };

@@ -1,0 +1,36 @@
+import { flag, nullable, object, optional, text, whole } from "../base/shape.ts";
+import { backupSettings } from "./backup-shapes.ts";
+import type { BackupSettings } from "./backup.ts";
+
+/** What the host of a controller asks for: `tidemark up`, or the operator. The controller does not store it. */
+export interface BackupOptions {
+  /** The cluster's name in `tidemark backup list`. */
+  readonly name: string;
+  /** Absent on one machine. */
+  readonly namespace?: string | undefined;
+  /** Null: backup is off. */
+  readonly settings: BackupSettings | null;
+  /** The `ObjectStore.location` that the host gives to brokers. When it changes, backup waits until all have it. */
+  readonly location?: string | undefined;
+  /** Null: no restore is requested. It takes effect only if the controller creates the metadata store. */
+  readonly restore: RestoreOptions | null;
+}
+
+export interface RestoreOptions {
+  /** Replicas are assigned once this many brokers run. */
+  readonly brokerCount: number;
+  /** The new cluster authenticates its clients. */
+  readonly isSecured: boolean;
+  /** The administrator has asked explicitly for an open cluster, so the source may be a secured one. */
+  readonly allowOpen: boolean;
+}
+
+export const NO_BACKUP_OPTIONS: BackupOptions = { name: "", settings: null, restore: null };
+
+export const backupOptionsShape = object({
+  name: text,
+  namespace: optional(text),
+  settings: nullable(object(backupSettings)),
+  location: optional(text),
+  restore: nullable(object({ brokerCount: whole(1), isSecured: flag, allowOpen: flag })),
+});
