@@ -1,0 +1,154 @@
+import type { PointRef, RestoreTarget } from "#contract/backup.ts";
+import type { BackupMetadata } from "#contract/backup-metadata.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
+import { BadObjectError } from "../../tiering/format/bad-object.ts";
+import { parsePointId } from "../format/backup-keys.ts";
+import { gapsOf } from "../format/coverage.ts";
+import type { RestorePoint } from "../format/restore-point.ts";
+import { BackupError } from "./backup-error.ts";
+import { type BackupSummary, listBackups, noBackupError } from "./backups.ts";
+import { StoredBackup } from "./stored-backup.ts";
+
+const NAMED_MAX = 5;
+
+export interface ResolvedPoint {
+  readonly backup: StoredBackup;
+  readonly ref: PointRef;
+  readonly point: RestorePoint;
+  readonly metadata: BackupMetadata;
+  /** Without a pin, the source keeps the restore point at least until then. */
+  readonly keptUntilMs: number;
+  /** One line each. */
+  readonly warnings: readonly string[];
+}
+
+const iso = (timeMs: number): string => new Date(timeMs).toISOString();
+const notFound = (message: string): BackupError => new BackupError("PointNotFound", message);
+
+const listOf = (names: readonly string[]): string =>
+  names.slice(0, NAMED_MAX).join(", ") + (names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "");
+
+/** Finds the target among all backups of the store. Rejects with an error that `failureOf` describes. */
+export async function resolveTarget(store: ObjectStore, target: RestoreTarget, nowMs: number): Promise<ResolvedPoint> {
+  rejectImpossible(target, nowMs);
+  const all = await listBackups(store);
+  if (all.length === 0) throw await noBackupError(store);
+  const summary = await chosenGeneration(store, chosenCluster(store, all, target), target);
+  const resolved = await resolveIn(new StoredBackup(store, summary), target, nowMs);
+  const descendants = all.filter(
+    ({ cluster, newest }) =>
+      newest.timeMs > summary.newest.timeMs && cluster?.ancestors.some((one) => one.clusterId === summary.clusterId),
+  );
+  const warnings = descendants.map(
+    (one) =>
+      `cluster ${describe(one)} was restored from cluster ${summary.clusterId}, ` +
+      `and has newer restore points, up to ${iso(one.newest.timeMs)}`,
+  );
+  return { ...resolved, warnings: [...resolved.warnings, ...warnings] };
+}
+
+/** Finds the target in one backup, whatever `target.clusterId` is. */
+export async function resolveIn(backup: StoredBackup, target: RestoreTarget, nowMs: number): Promise<ResolvedPoint> {
+  rejectImpossible(target, nowMs);
+  const { name, timeMs, allowPartial = false } = target;
+  const warnings: string[] = [];
+  let id = name === undefined ? undefined : ((await backup.pins(name))[0]?.id ?? name);
+  if (id === undefined) {
+    const newest = await backup.newestPoint({ timeMs, allowPartial: true });
+    const isSkipped = newest?.isPartial === true && !allowPartial;
+    const chosen = isSkipped ? await backup.newestPoint({ timeMs, allowPartial }) : newest;
+    if (chosen === null) throw await beforeWindowError(backup, { timeMs, hasPartial: isSkipped });
+    if (isSkipped) warnings.push(`newer restore points exist, up to ${iso(newest.timeMs)}, but they are partial`);
+    id = chosen.id;
+  }
+  const resolved = await openPoint(backup, id);
+  if (resolved.point.outdated.length > 0 && !allowPartial) {
+    throw notFound(`${resolved.warnings[0]}; choose another restore point, or allow a partial one`);
+  }
+  return { ...resolved, warnings: [...resolved.warnings, ...warnings] };
+}
+
+/** Reads a restore point and its metadata, and checks that it covers every partition. */
+export async function openPoint(backup: StoredBackup, pointId: string): Promise<ResolvedPoint> {
+  const point = await backup.readPoint(pointId);
+  if (point === null) throw unknownNameError(backup.id.clusterId, pointId);
+  const metadata = await backup.readMetadata(point);
+  const [gap] = gapsOf(point, metadata);
+  if (gap !== undefined) throw new BadObjectError(backup.keys.point(point.id), `is incomplete: ${gap}`);
+  const names = new Map(metadata.topics.map(({ topicId, name }) => [topicId, name]));
+  const outdated = point.outdated.map(({ topicId, partition }) => `${names.get(topicId)}-${partition}`);
+  const warning = `restore point ${point.id} is partial: it lacks the latest records of ${listOf(outdated)}`;
+  const keptUntilMs = point.timeMs + metadata.windowMs;
+  const warnings = outdated.length === 0 ? [] : [warning];
+  return { backup, ref: backup.refOf(point), point, metadata, keptUntilMs, warnings };
+}
+
+function rejectImpossible({ timeMs, name }: RestoreTarget, nowMs: number): void {
+  if (timeMs === undefined) return;
+  if (name !== undefined) throw notFound("a restore point is selected by its time or by its name; give only one");
+  if (timeMs > nowMs) throw notFound(`${iso(timeMs)} is in the future; omit the time to use the latest restore point`);
+}
+
+const unknownNameError = (clusterId: string, name: string): BackupError =>
+  notFound(`cluster ${clusterId} has no pin or restore point ${JSON.stringify(name)}; see \`tidemark backup list\``);
+
+async function beforeWindowError(
+  backup: StoredBackup,
+  { timeMs, hasPartial }: { timeMs: number | undefined; hasPartial: boolean },
+): Promise<BackupError> {
+  const window = await backup.window();
+  if (window === null || timeMs === undefined) {
+    const remedy = hasPartial ? "allow a partial one" : "wait for the first one, or name a pin";
+    return notFound(`cluster ${backup.id.clusterId} has no complete restore point; ${remedy}`);
+  }
+  const span = `${iso(window.fromMs)} to ${iso(window.toMs)}`;
+  return notFound(`${iso(timeMs)} is before the backup window, ${span}; choose a later time, or name a pin`);
+}
+
+function describe({ clusterId, cluster }: BackupSummary): string {
+  if (cluster === null) return clusterId;
+  return `${clusterId} (${cluster.namespace === undefined ? "" : `${cluster.namespace}/`}${cluster.name})`;
+}
+
+/** The backups of one cluster, from oldest to newest. */
+function chosenCluster(store: ObjectStore, all: readonly BackupSummary[], target: RestoreTarget): BackupSummary[] {
+  const clusters = [...new Map(all.map((one) => [one.clusterId, describe(one)])).values()];
+  if (target.clusterId === undefined) {
+    if (clusters.length === 1) return [...all];
+    const has = `${store.location} has backups of ${clusters.length} clusters`;
+    throw new BackupError("ClusterIdRequired", `${has}; choose one by its cluster id: ${listOf(clusters)}`);
+  }
+  const chosen = all.filter((one) => [one.clusterId, qualifiedId(one)].includes(target.clusterId!));
+  if (chosen.length > 0) return chosen;
+  const lacks = `${store.location} has no backup of cluster ${JSON.stringify(target.clusterId)}`;
+  throw new BackupError("NoBackup", `${lacks}; choose one of ${listOf(clusters)}`);
+}
+
+const qualifiedId = ({ clusterId, generation }: BackupSummary): string => `${clusterId}/${generation}`;
+
+const startOf = ({ window, newest }: BackupSummary): number => window?.fromMs ?? newest.timeMs;
+
+/** Generations that follow each other are one cluster's history. Generations that overlap belong to copies. */
+async function chosenGeneration(
+  store: ObjectStore,
+  backups: readonly BackupSummary[],
+  { name, timeMs, allowPartial }: RestoreTarget,
+): Promise<BackupSummary> {
+  if (backups.length === 1) return backups[0]!;
+  if (name !== undefined) {
+    const named: BackupSummary[] = [];
+    for (const one of backups) {
+      const isPoint = parsePointId(name) !== null && (await new StoredBackup(store, one).readPoint(name)) !== null;
+      if (isPoint || one.pins.some((pin) => pin.name === name)) named.push(one);
+    }
+    if (named.length === 0) throw unknownNameError(backups[0]!.clusterId, name);
+    if (named.length === 1) return named[0]!;
+  } else if (backups.every((one, index) => index === 0 || backups[index - 1]!.newest.timeMs < startOf(one))) {
+    const usable = backups.filter(({ window }) => window !== null || allowPartial === true);
+    // A time between two generations is before the later one's window: its restore points may have expired.
+    return usable.find(({ newest }) => newest.timeMs >= (timeMs ?? Infinity)) ?? usable.at(-1) ?? backups.at(-1)!;
+  }
+  const copies = backups.map((one) => `${qualifiedId(one)} (until ${iso(one.newest.timeMs)})`);
+  const has = `cluster ${backups[0]!.clusterId} was copied, and ${store.location} has a backup of each copy`;
+  throw new BackupError("ClusterIdRequired", `${has}; use one of these as the cluster id: ${listOf(copies)}`);
+}

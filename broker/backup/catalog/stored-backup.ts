@@ -1,0 +1,181 @@
+import type { BackupId, BackupWindow, PointRef } from "#contract/backup.ts";
+import type { BackupMetadata } from "#contract/backup-metadata.ts";
+import type { ListedObject, ObjectStore } from "#ports/object-store.ts";
+import type { ManifestId } from "../../storage/remote/remote-state.ts";
+import { BadObjectError } from "../../tiering/format/bad-object.ts";
+import type { Manifest } from "../../tiering/format/manifest.ts";
+import { decodeManifest } from "../../tiering/format/manifest-codec.ts";
+import { bodyOf } from "../../tiering/format/object-body.ts";
+import { isSameManifest, ObjectKeys, type PartitionRef } from "../../tiering/format/object-keys.ts";
+import { BackupKeys, type BundleName, isPinName, type PointName, parsePointId } from "../format/backup-keys.ts";
+import { type Chunk, encodeBundle } from "../format/bundle-codec.ts";
+import { decodeMetadata, encodeMetadata } from "../format/metadata-codec.ts";
+import { decodePoint, encodePoint } from "../format/point-codec.ts";
+import type { RestorePoint } from "../format/restore-point.ts";
+import { BackupError } from "./backup-error.ts";
+import { listed } from "./listed.ts";
+
+export interface ListedPoint extends PointName, ListedObject {
+  readonly id: string;
+}
+
+export interface Pin extends ListedPoint {
+  readonly name: string;
+}
+
+/**
+ * One backup in an object store. It keeps no state. Its calls reject with ObjectStoreError; with BadObjectError if an
+ * object that a restore point names is missing or damaged.
+ */
+export class StoredBackup {
+  readonly store: ObjectStore;
+  readonly id: BackupId;
+  readonly keys: BackupKeys;
+  /** Of remote segments and manifests. */
+  readonly historyKeys: ObjectKeys;
+
+  constructor(store: ObjectStore, { clusterId, generation }: BackupId) {
+    this.store = store;
+    this.id = { clusterId, generation };
+    this.keys = new BackupKeys(this.id);
+    this.historyKeys = new ObjectKeys(clusterId);
+  }
+
+  refOf({ id, timeMs }: Pick<RestorePoint, "id" | "timeMs">): PointRef {
+    return { ...this.id, pointId: id, timeMs };
+  }
+
+  putBundle(name: BundleName, chunks: readonly Chunk[]): Promise<void> {
+    return this.store.put(this.keys.bundle(name), encodeBundle(name, chunks));
+  }
+
+  /** `name` is the id of the first restore point that uses the metadata. */
+  putMetadata(name: string, metadata: BackupMetadata): Promise<void> {
+    return this.store.put(this.keys.metadata(name), bodyOf(encodeMetadata(metadata)));
+  }
+
+  putPoint(point: RestorePoint): Promise<void> {
+    return this.store.put(this.keys.point(point.id), bodyOf(encodePoint(point)));
+  }
+
+  /** The restore points of the window at or before `timeMs`, newest first. */
+  async *points(timeMs = Infinity): AsyncGenerator<ListedPoint> {
+    for await (const object of listed(this.store, this.keys.pointsPrefix, this.keys.pointsAt(timeMs))) {
+      yield* this.#asPoints([object]);
+    }
+  }
+
+  /** The last restore point of the window at or before `timeMs`. */
+  async newestPoint(query: { timeMs?: number | undefined; allowPartial: boolean }): Promise<ListedPoint | null> {
+    for await (const point of this.points(query.timeMs)) if (query.allowPartial || !point.isPartial) return point;
+    return null;
+  }
+
+  /** Null without a complete restore point. The number of requests grows with the logarithm of the window. */
+  async window(): Promise<BackupWindow | null> {
+    const newest = await this.newestPoint({ allowPartial: false });
+    if (newest === null) return null;
+    let oldest = newest;
+    // `skipMs` doubles while complete points lie beyond it. At 0, this reads page after page.
+    for (let skipMs = 0, after = newest.key; ; ) {
+      const start = skipMs === 0 ? after : this.keys.pointsAt(oldest.timeMs - skipMs);
+      const { objects, isTruncated } = await this.store.list(this.keys.pointsPrefix, { after: start });
+      const complete = this.#asPoints(objects).filter(({ isPartial }) => !isPartial);
+      if (complete.length === 0 && skipMs > 0) {
+        skipMs = 0;
+        continue;
+      }
+      const before = oldest;
+      oldest = complete.at(-1) ?? oldest;
+      if (!isTruncated) return { fromMs: oldest.timeMs, toMs: newest.timeMs };
+      after = objects.at(-1)!.key;
+      skipMs = 2 * (before.timeMs - oldest.timeMs);
+    }
+  }
+
+  /** From the window, or from a pin. Null if it has expired or never existed. */
+  async readPoint(id: string): Promise<RestorePoint | null> {
+    if (parsePointId(id) === null) return null;
+    const point = await this.readListed({ id, key: this.keys.point(id) });
+    if (point !== null) return point;
+    for (const pin of await this.pins()) {
+      const pinned = pin.id === id ? await this.readListed(pin) : null;
+      if (pinned !== null) return pinned;
+    }
+    return null;
+  }
+
+  /** Null if the restore point or pin has been deleted since it was listed. */
+  async readListed({ id, key }: Pick<ListedPoint, "id" | "key">): Promise<RestorePoint | null> {
+    const bytes = await this.store.get(key);
+    if (bytes === null) return null;
+    const point = decodePoint(bytes);
+    if (point?.id !== id) throw new BadObjectError(key, "is damaged");
+    return point;
+  }
+
+  readMetadata(point: Pick<RestorePoint, "metadata">): Promise<BackupMetadata> {
+    return this.#read(this.keys.metadata(point.metadata), decodeMetadata);
+  }
+
+  readManifest(partition: PartitionRef, id: ManifestId): Promise<Manifest> {
+    return this.#read(this.historyKeys.manifest(partition, id), (bytes) => {
+      const manifest = decodeManifest(bytes);
+      return manifest !== null && isSameManifest(manifest.id, id) ? manifest : null;
+    });
+  }
+
+  /** By name. With `name`, only that pin. */
+  async pins(name?: string): Promise<Pin[]> {
+    if (name !== undefined && !isPinName(name)) return [];
+    const pins: Pin[] = [];
+    for await (const object of listed(this.store, this.keys.pinsPrefix + (name === undefined ? "" : `${name}/`))) {
+      const pin = this.keys.parsePin(object.key);
+      if (pin !== null) pins.push({ ...object, ...parsePointId(pin.pointId)!, id: pin.pointId, name: pin.name });
+    }
+    return pins;
+  }
+
+  /** Keeps the restore point and its objects until `unpin`. May be repeated. Also rejects with BackupError. */
+  async pin(name: string, point: RestorePoint): Promise<void> {
+    if (!isPinName(name)) {
+      const rule = "use at most 63 letters, digits, '.', '_' or '-', starting with a letter or digit";
+      throw new BackupError("PinRejected", `${JSON.stringify(name)} is not a valid name for a pin; ${rule}`);
+    }
+    const existing = await this.pins(name);
+    if (existing.some(({ id }) => id === point.id)) return;
+    if (existing.length > 0) {
+      throw new BackupError("PinRejected", `the pin ${name} exists for another restore point; choose another name`);
+    }
+    const key = this.keys.pin(name, point.id);
+    await this.store.put(key, bodyOf(encodePoint(point)));
+    // Expiry deletes restore points, then lists the pins, and then deletes objects. So it has seen this pin unless the
+    // restore point is gone by now.
+    if ((await this.store.get(this.keys.point(point.id), { position: 0, sizeBytes: 1 })) !== null) return;
+    if ((await this.pins()).some((pin) => pin.id === point.id && pin.name !== name)) return;
+    await this.store.delete([key]);
+    throw new BackupError("PointNotFound", `restore point ${point.id} has just expired; choose a later one`);
+  }
+
+  /** Resolves to false if there is no such pin. */
+  async unpin(name: string): Promise<boolean> {
+    const pins = await this.pins(name);
+    if (pins.length > 0) await this.store.delete(pins.map(({ key }) => key));
+    return pins.length > 0;
+  }
+
+  #asPoints(objects: readonly ListedObject[]): ListedPoint[] {
+    return objects.flatMap((object) => {
+      const id = this.keys.parsePoint(object.key);
+      return id === null ? [] : [{ ...object, ...parsePointId(id)!, id }];
+    });
+  }
+
+  async #read<Value>(key: string, decode: (bytes: Uint8Array) => Value | null): Promise<Value> {
+    const bytes = await this.store.get(key);
+    if (bytes === null) throw new BadObjectError(key, "is missing");
+    const value = decode(bytes);
+    if (value === null) throw new BadObjectError(key, "is damaged");
+    return value;
+  }
+}

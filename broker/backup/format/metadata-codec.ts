@@ -1,0 +1,19 @@
+import { encodeRecord } from "#base/checked-record.ts";
+import type { BackupMetadata } from "#contract/backup-metadata.ts";
+import { readVersioned } from "../../tiering/format/versioned-record.ts";
+
+const VERSION = 1;
+
+export const encodeMetadata = (metadata: BackupMetadata): Uint8Array => encodeRecord(VERSION, metadata);
+
+/**
+ * Null if the content is damaged. Throws ObjectStoreError if a newer release wrote it. The controller checks the rows
+ * before it imports them.
+ */
+export function decodeMetadata(bytes: Uint8Array): BackupMetadata | null {
+  const record = readVersioned(bytes, { what: "backup of metadata", version: VERSION });
+  if (record === null || record.end !== bytes.length) return null;
+  const { name, topics, ancestors, windowMs } = (record.value ?? {}) as Partial<BackupMetadata>;
+  const isValid = typeof name === "string" && typeof windowMs === "number" && [topics, ancestors].every(Array.isArray);
+  return isValid ? (record.value as BackupMetadata) : null;
+}
