@@ -149,13 +149,13 @@ export class RunningBroker {
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
     });
     this.tiering = this.#newTiering(newTiering);
+    this.backup = this.#newBackup(newBackup);
     const replicas = this.#replicaManager(logs);
     this.replicas = replicas;
     this.repair = new RepairService(ports, { replicas, cluster: image, quarantine: logs.quarantine, onBug });
     addDamageMetrics(metrics, replicas, this.repair.figures);
     addReplicaMetrics(metrics, { replicas: () => replicas.replicas(), traffics: () => replicas.traffics.all() });
     addStableOffsetMetrics(metrics, { replicas: () => replicas.replicas(), nowMs: () => clock.monotonic() });
-    this.backup = this.#newBackup(newBackup);
     this.context = new BrokerContext({
       brokerId: setup.brokerId,
       clusterId: () => session.clusterId,
@@ -289,7 +289,7 @@ export class RunningBroker {
         cluster: image,
         controller: session,
         logs,
-        remoteTier: this.tiering,
+        remoteTier: this.tiering ?? this.backup?.sourceTier ?? null,
         onDamage: (replica) => this.repair.onDamage(replica),
         clusterId: () => session.clusterId,
         brokerEpoch: () => session.brokerEpoch,
@@ -320,6 +320,7 @@ export class RunningBroker {
       logger,
       metrics,
       store,
+      source: ports.restore?.store,
       disk,
       compactor: this.#newCompactor(),
       cluster: image,

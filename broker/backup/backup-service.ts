@@ -1,5 +1,6 @@
 import type { MetadataRows } from "#contract/rows.ts";
 import type { BackupHost } from "./backup-host.ts";
+import { SourceTier } from "./history/source-tier.ts";
 
 /**
  * A component of backup or restore. It is created at the broker's first registration, because keys need the cluster id
@@ -16,12 +17,15 @@ export interface BackupPart {
 
 /** Backup and restore on one broker (docs/adr/0049). Loaded only with an object store or a restore source. */
 export class BackupService {
+  /** Null with an object store: tiered storage then serves the history of restored topics. */
+  readonly sourceTier: SourceTier | null;
   readonly #host: BackupHost;
   #parts: readonly BackupPart[] | null = null;
   #isStopped = false;
 
   constructor(host: BackupHost) {
     this.#host = host;
+    this.sourceTier = host.tiering === null ? new SourceTier(host) : null;
   }
 
   onSession(): void {
@@ -39,6 +43,7 @@ export class BackupService {
     if (this.#isStopped) return;
     this.#isStopped = true;
     for (const part of this.#parts ?? []) part.stop();
+    this.sourceTier?.stop();
     this.#host.restore?.store.close();
   }
 

@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { TidemarkError } from "#base/errors.ts";
 import { type LeaderEpoch, NO_EPOCH, type Offset, type PartitionIndex, type TopicId } from "#base/ids.ts";
+import type { TopicRestore } from "#contract/backup.ts";
 import type { HandOver, HandOverVoid } from "#contract/control.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
@@ -149,6 +150,11 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
   /** From the topic's row; null if the topic has never been tiered. */
   get tiering(): TopicTiering | null {
     return this.host.cluster.topic(this.topicId)?.tiering ?? null;
+  }
+
+  /** From the topic's row; null unless the topic depends on a restore point. */
+  get restore(): TopicRestore | null {
+    return this.host.cluster.topic(this.topicId)?.restore ?? null;
   }
 
   get config(): LogConfig {

@@ -41,6 +41,8 @@ export interface TieringHost {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly store: ObjectStore;
+  /** The store of the brokers' option `restore`. */
+  readonly source?: ObjectStore | undefined;
   /** The data directory, for the scratch files of compaction. */
   readonly disk: Disk;
   /** Works on `disk`. Nothing else uses this instance. */

@@ -6,7 +6,9 @@ import { GarbageQueue } from "./cleanup/garbage-queue.ts";
 import { Purger } from "./cleanup/purger.ts";
 import { RemoteCleaner } from "./compaction/remote-cleaner.ts";
 import { ObjectKeys } from "./format/object-keys.ts";
+import { OverlayStore } from "./overlay-store.ts";
 import { ManifestCache } from "./read/manifest-cache.ts";
+import type { RemoteAccess } from "./read/remote-access.ts";
 import { RemoteReader } from "./read/remote-reader.ts";
 import type { TieringHost } from "./tiering-host.ts";
 import type { TieringLimits } from "./tiering-limits.ts";
@@ -76,6 +78,11 @@ export class TieringParts {
     ];
   }
 
+  get access(): RemoteAccess {
+    const { store, keys, manifests } = this.#context;
+    return { store, keys, manifests, reader: this.reader };
+  }
+
   get figures(): TieringFigures {
     const { badObjects, repairedObjects } = this.#context.figures;
     return { badObjects: badObjects + this.reader.badObjects, repairedObjects, cachedBytes: this.reader.cachedBytes };
@@ -111,8 +118,9 @@ export class TieringParts {
 }
 
 function contextOf(host: TieringHost, limits: TieringLimits): UploadContext {
-  const { me, clock, store, session, cluster, config, sourcesOf, onBug } = host;
+  const { me, clock, session, cluster, config, sourcesOf, onBug } = host;
   const keys = new ObjectKeys(session.clusterId);
+  const store = new OverlayStore({ own: host.store, source: host.source ?? null, keys, cluster });
   let sequence = 0;
   return {
     ...{ me, clock, store, keys, limits, config, sourcesOf, onBug },

@@ -11,11 +11,13 @@ import type { Replica } from "../replication/replica.ts";
 import type { FoundOffset } from "../storage/read/log-times.ts";
 import type { RestartPoint } from "../storage/remote/remote-state.ts";
 import { MeasuredStore } from "./measured-store.ts";
+import type { RemoteAccess } from "./read/remote-access.ts";
 import { StoreHealth } from "./store-health.ts";
 import type { TieringHost } from "./tiering-host.ts";
 import { DEFAULT_TIERING_LIMITS, type TieringLimits } from "./tiering-limits.ts";
 import { addTieringMetrics } from "./tiering-metrics.ts";
 import { TieringParts } from "./tiering-parts.ts";
+import type { LedPartition } from "./upload/led-partition.ts";
 import type { SegmentRewrite } from "./upload/segment-rewrite.ts";
 
 /** Full remote segments, retries and a shortage of space do not wait for `remote.log.manager.task.interval.ms`. */
@@ -67,6 +69,11 @@ export class TieringService implements RemoteTier<Replica> {
     return this.#health.isUsable;
   }
 
+  /** Only after the first registration. */
+  get access(): RemoteAccess {
+    return this.#started().access;
+  }
+
   /** For the broker's registration and heartbeats. */
   get report(): BrokerStore {
     return this.#health.report;
@@ -106,6 +113,11 @@ export class TieringService implements RemoteTier<Replica> {
 
   keptFrom(replica: Replica): Offset | null {
     return this.#parts?.uploads.get(replica)?.uploader.repair.keptFrom ?? null;
+  }
+
+  /** Undefined unless this broker leads the partition, and may upload its records. */
+  led(replica: Replica): LedPartition | undefined {
+    return this.#parts?.uploads.get(replica);
   }
 
   /** Null unless this broker leads the tiered partition. The caller must end the rewrite. */

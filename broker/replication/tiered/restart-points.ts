@@ -33,6 +33,8 @@ export function skipsRemoteRecords(
   const { remote } = log;
   if (remote === null || logEnd >= remote.endOffset) return false;
   if (logEnd < log.copyStart) return true;
+  // The follower would have to download the records that it skips, and the source may have deleted them.
+  if (remote.isTemporary === true) return false;
   if (row.isr.includes(follower) || row.elr.includes(follower)) return false;
   const bytesMax = Math.min(COPIED_BYTES_MAX, config.segmentBytes);
   return lastEpoch < 0 || remoteBytesBetween(remote, logEnd, remote.endOffset) > bytesMax;

@@ -52,6 +52,7 @@ export async function storeRemote(replica: TieredReplica, state: RemoteState): P
 export async function applyLocalRetention(replica: TieredReplica, ports: TierPorts): Promise<void> {
   const { log, highWatermark } = replica;
   const { isShortOfSpace } = ports;
+  if (log.remote?.isTemporary === true) return;
   try {
     const end = await log.localRetentionEnd({ nowMs: ports.clock.now(), highWatermark, isShortOfSpace });
     if (log.remote === null || mustForgetRemote(replica)) return;

@@ -35,6 +35,11 @@ export interface RemoteState {
   readonly cleanedEnd: Offset;
   /** The leader epochs of the records in the store, ascending. */
   readonly epochs: readonly EpochStart[];
+  /**
+   * The records are the history of a restored topic, and every replica copies them to its disk (docs/adr/0049). Local
+   * retention drops nothing, and the end of tiering deletes nothing.
+   */
+  readonly isTemporary?: true;
 }
 
 /** What an empty local log needs to continue a tiered partition at `offset`. */

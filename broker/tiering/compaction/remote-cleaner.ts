@@ -189,6 +189,8 @@ function mayRewrite({ uploader: { term }, isFenced }: LedPartition): boolean {
   const { remote } = replica.log;
   // Without published records, the draft may be a first upload that must not be committed yet.
   if (remote === null || remote.endOffset === remote.startOffset) return false;
+  // The copy of a restored topic's history replaces the same remote segments.
+  if (replica.restore !== null) return false;
   return term.isActive && !isFenced && !replica.awaitsStore && replica.config.tiering?.isCopyDisabled === false;
 }
 

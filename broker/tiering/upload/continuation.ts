@@ -1,4 +1,5 @@
 import { FIRST_OFFSET, higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import { BadObjectError } from "../format/bad-object.ts";
 import type { Manifest } from "../format/manifest.ts";
 import { compareNames, isSameManifest } from "../format/object-keys.ts";
 import { type FoundObject, listAll } from "../list-all.ts";
@@ -17,7 +18,10 @@ export interface Predecessor {
   readonly damagedKey: string | null;
 }
 
-/** The highest readable manifest among `listed`; if there is none, that of the newest inherited generation. */
+/**
+ * The highest readable manifest among `listed`; if there is none, that of the newest inherited generation, or else that
+ * of the restore point.
+ */
 export async function findPredecessor(term: LeaderTerm, listed: readonly FoundObject[]): Promise<Predecessor> {
   const { context, replica, tiering } = term;
   const own = await highestOf(term, listed);
@@ -27,7 +31,14 @@ export async function findPredecessor(term: LeaderTerm, listed: readonly FoundOb
     const { manifest } = await highestOf(term, found.filter(({ kind }) => kind === "manifest").sort(compareNames));
     if (manifest !== null) return { ...own, manifest: await bestInherited(term, manifest) };
   }
-  return own;
+  const { remote } = replica.log;
+  if (remote === null || !term.isOfSource(remote.manifest)) return own;
+  const restored = await readManifest(term, remote.manifest);
+  // A manifest with holes in its place would hide that the restore is incomplete.
+  if (typeof restored === "string") {
+    throw new BadObjectError(context.keys.manifest(replica, remote.manifest), `is ${restored}`);
+  }
+  return { ...own, manifest: { ...restored, cleanedEnd: remote.cleanedEnd } };
 }
 
 async function highestOf(term: LeaderTerm, listed: readonly FoundObject[]): Promise<Predecessor> {

@@ -3,6 +3,7 @@ import type { TopicTiering } from "#contract/tiering.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import { objectNameOf } from "../format/object-keys.ts";
+import { isSourceGeneration } from "../overlay-store.ts";
 import type { UploadContext } from "./upload-context.ts";
 
 /** Ends the work of a leader that has been replaced. It is no failure. */
@@ -45,6 +46,12 @@ export class LeaderTerm {
   /** The fields of log lines. */
   get names(): { topic: string; partition: number } {
     return { topic: this.replica.topic, partition: this.replica.partition };
+  }
+
+  /** Whether the objects of a generation are the history of a restored topic, which only the source has. */
+  isOfSource({ generation }: { readonly generation: string }): boolean {
+    const { restore, tiering } = this.replica;
+    return restore !== null && isSourceGeneration({ restore, tiering: tiering ?? this.tiering }, generation);
   }
 
   /** Throws TermEndedError unless the term is active. Called before each write, and after reads of the log. */

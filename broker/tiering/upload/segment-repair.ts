@@ -59,6 +59,8 @@ export class SegmentRepair {
   /** `isReported`: the reader has logged and counted it. */
   add(segment: RemoteSegment, { isReported }: { isReported: boolean } = { isReported: false }): void {
     const { context, replica } = this.#term;
+    // No replica has these records. The copy of history reports the object.
+    if (this.#term.isOfSource(segment)) return;
     if (segment.endOffset <= replica.log.logStart || this.#bad.some((one) => isSameSegment(one, segment))) return;
     if (this.#bad.length < SEGMENTS_MAX) this.#bad.push(segment);
     if (isReported) return;

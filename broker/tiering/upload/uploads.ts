@@ -85,6 +85,7 @@ export class Uploads {
     const { tiering, rowOrNull } = replica;
     if (this.#isStopped || replica.isClosed || rowOrNull?.leader !== this.#context.me) return undefined;
     if (tiering?.isEnabled !== true || tiering.location !== this.#context.store.location) return undefined;
+    if (rowOrNull.awaitsRestore === true || replica.restore?.history === "disks") return undefined;
     const led = new LedPartition(new LeaderTerm(this.#context, replica, tiering), this.#slots);
     this.#led.set(replica, led);
     return led;

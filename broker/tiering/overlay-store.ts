@@ -1,0 +1,82 @@
+import type { TopicRow } from "#contract/rows.ts";
+import {
+  type ByteRange,
+  type ObjectBody,
+  type ObjectPage,
+  type ObjectStore,
+  ObjectStoreError,
+} from "#ports/object-store.ts";
+import { ObjectKeys } from "./format/object-keys.ts";
+import type { TieringView } from "./tiering-host.ts";
+
+export interface OverlayOptions {
+  /** Null if the cluster has no object store. */
+  readonly own: ObjectStore | null;
+  /** The store of the brokers' option `restore`. */
+  readonly source: ObjectStore | null;
+  readonly keys: ObjectKeys;
+  readonly cluster: Pick<TieringView, "topic">;
+}
+
+/** Whether the objects of a generation are those of the restore point from which the topic was restored. */
+export function isSourceGeneration(
+  { restore, tiering }: Pick<TopicRow, "restore" | "tiering">,
+  generation: string,
+): boolean {
+  return restore !== undefined && tiering?.generation !== generation && tiering?.inherits.includes(generation) !== true;
+}
+
+/**
+ * The cluster's object store, in which the history of restored topics appears under their own prefixes
+ * (docs/adr/0049). Only `get` reaches the source. A list there would find the manifests that the source has written
+ * since, and no pin keeps their remote segments.
+ */
+export class OverlayStore implements ObjectStore {
+  readonly location: string;
+  readonly #options: OverlayOptions;
+
+  constructor(options: OverlayOptions) {
+    this.location = options.own?.location ?? "";
+    this.#options = options;
+  }
+
+  get(key: string, range?: ByteRange): Promise<Uint8Array | null> {
+    const { own, source, keys, cluster } = this.#options;
+    const parsed = keys.parse(key);
+    const topic = parsed === null ? undefined : cluster.topic(parsed.topicId);
+    if (parsed === null || topic?.restore === undefined || !isSourceGeneration(topic, parsed.generation)) {
+      return own?.get(key, range) ?? noStore();
+    }
+    const { point, topicId, scope } = topic.restore;
+    const prefix = new ObjectKeys(point.clusterId).generationPrefix(topicId, parsed.generation);
+    const sourceKey = prefix + key.slice(keys.generationPrefix(parsed.topicId, parsed.generation).length);
+    if (scope === "topic") return own?.get(sourceKey, range) ?? noStore();
+    return source?.get(sourceKey, range) ?? noSource();
+  }
+
+  put(key: string, body: ObjectBody): Promise<void> {
+    return this.#options.own?.put(key, body) ?? noStore();
+  }
+
+  list(prefix: string, options?: { readonly after?: string | undefined }): Promise<ObjectPage> {
+    return this.#options.own?.list(prefix, options) ?? Promise.resolve({ objects: [], isTruncated: false });
+  }
+
+  delete(keys: readonly string[]): Promise<void> {
+    return this.#options.own?.delete(keys) ?? noStore();
+  }
+
+  /** The owners of the two stores close them. */
+  close(): void {}
+}
+
+const noStore = (): Promise<never> =>
+  Promise.reject(new ObjectStoreError("Unavailable", "this broker has no object store"));
+
+const noSource = (): Promise<never> =>
+  Promise.reject(
+    new ObjectStoreError(
+      "BucketNotFound",
+      "history is still in the source of the restore, but this broker has no source; configure the source again",
+    ),
+  );
