@@ -4,6 +4,7 @@ import type { Logger } from "#base/logging.ts";
 import type { Metrics } from "#base/metrics.ts";
 import type { Random } from "#base/random.ts";
 import type { TimeSlices } from "#base/time-slices.ts";
+import type { BackupRow } from "#contract/backup.ts";
 import type { BrokerConfig } from "#contract/config-values.ts";
 import type { BrokerRow, DeletionRow, TopicRow, PartitionRow } from "#contract/rows.ts";
 import type { TieringReport } from "#contract/tiering.ts";
@@ -15,6 +16,7 @@ import type { Source } from "../storage/repair/supply.ts";
 
 /** What tiering reads of the metadata. `MetadataImage` implements it. */
 export interface TieringView {
+  readonly backup: BackupRow | null;
   brokers(): readonly BrokerRow[];
   broker(id: BrokerId): BrokerRow | undefined;
   topics(): readonly TopicRow[];

@@ -121,16 +121,17 @@ function contextOf(host: TieringHost, limits: TieringLimits): UploadContext {
   const { me, clock, session, cluster, config, sourcesOf, onBug } = host;
   const keys = new ObjectKeys(session.clusterId);
   const store = new OverlayStore({ own: host.store, source: host.source ?? null, keys, cluster });
+  const isBackedUp = (): boolean => cluster.backup?.isEnabled === true;
   let sequence = 0;
   return {
-    ...{ me, clock, store, keys, limits, config, sourcesOf, onBug },
+    ...{ me, clock, store, keys, limits, config, isBackedUp, sourcesOf, onBug },
     logger: new LimitedLogger(host),
     manifests: new ManifestCache({ store, keys }),
     garbage: new GarbageQueue({
       clock,
       store,
       delayMs: () => config().remoteDeleteDelayMs,
-      isOwned: ({ topicId, generation }) => cluster.topic(topicId)?.tiering?.generation === generation,
+      isOwned: ({ topicId, generation }) => !isBackedUp() && cluster.topic(topicId)?.tiering?.generation === generation,
     }),
     throttle: new UploadThrottle(clock, () => config().remoteCopyBytesPerSecondMax),
     writer: host.random.id().slice(-WRITER_DIGITS),

@@ -16,7 +16,7 @@ export interface GarbageQueueOptions {
   readonly store: ObjectStore;
   /** `remote.log.delete.delay.ms`. */
   delayMs(): number;
-  /** False once the topic has left the generation. Its objects are then inherited or purged. */
+  /** False once the topic has left the generation, whose objects are then inherited or purged; also with backup. */
   isOwned(owner: Owner): boolean;
 }
 

@@ -13,7 +13,10 @@ interface Purge {
   isDone: boolean;
 }
 
-type PurgeContext = Pick<UploadContext, "me" | "clock" | "logger" | "store" | "keys" | "config" | "report">;
+type PurgeContext = Pick<
+  UploadContext,
+  "me" | "clock" | "logger" | "store" | "keys" | "config" | "report" | "isBackedUp"
+>;
 
 /**
  * Deletes the generations that rows list in `purges`, on the live broker with the lowest id. A put may arrive late, so
@@ -79,6 +82,7 @@ export class Purger {
       after = objects.at(-1)?.key;
       if (after === undefined) break;
       wasEmpty = false;
+      if (this.#context.isBackedUp()) break;
       await store.delete(objects.map(({ key }) => key));
       if (!isTruncated) break;
     }

@@ -165,6 +165,7 @@ export class PartitionUploader {
     this.#isSweepDue = false;
     for (const segment of missing) this.repair.add(segment);
     if (isManifestMissing || (confirmed === null && isSubstitute)) this.#needsManifest = true;
+    else if (context.isBackedUp()) return;
     else if (confirmed === null) this.#needsManifest ||= garbage.some((key) => !context.garbage.has(key));
     else context.garbage.add({ topicId: replica.topicId, generation: tiering.generation }, garbage);
   }

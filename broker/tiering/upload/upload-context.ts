@@ -32,6 +32,8 @@ export interface UploadContext {
    */
   nextSequence(): number;
   config(): BrokerConfig;
+  /** Restore points may name released objects, so only the expiry of backup deletes any (docs/adr/0049). */
+  isBackedUp(): boolean;
   report(report: TieringReport): void;
   sourcesOf(replica: Replica): readonly Source[];
   onBug(error: unknown): void;

@@ -1,0 +1,172 @@
+import type { Clock } from "#base/clock.ts";
+import type { TimestampMs } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import type { BrokerConfig } from "#contract/config-values.ts";
+import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import type { FoundObject } from "../../tiering/list-all.ts";
+import type { TieringView } from "../../tiering/tiering-host.ts";
+import { spans } from "../catalog/bundle-reader.ts";
+import { listed } from "../catalog/listed.ts";
+import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
+import { parsePointId } from "../format/backup-keys.ts";
+import type { RestorePoint } from "../format/restore-point.ts";
+import { Deleter } from "./deleter.ts";
+import { type GenerationUse, HistoryGarbage } from "./history-garbage.ts";
+import { type CurrentPoint, oldestKept, type Retained } from "./retained.ts";
+
+/** A pass lists every object, so passes are rare. Objects outlive the window by up to this fraction of it. */
+const PASSES_IN_WINDOW = 8;
+const PERIOD_MAX_MS = 3_600_000;
+/** Covers the time between an upload and the restore point that names it, and the skew between brokers' clocks. */
+const SETTLE_MAX_MS = 600_000;
+
+export interface ExpiryContext {
+  readonly backup: StoredBackup;
+  readonly clock: Clock;
+  readonly logger: Pick<Logger, "info" | "warn">;
+  readonly cluster: Pick<TieringView, "topic" | "deletions">;
+  config(): Pick<BrokerConfig, "remoteOrphanCheckIntervalMs">;
+  windowMs(): number;
+  /** Null until the coordinator has found or written a restore point. */
+  current(): CurrentPoint | null;
+}
+
+/** Deletes the restore points that have left the window, and the objects that only they needed (docs/adr/0049). */
+export class Expiry {
+  readonly #context: ExpiryContext;
+  #passMs: number;
+  /** Until the next restore point, only a removed pin can free objects. */
+  #isExhausted = false;
+
+  constructor(context: ExpiryContext) {
+    this.#context = context;
+    this.#passMs = context.clock.now();
+  }
+
+  /** Passes start at fixed times, so that a change of the coordinator neither skips nor adds one. */
+  get isDue(): boolean {
+    const { clock, config, windowMs, current } = this.#context;
+    const periodMs = this.#isExhausted
+      ? config().remoteOrphanCheckIntervalMs
+      : Math.min(windowMs() / PASSES_IN_WINDOW, PERIOD_MAX_MS);
+    return current() !== null && Math.floor(clock.now() / periodMs) !== Math.floor(this.#passMs / periodMs);
+  }
+
+  onPoint(): void {
+    this.#isExhausted = false;
+  }
+
+  /** One pass. Resolves to the time of the oldest restore point, or null if it is unchanged. */
+  async run(): Promise<TimestampMs | null> {
+    const { backup, clock, logger, windowMs } = this.#context;
+    const current = this.#context.current();
+    if (current === null) return null;
+    const nowMs = clock.now();
+    const cutoffMs = nowMs - windowMs();
+    const oldest = await oldestKept(backup, { cutoffMs, current });
+    if (oldest !== null) {
+      const untilMs = oldest.id === current.pointId ? Math.min(current.confirmedMs, cutoffMs) : oldest.timeMs;
+      const settleMs = Math.min(windowMs(), SETTLE_MAX_MS);
+      const settledMs = Math.min(oldest.timeMs, oldest.modifiedMs) + (untilMs - oldest.timeMs) - settleMs;
+      try {
+        await this.#deleteBefore(oldest, { current, settledMs });
+      } catch (error) {
+        if (!isBadObjectError(error)) throw error;
+        logger.warn("no objects expire while a restore point or pin that needs them is damaged", { key: error.key });
+      }
+      this.#isExhausted = settledMs > oldest.modifiedMs && this.#context.current()?.pointId === oldest.id;
+    }
+    this.#passMs = nowMs;
+    return oldest?.timeMs ?? null;
+  }
+
+  async #deleteBefore(oldest: ListedPoint, pass: { current: CurrentPoint; settledMs: number }): Promise<void> {
+    const { backup, logger } = this.#context;
+    const deleter = new Deleter(backup.store);
+    const point = await backup.readListed(oldest);
+    // Another coordinator is ahead of this one.
+    if (point === null) return;
+    for await (const { key } of backup.points(oldest.timeMs - 1)) await deleter.add(key);
+    await deleter.flush();
+    // Only now: a pin that is not listed here finds its restore point deleted, and fails.
+    const pins = await backup.pins();
+    const others = [...pins, { id: pass.current.pointId, key: backup.keys.point(pass.current.pointId) }];
+    const points: RestorePoint[] = [point];
+    for (const other of others) {
+      const found = points.some(({ id }) => id === other.id) ? null : await backup.readListed(other);
+      if (found !== null) points.push(found);
+    }
+    const retained: Retained = { oldest: point, points, settledMs: pass.settledMs };
+    await this.#deleteMetadata(retained, deleter);
+    await this.#deleteBundles(retained, deleter);
+    await this.#deleteHistory(retained, deleter);
+    await deleter.flush();
+    if (deleter.count > 0) logger.info("deleted objects that have left the backup window", { count: deleter.count });
+  }
+
+  async #deleteMetadata({ oldest, points }: Retained, deleter: Deleter): Promise<void> {
+    const { store, keys } = this.#context.backup;
+    for await (const { key } of listed(store, keys.metadataPrefix)) {
+      const name = key.slice(keys.metadataPrefix.length);
+      const timeMs = parsePointId(name)?.timeMs;
+      if (timeMs === undefined) continue;
+      if (timeMs >= oldest.timeMs) return;
+      if (!points.some(({ metadata }) => metadata === name)) await deleter.add(key);
+    }
+  }
+
+  async #deleteBundles({ oldest, points, settledMs }: Retained, deleter: Deleter): Promise<void> {
+    const { store, keys } = this.#context.backup;
+    const runs = points.flatMap(({ partitions }) => partitions.flatMap(({ tail }) => tail));
+    const byWriter = Map.groupBy(runs, ({ writer }) => writer);
+    for await (const { key, modifiedMs } of listed(store, keys.bundlesPrefix)) {
+      const name = keys.parseBundle(key);
+      if (name === null || modifiedMs >= settledMs) continue;
+      // A restore point may take long to write. Bundles from that time are newer than its end offsets.
+      if (settledMs <= oldest.modifiedMs && name.sequence > (oldest.writers[name.writer] ?? Infinity)) continue;
+      if (byWriter.get(name.writer)?.some((run) => spans(run, name)) !== true) await deleter.add(key);
+    }
+  }
+
+  async #deleteHistory(retained: Retained, deleter: Deleter): Promise<void> {
+    const { backup, logger } = this.#context;
+    const garbage = new HistoryGarbage(backup, retained);
+    for await (const objects of partitionListings(backup)) {
+      const use = this.#useOf(objects[0]!);
+      try {
+        for (const key of use === null ? [] : await garbage.among(objects, use)) await deleter.add(key);
+      } catch (error) {
+        if (!isBadObjectError(error)) throw error;
+        logger.warn("no objects of a partition expire while its manifest is missing or damaged", { key: error.key });
+      }
+    }
+  }
+
+  /** Null for a generation that a copy of the cluster may use. */
+  #useOf({ topicId, generation }: FoundObject): GenerationUse | null {
+    const { backup, cluster } = this.#context;
+    if (generation === backup.id.generation) return "backup";
+    const tiering = cluster.topic(topicId)?.tiering;
+    if (tiering?.generation === generation) return "tiering";
+    if (tiering?.inherits.includes(generation) === true) return null;
+    const purges = tiering?.purges ?? Iterator.from(cluster.deletions()).find((row) => row.topicId === topicId)?.purges;
+    return purges?.includes(generation) === true ? "purged" : null;
+  }
+}
+
+/** The objects of each partition and generation. */
+async function* partitionListings({ store, historyKeys }: StoredBackup): AsyncGenerator<FoundObject[]> {
+  let group: FoundObject[] = [];
+  let prefix = "";
+  for await (const object of listed(store, historyKeys.topicsPrefix)) {
+    const parsed = historyKeys.parse(object.key);
+    if (parsed === null) continue;
+    if (group.length > 0 && !object.key.startsWith(prefix)) {
+      yield group;
+      group = [];
+    }
+    prefix = historyKeys.partitionPrefix(parsed, parsed.generation);
+    group.push({ ...object, ...parsed });
+  }
+  if (group.length > 0) yield group;
+}

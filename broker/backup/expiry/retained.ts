@@ -1,0 +1,49 @@
+import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import type { ListedPoint, StoredBackup } from "../catalog/stored-backup.ts";
+import type { RestorePoint } from "../format/restore-point.ts";
+
+/** The backup coordinator's newest restore point. */
+export interface CurrentPoint {
+  readonly pointId: string;
+  /** The time of the last round that wrote it, or found that it still covers everything. */
+  readonly confirmedMs: number;
+}
+
+/**
+ * What expiry must keep. An object that a partition's entry has dropped is never named again. So the restore points
+ * after `oldest` name only what `oldest` names, and what was uploaded later.
+ */
+export interface Retained {
+  /** The oldest restore point of the window. It is complete. */
+  readonly oldest: RestorePoint;
+  /** `oldest`, the current restore point, and the pinned ones. */
+  readonly points: readonly RestorePoint[];
+  /** By the store's clock. A restore point of the window names an older object only if `oldest` does. */
+  readonly settledMs: number;
+}
+
+/** The last complete restore point at or before `cutoffMs` that all later ones continue; null if there is none. */
+export async function oldestKept(
+  backup: StoredBackup,
+  { cutoffMs, current }: { readonly cutoffMs: number; readonly current: CurrentPoint },
+): Promise<ListedPoint | null> {
+  let newer: ListedPoint | null = null;
+  for await (const point of backup.points(cutoffMs)) {
+    if (!point.isPartial) {
+      if (point.id === current.pointId) return point;
+      // A deposed coordinator's late restore point is valid, but no leader has continued from it.
+      if (newer !== null && (await previousOf(backup, newer)) === point.id) return point;
+    }
+    newer = point;
+  }
+  return null;
+}
+
+async function previousOf(backup: StoredBackup, point: ListedPoint): Promise<string | null> {
+  try {
+    return (await backup.readListed(point))?.previous ?? null;
+  } catch (error) {
+    if (isBadObjectError(error)) return null;
+    throw error;
+  }
+}
