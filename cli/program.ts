@@ -1,6 +1,7 @@
 import { Command, Option } from "commander";
 import { VERSION } from "#adapters/version.ts";
 import { adminCommands } from "./admin-commands.ts";
+import { backupAndRestoreOptions } from "./backup/options.ts";
 import { registryOptions, registrySettings } from "./client/registry-options.ts";
 import { consoleCommand } from "./console/command.ts";
 import { encodings } from "../client/consumer/json-line.ts";
@@ -52,7 +53,7 @@ function upCommand(): Command {
     )
     .option(
       "--store <directory|url>",
-      "use this object store for tiered storage, for this and later starts: a directory, or " +
+      "use this object store for tiered storage and backup, for this and later starts: a directory, or " +
         "s3://BUCKET/PREFIX?endpoint=URL with credentials from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
     )
     .option("--no-store", "stop using the object store; rejected while a topic has data in it")
@@ -69,7 +70,7 @@ function upCommand(): Command {
     .option("--no-restart", "do not restart brokers that exit, until this process receives SIGUSR2")
     .option("--console", "start the web console (the default if standard error is a terminal, without --temporary)")
     .option("--no-console", "do not start the web console");
-  for (const option of registryOptions()) command.addOption(option);
+  for (const option of [...backupAndRestoreOptions(), ...registryOptions()]) command.addOption(option);
   return command.action(async (options) => {
     await (await import("./up/up.ts")).up({ ...options, registry: registrySettings(options) });
   });

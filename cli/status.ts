@@ -1,6 +1,7 @@
 import { TidemarkError } from "#base/errors.ts";
 import { printable } from "#base/printable.ts";
 import { partitionDamageOf } from "#contract/partition-damage.ts";
+import { backupLines, restoreLines } from "./backup/status-report.ts";
 import { brokersOn, controllerOf, runningCluster } from "./client/running.ts";
 import { topicHealth } from "../client/admin/topic-health.ts";
 import { type DamagedPartition, damageLines } from "./damage/damage-report.ts";
@@ -97,6 +98,7 @@ function report(
     lines.push("", ...table([["PARTITION", "LEADER", "ISR", "ELR", "REPLICAS", "WAITS FOR"], ...troubled]));
   }
   lines.push(...tieringLines(answer.tiering, { data }));
+  lines.push(...backupLines(answer.backup), ...restoreLines(answer.restore, { data }));
   lines.push(...damageLines(damaged, { data, isDataNamed: true }));
   return `${lines.map(printable).join("\n")}\n`;
 }
@@ -112,7 +114,9 @@ function topicRows(answer: ControllerStatus): string[][] {
     .map((topic) => {
       const partitions = byTopic.get(topic.topicId) ?? [];
       const health = topicHealth(
-        partitions.map((row) => (row.awaitsStore === true ? { ...row, leader: -1 } : row)),
+        partitions.map((row) =>
+          row.awaitsStore === true || row.awaitsRestore === true ? { ...row, leader: -1 } : row,
+        ),
         partitions.flatMap((row) => partitionDamageOf(row) ?? []),
       );
       return [topic.name, String(topic.partitionCount), String(replicaCount(partitions[0])), health];
@@ -127,11 +131,17 @@ function movingRows(answer: ControllerStatus): string[][] {
   });
 }
 
+/** What a leader waits for before it serves. */
+function awaitedBy({ leader, awaitsStore, awaitsRestore }: PartitionStatus): string | null {
+  if (leader < 0) return null;
+  return awaitsRestore === true ? "restore" : awaitsStore === true ? "object store" : null;
+}
+
 /** Partitions that are not whole, at most a screenful. */
 function troubledRows(answer: ControllerStatus): string[][] {
   const names = new Map(answer.topics.map((topic) => [topic.topicId, topic.name]));
   return answer.partitions
-    .filter((row) => row.leader < 0 || row.awaitsStore === true || row.isr.length < row.replicas.length)
+    .filter((row) => row.leader < 0 || awaitedBy(row) !== null || row.isr.length < row.replicas.length)
     .slice(0, 50)
     .map((row) => [
       `${names.get(row.topicId) ?? row.topicId}-${row.partition}`,
@@ -139,6 +149,6 @@ function troubledRows(answer: ControllerStatus): string[][] {
       idCell(row.isr),
       idCell(row.elr),
       idCell(row.replicas),
-      row.leader >= 0 && row.awaitsStore === true ? "object store" : idCell(row.waitingFor ?? []),
+      awaitedBy(row) ?? idCell(row.waitingFor ?? []),
     ]);
 }

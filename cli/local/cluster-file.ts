@@ -1,6 +1,7 @@
 import path from "node:path";
 import { crc32c } from "#base/crc32c.ts";
 import { type Check, isObject, list, nullable, object, optional, text, whole } from "#base/shape.ts";
+import type { BackupSettings, RestoreTarget } from "#contract/backup.ts";
 import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import type { SaslMechanism } from "#contract/users.ts";
 import { readText, writeJson } from "./files.ts";
@@ -45,6 +46,22 @@ export interface Identity {
   readonly isSecure?: true;
   /** From `--store`. It contains no credentials. */
   readonly objectStore?: ObjectStoreSettings;
+  /** From `--backup`. */
+  readonly backup?: BackupSettings;
+  /** The `--restore` that created the cluster. */
+  readonly restore?: RememberedRestore;
+}
+
+export interface RememberedRestore {
+  /** It contains no credentials. */
+  readonly source: ObjectStoreSettings;
+  /** The options that selected the restore point, as they were written. */
+  readonly selection: string;
+  /** Names exactly one restore point. */
+  readonly target: RestoreTarget;
+  readonly allowOpen: boolean;
+  /** The cluster no longer depends on the source. */
+  readonly isDone?: true;
 }
 
 /** How clients log in, and whose rights count (null: nobody's). */

@@ -1,5 +1,7 @@
 import type { Credentials } from "#adapters/tls/credentials.ts";
 import { TidemarkError } from "#base/errors.ts";
+import type { BackupStatus } from "#contract/backup.ts";
+import type { RestoreStatus } from "#contract/restore.ts";
 import type { AdminRequest, AdminResponse, Reassignment } from "#contract/control.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
@@ -13,6 +15,8 @@ interface ControllerStanding {
   /** One line for people; null when all is well. */
   readonly reason: string | null;
   readonly brokers: readonly BrokerStatus[];
+  readonly backup?: BackupStatus;
+  readonly restore?: RestoreStatus;
 }
 
 /** GET /v1/status has this besides: tens of megabytes in a large cluster. */

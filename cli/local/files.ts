@@ -6,6 +6,7 @@ import {
   fsyncSync,
   mkdirSync,
   openSync,
+  readdirSync,
   readFileSync,
   readSync,
   renameSync,
@@ -54,6 +55,16 @@ export function makeFolder(folder: string): void {
     mkdirSync(folder);
   } catch (error) {
     throw isTidemarkError(error) ? error : failed(folder, error);
+  }
+}
+
+/** The names in a directory; none if it does not exist. */
+export function entriesOf(directory: string): string[] {
+  try {
+    return readdirSync(directory);
+  } catch (error) {
+    if (codeOf(error) === "ENOENT") return [];
+    throw failed(directory, error);
   }
 }
 

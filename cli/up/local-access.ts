@@ -33,6 +33,12 @@ function securityOf(spec: ClusterSpec): LocalSecurity | null {
   };
 }
 
+/** Whether clients of a new cluster have to authenticate. `isSecure`: `--secure` is given. */
+export function requiresAuthentication(resources: Resources | null, { isSecure }: { isSecure: boolean }): boolean {
+  const asked = resources?.cluster?.spec ?? { replicas: 1 };
+  return securityOf(written(asked, isSecure && asked.security !== "Open" ? "Secure" : "Open")) !== null;
+}
+
 /** How clients get into a cluster on this machine: its certificates, its first user, and the file that has both. */
 export class LocalAccess {
   readonly #folder: string;

@@ -3,6 +3,7 @@ import path from "node:path";
 import type { FolderLock } from "#adapters/folder-lock.ts";
 import { type Clock, every, sleep, type Timer } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
+import type { BackupOptions } from "#contract/backup-options.ts";
 import { nodeFlagsOf } from "#contract/node-flags.ts";
 import { HTTP_API_PORT } from "../../operator/resources/http-api.ts";
 import {
@@ -11,7 +12,6 @@ import {
   IDENTITY_FILE,
   type Identity,
   type LocalPorts,
-  type ProcessEntry,
   readClusterFile,
   readIdentity,
   TOKEN_FILE,
@@ -21,9 +21,9 @@ import {
 import { type ControllerAt, controllerStanding, incarnationAt } from "../local/controller-client.ts";
 import { boundLog, makeFolder, readText, removeFile, writeJson, writeSecretFile } from "../local/files.ts";
 import { lockDataDirectory } from "../local/directory-lock.ts";
-import { isAlive, runsWith } from "../local/process-table.ts";
 import { credentialsIn } from "../local/tls-files.ts";
 import { recoveryAdvice } from "../terminal/recovery-advice.ts";
+import { adoptableProcesses, rejectStray } from "./adoption.ts";
 import { applyNodes } from "./apply-nodes.ts";
 import { type Applied, applyTopics } from "./apply-topics.ts";
 import { clusterConfig } from "./cluster-config.ts";
@@ -33,6 +33,7 @@ import { FrozenProcesses } from "./frozen-processes.ts";
 import { KeptFiles } from "./kept-files.ts";
 import { LocalAccess } from "./local-access.ts";
 import type { LocalOptions } from "./local-options.ts";
+import { LocalRestore } from "./local-restore.ts";
 import { LocalStore } from "./local-store.ts";
 import { LOCAL_HOST, planPorts } from "./port-plan.ts";
 import { startWarnings } from "./start-warnings.ts";
@@ -44,7 +45,7 @@ interface LocalEndpoints {
   say(line: string): void;
 }
 
-interface Ready {
+export interface Ready {
   readonly bootstrap: string;
   /** Base URLs of the HTTP API; none when it is not served. */
   readonly api: readonly string[];
@@ -94,6 +95,7 @@ export class LocalCluster {
   readonly #kept: KeptFiles;
   readonly #access: LocalAccess;
   readonly #store: LocalStore;
+  readonly #restore: LocalRestore;
   /** What each process is started with, by the file that it reads. */
   readonly #processOptions = new Map<string, object>();
   #trouble = "";
@@ -112,6 +114,18 @@ export class LocalCluster {
     this.#kept = new KeptFiles({ clock: ports.clock, say: this.#say });
     this.#access = new LocalAccess(options, this.#say);
     this.#store = new LocalStore(options.store, this.#say);
+    this.#restore = new LocalRestore(options.restore, {
+      clock: ports.clock,
+      directory: options.folder,
+      identityFile: this.#path(IDENTITY_FILE),
+      say: this.#say,
+      isStopping: () => this.#isStopping,
+    });
+  }
+
+  /** Its restore has failed before it created anything. */
+  get hasFailedEmpty(): boolean {
+    return this.#restore.hasFailedEmpty;
   }
 
   get #members(): Member[] {
@@ -136,9 +150,10 @@ export class LocalCluster {
     const { resources } = this.#options;
     const identity = identityOf({ ...this.#options, name: resources?.cluster?.metadata.name, say: this.#say });
     const running = readClusterFile(this.#path(CLUSTER_FILE));
-    const adoptable = running?.clusterId === identity?.clusterId ? await this.#adoptable(running) : new Set<number>();
+    const ours = running?.clusterId === identity?.clusterId ? running : null;
+    const adoptable = await adoptableProcesses(ours, (id) => this.#optionsFile(id));
     this.#settle({ isRunning: adoptable.size > 0 });
-    if (this.#options.recovers && adoptable.has(-1)) this.#refuseStray(-1, running?.controller.pid ?? null);
+    if (this.#options.recovers && adoptable.has(-1)) rejectStray(-1, running?.controller.pid, "and does not recover");
     await this.#plan(identity, { running, adoptable });
     const subject = { name: this.#name, bootstrap: this.bootstrap };
     const clientConfig = this.#access.begin({ isRunning: adoptable.size > 0, ...subject });
@@ -160,7 +175,10 @@ export class LocalCluster {
     await Promise.race([fault, this.#whenRegistered()]);
     this.#forgetRecovery();
     this.#store.remember(this.#path(IDENTITY_FILE));
+    // Users and Topics adopt what is restored, so they must not be created first.
+    await Promise.race([fault, this.#restore.reach("Loading", () => this.#controllerAt())]);
     const users = await Promise.race([fault, this.#renewAccess()]);
+    await Promise.race([fault, this.#restore.reach("CopyingHistory", () => this.#controllerAt())]);
     const nodes = await Promise.race([fault, applyNodes(this.#controllerAt(), resources?.cluster?.spec)]);
     const topics = await Promise.race([fault, applyTopics(this.#controllerAt(), resources?.topics ?? [])]);
     this.#startFault = null;
@@ -249,6 +267,7 @@ export class LocalCluster {
     this.#isStopping = true;
     this.#pollTimer?.cancel();
     await Promise.all(this.#members.map(({ process }) => process.stop(0)));
+    await this.#restore.abandon(this.#clusterId);
     this.#release();
   }
 
@@ -276,31 +295,6 @@ export class LocalCluster {
       "FOLDER_IN_USE",
       `${this.#options.folder} is in use by ${who}; stop it or use another --data`,
     );
-  }
-
-  /** Which broker ids (−1: the controller) still run as the file says. */
-  async #adoptable(running: ClusterFile | null): Promise<Set<number>> {
-    const found = new Set<number>();
-    if (running === null) return found;
-    const look = async (id: number, entry: ProcessEntry & { url: string }): Promise<void> => {
-      if (entry.pid === null || !isAlive(entry.pid)) return;
-      if (runsWith(entry.pid, this.#optionsFile(id)) === false) return;
-      const answer = await incarnationAt(entry.url, 1000);
-      if (answer !== null && (entry.incarnation === null || entry.incarnation === answer)) found.add(id);
-      else this.#refuseStray(id, entry.pid);
-    };
-    await Promise.all([
-      look(-1, { ...running.controller, url: running.controller.url }),
-      ...running.brokers.map((broker) => look(broker.id, { ...broker, url: broker.http })),
-    ]);
-    return found;
-  }
-
-  /** It cannot be adopted as it is: it does not answer, or it would have to start anew. */
-  #refuseStray(id: number, pid: number | null): never {
-    const name = id < 0 ? "the controller" : `broker ${id}`;
-    const why = id < 0 && this.#options.recovers ? "and does not recover" : "but does not respond";
-    throw new TidemarkError("FOLDER_IN_USE", `${name} (pid ${pid}) is running ${why}; stop it, then retry`);
   }
 
   #optionsFile(id: number): string {
@@ -345,7 +339,8 @@ export class LocalCluster {
     const known = { clusterId: this.#clusterId, name: this.#name, ports: this.#ports };
     const access = this.#access.plan(resources, identity);
     const store = await this.#store.plan(identity, { clusterId: this.#clusterId, isRunning: adoptable.size > 0 });
-    writeIdentity(this.#path(IDENTITY_FILE), { ...known, ...access, ...store });
+    const backup = { ...(this.#options.backup && { backup: this.#options.backup }), ...this.#restore.identityField };
+    writeIdentity(this.#path(IDENTITY_FILE), { ...known, ...access, ...store, ...backup });
   }
 
   #launch(running: ClusterFile | null, adoptable: ReadonlySet<number>): void {
@@ -373,6 +368,7 @@ export class LocalCluster {
         recover: this.#options.recovers,
         ...shown,
         brokers: places,
+        ...this.#backupOptions(),
       },
     });
     this.#brokers = places.map(({ id, kafka, http }) => {
@@ -392,6 +388,7 @@ export class LocalCluster {
           ...api,
           ...access.process,
           ...this.#store.brokerOptions,
+          ...this.#restore.brokerOptions,
           rack: null,
           config,
           ...shown,
@@ -399,6 +396,18 @@ export class LocalCluster {
         },
       });
     });
+    this.#startOrAdopt(running, adoptable);
+  }
+
+  #backupOptions(): { backup?: BackupOptions } {
+    const settings = this.#options.backup;
+    const cluster = { brokerCount: this.#ports.kafka.length, isSecured: this.#access.mustLogIn };
+    const restore = this.#restore.controllerOptions(cluster);
+    if (settings === null && restore === null) return {};
+    return { backup: { name: this.#name, settings, location: this.#store.location, restore } };
+  }
+
+  #startOrAdopt(running: ClusterFile | null, adoptable: ReadonlySet<number>): void {
     for (const member of this.#members) {
       const id = member.id ?? -1;
       const pid = (id < 0 ? running?.controller : running?.brokers.find((one) => one.id === id))?.pid ?? null;
@@ -531,6 +540,7 @@ export class LocalCluster {
       this.#say(`the controller is blocked: ${standing.reason}; ${recoveryAdvice(this.#options.folder)}`);
     }
     this.#wasBlocked = isBlocked;
+    if (!this.#isStopping) this.#restore.onStatus(standing?.restore);
     if (!isBlocked && !this.#isStopping) await this.#renewAccess();
   }
 

@@ -1,4 +1,6 @@
+import type { BackupSettings } from "#contract/backup.ts";
 import type { Resources } from "../../operator/resources/read.ts";
+import type { RestoreChoice } from "./local-restore.ts";
 import type { StoreChoice } from "./local-store.ts";
 
 /** What `tidemark up` was asked for. */
@@ -24,6 +26,9 @@ export interface LocalOptions {
   /** `--secure` was given. */
   readonly isSecure: boolean;
   readonly store: StoreChoice;
+  /** Null: no backup. */
+  readonly backup: BackupSettings | null;
+  readonly restore: RestoreChoice;
   /** The programs of the two kinds of process. */
   readonly programs: { readonly controller: string; readonly broker: string };
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { openObjectStore } from "#adapters/object-store/open-store.ts";
 import { TidemarkError } from "#base/errors.ts";
-import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
+import { type ObjectStoreSettings, storeLocation } from "#contract/object-store-settings.ts";
 import { isObjectStoreError } from "#ports/object-store.ts";
 import { probeStore } from "#ports/object-store-probe.ts";
 import { type Identity, readIdentity, writeIdentity } from "../local/cluster-file.ts";
@@ -28,6 +28,10 @@ export class LocalStore {
 
   get brokerOptions(): StoreField {
     return fieldOf(this.#settings);
+  }
+
+  get location(): string | undefined {
+    return this.#settings && storeLocation(this.#settings);
   }
 
   /**

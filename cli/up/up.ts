@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { flushCompileCache } from "node:module";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -7,8 +7,8 @@ import { nodeClock } from "#adapters/node-clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import type { SecurityLevel } from "../../operator/resources/cluster-security.ts";
 import type { AllConfigRules, Resources } from "../../operator/resources/read.ts";
-import { IDENTITY_FILE, readIdentity } from "../local/cluster-file.ts";
-import { readText } from "../local/files.ts";
+import { IDENTITY_FILE, type Identity, readIdentity } from "../local/cluster-file.ts";
+import { entriesOf, readText } from "../local/files.ts";
 import { isDataDirectoryLocked } from "../local/directory-lock.ts";
 import { launchContextOf, watchParent } from "../local/launch-context.ts";
 import type { ConsoleStart } from "../local/console-messages.ts";
@@ -16,10 +16,14 @@ import { FAILED, lineFor } from "../terminal/exit.ts";
 import { shellCommand } from "#base/shell-command.ts";
 import { ConsoleProcess } from "./console-process.ts";
 import { recoverRunning } from "./live-recovery.ts";
-import { LocalCluster } from "./local-cluster.ts";
-import { parseStoreOption } from "./store-option.ts";
+import { LocalCluster, type Ready } from "./local-cluster.ts";
+import { requiresAuthentication } from "./local-access.ts";
+import { type BackupOptions, backupSettingsOf } from "./local-backup.ts";
+import type { LocalOptions } from "./local-options.ts";
+import { planRestore, type RestoreOptions } from "./restore-plan.ts";
+import { parseStoreOption } from "../local/store-option.ts";
 
-interface UpOptions {
+interface UpOptions extends BackupOptions, RestoreOptions {
   readonly file: readonly string[];
   readonly data: string;
   readonly brokers?: number;
@@ -59,12 +63,15 @@ async function configRules(): Promise<AllConfigRules> {
   };
 }
 
-/** What counts for a Cluster that does not say `security`: `--secure`, now or at an earlier start. */
-function levelOf({ secure, temporary, data }: UpOptions): SecurityLevel {
+/** Null in a new data directory. LocalCluster reports an identity that is unreadable. */
+function rememberedBy({ temporary, data }: UpOptions): Identity | null {
   const identity = temporary === true ? null : readIdentity(path.resolve(data, IDENTITY_FILE));
-  const wasSecure = identity !== "unreadable" && identity?.isSecure === true;
-  return secure === true || wasSecure ? "Secure" : "Open";
+  return identity === "unreadable" ? null : identity;
 }
+
+/** What counts for a Cluster that does not say `security`: `--secure`, now or at an earlier start. */
+const levelOf = (options: UpOptions): SecurityLevel =>
+  options.secure === true || rememberedBy(options)?.isSecure === true ? "Secure" : "Open";
 
 async function readFiles(names: readonly string[], chosen: SecurityLevel): Promise<Resources | null> {
   if (names.length === 0) return null;
@@ -92,11 +99,40 @@ function consoleOf(options: UpOptions, data: string): ConsoleProcess | null {
   return null;
 }
 
+/** Checks the options of the object store, of backup and of restore before the data directory is created. */
+async function storageOf(
+  options: UpOptions,
+  resources: Resources | null,
+): Promise<Pick<LocalOptions, "store" | "backup" | "restore">> {
+  const identity = rememberedBy(options);
+  const store = typeof options.store === "string" ? parseStoreOption(options.store, process.env) : options.store;
+  const backup = backupSettingsOf(options, { identity, store });
+  const restore = await planRestore(options, {
+    directory: options.temporary === true ? null : path.resolve(options.data),
+    identity,
+    isSecured: requiresAuthentication(resources, { isSecure: options.secure === true }),
+    isExplicitlyOpen: resources?.cluster?.spec.security === "Open",
+    say,
+  });
+  return { store, backup, restore: { restore, isRequested: options.restore !== undefined } };
+}
+
+/** Returns a function that removes all that is written to a new directory. Null if it has other files already. */
+function undoerOf(directory: string): (() => void) | null {
+  const existed = existsSync(directory);
+  if (existed && entriesOf(directory).length > 0) return null;
+  return () => {
+    for (const entry of existed ? entriesOf(directory) : [""]) {
+      rmSync(path.join(directory, entry), { recursive: true, force: true, maxRetries: 3 });
+    }
+  };
+}
+
 /** `tidemark up`: runs until it is told to stop. The process ends here. */
 export async function up(options: UpOptions): Promise<never> {
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   const resources = await readFiles(options.file, levelOf(options));
-  const store = typeof options.store === "string" ? parseStoreOption(options.store, process.env) : options.store;
+  const storage = await storageOf(options, resources);
   const isTemporary = options.temporary === true;
   // The file's ports are for the cluster that lasts: several temporary ones may run beside each other.
   const anyPort = isTemporary ? 0 : null;
@@ -108,6 +144,7 @@ export async function up(options: UpOptions): Promise<never> {
     process.stdout.write("recovered the metadata; the cluster keeps running\n");
     process.exit(0);
   }
+  const undo = options.restore === undefined ? null : undoerOf(folder);
   const cluster = new LocalCluster(
     { clock: nodeClock, say },
     {
@@ -121,16 +158,17 @@ export async function up(options: UpOptions): Promise<never> {
       recovers: options.recover === true && !isRecovered,
       recoverCommand: shellCommand([...process.argv.slice(2), "--recover"]),
       isSecure: options.secure === true,
-      store,
+      ...storage,
       programs: programs(),
     },
   );
   const webConsole = consoleOf(options, folder);
   const stop = async (): Promise<void> => {
     await webConsole?.stop();
-    if (!isTemporary) return cluster.stop();
+    if (!isTemporary && (undo === null || !cluster.hasFailedEmpty)) return cluster.stop();
     await cluster.discard();
-    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    if (isTemporary) rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    else undo?.();
   };
   const stopOnce = stopOnSignals(cluster, { stop, isTemporary });
   if (options.untilStdinEnds === true) {
@@ -138,13 +176,7 @@ export async function up(options: UpOptions): Promise<never> {
     process.stdin.on("error", () => {}).resume();
   }
   try {
-    const { bootstrap, api, clientConfig, applied } = await cluster.start();
-    const readyMs = Math.round(Date.now() - performance.timeOrigin);
-    for (const { what, did } of applied) say(`${what}: ${did}`);
-    flushCompileCache();
-    const http = api.length === 0 ? "" : `  http ${api.join(",")}`;
-    const config = clientConfig === null ? "" : `  command-config ${clientConfig}`;
-    process.stdout.write(`ready in ${readyMs} ms  bootstrap ${bootstrap}${http}${config}\n`);
+    announce(await cluster.start());
     webConsole?.start();
   } catch (error) {
     say(`tidemark: ${lineFor(error)}`);
@@ -152,6 +184,15 @@ export async function up(options: UpOptions): Promise<never> {
     process.exit(FAILED);
   }
   return new Promise(() => {});
+}
+
+function announce({ bootstrap, api, clientConfig, applied }: Ready): void {
+  const readyMs = Math.round(Date.now() - performance.timeOrigin);
+  for (const { what, did } of applied) say(`${what}: ${did}`);
+  flushCompileCache();
+  const http = api.length === 0 ? "" : `  http ${api.join(",")}`;
+  const config = clientConfig === null ? "" : `  command-config ${clientConfig}`;
+  process.stdout.write(`ready in ${readyMs} ms  bootstrap ${bootstrap}${http}${config}\n`);
 }
 
 /** @returns what a signal does, for whatever else is to stop the cluster. */

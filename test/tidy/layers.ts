@@ -294,7 +294,7 @@ const cli: readonly Layer[] = [
   },
   {
     path: "cli/up",
-    may: ["common", "cli/terminal", "cli/local", "operator/resources"],
+    may: ["common", "cli/terminal", "cli/local", "cli/backup", "operator/resources"],
     hint: "the supervisor starts processes and queries them over HTTP: it imports none of their code",
   },
   {
@@ -330,6 +330,11 @@ const cli: readonly Layer[] = [
       "controller/store/store-files",
     ],
     hint: "a stopped directory is read by the code that reads it when its process runs",
+  },
+  {
+    path: "cli/backup",
+    may: [...commands, "common", "cli/local/store-option", "broker/backup/catalog", "broker/backup/admin/reports"],
+    hint: "without a cluster, an object store is read by the code that reads it in a broker",
   },
   { path: "cli/groups", may: commands, hint: commandHint },
   { path: "cli/transactions", may: commands, hint: commandHint },

@@ -1,6 +1,6 @@
 import path from "node:path";
 import { fileURLToPath } from "node:url";
-import { TidemarkError } from "#base/errors.ts";
+import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { ObjectStoreSettings, S3Settings } from "#contract/object-store-settings.ts";
 
 const PARAMETERS = ["endpoint", "region", "forcePathStyle", "encryption", "kmsKeyId", "caFile", "credentialsDirectory"];
@@ -10,15 +10,23 @@ const EXAMPLE = "s3://BUCKET/PREFIX?endpoint=http://HOST:PORT";
 
 /** The value is not repeated in the message, because it may contain credentials. */
 function reject(problem: string): never {
-  throw new TidemarkError("BAD_INPUT", `--store: ${problem}`);
+  throw new TidemarkError("BAD_INPUT", problem);
 }
 
 /**
- * Reads `--store`: a directory, or `s3://BUCKET/PREFIX` with parameters. Endpoint and region default to the
+ * Reads `--store` or `--restore`: a directory, or `s3://BUCKET/PREFIX` with parameters. Endpoint and region default to the
  * environment variables of the AWS CLI.
  * @throws TidemarkError BAD_INPUT
  */
-export function parseStoreOption(value: string, env: NodeJS.ProcessEnv): ObjectStoreSettings {
+export function parseStoreOption(value: string, env: NodeJS.ProcessEnv, option = "--store"): ObjectStoreSettings {
+  try {
+    return storeSettings(value, env);
+  } catch (error) {
+    throw isTidemarkError(error) ? new TidemarkError("BAD_INPUT", `${option}: ${error.message}`) : error;
+  }
+}
+
+function storeSettings(value: string, env: NodeJS.ProcessEnv): ObjectStoreSettings {
   if (value === "") reject(`must be a directory or a URL such as ${EXAMPLE}`);
   if (!/^[a-z][a-z0-9+]+:\//i.test(value)) return { kind: "directory", path: path.resolve(value) };
   const url = URL.parse(value) ?? reject(`is not a valid URL; use ${EXAMPLE}`);

@@ -1,0 +1,79 @@
+import { shellCommand } from "#base/shell-command.ts";
+import type { BackupStatus, BackupWindow, PointRef } from "#contract/backup.ts";
+import type { RestoreStatus } from "#contract/restore.ts";
+import { durationText } from "../terminal/durations.ts";
+import { bytesText, spanText } from "../terminal/units.ts";
+
+/* Backup and restore in the output of `tidemark status` and `tidemark up`. */
+
+/** With milliseconds, so that it selects the same restore point when it is pasted into an option. */
+export const timeText = (timeMs: number): string => new Date(timeMs).toISOString();
+
+export const windowText = ({ fromMs, toMs }: BackupWindow): string => `${timeText(fromMs)} to ${timeText(toMs)}`;
+
+export const pointText = ({ clusterId, pointId, timeMs }: PointRef): string =>
+  `cluster ${clusterId} as of ${timeText(timeMs)} (restore point ${pointId})`;
+
+const listText = (names: readonly string[], count: number): string =>
+  `${names.join(", ")}${count > names.length ? ` and ${count - names.length} more` : ""}`;
+
+export function progressText(status: RestoreStatus): string {
+  const { partitionCount, loadingPartitionCount, copiedBytes, historyBytes } = status;
+  if (loadingPartitionCount > 0)
+    return `${partitionCount - loadingPartitionCount} of ${partitionCount} partitions are loaded`;
+  const copied = historyBytes === 0 ? "" : `: ${bytesText(copiedBytes)} of ${bytesText(historyBytes)}`;
+  return `all partitions serve; copying history${copied}`;
+}
+
+/** No line unless retention is paused. `cluster` are the options that select the cluster. */
+export function retentionLine({ pausedTopics, pausedTopicCount }: RestoreStatus, cluster: readonly string[]): string[] {
+  if (pausedTopicCount === 0) return [];
+  const command = shellCommand(["backup", "resume-retention", ...cluster]);
+  const topics = listText(pausedTopics.slice(0, 5), pausedTopicCount);
+  return [`retention is paused for ${topics}; check the restored data, then run \`${command}\``];
+}
+
+/** After an empty line. */
+export function backupLines(status: BackupStatus | undefined): string[] {
+  if (status === undefined) return [];
+  const { settings, waiting, conflict, progress } = status;
+  const window = progress?.window ?? null;
+  const lines = [
+    ...(waiting === null ? [] : [`not running: ${waiting.message}`]),
+    window === null ? "no complete restore point yet" : `restore points from ${windowText(window)}`,
+    ...(progress === null ? [] : [ageLine(progress.ageMs)]),
+    ...(progress?.failure === undefined ? [] : [`failing: ${progress.failure.message}`]),
+    ...(conflict === null ? [] : [`warning: ${conflict.message}`]),
+  ];
+  const title = `backup every ${durationText(settings.intervalMs)}, window ${durationText(settings.windowMs)}`;
+  return ["", title, ...lines.map((line) => `  ${line}`)];
+}
+
+const ageLine = (ageMs: number): string =>
+  ageMs === 0 ? "every change is backed up" : `oldest change that is not backed up: ${spanText(ageMs / 1000)} ago`;
+
+/** After an empty line. */
+export function restoreLines(status: RestoreStatus | undefined, { data }: { data: string }): string[] {
+  if (status === undefined) return [];
+  const { phase, source, waiting, failure, restoringTopics, restoringTopicCount } = status;
+  const topics = listText(restoringTopics, restoringTopicCount);
+  const lines = [
+    ...(waiting === null ? [] : [`waiting: ${waiting.message}`]),
+    ...(failure === null ? [] : [`failing: ${failure.message}`]),
+    ...(restoringTopicCount === 0 ? [] : [`${progressText(status)} (${topics})`]),
+    ...dependenceLine(status),
+    ...(source?.warnings ?? []).map((warning) => `warning: ${warning}`),
+    ...retentionLine(status, ["--data", data]),
+  ];
+  if (phase === null && lines.length === 0) return [];
+  const title = phase === null ? "restored topics" : `restore ${phase}`;
+  return ["", source === null ? title : `${title}: ${pointText(source.point)}`, ...lines.map((line) => `  ${line}`)];
+}
+
+function dependenceLine({ source, dependsOnSource }: RestoreStatus): string[] {
+  if (source === null || !dependsOnSource) return [];
+  const { unpinnedUntilMs: untilMs } = source;
+  const pin =
+    untilMs === null ? "has pinned the restore point" : `may delete the restore point after ${timeText(untilMs)}`;
+  return [`the cluster depends on the source, ${untilMs === null ? "and" : "which"} ${pin}`];
+}

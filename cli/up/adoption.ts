@@ -1,0 +1,34 @@
+import { TidemarkError } from "#base/errors.ts";
+import type { ClusterFile, ProcessEntry } from "../local/cluster-file.ts";
+import { incarnationAt } from "../local/controller-client.ts";
+import { isAlive, runsWith } from "../local/process-table.ts";
+
+/**
+ * The ids of the brokers (−1: the controller) that still run as `running` says.
+ * @throws TidemarkError FOLDER_IN_USE for a process that runs but does not respond.
+ */
+export async function adoptableProcesses(
+  running: ClusterFile | null,
+  optionsFileOf: (id: number) => string,
+): Promise<Set<number>> {
+  const found = new Set<number>();
+  if (running === null) return found;
+  const look = async (id: number, entry: ProcessEntry & { url: string }): Promise<void> => {
+    if (entry.pid === null || !isAlive(entry.pid)) return;
+    if (runsWith(entry.pid, optionsFileOf(id)) === false) return;
+    const answer = await incarnationAt(entry.url, 1000);
+    if (answer !== null && (entry.incarnation === null || entry.incarnation === answer)) found.add(id);
+    else rejectStray(id, entry.pid, "but does not respond");
+  };
+  await Promise.all([
+    look(-1, running.controller),
+    ...running.brokers.map((broker) => look(broker.id, { ...broker, url: broker.http })),
+  ]);
+  return found;
+}
+
+/** For a running process that cannot be adopted as it is. */
+export function rejectStray(id: number, pid: number | null | undefined, why: string): never {
+  const name = id < 0 ? "the controller" : `broker ${id}`;
+  throw new TidemarkError("FOLDER_IN_USE", `${name} (pid ${pid}) is running ${why}; stop it, then retry`);
+}
