@@ -1,0 +1,149 @@
+import { expect, test } from "@jest/globals";
+import { offset } from "#base/ids.ts";
+import { silent } from "#base/logging.ts";
+import type { DeletionRow, TopicRow } from "#contract/rows.ts";
+import { batchOf } from "../../storage/testing/log-fixture.ts";
+import { openPoint } from "../catalog/resolve.ts";
+import { chunkOf, entryOf, runOf, TOPIC_ID, WINDOW_MS, WrittenBackup } from "../catalog/testing/written-backup.ts";
+import { verifyPoint } from "../catalog/verify.ts";
+import { Expiry } from "./expiry.ts";
+
+const DAY_MS = 86_400_000;
+
+/** With a `generation` other than "aa", the history in "aa" is that of tiered storage. */
+function sceneOf(generation = "aa") {
+  const written = new WrittenBackup({ generation });
+  const state = { isIdle: true, topic: undefined as TopicRow | undefined, deletions: [] as DeletionRow[] };
+  const expiry = new Expiry({
+    ...{ backup: written.backup, clock: written.clock, logger: silent, windowMs: () => WINDOW_MS },
+    cluster: { topic: () => state.topic, deletions: () => state.deletions },
+    config: () => ({ remoteOrphanCheckIntervalMs: DAY_MS }),
+    current: () => {
+      const { id, timeMs } = written.newest!;
+      return { pointId: id, confirmedMs: state.isIdle ? written.clock.now() : timeMs };
+    },
+  });
+  const after = (ms: number) => {
+    written.clock.jump(ms);
+    return expiry.run();
+  };
+  const problemsOf = async ({ id }: { id: string }) =>
+    (await verifyPoint(await openPoint(written.backup, id))).problems;
+  return { written, state, expiry, after, problemsOf, count: (part: string) => written.store.keys(part).length };
+}
+
+/** Two restore points; retention has removed the first one's remote segment and bundle from the second. */
+async function withRetention({ written }: ReturnType<typeof sceneOf>) {
+  written.partition.append([batchOf(["a"])]);
+  await written.bundle(1, [chunkOf(["b"], { from: 1 })]);
+  const first = await written.point([entryOf([runOf([1, 2], [1, 1])], { history: written.history })]);
+  written.partition.append([batchOf(["b"])]);
+  written.partition.publish({ logStart: offset(1), segments: written.partition.manifest.segments.slice(1) });
+  await written.bundle(2, [chunkOf(["c"], { from: 2 })]);
+  const second = await written.point([entryOf([runOf([2, 3], [2, 2])], { history: written.history, logStart: 1 })]);
+  return { first, second };
+}
+
+const tiered = (more = {}) =>
+  ({ topicId: TOPIC_ID, tiering: { generation: "aa", inherits: [], purges: [], ...more } }) as unknown as TopicRow;
+
+test.each(["aa", "ee"])(
+  "deleted records stay for the window, and the newest point for ever (%s)",
+  async (generation) => {
+    const scene = sceneOf(generation);
+    if (generation !== "aa") scene.state.topic = tiered();
+    const { first, second } = await withRetention(scene);
+    await scene.after(WINDOW_MS - 1);
+    expect(await scene.problemsOf(first)).toEqual([]);
+    expect(await scene.after(10 * WINDOW_MS)).toBe(second.timeMs);
+    expect(await scene.problemsOf(second)).toEqual([]);
+    const kinds = ["/points/", "/metadata/", "/bundles/", "/manifests/", "/segments/"];
+    expect(kinds.map(scene.count)).toEqual([1, 1, 1, 1, 1]);
+  },
+);
+
+test("a pinned restore point keeps its objects until it is unpinned", async () => {
+  const scene = sceneOf();
+  const { first } = await withRetention(scene);
+  await scene.written.backup.pin("keep", first);
+  await scene.after(10 * WINDOW_MS);
+  expect(await scene.problemsOf(first)).toEqual([]);
+  await scene.written.backup.unpin("keep");
+  await scene.after(DAY_MS);
+  expect(["/bundles/", "/segments/"].map(scene.count)).toEqual([1, 1]);
+});
+
+test("a pin that comes too late for expiry fails", async () => {
+  const scene = sceneOf();
+  const { first } = await withRetention(scene);
+  const put = scene.written.store.hold({ operation: "put", key: "/pins/" });
+  const pinned = scene.written.backup.pin("late", first);
+  await put.reached;
+  await scene.after(10 * WINDOW_MS);
+  put.end();
+  await expect(pinned).rejects.toThrow("has just expired");
+  expect(scene.count("/pins/")).toBe(0);
+});
+
+test("the newest complete restore point outlives any number of partial ones", async () => {
+  const scene = sceneOf();
+  const { second } = await withRetention(scene);
+  await scene.written.point(second.partitions, { isPartial: true });
+  await scene.written.point(second.partitions, { isPartial: true });
+  expect(await scene.after(10 * WINDOW_MS)).toBe(second.timeMs);
+  expect(await scene.problemsOf(second)).toEqual([]);
+});
+
+test("uploads that wait for a restore point are kept while restore points fail", async () => {
+  const scene = sceneOf();
+  await withRetention(scene);
+  scene.state.isIdle = false;
+  await scene.written.bundle(3, [chunkOf(["d"], { from: 3 })]);
+  scene.written.partition.append([batchOf(["c"])]);
+  await scene.after(10 * WINDOW_MS);
+  const entry = entryOf([runOf([3, 4], [3, 3])], { history: scene.written.history, logStart: 1 });
+  expect(await scene.problemsOf(await scene.written.point([entry]))).toEqual([]);
+});
+
+test("a late restore point of a deposed coordinator does not decide what expires", async () => {
+  const scene = sceneOf();
+  const { first } = await withRetention(scene);
+  const next = await scene.written.point(first.partitions, { previous: first.id });
+  scene.written.clock.jump(2 * WINDOW_MS);
+  await scene.written.point();
+  expect(await scene.after(0)).toBe(first.timeMs);
+  expect(await scene.problemsOf(next)).toEqual([]);
+});
+
+test.each([
+  ["purged", { deletions: [{ topicId: TOPIC_ID, name: "orders", waitingFor: [], purges: ["aa"] }] }, 0],
+  ["inherited", { topic: tiered({ generation: "ff", inherits: ["aa"] }) }, 2],
+])("a generation that no restore point names is deleted only if it is purged (%s)", async (_, rows, left) => {
+  const scene = sceneOf("ee");
+  const { first } = await withRetention(scene);
+  await scene.written.point([]);
+  Object.assign(scene.state, rows);
+  await scene.after(WINDOW_MS / 2);
+  expect(await scene.problemsOf(first)).toEqual([]);
+  await scene.after(10 * WINDOW_MS);
+  expect(scene.count("/segments/")).toBe(left);
+});
+
+test("a damaged pin stops the expiry of objects", async () => {
+  const scene = sceneOf();
+  const { first } = await withRetention(scene);
+  await scene.written.backup.pin("keep", first);
+  scene.written.store.damage(scene.written.store.keys("/pins/")[0]!, -2);
+  await scene.after(10 * WINDOW_MS);
+  expect(["/bundles/", "/segments/"].map(scene.count)).toEqual([2, 2]);
+});
+
+test("an idle backup is listed only once a day", async () => {
+  const scene = sceneOf();
+  await withRetention(scene);
+  await scene.after(10 * WINDOW_MS);
+  scene.written.clock.jump(10 * WINDOW_MS);
+  expect(scene.expiry.isDue).toBe(false);
+  scene.expiry.onPoint();
+  expect(scene.expiry.isDue).toBe(true);
+});
