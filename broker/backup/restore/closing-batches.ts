@@ -1,0 +1,94 @@
+import { type Clock, nextTurn } from "#base/clock.ts";
+import { assert } from "#base/assert.ts";
+import { higherOffset, type Offset } from "#base/ids.ts";
+import type { Logger } from "#base/logging.ts";
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { bytesOf, type StoredRecord } from "../../coordination/coordinator-log.ts";
+import { StoredGroups } from "../../groups/stored-groups.ts";
+import type { PartitionLog } from "../../storage/partition-log.ts";
+import { StoredTransactions } from "../../transactions/stored-transactions.ts";
+import { endMarker, FORGET_PRODUCERS_EPOCH } from "../../wire/records/end-marker.ts";
+import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { emptyingRecords } from "./emptied-groups.ts";
+import { fencingRecords } from "./fenced-transactions.ts";
+
+/*
+ * What a leader appends after the records of a restore point. It follows from the log alone, and is empty for a log
+ * that has it already, so a leader can continue the work of any earlier leader.
+ */
+
+const READ_BYTES = 1024 * 1024;
+const BATCH_BYTES = 512 * 1024;
+
+export interface Closing {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly topic: string;
+  readonly log: PartitionLog;
+  /** The restore point's; the log may start lower. */
+  readonly logStart: Offset;
+  readonly scope: "cluster" | "topic";
+  readonly isPartial: boolean;
+  /** The producers whose open transactions commit. Null if coordinators will send the markers. */
+  readonly committed: ReadonlySet<number> | null;
+}
+
+/** The log must not change until the batches are appended. */
+export async function closingBatches(closing: Closing): Promise<Uint8Array[]> {
+  const nowMs = closing.clock.now();
+  return [...markersOf(closing, nowMs), ...batchesOf(await coordinatorRecords(closing), nowMs)];
+}
+
+function markersOf({ log, scope, committed }: Closing, nowMs: number): Uint8Array[] {
+  if (committed === null) return [];
+  const producers = [...log.producers.describe()];
+  const ends = producers
+    .filter(({ openSince }) => openSince >= 0)
+    .map(({ producerId, epoch, coordinatorEpoch }) => ({
+      producerId,
+      producerEpoch: epoch,
+      coordinatorEpoch: Math.max(0, coordinatorEpoch),
+      isCommit: committed.has(producerId),
+    }));
+  const [first] = producers;
+  if (scope === "topic" && first !== undefined) {
+    const { producerId, epoch: producerEpoch } = first;
+    ends.push({ producerId, producerEpoch, coordinatorEpoch: FORGET_PRODUCERS_EPOCH, isCommit: false });
+  }
+  return ends.map((end) => endMarker(end, nowMs));
+}
+
+async function coordinatorRecords(closing: Closing): Promise<Iterable<StoredRecord>> {
+  if (closing.topic === TRANSACTIONS_TOPIC) {
+    const { transactions } = await replay(closing, new StoredTransactions());
+    return fencingRecords(transactions, closing);
+  }
+  if (closing.topic !== OFFSETS_TOPIC) return [];
+  return emptyingRecords(await replay(closing, new StoredGroups(closing.logger)), closing.clock.now());
+}
+
+async function replay<State extends { apply(chunks: readonly Uint8Array[]): Offset | null }>(
+  { log, logStart, clock }: Closing,
+  state: State,
+): Promise<State> {
+  for (let at = higherOffset(logStart, log.logStart); at < log.logEnd; ) {
+    const next = state.apply(await log.read(at, { endOffset: log.logEnd, maxBytes: READ_BYTES }));
+    assert(next !== null && next > at, "a log has records below its end");
+    at = next;
+    await nextTurn(clock);
+  }
+  return state;
+}
+
+function* batchesOf(records: Iterable<StoredRecord>, timestamp: number): Generator<Uint8Array> {
+  let batch: (StoredRecord & { readonly timestamp: number })[] = [];
+  let sizeBytes = 0;
+  for (const record of records) {
+    batch.push({ ...record, timestamp });
+    sizeBytes += bytesOf([record]);
+    if (sizeBytes < BATCH_BYTES) continue;
+    yield buildBatch(batch);
+    [batch, sizeBytes] = [[], 0];
+  }
+  if (batch.length > 0) yield buildBatch(batch);
+}

@@ -1,0 +1,125 @@
+import { higherOffset, type LeaderEpoch, type Offset } from "#base/ids.ts";
+import { historyStart } from "../../replication/log-history.ts";
+import type { Replica } from "../../replication/replica.ts";
+import { restartAtPoint } from "../../replication/tiered/tiered-replica.ts";
+import type { RestartPoint } from "../../storage/remote/remote-state.ts";
+import { baseOffsetOf } from "../../wire/records/record-batch.ts";
+import type { PartitionBackup } from "../format/restore-point.ts";
+
+/** The batches of a restore point cannot be appended to a log. */
+export class LoadError extends Error {
+  override readonly name = "LoadError";
+}
+
+/**
+ * Writes one entry of a restore point into the log of its leader, in one leader epoch. Every replica's log is a prefix
+ * of the same records, so a leader continues whatever it has. Each step does nothing once the epoch has ended.
+ */
+export class ReplicaLoad {
+  readonly replica: Replica;
+  readonly entry: PartitionBackup;
+  /** The history stays in the object store. Otherwise its batches are appended like the tail. */
+  readonly isTiered: boolean;
+  readonly #leaderEpoch: LeaderEpoch;
+  #hasStart: boolean;
+
+  constructor(replica: Replica, entry: PartitionBackup) {
+    this.replica = replica;
+    this.entry = entry;
+    this.#leaderEpoch = replica.leaderEpoch;
+    this.isTiered = replica.tiering?.isEnabled === true && (entry.history?.endOffset ?? 0) > entry.logStart;
+    this.#hasStart = this.#canContinueLog();
+  }
+
+  #canContinueLog(): boolean {
+    const { log } = this.replica;
+    const { logStart, history } = this.entry;
+    if (log.damage.ranges.length > 0 || log.stateGapAt !== null || historyStart(log) > logStart) return false;
+    return this.isTiered ? log.remote !== null && log.logEnd >= history!.endOffset : log.logEnd > logStart;
+  }
+
+  get isWanted(): boolean {
+    return this.replica.mustLoad && this.replica.leaderEpoch === this.#leaderEpoch;
+  }
+
+  /** The log is a prefix of the entry's records. Otherwise the first step replaces it. */
+  get hasStart(): boolean {
+    return this.#hasStart;
+  }
+
+  /** The first offset that the log lacks. */
+  get next(): Offset {
+    return this.#hasStart ? this.replica.log.logEnd : this.entry.logStart;
+  }
+
+  get hasAllRecords(): boolean {
+    return this.next >= this.entry.endOffset;
+  }
+
+  /** The entry without the parts of the tail that the log has. */
+  get remainder(): PartitionBackup {
+    const { entry, next } = this;
+    const runs = entry.tail.filter(({ to }) => to > next);
+    // The log start, unlike a log end, may be inside a batch.
+    const tail = this.#hasStart ? runs.map((run) => ({ ...run, from: higherOffset(run.from, next) })) : runs;
+    return { ...entry, tail };
+  }
+
+  async restartAt(point: RestartPoint): Promise<void> {
+    const { replica } = this;
+    await this.#step(async () => {
+      await restartAtPoint(replica, point);
+      replica.start.advance(replica.log.logStart);
+      await replica.start.whenSaved();
+      this.#hasStart = true;
+    });
+  }
+
+  /** Appends whole batches unchanged; the log may keep their memory. Rejects with LoadError. */
+  async append(batches: Uint8Array): Promise<void> {
+    const { log, producerLimit, topic, partition } = this.replica;
+    let fault: string | null = null;
+    await this.#step(async () => {
+      if (!this.#hasStart) await this.#resetTo(baseOffsetOf(batches, 0));
+      log.forgetEmptyEpochs();
+      const producers = log.producers.size;
+      const result = log.appendAsFollower(batches);
+      producerLimit.count(log.producers.size - producers);
+      if (result.kind !== "appended") fault = result.kind === "gap" ? "records are missing" : result.reason;
+    });
+    if (fault !== null) throw new LoadError(`cannot restore ${topic}-${partition} at offset ${log.logEnd}: ${fault}`);
+  }
+
+  /** Appends the result of `closingBatches` in the leader's own epoch, syncs the log, and lets the replica lead. */
+  async finish(closingBatches: () => Promise<readonly Uint8Array[]>, nowMs: number): Promise<void> {
+    const { replica } = this;
+    const { log, producerLimit } = replica;
+    const leaderEpoch = this.#leaderEpoch;
+    await this.#step(async () => {
+      if (!this.#hasStart) await this.#resetTo(this.entry.endOffset);
+      const batches = await closingBatches();
+      const producers = log.producers.size;
+      log.forgetEmptyEpochs();
+      for (const batch of batches) log.appendAsLeader(batch, { leaderEpoch, nowMs });
+      producerLimit.count(log.producers.size - producers);
+      await log.flush();
+      replica.finishLoad(leaderEpoch);
+    });
+  }
+
+  async #resetTo(offset: Offset): Promise<void> {
+    const { log, start } = this.replica;
+    if (log.logEnd !== offset || historyStart(log) !== offset || log.remote !== null) {
+      await start.resetLog(offset);
+      await this.replica.lowerHighWatermark();
+    }
+    this.#hasStart = true;
+  }
+
+  /** A disk error takes the replica offline. */
+  #step(work: () => Promise<void>): Promise<void> {
+    return this.replica.maintain(async () => {
+      if (this.isWanted) await work();
+    });
+  }
+}
