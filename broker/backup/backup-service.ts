@@ -1,6 +1,8 @@
 import type { MetadataRows } from "#contract/rows.ts";
 import type { BackupHost } from "./backup-host.ts";
 import { SourceTier } from "./history/source-tier.ts";
+import { RestoreCoordinator } from "./restore/restore-coordinator.ts";
+import { RestoreLoader } from "./restore/restore-loader.ts";
 
 /**
  * A component of backup or restore. It is created at the broker's first registration, because keys need the cluster id
@@ -49,6 +51,7 @@ export class BackupService {
 
   #newParts(): BackupPart[] {
     const parts: BackupPart[] = [];
+    parts.push(new RestoreCoordinator(this.#host), new RestoreLoader(this.#host));
     return parts;
   }
 }

@@ -1,6 +1,7 @@
 import { type BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
 import type { RemoteSegment } from "../../tiering/format/manifest.ts";
 import type { History, PartitionBackup } from "../format/restore-point.ts";
+import { listBundles } from "./bundle-reader.ts";
 import { readHistory, readSegment } from "./history-reader.ts";
 import { listed } from "./listed.ts";
 import { readAhead } from "./read-ahead.ts";
@@ -10,6 +11,7 @@ import { readTails } from "./tail-reader.ts";
 
 /** Each read holds one range of 4 MiB at most. */
 const PARALLEL = { itemsMax: 8, bytesMax: 0, bytesOf: () => 0 };
+const LISTS_AT_ONCE = 64;
 
 export interface PartitionProblem {
   readonly topic: string;
@@ -65,6 +67,41 @@ export async function verifyPoint(
   await Array.fromAsync(readAhead(withHistory, verify, PARALLEL));
   problems.sort((one, other) => one.topic.localeCompare(other.topic) || one.partition - other.partition);
   return { partitionCount: point.partitions.length, verifiedBytes, problems };
+}
+
+/**
+ * The partitions whose manifest, remote segments, or first or last bundle of a run are missing. It downloads no
+ * records. Rejects with ObjectStoreError if the store fails.
+ */
+export async function verifyPresence({
+  backup,
+  point,
+  metadata,
+}: Pick<ResolvedPoint, "backup" | "point" | "metadata">): Promise<PartitionProblem[]> {
+  const names = new Map(metadata.topics.map(({ topicId, name }) => [topicId, name]));
+  const problems: PartitionProblem[] = [];
+  const findings: Findings = {
+    onBytes: () => {},
+    onProblem: ({ topicId, partition }, { message }) => {
+      problems.push({ topic: names.get(topicId) ?? topicId, partition, message });
+    },
+  };
+  const runs = point.partitions.flatMap(({ tail }) => tail);
+  const bundles = new Set((await listBundles(backup, runs)).map(({ key }) => key));
+  const verify = async (entry: PartitionBackup): Promise<void> => {
+    const { tail, history, logStart } = entry;
+    const missing = tail
+      .filter(({ to }) => to > logStart)
+      .flatMap((run) =>
+        [run.firstSequence, run.lastSequence].map((sequence) => backup.keys.bundle({ ...run, sequence })),
+      )
+      .find((key) => !bundles.has(key));
+    if (missing !== undefined) findings.onProblem(entry, { message: `the object ${missing} is missing` });
+    if (history === null || history.endOffset <= logStart) return;
+    await reporting(findings, entry, () => verifyHistory(backup, { entry, history, isQuick: true }, findings));
+  };
+  await Array.fromAsync(readAhead(point.partitions, verify, { ...PARALLEL, itemsMax: LISTS_AT_ONCE }));
+  return problems;
 }
 
 async function reporting(findings: Findings, entry: PartitionBackup, verify: () => Promise<void>): Promise<void> {

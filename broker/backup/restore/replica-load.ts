@@ -1,15 +1,19 @@
-import { higherOffset, type LeaderEpoch, type Offset } from "#base/ids.ts";
+import { higherOffset, type LeaderEpoch, lowerOffset, type Offset } from "#base/ids.ts";
+import type { TopicRow } from "#contract/rows.ts";
 import { historyStart } from "../../replication/log-history.ts";
 import type { Replica } from "../../replication/replica.ts";
+import { isValidPoint } from "../../replication/tiered/remote-states.ts";
 import { restartAtPoint } from "../../replication/tiered/tiered-replica.ts";
 import type { RestartPoint } from "../../storage/remote/remote-state.ts";
 import { baseOffsetOf } from "../../wire/records/record-batch.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
 
 /** The batches of a restore point cannot be appended to a log. */
-export class LoadError extends Error {
+class LoadError extends Error {
   override readonly name = "LoadError";
 }
+
+export const isLoadError = (error: unknown): error is LoadError => Error.isError(error) && error.name === "LoadError";
 
 /**
  * Writes one entry of a restore point into the log of its leader, in one leader epoch. Every replica's log is a prefix
@@ -17,17 +21,20 @@ export class LoadError extends Error {
  */
 export class ReplicaLoad {
   readonly replica: Replica;
+  /** It has `restore`. */
+  readonly topic: TopicRow;
   readonly entry: PartitionBackup;
   /** The history stays in the object store. Otherwise its batches are appended like the tail. */
   readonly isTiered: boolean;
   readonly #leaderEpoch: LeaderEpoch;
   #hasStart: boolean;
 
-  constructor(replica: Replica, entry: PartitionBackup) {
+  constructor(replica: Replica, topic: TopicRow, entry: PartitionBackup) {
     this.replica = replica;
+    this.topic = topic;
     this.entry = entry;
     this.#leaderEpoch = replica.leaderEpoch;
-    this.isTiered = replica.tiering?.isEnabled === true && (entry.history?.endOffset ?? 0) > entry.logStart;
+    this.isTiered = topic.tiering?.isEnabled === true && (entry.history?.endOffset ?? 0) > entry.logStart;
     this.#hasStart = this.#canContinueLog();
   }
 
@@ -65,8 +72,10 @@ export class ReplicaLoad {
     return { ...entry, tail };
   }
 
+  /** Rejects with LoadError. */
   async restartAt(point: RestartPoint): Promise<void> {
     const { replica } = this;
+    if (point.logStart > this.entry.logStart || !isValidPoint(point)) throw this.errorOf("its history is incomplete");
     await this.#step(async () => {
       await restartAtPoint(replica, point);
       replica.start.advance(replica.log.logStart);
@@ -77,24 +86,31 @@ export class ReplicaLoad {
 
   /** Appends whole batches unchanged; the log may keep their memory. Rejects with LoadError. */
   async append(batches: Uint8Array): Promise<void> {
-    const { log, producerLimit, topic, partition } = this.replica;
+    const { log, producerLimit } = this.replica;
     let fault: string | null = null;
     await this.#step(async () => {
-      if (!this.#hasStart) await this.#resetTo(baseOffsetOf(batches, 0));
+      if (!this.#hasStart) await this.#resetTo(lowerOffset(baseOffsetOf(batches, 0), this.entry.logStart));
       log.forgetEmptyEpochs();
       const producers = log.producers.size;
       const result = log.appendAsFollower(batches);
       producerLimit.count(log.producers.size - producers);
       if (result.kind !== "appended") fault = result.kind === "gap" ? "records are missing" : result.reason;
     });
-    if (fault !== null) throw new LoadError(`cannot restore ${topic}-${partition} at offset ${log.logEnd}: ${fault}`);
+    if (fault !== null) throw this.errorOf(fault);
+  }
+
+  errorOf(fault: string): LoadError {
+    const { topic, partition } = this.replica;
+    const cause = `cannot restore ${topic}-${partition} at offset ${this.next}: ${fault}`;
+    return new LoadError(`${cause}; choose another restore point`);
   }
 
   /** Appends the result of `closingBatches` in the leader's own epoch, syncs the log, and lets the replica lead. */
-  async finish(closingBatches: () => Promise<readonly Uint8Array[]>, nowMs: number): Promise<void> {
+  async finish(closingBatches: () => Promise<readonly Uint8Array[]>, nowMs: number): Promise<boolean> {
     const { replica } = this;
     const { log, producerLimit } = replica;
     const leaderEpoch = this.#leaderEpoch;
+    let isFinished = false;
     await this.#step(async () => {
       if (!this.#hasStart) await this.#resetTo(this.entry.endOffset);
       const batches = await closingBatches();
@@ -103,8 +119,10 @@ export class ReplicaLoad {
       for (const batch of batches) log.appendAsLeader(batch, { leaderEpoch, nowMs });
       producerLimit.count(log.producers.size - producers);
       await log.flush();
+      isFinished = this.isWanted;
       replica.finishLoad(leaderEpoch);
     });
+    return isFinished;
   }
 
   async #resetTo(offset: Offset): Promise<void> {

@@ -1,0 +1,143 @@
+import type { Timer } from "#base/clock.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { PointRef, Problem } from "#contract/backup.ts";
+import { restorePinName } from "#contract/restore.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
+import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
+import type { BackupPart } from "../backup-service.ts";
+import { failureOf } from "../catalog/backup-error.ts";
+import { StoredBackup } from "../catalog/stored-backup.ts";
+import { missingStoreError, type RestoreHost } from "./restore-host.ts";
+import { isAccessDenied, prepareOffer } from "./restore-offer.ts";
+
+interface ObsoletePin {
+  readonly name: string;
+  readonly point: PointRef;
+  /** Null if this broker does not have the store. */
+  readonly store: ObjectStore | null;
+}
+
+/**
+ * The first and the last step of a restore, which the live broker with the lowest id takes: it offers the restore point
+ * to the controller, and deletes the pin. A step is repeated with a backoff until the rows show its effect.
+ */
+export class RestoreCoordinator implements BackupPart {
+  readonly #host: RestoreHost;
+  #isRunning = false;
+  #timer: Timer | null = null;
+  #attempts = 0;
+  #failure: Problem | null = null;
+  #isStopped = false;
+
+  constructor(host: RestoreHost) {
+    this.#host = host;
+  }
+
+  onSession(): void {
+    this.#runIfDue();
+  }
+
+  onRows(): void {
+    this.#runIfDue();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #runIfDue(): void {
+    const { cluster, session, me, clock } = this.#host;
+    if (this.#isStopped || this.#isRunning) return;
+    const isResolving = cluster.restore?.phase === "resolving";
+    const pins = this.#obsoletePins();
+    const hasWork = (isResolving || pins.length > 0) && session.isRegistered;
+    if (!hasWork || cluster.brokers().some(({ id, isFenced }) => id < me && !isFenced)) {
+      this.#timer?.cancel();
+      this.#timer = null;
+      this.#attempts = 0;
+      this.#setFailure(null);
+      return;
+    }
+    if (this.#timer !== null) return;
+    this.#isRunning = true;
+    void (isResolving ? this.#offer() : this.#unpin(pins))
+      .then(
+        () => this.#setFailure(null),
+        (error: unknown) => this.#onError(error),
+      )
+      .finally(() => {
+        this.#isRunning = false;
+        if (this.#isStopped) return;
+        this.#timer = clock.after(backoffMs(++this.#attempts, DEFAULT_TIERING_LIMITS), () => {
+          this.#timer = null;
+          this.#runIfDue();
+        });
+      });
+  }
+
+  #obsoletePins(): ObsoletePin[] {
+    const { cluster, session, store, restore } = this.#host;
+    const pins = (cluster.backup?.unpins ?? []).map((pin) => ({ ...pin, store }));
+    if (cluster.restore?.phase !== "unpinning") return pins;
+    const name = restorePinName(session.clusterId);
+    return [...pins, { name, point: cluster.restore.point, store: restore?.store ?? null }];
+  }
+
+  async #offer(): Promise<void> {
+    const { restore, session, clock, logger, cluster } = this.#host;
+    if (restore === null) throw missingStoreError(this.#host);
+    const pinName = restorePinName(session.clusterId);
+    const { offer, backup } = await prepareOffer(restore.store, {
+      target: restore.target,
+      pinName,
+      nowMs: clock.now(),
+    });
+    if (this.#isStopped) return;
+    this.#setFailure(null);
+    const response = await session.admin(offer);
+    if (response.kind !== "offerRestore") return;
+    if (response.errorCode === 0) {
+      logger.info("restoring the cluster", { ...offer.point, isPinned: offer.unpinnedUntilMs === null });
+      for (const warning of offer.warnings) logger.warn("restoring with a warning", { warning });
+    }
+    // A restore that is given up must not leave a pin that keeps the source's objects.
+    const isRejected = response.errorCode === kafkaErrors.POLICY_VIOLATION && cluster.restore?.phase === "resolving";
+    if (isRejected && offer.unpinnedUntilMs === null) await this.#deletePin(backup, pinName);
+  }
+
+  async #unpin(pins: readonly ObsoletePin[]): Promise<void> {
+    for (const { name, point, store } of pins) {
+      if (store === null) this.#warnOfPin(name, "the broker no longer has the object store");
+      else await this.#deletePin(new StoredBackup(store, point), name);
+      if (!this.#isStopped) this.#host.session.sendBackup({ type: "restoreUnpinned", name });
+    }
+  }
+
+  async #deletePin(backup: StoredBackup, name: string): Promise<void> {
+    try {
+      await backup.unpin(name);
+    } catch (error) {
+      if (!isAccessDenied(error)) throw error;
+      this.#warnOfPin(name, failureOf(error)!.message);
+    }
+  }
+
+  #warnOfPin(name: string, why: string): void {
+    this.#host.logger.warn("cannot delete the pin of a restore; run `tidemark backup unpin`", { name, why });
+  }
+
+  #onError(error: unknown): void {
+    if (this.#isStopped) return;
+    const failure = failureOf(error);
+    if (failure === null) return this.#host.onBug(error);
+    if (failure.message !== this.#failure?.message) this.#host.logger.warn("restore failed; retrying", { ...failure });
+    this.#setFailure(failure);
+  }
+
+  #setFailure(failure: Problem | null): void {
+    if (this.#isStopped || (failure === null && this.#failure === null)) return;
+    this.#failure = failure;
+    this.#host.session.sendBackup({ type: "restoreProgress", stage: "resolve", failure: failure ?? undefined });
+  }
+}

@@ -1,0 +1,60 @@
+import type { RestoreTarget } from "#contract/backup.ts";
+import type { OfferRestore } from "#contract/backup-control.ts";
+import { isObjectStoreError, type ObjectStore } from "#ports/object-store.ts";
+import { BackupError } from "../catalog/backup-error.ts";
+import { openPoint, type ResolvedPoint, resolveTarget } from "../catalog/resolve.ts";
+import type { StoredBackup } from "../catalog/stored-backup.ts";
+import { verifyPresence } from "../catalog/verify.ts";
+
+export interface OfferOptions {
+  readonly target: RestoreTarget;
+  readonly pinName: string;
+  readonly nowMs: number;
+}
+
+/**
+ * Finds, checks and pins the restore point of a new cluster. Rejects with an error that `failureOf` describes; nothing
+ * is then pinned.
+ */
+export async function prepareOffer(
+  store: ObjectStore,
+  options: OfferOptions,
+): Promise<{ readonly offer: OfferRestore; readonly backup: StoredBackup }> {
+  const resolved = await pinnedOrResolved(store, options);
+  const { backup, ref, point, metadata, warnings, keptUntilMs } = resolved;
+  const problems = await verifyPresence(resolved);
+  if (problems.length > 0) {
+    const { topic, partition, message } = problems[0]!;
+    const cause = `restore point ${point.id} cannot restore ${topic}-${partition}: ${message}`;
+    throw new BackupError("BackupDamaged", `${cause}; choose another restore point`);
+  }
+  const isPinned = await backup.pin(options.pinName, point).then(
+    () => true,
+    (error: unknown) => {
+      if (!isAccessDenied(error)) throw error;
+      return false;
+    },
+  );
+  const withHistory = point.partitions.filter(({ history }) => history !== null);
+  const offer: OfferRestore = {
+    kind: "offerRestore",
+    point: ref,
+    isPartial: point.outdated.length > 0,
+    unpinnedUntilMs: isPinned ? null : keptUntilMs,
+    warnings,
+    metadata,
+    leaderEpochMax: point.partitions.reduce((max, { leaderEpoch }) => Math.max(max, leaderEpoch), 0),
+    topicsWithHistory: [...new Set(withHistory.map(({ topicId }) => topicId))],
+  };
+  return { offer, backup };
+}
+
+export const isAccessDenied = (error: unknown): boolean => isObjectStoreError(error) && error.reason === "AccessDenied";
+
+/** An earlier attempt's restore point takes precedence, because the controller may still receive its offer. */
+async function pinnedOrResolved(store: ObjectStore, { target, pinName, nowMs }: OfferOptions): Promise<ResolvedPoint> {
+  const resolved = await resolveTarget(store, target, nowMs);
+  const [pin] = await resolved.backup.pins(pinName);
+  if (pin === undefined || pin.id === resolved.point.id) return resolved;
+  return await openPoint(resolved.backup, pin.id);
+}
