@@ -110,6 +110,8 @@ const broker: readonly Layer[] = [
       ports,
       contract,
       "broker/control",
+      "broker/coordination",
+      "broker/groups",
       "broker/storage",
       "broker/replication",
       "broker/tiering",
