@@ -83,6 +83,10 @@ export class TieringParts {
     return { store, keys, manifests, reader: this.reader };
   }
 
+  get uploadThrottle(): UploadThrottle {
+    return this.#context.throttle;
+  }
+
   get figures(): TieringFigures {
     const { badObjects, repairedObjects } = this.#context.figures;
     return { badObjects: badObjects + this.reader.badObjects, repairedObjects, cachedBytes: this.reader.cachedBytes };

@@ -19,6 +19,7 @@ import { addTieringMetrics } from "./tiering-metrics.ts";
 import { TieringParts } from "./tiering-parts.ts";
 import type { LedPartition } from "./upload/led-partition.ts";
 import type { SegmentRewrite } from "./upload/segment-rewrite.ts";
+import type { UploadThrottle } from "./upload/upload-throttle.ts";
 
 /** Full remote segments, retries and a shortage of space do not wait for `remote.log.manager.task.interval.ms`. */
 const TICK_MS = 1000;
@@ -72,6 +73,11 @@ export class TieringService implements RemoteTier<Replica> {
   /** Only after the first registration. */
   get access(): RemoteAccess {
     return this.#started().access;
+  }
+
+  /** Backup shares the rate limit of uploads. Only after the first registration. */
+  get uploadThrottle(): UploadThrottle {
+    return this.#started().uploadThrottle;
   }
 
   /** For the broker's registration and heartbeats. */

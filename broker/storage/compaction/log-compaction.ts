@@ -64,6 +64,8 @@ export class LogCompaction {
   #cleanedEnd: Offset;
   #supersededEnd: Offset;
   #cuts = 0;
+  #rewrites = 0;
+  #runningSinceMs: number | null = null;
 
   constructor(log: CompactedLog, found: { readonly cleanedEnd: Offset; readonly supersededEnd: Offset }) {
     this.#log = log;
@@ -95,6 +97,16 @@ export class LogCompaction {
   /** How often `cutBegins` was called. */
   get cuts(): number {
     return this.#cuts;
+  }
+
+  /** Grows before each rewritten segment replaces its sources. */
+  get rewrites(): number {
+    return this.#rewrites;
+  }
+
+  /** The time from which the run in progress counts `delete.retention.ms`. Null between runs. */
+  get runningSinceMs(): number | null {
+    return this.#runningSinceMs;
   }
 
   /** The log is being cut: a run under way is worthless. */
@@ -160,6 +172,7 @@ export class LogCompaction {
    */
   async run(compactor: Compactor, request: CompactionRequest): Promise<CompactionRun> {
     const run = new Run(this.#log, { compactor, request, isOvertaken: this.#overtaking() });
+    this.#runningSinceMs = request.nowMs;
     try {
       const cleanable = await this.#log.turns.runInterruptibly(() => this.#cleanable(request));
       if (cleanable === null) return { ...run.result(), outcome: "overtaken" };
@@ -177,6 +190,7 @@ export class LogCompaction {
       // Files that go while they are read are no failure when it is known why they went.
       if (!run.isOvertaken()) throw error;
     } finally {
+      this.#runningSinceMs = null;
       compactor.release();
     }
     return run.result();
@@ -189,6 +203,7 @@ export class LogCompaction {
 
   /** Raises `supersededEnd` durably. Runs in a turn of the log, after everything below `end` was synced. */
   async announce(end: Offset): Promise<void> {
+    this.#rewrites++;
     if (end <= this.#supersededEnd) return;
     await this.#log.folder.writeSuperseded(end);
     this.#supersededEnd = end;

@@ -1,4 +1,5 @@
 import { higherOffset, lowerOffset, type Offset } from "#base/ids.ts";
+import type { OffsetRange } from "#base/offset-ranges.ts";
 import type { Replica } from "../../replication/replica.ts";
 import type { Segment } from "../../storage/segment.ts";
 
@@ -9,7 +10,7 @@ export interface Backlog {
   readonly to: Offset;
   /** The end of the last closed local segment within the backlog; `from` if there is none. */
   readonly closedEnd: Offset;
-  /** An estimate, which assumes that the records of a local segment have equal sizes. */
+  /** See `bytesBetween`. */
   readonly sizeBytes: number;
 }
 
@@ -31,14 +32,20 @@ export function backlogOf(replica: Replica, options: BacklogOptions): Backlog {
   const segments = log.segments.slice(Math.max(0, first));
   const to = options.ignoresLag ? stableEnd : lowerOffset(stableEnd, lagEnd(replica, segments, options));
   if (to <= from) return { from, to: from, closedEnd: from, sizeBytes: 0 };
-  let closedEnd = from;
+  const closedEnd = higherOffset(from, segments.findLast(({ baseOffset }) => baseOffset <= to)?.baseOffset ?? from);
+  return { from, to, closedEnd, sizeBytes: bytesBetween(segments, { from, to }) };
+}
+
+/** An estimate, which assumes that the records of a local segment have equal sizes. */
+export function bytesBetween(segments: readonly Segment[], { from, to }: OffsetRange): number {
   let sizeBytes = 0;
-  for (const { baseOffset, endOffset, sizeBytes: segmentBytes } of segments) {
-    if (baseOffset <= to) closedEnd = higherOffset(closedEnd, baseOffset);
+  for (let index = segments.length - 1; index >= 0 && from < to; index--) {
+    const { baseOffset, endOffset, sizeBytes: segmentBytes } = segments[index]!;
     const offsets = lowerOffset(endOffset, to) - higherOffset(baseOffset, from);
     if (offsets > 0) sizeBytes += Math.ceil((segmentBytes * offsets) / (endOffset - baseOffset));
+    if (baseOffset <= from) break;
   }
-  return { from, to, closedEnd, sizeBytes };
+  return sizeBytes;
 }
 
 /** The end of the local segments that have reached either lag. Source: KIP-1241. */

@@ -4,12 +4,13 @@ import type { EpochStart } from "../../storage/remote/remote-state.ts";
 import type { Manifest } from "../format/manifest.ts";
 
 type History = Pick<PartitionLog, "logStart" | "logEnd" | "epochAt" | "epochStart" | "endOffsetFor">;
+type Uploaded = Pick<Manifest, "endOffset" | "epochs"> & { readonly id: Pick<Manifest["id"], "leaderEpoch"> };
 
 /**
  * The end of the common prefix of a log and a manifest of the same cluster. It is the manifest's end if the manifest is
  * a prefix of the log. Unlike a RemoteState, a manifest without records can be compared too, by its writer's epoch.
  */
-export function commonEnd(log: History, manifest: Manifest): Offset {
+export function commonEnd(log: History, manifest: Uploaded): Offset {
   const { endOffset, epochs } = manifest;
   // The manifest's writer cannot have had the records of later leader epochs.
   const { endOffset: writerEnd } = log.endOffsetFor(manifest.id.leaderEpoch);

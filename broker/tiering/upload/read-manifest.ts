@@ -1,14 +1,16 @@
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import type { Manifest } from "../format/manifest.ts";
-import { isSameManifest } from "../format/object-keys.ts";
-import type { LeaderTerm } from "./leader-term.ts";
+import { isSameManifest, type PartitionRef } from "../format/object-keys.ts";
+import type { UploadContext } from "./upload-context.ts";
 
 /** A download may be damaged while the object is intact, and a leader that gives up on a manifest loses its entries. */
 const ATTEMPTS = 3;
 
 /** Exactly this manifest, from the cache or the store. Rejects with ObjectStoreError. */
-export async function readManifest(term: LeaderTerm, id: ManifestId): Promise<Manifest | "missing" | "damaged"> {
-  const { context, replica } = term;
+export async function readManifest(
+  { context, replica }: { readonly context: Pick<UploadContext, "manifests">; readonly replica: PartitionRef },
+  id: ManifestId,
+): Promise<Manifest | "missing" | "damaged"> {
   const cached = context.manifests.peek(replica);
   if (cached !== null && isSameManifest(cached.id, id)) return cached;
   for (let attempt = 1; ; attempt++) {

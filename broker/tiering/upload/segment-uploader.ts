@@ -15,6 +15,7 @@ import { readFooter } from "../read/read-footer.ts";
 import type { BatchSource, ReadLimits } from "./batch-source.ts";
 import { isSameSegment } from "./draft-state.ts";
 import type { LeaderTerm } from "./leader-term.ts";
+import type { UploadContext } from "./upload-context.ts";
 
 /** A larger producer state is kept in memory only for a busy partition. The others read it from the footer again. */
 const IDLE_SNAPSHOT_BYTES_MAX = 1024;
@@ -24,6 +25,11 @@ const FOOTER_ATTEMPTS = 3;
 export interface UploadedSegment {
   readonly segment: RemoteSegment;
   readonly epochs: readonly EpochStart[];
+}
+
+/** A leader term of tiered storage, or of backup. */
+export interface SegmentTerm extends Pick<LeaderTerm, "replica" | "check" | "newSegmentName"> {
+  readonly context: Pick<UploadContext, "clock" | "store" | "keys" | "throttle" | "config">;
 }
 
 interface SegmentRange {
@@ -45,11 +51,11 @@ interface UploaderHooks {
  * verifies the batches and computes the footer and the MD5 digest; the store checks the second against that digest.
  */
 export class SegmentUploader {
-  readonly #term: LeaderTerm;
+  readonly #term: SegmentTerm;
   readonly #hooks: UploaderHooks;
   #last: { readonly segment: RemoteSegment; readonly producerSnapshot: Uint8Array } | null = null;
 
-  constructor(term: LeaderTerm, hooks: UploaderHooks) {
+  constructor(term: SegmentTerm, hooks: UploaderHooks) {
     this.#term = term;
     this.#hooks = hooks;
   }
