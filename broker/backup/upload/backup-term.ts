@@ -1,0 +1,69 @@
+import type { LeaderEpoch, Offset } from "#base/ids.ts";
+import type { Replica } from "../../replication/replica.ts";
+import type { ManifestId, RemoteState } from "../../storage/remote/remote-state.ts";
+import { objectNameOf } from "../../tiering/format/object-keys.ts";
+import { TermEndedError } from "../../tiering/upload/leader-term.ts";
+import type { BackupContext } from "./upload-context.ts";
+
+/** This broker's leadership of one partition within one leader epoch, as backup sees it. */
+export class BackupTerm {
+  readonly context: BackupContext;
+  readonly replica: Replica;
+  readonly leaderEpoch: LeaderEpoch;
+  /** The log end at the election. */
+  readonly epochStart: Offset;
+  readonly #cuts: number;
+  #isEnded = false;
+
+  constructor(context: BackupContext, replica: Replica) {
+    this.context = context;
+    this.replica = replica;
+    this.leaderEpoch = replica.leaderEpoch;
+    this.epochStart = replica.leadership?.epochStart ?? replica.highWatermark;
+    this.#cuts = replica.log.compaction.cuts;
+  }
+
+  get isCurrent(): boolean {
+    const { replica } = this;
+    const isSameLog = !replica.isClosed && replica.log.compaction.cuts === this.#cuts;
+    return !this.#isEnded && isSameLog && replica.isLeading && replica.leaderEpoch === this.leaderEpoch;
+  }
+
+  /** False if tiered storage uploads the partition's records as soon as backup would. */
+  get writesHistory(): boolean {
+    const { tiering } = this.replica.config;
+    return tiering === null || tiering.isCopyDisabled || (tiering.copyLagMs !== 0 && tiering.copyLagBytes !== 0);
+  }
+
+  /** The fields of log lines. */
+  get names(): { topic: string; partition: number } {
+    return { topic: this.replica.topic, partition: this.replica.partition };
+  }
+
+  /** Throws TermEndedError unless the term is current. */
+  check(): void {
+    if (!this.isCurrent) throw new TermEndedError("this broker no longer leads the partition");
+  }
+
+  end(): void {
+    this.#isEnded = true;
+  }
+
+  newId(): ManifestId {
+    const { generation, writer } = this.context;
+    return { generation, leaderEpoch: this.leaderEpoch, sequence: this.context.nextSequence(), writer };
+  }
+
+  newSegmentName(): { generation: string; name: string } {
+    return { generation: this.context.generation, name: objectNameOf(this.newId()) };
+  }
+}
+
+/** The replica's RemoteState, unless tiering was disabled since it was stored, or it describes a restore's source. */
+export function currentRemote({ log: { remote }, tiering }: Replica): RemoteState | null {
+  if (tiering?.isEnabled !== true || remote?.tieringEpoch !== tiering.epoch || remote.isTemporary === true) return null;
+  const { generation } = remote.manifest;
+  return generation === tiering.generation || tiering.inherits.includes(generation) ? remote : null;
+}
+
+export const isTermEnded = (error: unknown): boolean => Error.isError(error) && error.name === "TermEndedError";

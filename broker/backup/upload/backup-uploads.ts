@@ -1,0 +1,248 @@
+import { every, type Timer } from "#base/clock.ts";
+import { isTidemarkError } from "#base/errors.ts";
+import { partitionKey } from "#base/ids.ts";
+import { LimitedLogger } from "#base/limited-logger.ts";
+import { Semaphore } from "#base/semaphore.ts";
+import type { BackupId } from "#contract/backup.ts";
+import { isObjectStoreError } from "#ports/object-store.ts";
+import type { Replica } from "../../replication/replica.ts";
+import { BackgroundTask } from "../../tiering/background-task.ts";
+import { ObjectKeys, type PartitionRef } from "../../tiering/format/object-keys.ts";
+import { ManifestCache } from "../../tiering/read/manifest-cache.ts";
+import { BackupKeys } from "../format/backup-keys.ts";
+import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
+import { type BackupLimits, DEFAULT_BACKUP_LIMITS } from "./backup-limits.ts";
+import { type BackupTerm, isTermEnded } from "./backup-term.ts";
+import { renewOldTails, type Target, withoutBacklogs } from "./bundle-plan.ts";
+import { BundleWriter } from "./bundle-writer.ts";
+import { entriesOf, LedPartitions } from "./led-partitions.ts";
+import { type Position, positionOf } from "./position.ts";
+import type { BackupContext, UploadHost } from "./upload-context.ts";
+
+/** 64 random bits keep names short. */
+const WRITER_DIGITS = 16;
+
+/** What follows "partition NAME" in the message of each reason. */
+const FAILURES = {
+  CatchingUp: "is still being uploaded",
+  Damaged: "has damaged records; its backup continues when they are repaired",
+  Restoring: "is being restored; its backup starts when its history has been copied",
+  LeaderChanged: "has changed its leader",
+} as const;
+
+/** Why a partition has no entry. */
+export interface CoverFailure extends PartitionRef {
+  readonly reason: keyof typeof FAILURES;
+  readonly message: string;
+}
+
+/** Each position is in one of the two lists. */
+export interface Covered {
+  readonly entries: readonly PartitionBackup[];
+  readonly failures: readonly CoverFailure[];
+}
+
+/** Uploads the records of the partitions that one broker leads, for one backup (docs/adr/0049). */
+export class BackupUploads {
+  readonly #host: UploadHost;
+  readonly #context: BackupContext;
+  readonly #partitions: LedPartitions;
+  readonly #bundles: BundleWriter;
+  /** Only one piece of work changes tails at a time. */
+  readonly #turns = new Semaphore(1);
+  readonly #earlyBundles: BackgroundTask;
+  readonly #timer: Timer;
+  #serial = 0;
+  /** Of the newest position that `cover` has had. An older one could name objects that were dropped since. */
+  #coveredSerial = 0;
+  #coveredSequence = 0;
+  #isStopped = false;
+
+  constructor(host: UploadHost, options: { backupId: BackupId; limits?: Partial<BackupLimits> | undefined }) {
+    const context = contextOf(host, options.backupId, { ...DEFAULT_BACKUP_LIMITS, ...options.limits });
+    const { clock, limits } = context;
+    const isStoreUsable = (): boolean => host.isStoreUsable?.() ?? true;
+    this.#host = host;
+    this.#context = context;
+    this.#partitions = new LedPartitions(context, { isStoreUsable, onError: (...what) => this.#onError(...what) });
+    this.#bundles = new BundleWriter(context, new BackupKeys(options.backupId));
+    this.#earlyBundles = new BackgroundTask(clock, {
+      limits,
+      isDue: () => isStoreUsable() && this.#earlyTargets().length > 0,
+      run: () => this.#turns.pass(() => this.#writeEarlyBundle()),
+      onError: (error) => this.#onError(error),
+    });
+    this.#timer = every(clock, limits.tickMs, () => this.#tick());
+  }
+
+  /** Names this process in bundles, remote segments and manifests. */
+  get writer(): string {
+    return this.#context.writer;
+  }
+
+  /** Of the last bundle. Positions that are taken later are at or above the ends of its chunks. */
+  get lastSequence(): number {
+    return this.#bundles.lastSequence;
+  }
+
+  get uploadedBytes(): number {
+    return this.#context.figures.uploadedBytes;
+  }
+
+  /** One more restore point would have shorter tails or fewer deleted records, even if no offset has changed. */
+  get hasNewHistory(): boolean {
+    return this.#partitions.all.some(({ hasNewHistory }) => hasNewHistory);
+  }
+
+  /** Null unless the replica is a leader that knows its committed records and awaits neither store nor restore. */
+  position(replica: Replica): Position | null {
+    return positionOf(replica, this.#partitions.get(replica)?.writer ?? null, ++this.#serial);
+  }
+
+  /**
+   * Resolves when stored objects cover the positions, except those with a large backlog. `previous` gives the restore
+   * point that new leaders continue, and is called only if there are any. Rejects with ObjectStoreError.
+   */
+  cover(positions: readonly Position[], previous: () => Promise<RestorePoint | null>): Promise<Covered> {
+    return this.#turns.pass(async () => {
+      const targets = await this.#moveTo(positions, previous);
+      const hasNews = this.lastSequence > this.#coveredSequence || targets.some((one) => one.coverage.end < one.to);
+      if (hasNews) renewOldTails(this.#context, targets, this.#bundles.now);
+      const behind = targets.filter(({ coverage, to }) => coverage.end < to);
+      try {
+        for (const target of withoutBacklogs(this.#context, behind)) await this.#bundleUpTo(target);
+      } finally {
+        this.#bundles.seal();
+      }
+      await this.#bundles.flush();
+      this.#coveredSequence = this.lastSequence;
+      const entries = new Map<Position, PartitionBackup>();
+      for (const { coverage, position } of targets) {
+        const entry = coverage.term.isCurrent ? coverage.entryAt(position) : null;
+        if (entry !== null) entries.set(position, entry);
+      }
+      const failures = positions.filter((one) => !entries.has(one)).map((one) => this.#failureOf(one));
+      return { entries: [...entries.values()], failures };
+    });
+  }
+
+  /** Does not wait: a request in progress may still take effect, as after a crash. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer.cancel();
+    this.#partitions.stop();
+  }
+
+  #tick(): void {
+    this.#partitions.tick();
+    this.#earlyBundles.poke();
+  }
+
+  async #moveTo(
+    positions: readonly Position[],
+    previous: () => Promise<RestorePoint | null>,
+  ): Promise<(Target & { readonly position: Position })[]> {
+    const fresh = positions.filter(({ serial }) => serial > this.#coveredSerial);
+    this.#coveredSerial = fresh.reduce((max, { serial }) => Math.max(max, serial), this.#coveredSerial);
+    const newcomers = fresh.filter((one) => this.#isEligible(one) && !this.#partitions.isEstablished(one.replica));
+    const entries = entriesOf(newcomers.length === 0 ? null : await previous());
+    const rejected = new Set<Position>();
+    for (const position of newcomers) {
+      const found = entries.get(partitionKey(position)) ?? null;
+      const isDeposed = found !== null && found.entry.leaderEpoch > position.leaderEpoch;
+      if (isDeposed || !this.#isEligible(position)) rejected.add(position);
+      else await this.#partitions.establish(position.replica, found, this.#bundles.now).catch(unlessOfOnePartition);
+    }
+    return fresh.flatMap((position) => {
+      const coverage = this.#partitions.get(position.replica);
+      if (coverage === undefined || rejected.has(position) || !this.#isEligible(position)) return [];
+      coverage.moveTo(position);
+      return [{ coverage, position, to: position.endOffset }];
+    });
+  }
+
+  #isEligible(position: Position): boolean {
+    return !this.#isStopped && isLeading(position) && !this.#isRestoring(position);
+  }
+
+  #isRestoring({ topicId }: Position): boolean {
+    return this.#host.cluster.topic(topicId)?.restore !== undefined;
+  }
+
+  async #bundleUpTo({ coverage, to }: Target): Promise<void> {
+    try {
+      while (coverage.end < to) if (!(await this.#bundles.addChunk(coverage, to))) return;
+    } catch (error) {
+      unlessOfOnePartition(error);
+    }
+  }
+
+  #failureOf(position: Position): CoverFailure {
+    const { topicId, partition, replica, endOffset } = position;
+    const damaged = replica.log.damage.firstFrom(this.#partitions.get(replica)?.end ?? position.logStart);
+    let reason: CoverFailure["reason"] = damaged !== undefined && damaged.from < endOffset ? "Damaged" : "CatchingUp";
+    if (this.#isRestoring(position)) reason = "Restoring";
+    else if (!isLeading(position) || this.#partitions.get(replica) === undefined) reason = "LeaderChanged";
+    return { topicId, partition, reason, message: `partition ${replica.topic}-${partition} ${FAILURES[reason]}` };
+  }
+
+  /** Empty unless they fill a bundle. */
+  #earlyTargets(): Target[] {
+    const pending = this.#partitions.all
+      .map((coverage) => ({ coverage, to: coverage.term.replica.highWatermark }))
+      .filter(({ coverage, to }) => coverage.end < to && !coverage.awaitsPosition)
+      .filter(({ coverage }) => coverage.term.replica.log.damage.firstFrom(coverage.end) === undefined);
+    const targets = withoutBacklogs(this.#context, pending);
+    const sizeBytes = targets.reduce((sum, { coverage, to }) => sum + coverage.bytesUpTo(to), 0);
+    return sizeBytes >= this.#context.limits.bundleBytes ? targets : [];
+  }
+
+  /** Takes the largest partitions, so that slow ones have chunks in few bundles. False if it read nothing. */
+  async #writeEarlyBundle(): Promise<boolean> {
+    const before = this.lastSequence;
+    try {
+      for (const { coverage, to } of this.#earlyTargets().reverse()) {
+        if (this.lastSequence > before) break;
+        await this.#bundles.addChunk(coverage, to).catch(unlessOfOnePartition);
+      }
+    } finally {
+      this.#bundles.seal();
+    }
+    return this.lastSequence > before;
+  }
+
+  #onError(error: unknown, term?: BackupTerm): void {
+    const { logger } = this.#context;
+    if (this.#isStopped || term?.isCurrent === false || isTermEnded(error)) return;
+    const fields = { ...term?.names, why: Error.isError(error) ? error.message : String(error) };
+    if (isObjectStoreError(error) || isTidemarkError(error)) {
+      logger.warn("cannot upload records for the backup; retrying", fields);
+    } else {
+      logger.error("backup failed with an internal error", fields);
+      this.#host.onBug(error);
+    }
+  }
+}
+
+const isLeading = ({ replica, leaderEpoch }: Position): boolean =>
+  !replica.isClosed && replica.isReadyAsLeader && replica.leaderEpoch === leaderEpoch;
+
+/** A lost leadership or an unreadable log leaves one partition without an entry. Other errors concern all. */
+function unlessOfOnePartition(error: unknown): void {
+  if (!isTermEnded(error) && !isTidemarkError(error)) throw error;
+}
+
+function contextOf(host: UploadHost, { clusterId, generation }: BackupId, limits: BackupLimits): BackupContext {
+  const { clock, store, throttle } = host;
+  const keys = new ObjectKeys(clusterId);
+  let sequence = 0;
+  return {
+    ...{ clock, store, throttle, keys, generation, limits },
+    logger: new LimitedLogger(host),
+    manifests: new ManifestCache({ store, keys }),
+    writer: host.random.id().slice(-WRITER_DIGITS),
+    figures: { uploadedBytes: 0 },
+    nextSequence: () => ++sequence,
+    config: () => host.config(),
+  };
+}

@@ -1,0 +1,115 @@
+import { isDeepStrictEqual } from "node:util";
+import { partitionKey } from "#base/ids.ts";
+import { Semaphore } from "#base/semaphore.ts";
+import type { Replica } from "../../replication/replica.ts";
+import { BackgroundTask } from "../../tiering/background-task.ts";
+import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
+import { BackupTerm } from "./backup-term.ts";
+import { hurryLargest } from "./bundle-plan.ts";
+import { continueFrom, type PreviousEntry } from "./continuation.ts";
+import { PartitionCoverage } from "./partition-coverage.ts";
+import type { TailPiece } from "./tail-state.ts";
+import type { BackupContext } from "./upload-context.ts";
+
+const UPLOADS_AT_ONCE = 8;
+
+interface Led {
+  readonly coverage: PartitionCoverage;
+  readonly history: BackgroundTask;
+  /** The entry that the leader continues, until a restore point has one of its own. */
+  base: PartitionBackup | null | "superseded";
+}
+
+interface LedHooks {
+  isStoreUsable(): boolean;
+  onError(error: unknown, term: BackupTerm): void;
+}
+
+/** A restore point's entries by partition. */
+export function entriesOf(point: RestorePoint | null): Map<string, PreviousEntry> {
+  if (point === null) return new Map();
+  const outdated = new Set(point.outdated.map(partitionKey));
+  return new Map(
+    point.partitions.map((entry) => {
+      const key = partitionKey(entry);
+      return [key, { entry, timeMs: outdated.has(key) ? null : point.timeMs }];
+    }),
+  );
+}
+
+/** The partitions that this broker backs up, from the first restore point of their leader epoch on. */
+export class LedPartitions {
+  readonly #context: BackupContext;
+  readonly #hooks: LedHooks;
+  readonly #led = new Map<Replica, Led>();
+  readonly #uploads = new Semaphore(UPLOADS_AT_ONCE);
+
+  constructor(context: BackupContext, hooks: LedHooks) {
+    this.#context = context;
+    this.#hooks = hooks;
+  }
+
+  get all(): PartitionCoverage[] {
+    return Array.from(this.#led.values(), ({ coverage }) => coverage).filter(({ term }) => term.isCurrent);
+  }
+
+  get(replica: Replica): PartitionCoverage | undefined {
+    return this.#current(replica)?.coverage;
+  }
+
+  /** Whether the leader has seen an entry of its own in a restore point. Until then it needs the previous one. */
+  isEstablished(replica: Replica): boolean {
+    return this.#current(replica)?.base === "superseded";
+  }
+
+  /**
+   * Makes the leader continue `previous`. It starts again if an earlier leader has got another entry into a restore
+   * point meanwhile, because that entry may have dropped objects. Rejects with ObjectStoreError or TermEndedError.
+   */
+  async establish(replica: Replica, previous: PreviousEntry | null, now: TailPiece["since"]): Promise<void> {
+    const known = this.#current(replica);
+    const entry = previous?.entry ?? null;
+    if (known !== undefined && isDeepStrictEqual(known.base, entry)) return;
+    if (known !== undefined && entry?.leaderEpoch === replica.leaderEpoch) {
+      known.base = "superseded";
+      return;
+    }
+    known?.coverage.term.end();
+    const term = new BackupTerm(this.#context, replica);
+    const continuation = await continueFrom(term, previous);
+    term.check();
+    const coverage = new PartitionCoverage(term, continuation, now);
+    this.#led.set(replica, { coverage, history: this.#historyTask(coverage), base: entry });
+  }
+
+  /** Starts the remote segments and manifests that are due. */
+  tick(): void {
+    for (const [replica, { coverage }] of this.#led) {
+      if (coverage.term.isCurrent) coverage.look();
+      else this.#led.delete(replica);
+    }
+    hurryLargest(this.#context, this.all);
+    for (const { history } of this.#led.values()) history.poke();
+  }
+
+  stop(): void {
+    for (const { coverage } of this.#led.values()) coverage.term.end();
+    this.#led.clear();
+  }
+
+  #current(replica: Replica): Led | undefined {
+    const led = this.#led.get(replica);
+    return led?.coverage.term.isCurrent === true ? led : undefined;
+  }
+
+  #historyTask(coverage: PartitionCoverage): BackgroundTask {
+    const { clock, limits } = this.#context;
+    const isDue = (): boolean => coverage.writer.isDue && this.#hooks.isStoreUsable();
+    return new BackgroundTask(clock, {
+      limits,
+      isDue,
+      run: () => this.#uploads.pass(async () => !isDue() || (await coverage.writer.step())),
+      onError: (error) => this.#hooks.onError(error, coverage.term),
+    });
+  }
+}

@@ -1,0 +1,25 @@
+import type { ObjectStore } from "#ports/object-store.ts";
+import type { UploadContext } from "../../tiering/upload/upload-context.ts";
+import type { UploadThrottle } from "../../tiering/upload/upload-throttle.ts";
+import type { BackupHost } from "../backup-host.ts";
+import type { BackupLimits } from "./backup-limits.ts";
+
+/** What the uploads of backup need of their broker. */
+export interface UploadHost extends Pick<BackupHost, "clock" | "random" | "logger" | "config" | "onBug"> {
+  readonly cluster: Pick<BackupHost["cluster"], "topic">;
+  readonly store: ObjectStore;
+  /** Shared with tiered storage. */
+  readonly throttle: UploadThrottle;
+  /** While it is false, only a restore point starts an upload. Default: true. */
+  readonly isStoreUsable?: () => boolean;
+}
+
+type Shared = "clock" | "logger" | "store" | "keys" | "manifests" | "throttle" | "writer" | "nextSequence" | "config";
+
+/** What the partitions of one broker share. */
+export interface BackupContext extends Pick<UploadContext, Shared> {
+  /** Of the backup. */
+  readonly generation: string;
+  readonly limits: BackupLimits;
+  readonly figures: { uploadedBytes: number };
+}
