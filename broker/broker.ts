@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { type Incarnation, NO_TOPIC_ID } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import { Metrics } from "#base/metrics.ts";
-import { ABILITIES } from "#contract/abilities.ts";
+import { abilitiesOf } from "#contract/abilities.ts";
 import {
   ANNOUNCE_PATH,
   CONTRACT_VERSION,
@@ -214,6 +214,7 @@ export class Broker {
     // `metadataWriter`, which makes the controller send a full snapshot.
     const isOfOlderVersion = this.image.version === null && folder.predecessors.some((one) => !("hasPageCache" in one));
     const writer = isOfOlderVersion ? undefined : this.#metadata.newest.writer;
+    const { objectStore, restore } = this.#ports;
     return {
       type: "register",
       contractVersion: CONTRACT_VERSION,
@@ -234,7 +235,7 @@ export class Broker {
       ...(this.#metadata.isVerified || version === null
         ? { metadataVersion: version, metadataWriter: writer }
         : { metadataVersion: null, unverifiedMetadataVersion: version }),
-      abilities: ABILITIES,
+      abilities: abilitiesOf({ hasStore: objectStore !== undefined, hasSource: restore !== undefined }),
       ...(heapLimitBytes === undefined ? {} : { heapLimitBytes }),
       ...(this.#lacksOauthKeys ? { lacksOauthKeys: true } : {}),
     };

@@ -3,6 +3,7 @@ import { partitionIndex, type TopicId, topicId } from "#base/ids.ts";
 import { below, type Random } from "#base/random.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import { isDamaged } from "#contract/partition-damage.ts";
+import type { BackupReports } from "./backup/backup-reports.ts";
 import type { EventResult, Move } from "./machine/decision.ts";
 import type { Event, PartitionEnds } from "./machine/events.ts";
 import { preferredStanding } from "./machine/leader-moves.ts";
@@ -18,9 +19,10 @@ export interface AdminLinks extends SkipLinks {
   readonly random: Random;
   readonly handOvers: HandOvers;
   readonly reassigner: Reassigner;
+  readonly backupReports: BackupReports;
   submit(event: Event, done: (answer: EventResult | null) => void): void;
   review(): void;
-  reviewTiering(): void;
+  reviewStoreUse(): void;
   knownEnds(): PartitionEnds[];
 }
 
@@ -33,6 +35,10 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
     return { kind: "listReassignments", reassignments: links.reassigner.list(request.partitions) };
   }
   if (request.kind === "skipDamaged") return skipDamaged(request, links);
+  if (request.kind === "describeBackup") {
+    const { backup = null, restore = null } = links.backupReports.status();
+    return { kind: "describeBackup", backup, restore };
+  }
   if (request.kind === "rebalance") {
     const answer = await links.reassigner.rebalance();
     if (answer?.kind !== "copies") return failedOf(answer);
@@ -40,12 +46,18 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
   }
   if (request.kind === "alterReassignments") await links.reassigner.prepare(request);
   const answer = await new Promise<EventResult | null>((done) => links.submit(eventOf(request, links), done));
+  if (request.kind === "offerRestore") {
+    links.backupReports.onOffered(answer?.kind === "admin" ? answer.response : failedOf(answer));
+    links.reviewStoreUse();
+  }
   if (answer === null || answer.kind !== "admin") return failedOf(answer);
   if (request.kind === "drainBroker") links.reassigner.wake();
   // Settings decide who may lead and what minIsr is.
   if (request.kind === "alterConfigs") links.review();
   // The removed broker may have been the only one without the object store.
-  if (request.kind === "removeBroker") links.reviewTiering();
+  if (request.kind === "removeBroker") links.reviewStoreUse();
+  // The deleted topic may have been the last one that needed the source.
+  if (request.kind === "deleteTopics" && links.state().restore?.phase === "restoring") links.reviewStoreUse();
   return answer.response;
 }
 
@@ -63,7 +75,7 @@ function failedOf(answer: EventResult | null): AdminResponse {
 }
 
 /** Those that the controller answers by itself. */
-type Undecided = "listReassignments" | "rebalance" | "skipDamaged";
+type Undecided = "listReassignments" | "rebalance" | "skipDamaged" | "describeBackup";
 
 function eventOf(request: Exclude<AdminRequest, { kind: Undecided }>, links: AdminLinks): Event {
   const start = below(links.random, 1 << 20);
@@ -94,6 +106,12 @@ function eventOf(request: Exclude<AdminRequest, { kind: Undecided }>, links: Adm
       return { kind: "racksSetRequested", request };
     case "skipStoreCheck":
       return { kind: "storeCheckSkipRequested", request };
+    case "offerRestore":
+      return { kind: "clusterRestoreRequested", request, start };
+    case "restoreTopic":
+      return { kind: "topicRestoreRequested", request, start };
+    case "resumeRetention":
+      return { kind: "retentionResumeRequested", request };
     case "allocateProducerIds":
       return { kind: "producerIdsRequested" };
     case "alterUsers":

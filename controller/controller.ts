@@ -3,6 +3,7 @@ import { every, type Timer } from "#base/clock.ts";
 import { kafkaErrors } from "#base/error-codes.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { encodeLine } from "#base/json-lines.ts";
+import { type BackupOptions, NO_BACKUP_OPTIONS } from "#contract/backup-options.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import {
   type AdminRequest,
@@ -15,6 +16,7 @@ import {
 import { isNewer, type MetadataRows, type MetadataVersion } from "#contract/rows.ts";
 import type { Address, ByteStream, ExchangeServer } from "#ports/network.ts";
 import { answerAdmin } from "./admin-requests.ts";
+import { BackupReports } from "./backup/backup-reports.ts";
 import { Committer } from "./commits/committer.ts";
 import { DecisionQueue } from "./commits/decision-queue.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
@@ -63,6 +65,8 @@ export interface ControllerOptions {
   readonly address: () => Address;
   /** The brokers' static configuration, with Kafka's keys. Validated by the caller. */
   readonly config: ConfigMap;
+  /** Default: no backup and no restore. */
+  readonly backup?: BackupOptions | undefined;
   /** An administrator has requested recovery: the store is missing or older than the metadata that brokers have. */
   readonly isRecovering?: boolean;
   /** A recovery waits for these brokers if the store lists none. */
@@ -115,6 +119,7 @@ interface Active {
   readonly preferredLeaders: PreferredLeaders;
   readonly damagedLeaders: DamagedLeaders;
   readonly reassigner: Reassigner;
+  readonly backupReports: BackupReports;
   readonly timers: readonly Timer[];
 }
 
@@ -133,6 +138,7 @@ export class Controller {
   #isEnded = false;
   #claimDueAtMs = Number.NEGATIVE_INFINITY;
   #config: ConfigMap;
+  #backup: BackupOptions;
   #blockedBy: MetadataProblem | null = null;
   /** Since when every process has used TLS; null while any process does not. */
   #tlsSinceMs: number | null = null;
@@ -143,6 +149,7 @@ export class Controller {
     this.#ports = ports;
     this.#options = options;
     this.#config = options.config;
+    this.#backup = options.backup ?? NO_BACKUP_OPTIONS;
     const incarnation = ports.random.id();
     this.#committer = new Committer(ports, { writer: incarnation });
     this.#announcer = new Announcer(ports);
@@ -151,6 +158,7 @@ export class Controller {
       clusterId: options.clusterId,
       expectedBrokers: options.expectedBrokers ?? [],
       config: () => this.#config,
+      backup: () => this.#backup,
     });
     this.exchangeServer = {
       incarnation,
@@ -231,6 +239,7 @@ export class Controller {
       reassignments: () => this.#active?.reassigner.list(null) ?? [],
       silenceMs: (broker) => this.#active?.detector.silenceMs(broker) ?? null,
       lacksOauthKeys: (broker) => this.#active?.sessions.lacksOauthKeys(broker) ?? false,
+      backup: () => this.#active?.backupReports.status() ?? {},
     };
   }
 
@@ -238,6 +247,11 @@ export class Controller {
   configure(config: ConfigMap): void {
     this.#config = config;
     this.#active?.queue.configure(config);
+  }
+
+  configureBackup(options: BackupOptions): void {
+    this.#backup = options;
+    this.#active?.queue.configureBackup(options);
   }
 
   /** An external source reports that this broker's process has exited. */
@@ -262,15 +276,16 @@ export class Controller {
       const errorMessage = this.#blockedBy?.reason ?? "this controller is not active; retry the request";
       return { kind: "failed", errorCode: kafkaErrors.NOT_CONTROLLER, errorMessage };
     }
-    const { queue, handOvers, comparison, reassigner, sessions } = active;
+    const { queue, handOvers, comparison, reassigner, sessions, backupReports } = active;
     return answerAdmin(request, {
       random: this.#ports.random,
       handOvers,
       reassigner,
+      backupReports,
       state: () => queue.state,
       submit: (event, done) => queue.submit(event, done),
       review: () => queue.review(),
-      reviewTiering: () => queue.reviewTiering(),
+      reviewStoreUse: () => queue.reviewStoreUse(),
       knownEnds: () => comparison.known(),
       publishEvent: (event) => active.events.publish(event),
       askEnd: (broker, partition) => comparison.askEnd(broker, partition),
@@ -319,6 +334,7 @@ export class Controller {
     );
     const { controllerEpoch } = state.version;
     const events: EventFeed = new EventFeed(this.#ports, { controllerEpoch, receivers: () => sessions.registered() });
+    const backupReports = new BackupReports({ clock, logger }, queue);
     const sessions = new BrokerSessions(
       { clock, logger },
       {
@@ -328,6 +344,7 @@ export class Controller {
         detector,
         handOvers,
         comparison,
+        backupReports,
         sessionTimeoutMs,
         hasClusterAddress: (broker) => this.#hasClusterAddress(broker),
         admin: (request) => this.admin(request),
@@ -347,7 +364,7 @@ export class Controller {
     const silenceMs = (broker: BrokerId): number | null => detector.silenceMs(broker);
     const damagedLeaders = new DamagedLeaders({ clock, logger }, { ...links, submit, silenceMs });
     const movers = { handOvers, preferredLeaders, damagedLeaders, reassigner };
-    this.#begin({ queue, sessions, events, detector, comparison, timers, ...movers }, state);
+    this.#begin({ queue, sessions, events, detector, comparison, backupReports, timers, ...movers }, state);
   }
 
   #begin(active: Active, state: State): void {

@@ -1,4 +1,5 @@
 import { TidemarkError } from "#base/errors.ts";
+import { type BackupOptions, backupOptionsShape, NO_BACKUP_OPTIONS } from "#contract/backup-options.ts";
 import { validateStaticConfig } from "#contract/config-validation.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { Address } from "#ports/network.ts";
@@ -20,6 +21,7 @@ export interface ControllerProcessOptions {
   readonly tlsFolder: string | null;
   /** Where the cluster's brokers are, and nowhere else; null: wherever they registered from. */
   readonly brokers: readonly BrokerPlace[] | null;
+  readonly backup?: BackupOptions;
   readonly logLevel: "debug" | "info" | "warn" | "error";
 }
 
@@ -39,6 +41,7 @@ const KEYS: readonly string[] = [
   "tokenFile",
   "tlsFolder",
   "brokers",
+  "backup",
   "logLevel",
 ];
 
@@ -85,6 +88,7 @@ export function parseControllerOptions(json: string, source: string): Controller
     tokenFile,
     tlsFolder = null,
     brokers = null,
+    backup = NO_BACKUP_OPTIONS,
     logLevel = "info",
   } = root;
   if (typeof dataFolder !== "string" || dataFolder === "") return fail("dataFolder must be the path of a directory");
@@ -105,6 +109,7 @@ export function parseControllerOptions(json: string, source: string): Controller
   if (brokers !== null && !(Array.isArray(brokers) && brokers.every(isPlace))) {
     return fail("brokers must be a list of id, kafka and http");
   }
+  if (!backupOptionsShape(backup)) return fail("backup must have a name, settings and restore");
   if (logLevel !== "debug" && logLevel !== "info" && logLevel !== "warn" && logLevel !== "error") {
     return fail("logLevel must be debug, info, warn or error");
   }
@@ -118,6 +123,7 @@ export function parseControllerOptions(json: string, source: string): Controller
     tokenFile,
     tlsFolder,
     brokers,
+    backup: backup as BackupOptions,
     logLevel,
   };
 }

@@ -74,6 +74,7 @@ async function serve(options: ControllerProcessOptions, logger: Logger): Promise
   const controller: Controller = new Controller(ports, {
     clusterId: options.clusterId,
     config: options.config,
+    backup: options.backup,
     isRecovering: options.recover,
     expectedBrokers: options.brokers?.map(({ id }) => brokerId(id)),
     hasClusterAddress: (broker) => options.brokers === null || isAmong(options.brokers, broker),

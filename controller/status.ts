@@ -9,6 +9,7 @@ import type {
   TopicRow,
 } from "#contract/rows.ts";
 import type { TieringStatus } from "#contract/tiering.ts";
+import type { BackupStatuses } from "./backup/backup-status.ts";
 import { waitsFor } from "./machine/offline-partitions.ts";
 import { allPartitions, brokerRowOf, hasLeader, type State } from "./machine/state.ts";
 import { tieringStatusOf } from "./machine/tiering/tiering-status.ts";
@@ -31,7 +32,7 @@ export interface MetadataProblem {
 }
 
 /** The part of the status that does not grow with topics and partitions. */
-export interface ControllerStanding {
+export interface ControllerStanding extends BackupStatuses {
   readonly clusterId: string;
   readonly condition: ControllerCondition;
   /** One line for people; null when all is well. */
@@ -82,6 +83,7 @@ export interface Runtime extends Pick<ControllerStanding, "condition" | "reason"
   /** Milliseconds since a broker's last sign of life; null without a session. */
   readonly silenceMs: (broker: BrokerId) => number | null;
   readonly lacksOauthKeys: (broker: BrokerId) => boolean;
+  readonly backup: () => BackupStatuses;
 }
 
 export function standingOf(state: State, at: Runtime): ControllerStanding {
@@ -102,6 +104,7 @@ export function standingOf(state: State, at: Runtime): ControllerStanding {
     uncleanElections: at.uncleanElections,
     brokers: brokers.sort((a, b) => a.id - b.id),
     brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
+    ...at.backup(),
   };
 }
 

@@ -1,10 +1,12 @@
 import { TidemarkError } from "#base/errors.ts";
 import { type BrokerId, type ControllerEpoch, controllerEpoch } from "#base/ids.ts";
+import type { BackupOptions } from "#contract/backup-options.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import type { Committer } from "./commits/committer.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
 import { apply } from "./machine/apply.ts";
+import { backupAtTakeover } from "./machine/backup/backup-row.ts";
 import type { Change } from "./machine/changes.ts";
 import { withEnd } from "./machine/history.ts";
 import { CONTROLLER_EPOCHS_AHEAD, recoveredChanges } from "./machine/recovered-metadata.ts";
@@ -22,6 +24,7 @@ export interface TakeoverOptions {
   readonly expectedBrokers: readonly BrokerId[];
   /** The brokers' static configuration. */
   readonly config: () => ConfigMap;
+  readonly backup: () => BackupOptions;
 }
 
 /** The state from which a new controller continues. */
@@ -114,7 +117,10 @@ export class Takeover {
   async #write(loaded: Loaded, recovery: Recovery | null): Promise<Claimed | "overtaken" | "stopped"> {
     const config = this.#options.config();
     const before = stateOf(loaded.state, loaded.version, config);
-    const naming = this.#clusterChanges(loaded.state.clusterId, recovery);
+    const naming = [
+      ...this.#clusterChanges(loaded.state.clusterId, recovery),
+      ...this.#restoreChanges(loaded, recovery),
+    ];
     const epoch = nextEpoch(usedEpochOf(loaded), recovery);
     const recovered = recovery === null ? [] : recoveredChanges(before, { kept: recovery.kept?.rows ?? null, epoch });
     // Versions that brokers received before a recovery are unrelated to this store.
@@ -122,7 +128,8 @@ export class Takeover {
     const version: MetadataVersion = { controllerEpoch: epoch, sequence: 0 };
     const continued = apply({ ...before, host: this.#host() }, [...naming, ...recovered], version);
     const generations = generationsAtTakeover(continued, { isRecovery: recovery !== null });
-    const last: Change[] = [...generations, { kind: "history", history }];
+    const backup = backupAtTakeover(continued, { isRecovery: recovery !== null });
+    const last: Change[] = [...generations, ...backup, { kind: "history", history }];
     const changes = [...naming, ...recovered, ...last];
     const settled = await this.#options.committer.commit({ expected: loaded.version, version, changes });
     if (settled === "stopped" || settled === "overtaken") return settled;
@@ -130,12 +137,21 @@ export class Takeover {
       throw new TidemarkError("REFUSED", "another controller took over the metadata store at the same time");
     }
     // The configuration may have changed while the store was written, and a new store has got its identity.
-    const state = { ...apply(continued, last, version), staticConfig: this.#options.config(), host: this.#host() };
-    return { state, generations };
+    const given = { staticConfig: this.#options.config(), backupOptions: this.#options.backup(), host: this.#host() };
+    if (backup.length > 0) this.#ports.logger.warn("metadata was recovered or may be a copy; backup uses a new prefix");
+    return { state: { ...apply(continued, last, version), ...given }, generations };
   }
 
   #host(): Host {
     return { storeIdentity: this.#ports.store.identity ?? "", incarnation: this.#options.committer.writer };
+  }
+
+  /** A restore starts in the commit that creates the store, or never: only then the cluster certainly has no data. */
+  #restoreChanges(loaded: Loaded, recovery: Recovery | null): Change[] {
+    const isNew = loaded.state.clusterId === "" && loaded.state.topics.length === 0 && !recovery?.kept;
+    return isNew && this.#options.backup().restore !== null
+      ? [{ kind: "restore", row: { phase: "awaitingBrokers" } }]
+      : [];
   }
 
   /** The changes that set the cluster id of a new store. */

@@ -18,7 +18,7 @@ import { type ControllerCondition, type ControllerStanding, type Runtime, standi
 
 /** How the process that hosts a controller reads what is committed. It is valid until the next commit. */
 export interface ControllerView {
-  /** Costs by the number of brokers. */
+  /** Costs by the number of brokers, and with a backup or a restore by the number of topics. */
   standing(): ControllerStanding;
   readonly topicCount: number;
   readonly deletionCount: number;
@@ -64,4 +64,5 @@ export const emptyView = (condition: ControllerCondition): ControllerView =>
     reassignments: () => [],
     silenceMs: () => null,
     lacksOauthKeys: () => false,
+    backup: () => ({}),
   });

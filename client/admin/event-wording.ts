@@ -69,6 +69,11 @@ export const CAUSES: Readonly<Record<EventCause, CauseWording>> = {
   "store-checked": info("election", (who) => `${who} compared its log with the object store`),
   "store-check-skipped": warning("election", () => "an administrator skipped the object store check"),
   "store-conflict": warning("topic", (who) => `${who} found objects that a copy of this cluster wrote`),
+  "backup-conflict": warning("broker", (who) => `${who} found restore points that a copy of this cluster wrote`),
+  "restore-started": info("topic", () => "a restore was requested"),
+  "restore-loaded": info("topic", (who) => `${who} loaded a restore point`),
+  "restore-completed": info("topic", () => "a restore was completed"),
+  "retention-resumed": info("topic", () => "an administrator resumed retention"),
   reconciliation: info("isr", () => "the controller applied the current settings and broker states"),
 };
 
@@ -105,4 +110,6 @@ export const EFFECTS: Readonly<Record<EventEffect, EffectWording>> = {
   "tiering-enabled": effect("info", "became tiered"),
   "tiering-disabled": effect("info", "is no longer tiered", "are no longer tiered"),
   "new-generation": effect("warning", "moved to a new prefix in the object store"),
+  restored: effect("info", "no longer needs the restore point", "no longer need the restore point"),
+  "retention-resumed": effect("info", "is subject to retention again", "are subject to retention again"),
 };

@@ -25,6 +25,12 @@ export const RESTORE_SOURCE = "restore-source";
  */
 export const ABILITIES: readonly string[] = [TRANSACTIONS, CONSUMER_GROUPS, SHARE_GROUPS, RECORDS_INCARNATION];
 
+/** `ABILITIES`, and those of backup and restore as far as the broker has their object stores. */
+export function abilitiesOf({ hasStore, hasSource }: { hasStore: boolean; hasSource: boolean }): readonly string[] {
+  if (hasSource) return [...ABILITIES, BACKUP, RESTORE_SOURCE];
+  return hasStore ? [...ABILITIES, BACKUP] : ABILITIES;
+}
+
 /** Absent in what a broker of an earlier version says of itself, and in what an earlier controller says of any. */
 export interface Able {
   readonly abilities?: readonly string[];

@@ -104,8 +104,11 @@ interface Outcome {
 }
 
 export type BackupResponse =
-  /** The controller shows a rejection in its status. INVALID_REQUEST: another restore point is imported already. */
-  | ({ readonly kind: "offerRestore" } & Outcome)
+  /**
+   * POLICY_VIOLATION: the restore point is rejected, and the controller's status shows `reason`. BROKER_NOT_AVAILABLE:
+   * the controller waits for brokers. INVALID_REQUEST: another restore point is imported already.
+   */
+  | ({ readonly kind: "offerRestore"; readonly reason?: string } & Outcome)
   | ({ readonly kind: "restoreTopic" } & Outcome)
   /** `topics`: those whose retention was paused until now. */
   | ({ readonly kind: "resumeRetention"; readonly topics: readonly string[] } & Outcome)

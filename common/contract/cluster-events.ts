@@ -51,9 +51,14 @@ export type EventCause =
   | "store-checked"
   | "store-check-skipped"
   | "store-conflict"
+  | "backup-conflict"
+  | "restore-started"
+  | "restore-loaded"
+  | "restore-completed"
+  | "retention-resumed"
   | "reconciliation";
 
-/** What happened to a partition. `configured` and the last three concern a whole topic, and list no partitions. */
+/** What happened to a partition. `configured` and the last five concern a whole topic, and list no partitions. */
 export type EventEffect =
   | "created"
   | "deleted"
@@ -75,7 +80,9 @@ export type EventEffect =
   | "resumed"
   | "tiering-enabled"
   | "tiering-disabled"
-  | "new-generation";
+  | "new-generation"
+  | "restored"
+  | "retention-resumed";
 
 export interface TopicChange {
   readonly topic: string;

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { type Clock, nextTurn, sleep, type Timer } from "#base/clock.ts";
 import { partitionKey } from "#base/ids.ts";
+import type { BackupOptions } from "#contract/backup-options.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
 import { apply, applyAll, draftOf } from "../machine/apply.ts";
@@ -62,6 +63,11 @@ const ASKED: ReadonlySet<Event["kind"]> = new Set([
   "storeCheckSkipRequested",
   "storeReported",
   "tieringReported",
+  "backupReported",
+  "historyCopied",
+  "clusterRestoreRequested",
+  "topicRestoreRequested",
+  "retentionResumeRequested",
   "producerIdsRequested",
   "usersAlterRequested",
   "aclsCreateRequested",
@@ -124,18 +130,32 @@ export class DecisionQueue {
     this.review();
   }
 
+  /** Like `configure`. */
+  configureBackup(backupOptions: BackupOptions): void {
+    this.#state = { ...this.#state, backupOptions };
+    this.#reviewBackup();
+  }
+
   /** Re-evaluates every row against the current state. One pass, after all queued events, serves all callers. */
   review(): void {
     this.#tasks = this.#tasks.filter(({ event }) => event.kind !== "circumstancesChanged");
     this.submit({ kind: "circumstancesChanged" });
-    this.reviewTiering();
+    this.reviewStoreUse();
   }
 
-  /** Like `review`, but only for topics that wait to become tiered. */
-  reviewTiering(): void {
+  /** Like `review`, but only for backup, restores, and topics that wait to become tiered. */
+  reviewStoreUse(): void {
+    this.#reviewBackup();
     if (!hasObjectStore(this.#state)) return;
     this.#tasks = this.#tasks.filter(({ event }) => event.kind !== "tieringReviewed");
     this.submit({ kind: "tieringReviewed" });
+  }
+
+  #reviewBackup(): void {
+    const { backup, restore, backupOptions } = this.#state;
+    if (backup === null && restore === null && backupOptions.settings === null) return;
+    this.#tasks = this.#tasks.filter(({ event }) => event.kind !== "backupReviewed");
+    this.submit({ kind: "backupReviewed" });
   }
 
   /** `done` gets the result once all changes that led to it are durable; null if this controller is inactive. */

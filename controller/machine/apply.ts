@@ -1,4 +1,6 @@
 import type { BrokerId, TopicId } from "#base/ids.ts";
+import type { BackupRow } from "#contract/backup.ts";
+import type { RestoreRow } from "#contract/restore.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { DeletionRow, MetadataRows, MetadataVersion, PartitionRow, TopicRow } from "#contract/rows.ts";
 import { type GroupConfigs, withGroupConfigRows } from "#contract/group-settings.ts";
@@ -20,6 +22,8 @@ export interface Draft extends State {
   security: Security;
   quotas: Quotas;
   groupConfigs: GroupConfigs;
+  backup: BackupRow | null;
+  restore: RestoreRow | null;
   readonly brokers: Map<BrokerId, BrokerRecord>;
   readonly topics: LayeredMap<TopicId, TopicRow>;
   readonly topicIds: LayeredMap<string, TopicId>;
@@ -110,6 +114,12 @@ function applyOne(draft: Draft, change: Change): void {
     case "groupConfigs":
       draft.groupConfigs = withGroupConfigRows(draft.groupConfigs, change.rows);
       return;
+    case "backup":
+      draft.backup = change.row;
+      return;
+    case "restore":
+      draft.restore = change.row;
+      return;
   }
 }
 
@@ -149,6 +159,8 @@ export function rowsOf(changes: readonly Change[]): MetadataRows {
   const security = changes.find((change) => change.kind === "security");
   const quotas = changes.find((change) => change.kind === "quotas");
   const groupConfigs = changes.find((change) => change.kind === "groupConfigs");
+  const backup = changes.findLast((change) => change.kind === "backup")?.row;
+  const restore = changes.findLast((change) => change.kind === "restore")?.row ?? null;
   for (const change of changes) {
     if (change.kind === "broker") brokers.set(change.broker.id, change.broker);
     else if (change.kind === "brokerRemoved") {
@@ -170,5 +182,7 @@ export function rowsOf(changes: readonly Change[]): MetadataRows {
     ...(security === undefined ? {} : { security: security.rows }),
     ...(quotas === undefined ? {} : { quotas: quotas.rows }),
     ...(groupConfigs === undefined ? {} : { groupConfigs: groupConfigs.rows }),
+    ...(backup === undefined ? {} : { backup }),
+    ...(restore === null ? {} : { restore }),
   };
 }

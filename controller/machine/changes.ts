@@ -1,4 +1,6 @@
 import type { BrokerId, TopicId } from "#base/ids.ts";
+import type { BackupRow } from "#contract/backup.ts";
+import type { RestoreRow } from "#contract/restore.ts";
 import type { BrokerConfigRow, DeletionRow, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { GroupConfigRow } from "#contract/group-settings.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
@@ -31,7 +33,10 @@ export type Change =
   | { readonly kind: "nextProducerId"; readonly value: number }
   | { readonly kind: "security"; readonly rows: SecurityRows }
   | { readonly kind: "quotas"; readonly rows: readonly QuotaRow[] }
-  | { readonly kind: "groupConfigs"; readonly rows: readonly GroupConfigRow[] };
+  | { readonly kind: "groupConfigs"; readonly rows: readonly GroupConfigRow[] }
+  | { readonly kind: "backup"; readonly row: BackupRow }
+  /** Null only in a recovery, after which brokers get a snapshot. */
+  | { readonly kind: "restore"; readonly row: RestoreRow | null };
 
 /** Kinds of which a commit has one change at most: a delta has room for one of each. */
 export const SINGLE_KINDS: readonly Change["kind"][] = ["security", "quotas", "groupConfigs"];

@@ -1,9 +1,13 @@
+import { deferredByRestore } from "./backup/pending-restore.ts";
 import { decideAclsCreateRequested } from "./decide/acls-create-requested.ts";
 import { decideAclsDeleteRequested } from "./decide/acls-delete-requested.ts";
+import { decideBackupReported } from "./decide/backup-reported.ts";
+import { decideBackupReviewed } from "./decide/backup-reviewed.ts";
 import { decideBrokerRegistered } from "./decide/broker-registered.ts";
 import { decideBrokerRemovalRequested } from "./decide/broker-removal-requested.ts";
 import { decideBrokersLost } from "./decide/brokers-lost.ts";
 import { decideCircumstancesChanged } from "./decide/circumstances-changed.ts";
+import { decideClusterRestoreRequested } from "./decide/cluster-restore-requested.ts";
 import { decideConfigsAlterRequested } from "./decide/configs-alter-requested.ts";
 import { decideConflictChecked } from "./decide/conflict-checked.ts";
 import { decideCopiesCalled } from "./decide/copies-called.ts";
@@ -22,6 +26,7 @@ import { decideRacksSetRequested } from "./decide/racks-set-requested.ts";
 import { decideReassignmentRequested } from "./decide/reassignment-requested.ts";
 import { decideReplicaRemoved } from "./decide/replica-removed.ts";
 import { decideReplicationFactorRequested } from "./decide/replication-factor-requested.ts";
+import { decideRetentionResumeRequested } from "./decide/retention-resume-requested.ts";
 import { decideShutdownPrepared } from "./decide/shutdown-prepared.ts";
 import { decideShutdownStarted } from "./decide/shutdown-started.ts";
 import { decideStoreCheckSkipRequested } from "./decide/store-check-skip-requested.ts";
@@ -30,6 +35,7 @@ import { decideSyncedReported } from "./decide/synced-reported.ts";
 import { decideTieringReported } from "./decide/tiering-reported.ts";
 import { decideTieringReviewed } from "./decide/tiering-reviewed.ts";
 import { decideTopicRemoved } from "./decide/topic-removed.ts";
+import { decideTopicRestoreRequested } from "./decide/topic-restore-requested.ts";
 import { decideTopicsCreateRequested } from "./decide/topics-create-requested.ts";
 import { decideTopicsDeleteRequested } from "./decide/topics-delete-requested.ts";
 import { decideTopicsOwnRequested } from "./decide/topics-own-requested.ts";
@@ -84,8 +90,14 @@ function decideEvent(state: State, event: Event): Decision {
       return decideTieringReported(state, event);
     case "tieringReviewed":
       return decideTieringReviewed(state);
+    case "backupReviewed":
+      return decideBackupReviewed(state);
+    case "historyCopied":
+      return decideBackupReviewed(state, event.copied);
+    case "backupReported":
+      return decideBackupReported(state, event);
     default:
-      return decideRequest(state, event);
+      return deferredByRestore(state, event) ?? decideRequest(state, event);
   }
 }
 
@@ -115,6 +127,12 @@ function decideRequest(state: State, event: Extract<Event, { kind: `${string}Req
       return decideUncleanElectionRequested(state, event);
     case "storeCheckSkipRequested":
       return decideStoreCheckSkipRequested(state, event);
+    case "clusterRestoreRequested":
+      return decideClusterRestoreRequested(state, event);
+    case "topicRestoreRequested":
+      return decideTopicRestoreRequested(state, event);
+    case "retentionResumeRequested":
+      return decideRetentionResumeRequested(state, event);
     case "producerIdsRequested":
       return decideProducerIdsRequested(state);
     case "usersAlterRequested":

@@ -1,10 +1,12 @@
 import type { BrokerEpoch, BrokerId, Incarnation, LeaderEpoch, PartitionEpoch, TopicId } from "#base/ids.ts";
+import type { BackupConflict, RestoreLoaded, RestoreUnpinned } from "#contract/backup-control.ts";
 import type { EventCause } from "#contract/cluster-events.ts";
 import type { AdminRequest, IsrProposal, LogTail, PartitionName, Registration } from "#contract/control.ts";
 import type { DamageReport } from "#contract/damage.ts";
 import type { ConflictVerdict, ReportedConflict } from "#contract/log-conflict.ts";
 import type { DiskShortage } from "#contract/rows.ts";
 import type { BrokerStore, TieringReport } from "#contract/tiering.ts";
+import type { CopiedHistory } from "./backup/restore-end.ts";
 import type { Move } from "./decision.ts";
 
 type Admin<Kind extends AdminRequest["kind"]> = Extract<AdminRequest, { kind: Kind }>;
@@ -87,6 +89,19 @@ export type Event =
   /** Follows `circumstancesChanged` in a cluster with an object store. */
   | { readonly kind: "tieringReviewed" }
   | { readonly kind: "storeCheckSkipRequested"; readonly request: Admin<"skipStoreCheck"> }
+  /** Follows `circumstancesChanged` in a cluster with a backup or a restore. */
+  | { readonly kind: "backupReviewed" }
+  /** `nowMs`: Unix time. */
+  | {
+      readonly kind: "backupReported";
+      readonly broker: BrokerId;
+      readonly report: BackupConflict | RestoreLoaded | RestoreUnpinned;
+      readonly nowMs: number;
+    }
+  | { readonly kind: "historyCopied"; readonly copied: CopiedHistory }
+  | { readonly kind: "clusterRestoreRequested"; readonly request: Admin<"offerRestore">; readonly start: number }
+  | { readonly kind: "topicRestoreRequested"; readonly request: Admin<"restoreTopic">; readonly start: number }
+  | { readonly kind: "retentionResumeRequested"; readonly request: Admin<"resumeRetention"> }
   /** The hand-over from a damaged leader has failed. */
   | { readonly kind: "damagedLeaderStuck"; readonly move: Move }
   | {

@@ -70,6 +70,10 @@ function checkRow(row: PartitionRow, name: string): void {
   assert(!row.removed.some(isReplica) && isSet(row.removed), `${name}: a removed broker is not a replica`);
   assert(row.minIsr >= 1 && row.minIsr <= row.replicas.length, `${name}: minIsr is between 1 and the replicas`);
   assert((row.lossyEpoch ?? 0) <= Math.max(row.leaderEpoch, 0), `${name}: the lossy epoch has begun`);
+  assert(
+    row.awaitsRestore !== true || row.awaitsStore !== true,
+    `${name}: a partition that is loading has no manifest`,
+  );
   if (row.damaged === undefined) return;
   assert(isSet(row.damaged.map(({ broker }) => broker)), `${name}: a replica has one damage entry at most`);
   const isBounded = row.damaged.every(({ ranges }) => ranges.length <= REPORTED_RANGES_MAX);
@@ -80,6 +84,7 @@ function checkStep(before: PartitionRow | null, after: PartitionRow, name: strin
   if (before === null) return;
   assert(after.partitionEpoch === before.partitionEpoch + 1, `${name}: each change is one partition epoch`);
   assert(after.leaderEpoch >= before.leaderEpoch, `${name}: the leader epoch never decreases`);
+  assert(after.awaitsRestore !== true || before.awaitsRestore === true, `${name}: a partition is loaded only once`);
   const gone = before.replicas.filter((broker) => !after.replicas.includes(broker));
   assert(
     gone.every((broker) => after.removed.includes(broker)),

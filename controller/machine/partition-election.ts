@@ -27,6 +27,7 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
     next.damaged === row.damaged &&
     next.lossyEpoch === row.lossyEpoch &&
     next.awaitsStore === row.awaitsStore &&
+    next.awaitsRestore === row.awaitsRestore &&
     isSameList(next.replicas, row.replicas) &&
     isSameList(next.adding, row.adding) &&
     isSameList(next.removing, row.removing) &&
@@ -40,8 +41,9 @@ export function revised(row: PartitionRow, changed: Partial<Omit<PartitionRow, "
 
 /** Omits the empty optional fields, so that the rows of healthy partitions share one shape. */
 function tidied(row: PartitionRow): PartitionRow {
-  if (!("damaged" in row || "lossyEpoch" in row || "incomplete" in row || "awaitsStore" in row)) return row;
-  const { damaged: _, lossyEpoch, incomplete: listed, awaitsStore, ...rest } = row;
+  const mayWait = "awaitsStore" in row || "awaitsRestore" in row;
+  if (!("damaged" in row || "lossyEpoch" in row || "incomplete" in row || mayWait)) return row;
+  const { damaged: _, lossyEpoch, incomplete: listed, awaitsStore, awaitsRestore, ...rest } = row;
   const damaged = damageOfReplicas(row);
   // An offline row keeps every entry, so that a recovered row stays recognizable when a disk is replaced.
   const incomplete = (row.leader === NO_BROKER ? row.replicas : row.lost).filter((broker) => listed?.includes(broker));
@@ -51,6 +53,7 @@ function tidied(row: PartitionRow): PartitionRow {
     ...(lossyEpoch === undefined ? {} : { lossyEpoch }),
     ...(incomplete.length === 0 ? {} : { incomplete }),
     ...(awaitsStore === undefined ? {} : { awaitsStore }),
+    ...(awaitsRestore === undefined ? {} : { awaitsRestore }),
   };
 }
 

@@ -1,7 +1,8 @@
 import type { AdminRequest } from "#contract/control.ts";
 import type { State } from "./state.ts";
 
-const KEY = "security.inter.broker.protocol";
+export const INTER_BROKER_PROTOCOL_KEY = "security.inter.broker.protocol";
+const KEY = INTER_BROKER_PROTOCOL_KEY;
 
 /** The first broker that does not speak TLS. Fenced brokers count, since they may come back as they were. */
 const withoutTls = (state: State): number | undefined =>

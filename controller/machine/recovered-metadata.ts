@@ -3,6 +3,7 @@ import type { GroupConfigRow } from "#contract/group-settings.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import type { QuotaRow } from "#contract/quotas.ts";
 import type { ResourceOwner } from "#contract/resource-owner.ts";
+import { isPending } from "#contract/restore.ts";
 import type { BrokerRow, MetadataRows, PartitionRow } from "#contract/rows.ts";
 import type { SecurityRows } from "#contract/security.ts";
 import type { Change } from "./changes.ts";
@@ -29,8 +30,7 @@ export function recoveredChanges(
   const known = (kept?.brokers ?? []).map((broker) => broker.epoch + 1);
   const changes: Change[] = [
     { kind: "nextBrokerEpoch", value: Math.max(state.nextBrokerEpoch, ...known) + EPOCHS_AHEAD },
-    // Brokers are not told which producer ids were handed out; each recovery begins a range of its own.
-    { kind: "nextProducerId", value: Math.max(state.nextProducerId, epoch * PRODUCER_IDS_AHEAD) + PRODUCER_IDS_AHEAD },
+    { kind: "nextProducerId", value: usedProducerIds(state, { kept, epoch }) + PRODUCER_IDS_AHEAD },
   ];
   if (kept !== null) changes.push(...forgotten(state, kept), ...brokersOf(state, kept));
   for (const row of partitions) changes.push({ kind: "partition", row: recoveredRow(row) });
@@ -45,8 +45,19 @@ export function recoveredChanges(
     if (quotas.length > 0) changes.push({ kind: "quotas", rows: quotas });
     const groups = kept.groupConfigs === undefined ? [] : [...withoutSettings(state), ...kept.groupConfigs];
     if (groups.length > 0) changes.push({ kind: "groupConfigs", rows: groups });
+    if (kept.backup !== undefined) changes.push({ kind: "backup", row: kept.backup });
+    // A new store may wait for a restore, although the brokers have the data of another cluster.
+    const restore = kept.restore ?? null;
+    if (restore !== null || state.restore !== null) changes.push({ kind: "restore", row: restore });
   }
   return changes;
+}
+
+/** Brokers are not told which producer ids were issued, so each recovery begins a range of its own. */
+function usedProducerIds(state: State, { kept, epoch }: { kept: MetadataRows | null; epoch: ControllerEpoch }): number {
+  const { backup, restore = null } = kept ?? state;
+  const first = restore === null || isPending(restore) ? 0 : restore.firstProducerId;
+  return Math.max(state.nextProducerId, backup?.producerIdBound ?? 0, first + epoch * PRODUCER_IDS_AHEAD);
 }
 
 interface Owned {

@@ -6,6 +6,8 @@ import {
   type StorageId,
   type TopicId,
 } from "#base/ids.ts";
+import { type BackupOptions, NO_BACKUP_OPTIONS } from "#contract/backup-options.ts";
+import type { BackupRow } from "#contract/backup.ts";
 import {
   type BrokerConfig,
   type BrokerConfigLayers,
@@ -31,6 +33,7 @@ import {
 } from "#contract/group-settings.ts";
 import { NO_BROKERS } from "#contract/packed-partitions.ts";
 import { NO_QUOTAS, type QuotaRow, type Quotas, withQuotaRows } from "#contract/quotas.ts";
+import type { RestoreRow } from "#contract/restore.ts";
 import { NO_SECURITY, type Security, type SecurityRows, securityRowsOf, withSecurityRows } from "#contract/security.ts";
 import type { History } from "./history.ts";
 import { type Holdings, HoldingsDraft } from "./holdings.ts";
@@ -69,6 +72,8 @@ export interface StoredState {
   readonly quotas?: readonly QuotaRow[];
   /** Absent while there are none. */
   readonly groupConfigs?: readonly GroupConfigRow[];
+  readonly backup?: BackupRow;
+  readonly restore?: RestoreRow;
 }
 
 /** What distinguishes this controller from those of the cluster's copies. */
@@ -86,6 +91,8 @@ export interface State {
   readonly clusterId: string;
   /** What the brokers are started with: given at each start, not stored. */
   readonly staticConfig: ConfigMap;
+  /** Given by the host, not stored. */
+  readonly backupOptions: BackupOptions;
   /** Set at the takeover, not stored. */
   readonly host: Host;
   readonly version: MetadataVersion;
@@ -105,6 +112,10 @@ export interface State {
   readonly security: Security;
   readonly quotas: Quotas;
   readonly groupConfigs: GroupConfigs;
+  /** Null: backup has never been enabled. */
+  readonly backup: BackupRow | null;
+  /** Null: the cluster was not created by a restore. */
+  readonly restore: RestoreRow | null;
 }
 
 export const EMPTY_STORED_STATE: StoredState = {
@@ -138,6 +149,7 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
   return {
     clusterId: stored.clusterId,
     staticConfig,
+    backupOptions: NO_BACKUP_OPTIONS,
     host: NO_HOST,
     version,
     nextBrokerEpoch: stored.nextBrokerEpoch,
@@ -154,6 +166,8 @@ export function stateOf(stored: StoredState, version: MetadataVersion, staticCon
     security: stored.security === undefined ? NO_SECURITY : withSecurityRows(NO_SECURITY, stored.security),
     quotas: withQuotaRows(NO_QUOTAS, stored.quotas ?? []),
     groupConfigs: withGroupConfigRows(NO_GROUP_CONFIGS, stored.groupConfigs ?? []),
+    backup: stored.backup ?? null,
+    restore: stored.restore ?? null,
   };
 }
 
@@ -180,8 +194,15 @@ export function storedOf(state: State): StoredState {
     ...(hasSecurity(state) ? { security: securityRowsOf(state.security) } : {}),
     ...(state.quotas.size > 0 ? { quotas: [...state.quotas.values()] } : {}),
     ...(state.groupConfigs.size > 0 ? { groupConfigs: [...state.groupConfigs.values()] } : {}),
+    ...backupRowsOf(state),
   };
 }
+
+/** The rows of backup and restore that exist. */
+export const backupRowsOf = ({ backup, restore }: State): Pick<StoredState, "backup" | "restore"> => ({
+  ...(backup === null ? {} : { backup }),
+  ...(restore === null ? {} : { restore }),
+});
 
 /** Whether there has been a user or a rule: what is stored has to be read by a release that knows them. */
 export const hasSecurity = ({ security }: State): boolean =>
@@ -213,6 +234,7 @@ export const rowsBesideTopics = (
   ...(isWanted("security") ? { security: securityRowsOf(state.security) } : {}),
   ...(isWanted("quotas") ? { quotas: [...state.quotas.values()] } : {}),
   ...(isWanted("groupConfigs") ? { groupConfigs: [...state.groupConfigs.values()] } : {}),
+  ...backupRowsOf(state),
 });
 
 /** Everything that brokers are told, as one snapshot. */

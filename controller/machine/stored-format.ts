@@ -1,4 +1,5 @@
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import type { TopicRow } from "#contract/rows.ts";
 import type { Change } from "./changes.ts";
 import { hasSecurity, type State } from "./state.ts";
 import { anyTieredTopic, isTiered } from "./tiering/store-location.ts";
@@ -18,6 +19,8 @@ const WITH_GROUP_CONFIGS = 5;
 export const WITH_JOURNAL = 6;
 /** With tiered topics: an earlier release would let brokers join that serve only the local records. */
 export const WITH_TIERING = 7;
+/** With backup or a restore: an earlier release would stop the backup silently, or serve and expire restored topics. */
+export const WITH_BACKUP = 8;
 
 export interface StoredKinds {
   readonly hasSecurity: boolean;
@@ -25,10 +28,12 @@ export interface StoredKinds {
   readonly hasTransactions: boolean;
   readonly hasGroupConfigs: boolean;
   readonly hasTiering: boolean;
+  readonly hasBackup: boolean;
 }
 
 /** What is stored has the oldest format that says all of it, so that an earlier release reads what it can. */
 export function formatWith(kinds: StoredKinds): number {
+  if (kinds.hasBackup) return WITH_BACKUP;
   if (kinds.hasTiering) return WITH_TIERING;
   if (kinds.hasGroupConfigs) return WITH_GROUP_CONFIGS;
   if (kinds.hasTransactions) return WITH_TRANSACTIONS;
@@ -43,7 +48,18 @@ export const formatOfChanges = (changes: readonly Change[]): number =>
     hasTransactions: changes.some((change) => change.kind === "topic" && change.row.name === TRANSACTIONS_TOPIC),
     hasGroupConfigs: changes.some(({ kind }) => kind === "groupConfigs"),
     hasTiering: changes.some((change) => change.kind === "topic" && isTiered(change.row)),
+    hasBackup: changes.some(({ kind }) => kind === "backup" || kind === "restore") || changes.some(marksTopic),
   });
+
+const isMarked = (topic: TopicRow): boolean => topic.restore !== undefined || topic.isRetentionPaused === true;
+const marksTopic = (change: Change): boolean => change.kind === "topic" && isMarked(change.row);
+
+/** False again once backup is off, every restore is done and retention is resumed, so that a rollback is possible. */
+export function hasBackup({ backup, restore, topics }: State): boolean {
+  if (backup === null && restore === null) return false;
+  const isActive = backup?.isEnabled === true || (backup?.unpins?.length ?? 0) > 0;
+  return isActive || (restore !== null && restore.phase !== "done") || topics.values().some(isMarked);
+}
 
 export const hasTiering = (state: State): boolean => anyTieredTopic(state) !== null;
 
@@ -54,7 +70,8 @@ export const formatOfState = (state: State): number =>
     hasTransactions: hasTransactions(state),
     hasGroupConfigs: state.groupConfigs.size > 0,
     hasTiering: hasTiering(state),
+    hasBackup: hasBackup(state),
   });
 
 export const isKnownFormat = (format: number): boolean =>
-  (format >= CHANGES_VERSION && format <= WITH_GROUP_CONFIGS) || format === WITH_TIERING;
+  (format >= CHANGES_VERSION && format <= WITH_GROUP_CONFIGS) || format === WITH_TIERING || format === WITH_BACKUP;

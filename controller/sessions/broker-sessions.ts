@@ -17,6 +17,7 @@ import { isDamaged } from "#contract/partition-damage.ts";
 import type { DiskShortage, MetadataVersion } from "#contract/rows.ts";
 import type { BrokerStore } from "#contract/tiering.ts";
 import type { ByteStream } from "#ports/network.ts";
+import type { BackupReports } from "../backup/backup-reports.ts";
 import type { DecisionQueue } from "../commits/decision-queue.ts";
 import type { Change } from "../machine/changes.ts";
 import type { EventResult } from "../machine/decision.ts";
@@ -40,6 +41,7 @@ export interface BrokerSessionsOptions {
   readonly detector: FailureDetector;
   readonly handOvers: HandOvers;
   readonly comparison: LogComparison;
+  readonly backupReports: BackupReports;
   readonly sessionTimeoutMs: number;
   /** Whether a process of this cluster can be where the registry says. */
   hasClusterAddress(broker: BrokerRecord): boolean;
@@ -218,6 +220,13 @@ export class BrokerSessions {
       case "storeConflict":
       case "storePurged":
         return queue.submit({ kind: "tieringReported", broker, report: message });
+      case "backupProgress":
+      case "backupConflict":
+      case "restoreLoaded":
+      case "historyCopied":
+      case "restoreProgress":
+      case "restoreUnpinned":
+        return this.#options.backupReports.onReport(holder, message);
       case "metadataReport":
         return session.break("the broker sent an unrequested metadata report");
       case "admin":
@@ -237,7 +246,7 @@ export class BrokerSessions {
   #onStore({ broker, epoch }: SessionHolder, store: BrokerStore): void {
     const { queue } = this.#options;
     if (isStoreRecorded(queue.state.brokers.get(broker)?.objectStore, store)) return;
-    queue.submit({ kind: "storeReported", broker, epoch, store }, () => queue.reviewTiering());
+    queue.submit({ kind: "storeReported", broker, epoch, store }, () => queue.reviewStoreUse());
   }
 
   #onProposal(session: Session, { broker }: SessionHolder, proposal: IsrProposal): void {

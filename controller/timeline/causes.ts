@@ -71,6 +71,24 @@ export function commonCause(state: State, event: Event): Cause | null {
     case "storeCheckSkipRequested":
       return tieringCause(state, event);
     default:
+      return backupCause(event);
+  }
+}
+
+function backupCause(event: Event): Cause | null {
+  switch (event.kind) {
+    case "clusterRestoreRequested":
+    case "topicRestoreRequested":
+      return because("restore-started");
+    case "backupReported":
+      if (event.report.type === "restoreUnpinned") return null;
+      return because(event.report.type === "restoreLoaded" ? "restore-loaded" : "backup-conflict", event.broker);
+    case "backupReviewed":
+    case "historyCopied":
+      return because("restore-completed");
+    case "retentionResumeRequested":
+      return because("retention-resumed");
+    default:
       return null;
   }
 }

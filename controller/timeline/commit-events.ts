@@ -98,15 +98,17 @@ function describeStep(state: State, { event, changes }: Step, draftFor: DraftOf)
     } else if (change.kind === "topic") {
       const known = state.topics.get(change.row.topicId);
       if (known && !isSameConfig(known.config, change.row.config)) common()?.partitions("configured", known.name);
-      const effect = known === undefined ? null : tieringEffect(known, change.row);
+      const effect = known === undefined ? null : topicEffect(known, change.row);
       if (effect !== null) common()?.partitions(effect, change.row.name);
     } else if (cause !== null && (change.kind === "broker" || change.kind === "brokerRemoved")) {
       draftFor(cause).isClusterWide = true;
-    }
+    } else if (cause?.cause === "backup-conflict") draftFor(cause).isClusterWide = true;
   }
 }
 
-function tieringEffect(before: TopicRow, after: TopicRow): EventEffect | null {
+function topicEffect(before: TopicRow, after: TopicRow): EventEffect | null {
+  if (before.restore !== undefined && after.restore === undefined) return "restored";
+  if (before.isRetentionPaused !== after.isRetentionPaused) return "retention-resumed";
   if (isTiered(before) !== isTiered(after)) return isTiered(after) ? "tiering-enabled" : "tiering-disabled";
   return before.tiering?.generation === after.tiering?.generation ? null : "new-generation";
 }

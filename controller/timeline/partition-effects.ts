@@ -24,6 +24,7 @@ export function effectsOf(revision: Revision): EventEffect[] {
   if (reassignment !== null) effects.push(reassignment);
   if (after.damaged !== before.damaged) effects.push(...damageEffects(revision));
   if (after.awaitsStore !== before.awaitsStore) effects.push(after.awaitsStore === true ? "awaits-store" : "resumed");
+  if (after.awaitsRestore !== before.awaitsRestore) effects.push("resumed");
   return effects;
 }
 

@@ -2,6 +2,7 @@ import { type BrokerEpoch, brokerEpoch } from "#base/ids.ts";
 import { CONTRACT_VERSION, type Registration } from "#contract/control.ts";
 import { damageOf, INTACT } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
+import { backupMismatch } from "../backup/broker-support.ts";
 import type { Change } from "../changes.ts";
 import { circumstancesOf } from "../circumstances.ts";
 import { withDamage } from "../damage.ts";
@@ -62,7 +63,7 @@ function refusalOf(state: State, registration: Registration) {
     const why = "runs a version without transaction support, but this cluster uses transactions; upgrade the broker";
     return refuse("WRONG_VERSION", `broker ${registration.brokerId} ${why}`);
   }
-  const mismatch = storeMismatch(state, registration);
+  const mismatch = storeMismatch(state, registration) ?? backupMismatch(state, registration);
   return mismatch === null ? null : refuse("WRONG_CLUSTER", mismatch);
 }
 

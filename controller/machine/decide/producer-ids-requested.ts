@@ -1,3 +1,4 @@
+import { raisedProducerIdBound } from "../backup/backup-row.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { State } from "../state.ts";
 
@@ -6,7 +7,8 @@ const PRODUCER_ID_BLOCK = 1000;
 
 export function decideProducerIdsRequested(state: State): Decision {
   const first = state.nextProducerId;
-  return decided([{ kind: "nextProducerId", value: first + PRODUCER_ID_BLOCK }], {
+  const bound = raisedProducerIdBound(state, first + PRODUCER_ID_BLOCK);
+  return decided([...bound, { kind: "nextProducerId", value: first + PRODUCER_ID_BLOCK }], {
     kind: "admin",
     response: { kind: "allocateProducerIds", first, count: PRODUCER_ID_BLOCK },
   });

@@ -73,7 +73,7 @@ const refused = ({ name }: NewTopic, problem: Problem): Answered => ({
   ...problem,
 });
 
-function nameProblem(state: State, name: string): Problem | null {
+export function nameProblem(state: State, name: string): Problem | null {
   const problem = topicNameProblem(name);
   if (problem !== null) return { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage: problem };
   if (state.topicIds.has(name)) {

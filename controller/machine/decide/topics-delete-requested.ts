@@ -3,6 +3,7 @@ import { type BrokerId, NO_TOPIC_ID, type TopicId } from "#base/ids.ts";
 import type { AdminResponse } from "#contract/control.ts";
 import { isCoordinatorTopic, keptTopicProblem } from "#contract/internal-topics.ts";
 import type { DeletionRow, TopicRow } from "#contract/rows.ts";
+import { releasedPins } from "../backup/restore-end.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
@@ -31,6 +32,12 @@ export function decideTopicsDeleteRequested(
     }
     return { name: topic.name, topicId: topic.topicId, errorCode: kafkaErrors.NONE, errorMessage: null };
   });
+  changes.push(
+    ...releasedPins(
+      state,
+      [...deleted].map((topicId) => state.topics.get(topicId)!),
+    ),
+  );
   return decided(changes, { kind: "admin", response: { kind: "deleteTopics", topics } });
 }
 

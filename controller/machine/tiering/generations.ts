@@ -2,6 +2,7 @@ import type { TopicRow } from "#contract/rows.ts";
 import type { TopicTiering } from "#contract/tiering.ts";
 import type { Change } from "../changes.ts";
 import type { State } from "../state.ts";
+import { usesStore } from "./store-location.ts";
 
 /* The steps in the life of `TopicRow.tiering`. Each step starts a generation (docs/adr/0048). */
 
@@ -27,8 +28,8 @@ export function withTieringEnabled(state: Namer, topic: TopicRow, location: stri
 }
 
 /** Inherited generations are not purged, because another cluster may still use them. */
-export const purgesOf = ({ tiering }: TopicRow): readonly string[] =>
-  tiering?.isEnabled === true ? [...tiering.purges, tiering.generation] : (tiering?.purges ?? []);
+export const purgesOf = (topic: TopicRow): readonly string[] =>
+  usesStore(topic) ? [...topic.tiering!.purges, topic.tiering!.generation] : (topic.tiering?.purges ?? []);
 
 export function withTieringDisabled(state: Namer, topic: TopicRow): TopicRow {
   const { epoch, location } = topic.tiering!;
@@ -49,7 +50,7 @@ export function withNewGeneration(state: Namer, topic: TopicRow): TopicRow {
 export function generationsAtTakeover(state: State, { isRecovery }: { isRecovery: boolean }): Change[] {
   const changes: Change[] = [];
   for (const topic of state.topics.values()) {
-    if (topic.tiering?.isEnabled !== true) continue;
+    if (topic.tiering === undefined || !usesStore(topic)) continue;
     if (!isRecovery && topic.tiering.origin === state.host.storeIdentity) continue;
     const row = withNewGeneration(state, topic);
     const { origin: _, ...unbound } = row.tiering!;

@@ -4,7 +4,7 @@ import type { Change } from "../changes.ts";
 import type { Decision } from "../decision.ts";
 import { revised } from "../partition-election.ts";
 import { hasLeader, partitionOf, type State } from "../state.ts";
-import { hasObjectStore, isTiered } from "./store-location.ts";
+import { hasObjectStore, usesStore } from "./store-location.ts";
 
 /**
  * Sets `awaitsStore` wherever the decision elects a leader of a tiered topic from outside the ISR and ELR. It covers
@@ -20,7 +20,7 @@ export function withStoreChecks(state: State, decision: Decision): Decision {
 }
 
 function isElectedFromOutside(state: State, row: PartitionRow): boolean {
-  if (!hasLeader(row) || !isTiered(state.topics.get(row.topicId))) return false;
+  if (!hasLeader(row) || row.awaitsRestore === true || !usesStore(state.topics.get(row.topicId))) return false;
   const before = partitionOf(state, row);
   if (before === null) return false;
   // A member that has lost its page cache may leave the ISR and be elected uncleanly in one commit.

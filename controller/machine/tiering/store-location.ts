@@ -11,6 +11,10 @@ import type { State } from "../state.ts";
 
 export const isTiered = (topic: TopicRow | undefined): boolean => topic?.tiering?.isEnabled === true;
 
+/** A restored topic whose history goes to the disks is tiered only to read it, and needs no store of the cluster. */
+export const usesStore = (topic: TopicRow | undefined): boolean =>
+  isTiered(topic) && topic?.restore?.history !== "disks";
+
 export function hasObjectStore({ brokers }: State): boolean {
   for (const broker of brokers.values()) if (broker.objectStore !== undefined) return true;
   return false;
@@ -20,7 +24,7 @@ export function hasObjectStore({ brokers }: State): boolean {
 export function anyTieredTopic(state: State): TopicRow | null {
   // Spares a cluster without a store the search. What is left of damaged metadata may have topics but no brokers.
   if (state.brokers.size > 0 && !hasObjectStore(state)) return null;
-  for (const topic of state.topics.values()) if (isTiered(topic)) return topic;
+  for (const topic of state.topics.values()) if (usesStore(topic)) return topic;
   return null;
 }
 

@@ -1,6 +1,6 @@
 import type { SkippedTopic, TieringStatus } from "#contract/tiering.ts";
 import type { State } from "../state.ts";
-import { hasObjectStore, isTiered, storeOffer } from "./store-location.ts";
+import { hasObjectStore, storeOffer, usesStore } from "./store-location.ts";
 import { isCandidate, obstacleOf } from "./topic-tiering.ts";
 
 const LISTED_MAX = 20;
@@ -17,7 +17,7 @@ export function tieringStatusOf(state: State): TieringStatus | null {
     if ((topic.tiering?.purges.length ?? 0) > 0) purgingTopicCount++;
     const reason = isCandidate(state, topic) ? obstacleOf(state, topic, offer) : null;
     if (reason !== null) skipped.push({ topic: topic.name, reason });
-    if (!isTiered(topic)) continue;
+    if (!usesStore(topic)) continue;
     tiered.push(topic.name);
     location = topic.tiering!.location;
     for (const { awaitsStore, partition } of state.partitions.get(topic.topicId) ?? []) {

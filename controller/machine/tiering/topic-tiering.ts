@@ -5,11 +5,14 @@ import type { TopicRow } from "#contract/rows.ts";
 import { REMOTE_STORAGE_KEY, tieringConflicts, wantsTiering } from "#contract/tiering-conflict.ts";
 import { type State, topicLayers } from "../state.ts";
 import { withTieringDisabled, withTieringEnabled } from "./generations.ts";
-import { isTiered, type StoreOffer, storeOffer } from "./store-location.ts";
+import { isTiered, type StoreOffer, storeOffer, usesStore } from "./store-location.ts";
 
-/** The topic is not tiered, but its configuration or the cluster-wide default asks for it. */
+/** The topic is not tiered, but its configuration or the cluster-wide default asks for it, and no restore runs. */
 export const isCandidate = (state: State, topic: TopicRow): boolean =>
-  !isTiered(topic) && !isInternalTopic(topic.name) && wantsTiering(topic.config, topicLayers(state));
+  !isTiered(topic) &&
+  topic.restore === undefined &&
+  !isInternalTopic(topic.name) &&
+  wantsTiering(topic.config, topicLayers(state));
 
 /** Why a candidate cannot become tiered now, in one line; null if it can. */
 export const obstacleOf = (state: State, topic: TopicRow, offer: StoreOffer): string | null =>
@@ -29,7 +32,7 @@ export function withWantedTiering(state: State, topic: TopicRow, offer?: StoreOf
  * @param before  null for a new topic.
  */
 export function withConfiguredTiering(state: State, topic: TopicRow, before: TopicRow | null): TopicRow | string {
-  if (before !== null && isTiered(before)) return reconfigured(state, topic, before);
+  if (before !== null && usesStore(before)) return reconfigured(state, topic, before);
   if (topic.config[REMOTE_STORAGE_KEY] !== "true") return withWantedTiering(state, topic);
   if (isInternalTopic(topic.name)) return `${REMOTE_STORAGE_KEY} must be false for the internal topic ${topic.name}`;
   const offer = storeOffer(state);
@@ -45,6 +48,9 @@ function reconfigured(state: State, topic: TopicRow, before: TopicRow): TopicRow
     // A changed broker default may have caused a conflict, which must not block unrelated changes.
     const known = tieringConflicts(before.config, layers);
     return tieringConflicts(topic.config, layers).find((conflict) => !known.includes(conflict)) ?? topic;
+  }
+  if (topic.restore !== undefined) {
+    return `${REMOTE_STORAGE_KEY} cannot be turned off while the history of ${topic.name} is being restored; retry later`;
   }
   if (isTrue(topicValue("remote.log.delete.on.disable", topic.config, layers))) {
     return withTieringDisabled(state, topic);

@@ -3,8 +3,14 @@ import { TidemarkError } from "#base/errors.ts";
 import { controllerEpoch } from "#base/ids.ts";
 import { type Check, isObject, list, nullable, object, text, whole } from "#base/shape.ts";
 import type { MetadataVersion } from "#contract/rows.ts";
-import { hasSecurity, type State, type StoredState } from "../../../controller/machine/state.ts";
-import { formatWith, hasTiering, isKnownFormat, WITH_JOURNAL } from "../../../controller/machine/stored-format.ts";
+import { backupRowsOf, hasSecurity, type State, type StoredState } from "../../../controller/machine/state.ts";
+import {
+  formatWith,
+  hasBackup,
+  hasTiering,
+  isKnownFormat,
+  WITH_JOURNAL,
+} from "../../../controller/machine/stored-format.ts";
 import { hasTransactions } from "../../../controller/machine/transactions.ts";
 import type { ShardObject } from "./shard-objects.ts";
 import type { RowState, StoredRow } from "./shard-rows.ts";
@@ -78,7 +84,11 @@ export interface Fence {
 export type RootData = Head & { readonly fence: Fence };
 
 export function indexOf(state: State, { committer, shards }: Pick<Index, "committer" | "shards">): Index {
-  const kinds = { hasSecurity: hasSecurity(state), hasTransactions: hasTransactions(state) };
+  const kinds = {
+    hasSecurity: hasSecurity(state),
+    hasTransactions: hasTransactions(state),
+    hasBackup: hasBackup(state),
+  };
   return {
     format: formatWith({ ...kinds, hasQuotas: false, hasGroupConfigs: false, hasTiering: hasTiering(state) }),
     clusterId: state.clusterId,
@@ -88,6 +98,7 @@ export function indexOf(state: State, { committer, shards }: Pick<Index, "commit
     brokerConfigs: [...state.brokerConfigs].map(([broker, config]) => ({ broker, config })),
     history: state.history,
     ...(kinds.hasSecurity ? { decoyKey: state.security.decoyKey } : {}),
+    ...backupRowsOf(state),
     version: markOf(state.version),
     committer,
     shards,

@@ -3,7 +3,7 @@ import { type PackedPartitions, packPartitions, unpackPartitions } from "#contra
 import type { PartitionRow } from "#contract/rows.ts";
 import type { Change } from "../../../controller/machine/changes.ts";
 import type { State } from "../../../controller/machine/state.ts";
-import { hasTiering, WITH_JOURNAL, WITH_TIERING } from "../../../controller/machine/stored-format.ts";
+import { formatOfState, WITH_JOURNAL } from "../../../controller/machine/stored-format.ts";
 import type { Commit, Written } from "../../../controller/store/metadata-store.ts";
 import { type JournalHead, type Mark, markOf, type PageData, type PageLink, versionOf } from "./shard-codec.ts";
 import type { ShardLimits } from "./shard-limits.ts";
@@ -114,8 +114,8 @@ export const trimmed = (journal: Journal, { index, pageCount }: { index: PageLin
 export const pagesInUse = ({ index, pages }: Journal): number[] => [index[0], ...pages.map(({ link }) => link[0])];
 
 export const headOf = ({ index, pages, tail }: Journal, { version, writer }: Written, state: State): JournalHead => ({
-  // The index may be older than the first tiered topic.
-  format: hasTiering(state) ? WITH_TIERING : WITH_JOURNAL,
+  // The index may be older than the first tiered topic, backup or restore.
+  format: Math.max(formatOfState(state), WITH_JOURNAL),
   version: markOf(version),
   committer: writer,
   journal: { index, last: pages.at(-1)?.link ?? null, pageCount: pages.length, tail },

@@ -25,9 +25,9 @@ const GROUP = "g/";
 /** The first release takes a row that it does not know for a topic's deletion. */
 export function formatOfKeys(keys: readonly string[]): number {
   const has = (prefix: string): boolean => keys.some((key) => key.startsWith(prefix));
-  // The index records whether there are transactions or tiered topics.
+  // The index records whether there are transactions, tiered topics or a backup.
   const kinds = { hasQuotas: has(QUOTA), hasTransactions: false, hasTiering: false, hasGroupConfigs: has(GROUP) };
-  return formatWith({ ...kinds, hasSecurity: has(USER) || has(ACL) });
+  return formatWith({ ...kinds, hasBackup: false, hasSecurity: has(USER) || has(ACL) });
 }
 
 /** Fields of a partition's row under one letter. Others, such as those of later versions, keep their names. */

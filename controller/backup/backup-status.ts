@@ -1,0 +1,127 @@
+import type { BrokerId } from "#base/ids.ts";
+import type { RestoreProgress } from "#contract/backup-control.ts";
+import type { BackupProgress, BackupStatus, Problem } from "#contract/backup.ts";
+import { isPending, type RestorePhase, type RestoreStatus } from "#contract/restore.ts";
+import { type BackupProblem, backupLocation } from "../machine/backup/backup-row.ts";
+import { importObstacle, type RestoreProblem } from "../machine/backup/pending-restore.ts";
+import type { State } from "../machine/state.ts";
+
+const LISTED_MAX = 20;
+
+export interface BackupStatuses {
+  /** Absent while backup is off. */
+  readonly backup?: BackupStatus;
+  /** Absent in a cluster that no restore concerns. */
+  readonly restore?: RestoreStatus;
+}
+
+/** What the controller knows of backup and restore besides its state. */
+export interface Reported {
+  readonly progress: BackupProgress | null;
+  readonly rejection: Problem | null;
+  /** Of the live brokers, by ascending id. */
+  readonly stages: readonly { readonly broker: BrokerId; readonly report: RestoreProgress }[];
+  /** Unix time. */
+  readonly nowMs: number;
+}
+
+const RESOLVING: RestoreProblem = { reason: "Resolving", message: "a broker is reading the restore point" };
+const HAS_DATA: RestoreProblem = {
+  reason: "ClusterHasData",
+  message: "nothing was restored, because the cluster existed before; restore into a new cluster",
+};
+const CONFLICT: BackupProblem = {
+  reason: "PrefixConflict",
+  message:
+    "another cluster with this cluster id wrote to the same prefix, so backup continues under a new generation; " +
+    "give the other cluster its own prefix, and name the generation when you restore",
+};
+
+export function backupStatusOf(state: State, { progress, nowMs }: Reported): BackupStatus | null {
+  const { backup, backupOptions } = state;
+  const { settings } = backupOptions;
+  if (settings === null) return null;
+  const location = backupLocation(state);
+  const conflictAtMs = backup?.conflictAtMs ?? Number.NEGATIVE_INFINITY;
+  return {
+    settings,
+    waiting: typeof location === "string" ? null : location,
+    conflict: nowMs < conflictAtMs + settings.windowMs ? CONFLICT : null,
+    progress: backup?.isEnabled === true && backup.generation === progress?.generation ? progress : null,
+  };
+}
+
+export function restoreStatusOf(state: State, reported: Reported): RestoreStatus | null {
+  const { restore: row, backup, backupOptions } = state;
+  if (row === null && backup === null && backupOptions.restore === null) return null;
+  const { restoring, paused, partitionCount, loading } = censusOf(state);
+  const phase = phaseOf(state, { isLoading: loading.cluster > 0 });
+  if (phase === null && restoring.length + paused.length === 0) return null;
+  const loadingPartitionCount = loading.cluster + loading.topic;
+  const of = (stage: RestoreProgress["stage"]): RestoreProgress[] =>
+    reported.stages.flatMap(({ report }) => (report.stage === stage ? [report] : []));
+  const copies = restoring.length === 0 ? [] : of("copy");
+  const failure = [...(loadingPartitionCount === 0 ? [] : of("load")), ...copies].find((one) => one.failure)?.failure;
+  const imported = row === null || isPending(row) ? null : row;
+  return {
+    phase,
+    source: imported && {
+      point: imported.point,
+      isPartial: imported.isPartial,
+      unpinnedUntilMs: imported.unpinnedUntilMs,
+      warnings: imported.warnings,
+    },
+    dependsOnSource: row !== null && row.phase !== "done",
+    ...(phase === "Pending"
+      ? pendingProblems(state, reported)
+      : { waiting: null, failure: phase === "Rejected" ? HAS_DATA : (failure ?? null) }),
+    restoringTopicCount: restoring.length,
+    restoringTopics: restoring.slice(0, LISTED_MAX),
+    partitionCount,
+    loadingPartitionCount,
+    copiedBytes: copies.reduce((sum, { copiedBytes = 0 }) => sum + copiedBytes, 0),
+    historyBytes: copies.reduce((sum, { totalBytes = 0 }) => sum + totalBytes, 0),
+    pausedTopicCount: paused.length,
+    pausedTopics: paused.slice(0, LISTED_MAX),
+  };
+}
+
+interface Census {
+  readonly restoring: string[];
+  readonly paused: string[];
+  partitionCount: number;
+  /** Partitions with `awaitsRestore`, by the scope of their restore. */
+  readonly loading: { cluster: number; topic: number };
+}
+
+function censusOf(state: State): Census {
+  const census: Census = { restoring: [], paused: [], partitionCount: 0, loading: { cluster: 0, topic: 0 } };
+  for (const { topicId, name, restore, isRetentionPaused } of state.topics.values()) {
+    if (isRetentionPaused === true) census.paused.push(name);
+    if (restore === undefined) continue;
+    census.restoring.push(name);
+    census.partitionCount += restore.partitionCount;
+    for (const row of state.partitions.get(topicId) ?? []) {
+      if (row.awaitsRestore === true) census.loading[restore.scope]++;
+    }
+  }
+  return census;
+}
+
+function phaseOf({ restore, backupOptions }: State, { isLoading }: { isLoading: boolean }): RestorePhase | null {
+  if (restore === null) return backupOptions.restore === null ? null : "Rejected";
+  if (isPending(restore)) return "Pending";
+  if (restore.phase === "done") return "Completed";
+  return isLoading ? "Loading" : "CopyingHistory";
+}
+
+function pendingProblems(state: State, { stages, rejection }: Reported): Pick<RestoreStatus, "waiting" | "failure"> {
+  const obstacle = importObstacle(state);
+  if (obstacle?.reason === "RestoreNotRequested") return { waiting: null, failure: obstacle };
+  if (obstacle !== null) return { waiting: obstacle, failure: null };
+  // Another broker's report is from a time when that broker had the lowest id.
+  const resolver = Math.min(...state.brokers.values().flatMap(({ id, isFenced }) => (isFenced ? [] : [id])));
+  const report = stages.find((one) => one.broker === resolver && one.report.stage === "resolve")?.report;
+  const failure = report?.failure ?? rejection;
+  return { waiting: failure === null ? RESOLVING : null, failure };
+}

@@ -1,0 +1,62 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { can, RESTORE_SOURCE } from "#contract/abilities.ts";
+import { isPending, type RestoreReason } from "#contract/restore.ts";
+import { ADMIN_USER } from "#contract/users.ts";
+import { type Decision, decided } from "../decision.ts";
+import type { Event } from "../events.ts";
+import type { State } from "../state.ts";
+import { hasObjectStore, storeOffer } from "../tiering/store-location.ts";
+
+export interface RestoreProblem {
+  readonly reason: RestoreReason;
+  readonly message: string;
+}
+
+/** Why no restore point can be imported now; null if one can. */
+export function importObstacle(state: State): RestoreProblem | null {
+  const { restore: options } = state.backupOptions;
+  if (options === null) {
+    const has = "the cluster was created for a restore that is no longer requested";
+    return { reason: "RestoreNotRequested", message: `${has}; request it again, or delete the cluster and its data` };
+  }
+  const brokers = [...state.brokers.values()];
+  const old = brokers.find((broker) => !can(broker, RESTORE_SOURCE));
+  if (old !== undefined) {
+    const has = `broker ${old.id} has no restore source, or runs a version without restore`;
+    return { reason: "BrokerUnsupported", message: `${has}; restart it with the source and this version` };
+  }
+  const liveCount = brokers.filter(({ isFenced }) => !isFenced).length;
+  if (liveCount < options.brokerCount) {
+    return { reason: "WaitingForBrokers", message: `${liveCount} of ${options.brokerCount} brokers are running` };
+  }
+  // The import decides where each topic's history goes.
+  const offer = hasObjectStore(state) ? storeOffer(state) : null;
+  return offer === null || offer.kind === "ready" ? null : { reason: "WaitingForStore", message: offer.reason };
+}
+
+/** Whatever the request would create could collide with the restore point. Null: the event is decided as usual. */
+export function deferredByRestore(state: State, event: Event): Decision | null {
+  if (!isPending(state.restore) || !createsMetadata(event)) return null;
+  const errorMessage = "the cluster is being restored; retry the request";
+  const response = { kind: "failed", errorCode: kafkaErrors.NOT_CONTROLLER, errorMessage } as const;
+  return decided([], { kind: "admin", response });
+}
+
+function createsMetadata(event: Event): boolean {
+  switch (event.kind) {
+    case "topicsCreateRequested":
+    case "topicRestoreRequested":
+    case "producerIdsRequested":
+    case "aclsCreateRequested":
+    case "userManageRequested":
+    case "quotasAlterRequested":
+      return true;
+    case "usersAlterRequested":
+      // An administrator must be able to log in and see why the restore waits.
+      return event.request.changes.some(({ user }) => user !== ADMIN_USER);
+    case "configsAlterRequested":
+      return event.request.resources.some(({ kind }) => kind === "group");
+    default:
+      return false;
+  }
+}

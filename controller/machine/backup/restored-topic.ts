@@ -1,0 +1,68 @@
+import { leaderEpoch } from "#base/ids.ts";
+import type { BackedUpTopic } from "#contract/backup-metadata.ts";
+import type { TopicRestore } from "#contract/backup.ts";
+import { isInternalTopic, OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import type { Change } from "../changes.ts";
+import { newPartition, roomProblem } from "../new-partitions.ts";
+import { PartitionMemory } from "../partition-memory.ts";
+import { place } from "../placement.ts";
+import type { State } from "../state.ts";
+import { withTieringEnabled } from "../tiering/generations.ts";
+import { storeOffer } from "../tiering/store-location.ts";
+
+/** The source may still elect leaders, and a client ignores metadata with a lower epoch than one that it has seen. */
+const LEADER_EPOCHS_AHEAD = 1_000_000;
+
+export interface TopicToRestore {
+  /** With the id, name and ownership that it gets in this cluster. */
+  readonly topic: BackedUpTopic;
+  readonly from: Pick<TopicRestore, "point" | "topicId" | "scope">;
+  readonly hasHistory: boolean;
+  readonly leaderEpochMax: number;
+  /** Where placement begins to rotate. */
+  readonly start: number;
+}
+
+/** The changes that create a topic whose leaders load a restore point, or why the cluster has no room for it. */
+export function restoredTopic(
+  state: State,
+  wanted: TopicToRestore,
+): Change[] | { readonly errorCode: number; readonly errorMessage: string } {
+  const { partitionCount } = wanted.topic;
+  const replicationFactor = Math.min(wanted.topic.replicationFactor, state.brokers.size);
+  const assign = () => place(state, { partitionCount, replicationFactor, start: wanted.start });
+  // Groups and transactions have to work in a full cluster, too.
+  const placed = isInternalTopic(wanted.topic.name)
+    ? assign()
+    : (roomProblem(state, partitionCount) ?? new PartitionMemory().admit(state, 1, assign));
+  if ("errorCode" in placed) return placed;
+  const topic = topicRowOf(state, wanted, replicationFactor);
+  const epoch = leaderEpoch(wanted.leaderEpochMax + LEADER_EPOCHS_AHEAD);
+  const partitions = placed.map((replicas, partition): Change => {
+    const row = newPartition(state, topic, { partition, replicas });
+    return { kind: "partition", row: { ...row, leaderEpoch: epoch, awaitsRestore: true } };
+  });
+  return [...partitions, { kind: "topic", row: topic }];
+}
+
+function topicRowOf(state: State, { topic, from, hasHistory }: TopicToRestore, replicationFactor: number): TopicRow {
+  const { topicId, name, partitionCount, owner, madeIn } = topic;
+  // Internal topics are loaded whole.
+  const servesHistory = hasHistory && !isInternalTopic(name);
+  const offer = servesHistory && topic.isTiered ? storeOffer(state) : null;
+  const location = offer?.kind === "ready" ? offer.location : null;
+  // As for a new topic of transactions or share groups: with one or two replicas, one has to do.
+  const isRelaxed = isInternalTopic(name) && name !== OFFSETS_TOPIC && replicationFactor < 3;
+  const row: TopicRow = {
+    topicId,
+    name,
+    config: isRelaxed ? { ...topic.config, "min.insync.replicas": "1" } : topic.config,
+    partitionCount,
+    ...(owner ? { owner } : {}),
+    ...(madeIn === undefined ? {} : { madeIn }),
+    restore: { ...from, partitionCount, history: location === null ? "disks" : "store" },
+    isRetentionPaused: true,
+  };
+  return servesHistory ? withTieringEnabled(state, row, location ?? "") : row;
+}

@@ -1,0 +1,48 @@
+import { type BrokerId, partitionKey } from "#base/ids.ts";
+import type { RestoreLoaded } from "#contract/backup-control.ts";
+import { restorePinName } from "#contract/restore.ts";
+import { withNewBackupGeneration } from "../backup/backup-row.ts";
+import type { Change } from "../changes.ts";
+import { type Decision, decided } from "../decision.ts";
+import type { Event } from "../events.ts";
+import { revised } from "../partition-election.ts";
+import { partitionOf, type State } from "../state.ts";
+
+/** Brokers repeat their reports, so a report that is outdated or already applied changes nothing. */
+export function decideBackupReported(state: State, event: Extract<Event, { kind: "backupReported" }>): Decision {
+  const { broker, report, nowMs } = event;
+  switch (report.type) {
+    case "restoreLoaded":
+      return decided(afterLoad(state, broker, report));
+    case "restoreUnpinned":
+      return decided(afterUnpin(state, report.name));
+    case "backupConflict":
+      if (state.backup?.generation !== report.generation) return decided([]);
+      return decided([
+        { kind: "backup", row: { ...withNewBackupGeneration(state, state.backup), conflictAtMs: nowMs } },
+      ]);
+  }
+}
+
+function afterLoad(state: State, broker: BrokerId, { partitions }: RestoreLoaded): Change[] {
+  const changes = new Map<string, Change>();
+  for (const loaded of partitions) {
+    const row = partitionOf(state, loaded);
+    if (row?.awaitsRestore !== true || row.leader !== broker || row.leaderEpoch !== loaded.leaderEpoch) continue;
+    // Only the ISR is known to have the loaded records, so no other replica stays eligible.
+    const lost = row.replicas.filter((replica) => row.lost.includes(replica) || row.elr.includes(replica));
+    changes.set(partitionKey(row), {
+      kind: "partition",
+      row: revised(row, { awaitsRestore: undefined, elr: [], lost }),
+    });
+  }
+  return [...changes.values()];
+}
+
+function afterUnpin({ clusterId, restore, backup }: State, name: string): Change[] {
+  if (restore?.phase === "unpinning" && name === restorePinName(clusterId)) {
+    return [{ kind: "restore", row: { ...restore, phase: "done" } }];
+  }
+  if (backup?.unpins?.some((pin) => pin.name === name) !== true) return [];
+  return [{ kind: "backup", row: { ...backup, unpins: backup.unpins.filter((pin) => pin.name !== name) } }];
+}

@@ -1,0 +1,84 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { OfferRestore } from "#contract/backup-control.ts";
+import { isPending, type RestoreReason } from "#contract/restore.ts";
+import { applyAll, draftOf } from "../apply.ts";
+import { importObstacle } from "../backup/pending-restore.ts";
+import { namespaceMap, restoredSettings, withRestoredOwnership } from "../backup/restored-settings.ts";
+import { restoredTopic } from "../backup/restored-topic.ts";
+import type { Change } from "../changes.ts";
+import { type Decision, decided } from "../decision.ts";
+import type { Event } from "../events.ts";
+import type { State } from "../state.ts";
+
+/** The source may go on issuing producer ids, and its producers may turn to the restored cluster. */
+const PRODUCER_IDS_AHEAD = 10_000_000_000;
+/** The row is stored in one Kubernetes object with every broker's row. */
+const ANCESTORS_MAX = 20;
+const WARNINGS_MAX = 10;
+const WARNING_LENGTH_MAX = 500;
+
+const respond = (errorCode: number, errorMessage: string | null, changes: readonly Change[] = []): Decision =>
+  decided(changes, { kind: "admin", response: { kind: "offerRestore", errorCode, errorMessage } });
+
+function reject(reason: RestoreReason, errorMessage: string): Decision {
+  const errorCode = kafkaErrors.POLICY_VIOLATION;
+  return decided([], { kind: "admin", response: { kind: "offerRestore", errorCode, errorMessage, reason } });
+}
+
+/** Imports the metadata of a restore point in one commit, so that no crash leaves a part of it. */
+export function decideClusterRestoreRequested(
+  state: State,
+  { request, start }: Extract<Event, { kind: "clusterRestoreRequested" }>,
+): Decision {
+  const { metadata, point, leaderEpochMax } = request;
+  if (!isPending(state.restore)) {
+    const imported = state.restore?.point;
+    const isRepeated = imported?.generation === point.generation && imported.pointId === point.pointId;
+    if (isRepeated) return respond(kafkaErrors.NONE, null);
+    return respond(kafkaErrors.INVALID_REQUEST, "the cluster does not wait for a restore point");
+  }
+  const obstacle = importObstacle(state);
+  if (obstacle !== null) return respond(kafkaErrors.BROKER_NOT_AVAILABLE, obstacle.message);
+  const { isSecured, allowOpen } = state.backupOptions.restore!;
+  if (metadata.isSecured && !isSecured && !allowOpen) {
+    const risk = "the source authenticated its clients, but this cluster would let anyone read its records";
+    return reject("SourceIsSecured", `${risk}; enable authentication, or ask explicitly for an open cluster`);
+  }
+  // The cluster-wide settings come first, because min ISR follows from them.
+  const settings = restoredSettings(state, metadata);
+  const draft = draftOf(state);
+  applyAll(draft, settings);
+  const mapped = namespaceMap(state, metadata);
+  const withHistory = new Set(request.topicsWithHistory);
+  const topics: Change[][] = [];
+  for (const [index, topic] of metadata.topics.entries()) {
+    const changes = restoredTopic(draft, {
+      topic: withRestoredOwnership(topic, mapped),
+      from: { point, topicId: topic.topicId, scope: "cluster" },
+      hasHistory: withHistory.has(topic.topicId),
+      leaderEpochMax,
+      start: start + index,
+    });
+    if ("errorCode" in changes) return reject("InsufficientCapacity", `topic ${topic.name}: ${changes.errorMessage}`);
+    applyAll(draft, changes);
+    topics.push(changes);
+  }
+  return respond(kafkaErrors.NONE, null, [...settings, ...topics.flat(), ...imported(request)]);
+}
+
+function imported({ point, isPartial, unpinnedUntilMs, warnings, metadata }: OfferRestore): Change[] {
+  const firstProducerId = metadata.producerIdBound + PRODUCER_IDS_AHEAD;
+  const row = {
+    phase: "restoring",
+    point,
+    isPartial,
+    unpinnedUntilMs,
+    warnings: warnings.slice(0, WARNINGS_MAX).map((warning) => warning.slice(0, WARNING_LENGTH_MAX)),
+    ancestors: [point, ...metadata.ancestors].slice(0, ANCESTORS_MAX),
+    firstProducerId,
+  } as const;
+  return [
+    { kind: "nextProducerId", value: firstProducerId },
+    { kind: "restore", row },
+  ];
+}
