@@ -3,6 +3,8 @@ import type { BackupHost } from "./backup-host.ts";
 import { SourceTier } from "./history/source-tier.ts";
 import { RestoreCoordinator } from "./restore/restore-coordinator.ts";
 import { RestoreLoader } from "./restore/restore-loader.ts";
+import { ContinuousBackup } from "./points/continuous-backup.ts";
+import type { BackupLimits } from "./upload/backup-limits.ts";
 
 /**
  * A component of backup or restore. It is created at the broker's first registration, because keys need the cluster id
@@ -22,11 +24,13 @@ export class BackupService {
   /** Null with an object store: tiered storage then serves the history of restored topics. */
   readonly sourceTier: SourceTier | null;
   readonly #host: BackupHost;
+  readonly #continuous: ContinuousBackup;
   #parts: readonly BackupPart[] | null = null;
   #isStopped = false;
 
-  constructor(host: BackupHost) {
+  constructor(host: BackupHost, limits: Partial<BackupLimits> = {}) {
     this.#host = host;
+    this.#continuous = new ContinuousBackup(host, limits);
     this.sourceTier = host.tiering === null ? new SourceTier(host) : null;
   }
 
@@ -41,6 +45,11 @@ export class BackupService {
     for (const part of this.#parts ?? []) part.onRows(rows);
   }
 
+  /** Responds to the message of a BackupRound request. Null rejects it. */
+  respond(message: Uint8Array): Promise<Uint8Array | null> {
+    return this.#continuous.respond(message);
+  }
+
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
@@ -50,7 +59,7 @@ export class BackupService {
   }
 
   #newParts(): BackupPart[] {
-    const parts: BackupPart[] = [];
+    const parts: BackupPart[] = [this.#continuous];
     parts.push(new RestoreCoordinator(this.#host), new RestoreLoader(this.#host));
     return parts;
   }

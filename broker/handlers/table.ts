@@ -71,6 +71,7 @@ import { skipDamagedHandler } from "./cluster/32001-skip-damaged.ts";
 import { describeClusterEventsHandler } from "./cluster/32002-describe-cluster-events.ts";
 import { describeTopicDetailsHandler } from "./cluster/32003-describe-topic-details.ts";
 import { skipStoreCheckHandler } from "./cluster/32004-skip-store-check.ts";
+import { backupRoundHandler } from "./cluster/32005-backup-round.ts";
 import type { Handler } from "./handler.ts";
 
 const withoutVersions: readonly Handler[] = [
@@ -150,6 +151,9 @@ const withoutVersions: readonly Handler[] = [
 
 /** The handlers of all API keys. ApiVersions lists them. */
 export const handlers: readonly Handler[] = [...withoutVersions, apiVersionsHandler(withoutVersions)];
+
+/** The handlers of requests that only brokers send. ApiVersions does not list them. */
+export const interBrokerHandlers: readonly Handler[] = [backupRoundHandler];
 
 /** The answer, in version 0, to an ApiVersions request of a version that is not served. */
 export const versionRefusal = apiVersionsRefusal;

@@ -3,7 +3,7 @@ import type { BrokerId, Incarnation } from "#base/ids.ts";
 import { KAFKA_PATH } from "#contract/control.ts";
 import type { Network } from "#ports/network.ts";
 import type { BrokerContext } from "../context/context.ts";
-import { handlers } from "../handlers/table.ts";
+import { handlers, interBrokerHandlers } from "../handlers/table.ts";
 import type { Asked, Question } from "../wire/question.ts";
 import type { Draft, Shape } from "../wire/schema.ts";
 import { callHere } from "./local-call.ts";
@@ -17,7 +17,7 @@ interface Dialled {
   readonly link: Promise<PeerLink | null>;
 }
 
-const handlersByKey = new Map(handlers.map((one) => [one.api.key, one]));
+const handlersByKey = new Map([...handlers, ...interBrokerHandlers].map((one) => [one.api.key, one]));
 
 /**
  * Sends Kafka requests to the brokers of the cluster, including this broker. Requests to other brokers use the

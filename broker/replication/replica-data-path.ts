@@ -235,6 +235,15 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     return { kind: "appended", baseOffset, lastOffset, logAppendTimeMs, logStart: log.logStart };
   }
 
+  /** Holds appends until `resumeAppends`, or until the role ends, while backup takes end offsets. */
+  pauseAppends(): void {
+    this.#hold.close("backup");
+  }
+
+  resumeAppends(): void {
+    this.#hold.open("backup");
+  }
+
   /** Calls `retry` once appends are no longer held. Callers are resumed in the order of their calls. */
   whenReleased(retry: () => void): void {
     if (this.#hold.isClosed) this.#hold.park(retry);
@@ -382,6 +391,7 @@ export abstract class ReplicaDataPath<Host extends ReplicaHost<never>> {
     this.reads.end();
     this.handOver?.end();
     this.#hold.open("unwritten");
+    this.#hold.open("backup");
   }
 
   protected failWaitersBelowMinIsr(): void {

@@ -4,7 +4,7 @@ import type { Metrics } from "#base/metrics.ts";
 import type { ByteStream } from "#ports/network.ts";
 import type { BrokerContext } from "../context/context.ts";
 import { type Handler, NO_LISTENER } from "../handlers/handler.ts";
-import { handlers, versionRefusal } from "../handlers/table.ts";
+import { handlers, interBrokerHandlers, versionRefusal } from "../handlers/table.ts";
 import { ConnectionLimits } from "../quotas/connection-limits.ts";
 import { ANONYMOUS } from "../security/access-control.ts";
 import type { Authentication } from "../security/authentication.ts";
@@ -69,7 +69,7 @@ export class KafkaServer {
       unauthenticated: { bytes: 0 },
       memory: options.broker.memory,
       onMemoryWait: () => this.#reclaimSoon(),
-      handlers: served,
+      handlers: new Map([...served, ...interBrokerHandlers.map((handler) => [handler.api.key, handler] as const)]),
       apiVersionsRefusal: versionRefusal,
       onClosed: (connection) => {
         this.#connections.delete(connection);

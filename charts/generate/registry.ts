@@ -4,7 +4,7 @@ import { processMetrics } from "#adapters/process-metrics.ts";
 import { addCertificateMetrics } from "#adapters/tls/certificate-metrics.ts";
 import type { Credentials } from "#adapters/tls/credentials.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
-import type { BrokerId } from "#base/ids.ts";
+import type { BrokerId, TimestampMs } from "#base/ids.ts";
 import { silent } from "#base/logging.ts";
 import { Metrics } from "#base/metrics.ts";
 import { NO_QUOTAS } from "#contract/quotas.ts";
@@ -29,6 +29,7 @@ import { TopicTraffic } from "../../broker/replication/topic-traffic.ts";
 import { AccessControl } from "../../broker/security/access-control.ts";
 import { addOauthMetrics } from "../../broker/security/oauth/token-issuers.ts";
 import { ServerMetrics } from "../../broker/server/server-metrics.ts";
+import { addBackupMetrics, BackupFigures } from "../../broker/backup/backup-metrics.ts";
 import { MeasuredStore } from "../../broker/tiering/measured-store.ts";
 import { addTieringMetrics } from "../../broker/tiering/tiering-metrics.ts";
 import { addControllerMetrics, type MeasuredCluster } from "../../operator/cluster-metrics.ts";
@@ -104,6 +105,9 @@ function addStoreMetrics(metrics: Metrics): void {
     partitions: () => [{ topic: "orders", localBytes: 0, awaitsStore: false, leader }],
     figures: () => ({ badObjects: 0, repairedObjects: 0, cachedBytes: 0 }),
   });
+  const window = { fromMs: 0 as TimestampMs, toMs: 0 as TimestampMs };
+  addBackupMetrics(metrics, { ageMs: () => 0, window: () => window, uploadedBytes: () => 0 });
+  new BackupFigures(metrics).onFailure("StoreUnavailable");
 }
 
 /** The metrics that an operator with one cluster shows of it. */

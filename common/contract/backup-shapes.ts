@@ -26,6 +26,7 @@ export const backupProgress = object({
   generation,
   window: nullable(object({ fromMs: whole(0), toMs: whole(0) })),
   ageMs: (value) => typeof value === "number",
+  coveredMs: optional(whole(0)),
   failure: optional(problem),
 });
 

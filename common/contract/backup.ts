@@ -69,6 +69,8 @@ export interface BackupProgress {
   readonly window: BackupWindow | null;
   /** The age of the oldest committed change that no complete restore point covers; 0 if there is none. */
   readonly ageMs: number;
+  /** A complete restore point has everything that was committed before this Unix time. Absent: unknown. */
+  readonly coveredMs?: number | undefined;
   /** Why the last attempts gave no complete restore point. */
   readonly failure?: Problem | undefined;
 }

@@ -1,6 +1,6 @@
-export type HoldReason = "handOver" | "unwritten";
+export type HoldReason = "handOver" | "unwritten" | "backup";
 
-const BIT_OF: Readonly<Record<HoldReason, number>> = { handOver: 1, unwritten: 2 };
+const BIT_OF: Readonly<Record<HoldReason, number>> = { handOver: 1, unwritten: 2, backup: 4 };
 
 /**
  * Holds appends for a moment. Callers park meanwhile; when the hold ends they go on in the order in which they came.

@@ -1,0 +1,259 @@
+import type { Timer } from "#base/clock.ts";
+import type { BrokerId } from "#base/ids.ts";
+import type { BackupProgress, BackupRow, BackupWindow, Problem } from "#contract/backup.ts";
+import type { MetadataVersion } from "#contract/rows.ts";
+import { BackgroundTask } from "../../tiering/background-task.ts";
+import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
+import type { BackupHost } from "../backup-host.ts";
+import type { BackupFigures } from "../backup-metrics.ts";
+import type { StoredBackup } from "../catalog/stored-backup.ts";
+import { Expiry } from "../expiry/expiry.ts";
+import type { BackupAge } from "./backup-age.ts";
+import { backupMetadataOf } from "./metadata-snapshot.ts";
+import { type AttemptOutcome, attemptPoint } from "./point-attempt.ts";
+import { PointChain } from "./point-chain.ts";
+import { brokersUnreachable, PREFIX_CONFLICT, problemOf, STORE_UNAVAILABLE } from "./problems.ts";
+import { RoundPeers } from "./round-peers.ts";
+import { RoundSchedule } from "./round-schedule.ts";
+
+/** A list of restore points costs more CPU than the rest of a round. */
+const INTERVALS_BETWEEN_CHECKS = 6;
+
+export interface CoordinatorParts {
+  readonly stored: StoredBackup;
+  readonly writer: string;
+  readonly age: BackupAge;
+  readonly figures: BackupFigures;
+  row(): BackupRow;
+  isStoreUsable(): boolean;
+  /** Unique within the cluster. */
+  newAttemptId(): string;
+}
+
+/** The latest attempt whose end offsets are in a stored restore point. */
+interface Confirmed {
+  readonly attempt: string;
+  readonly brokers: readonly BrokerId[];
+  readonly isComplete: boolean;
+  readonly metadataJson: string;
+  /** Of the broker's metadata when it was last found equal to `metadataJson`. */
+  version: MetadataVersion | null;
+  /** The latest time at which the restore point covered everything. */
+  atMs: number;
+}
+
+/** Runs the rounds that write restore points, and expiry, while this broker is the unfenced one with the lowest id. */
+export class BackupCoordinator {
+  readonly #host: BackupHost;
+  readonly #parts: CoordinatorParts;
+  readonly #peers: RoundPeers;
+  readonly #chain: PointChain;
+  readonly #schedule: RoundSchedule;
+  readonly #expiry: Expiry;
+  readonly #expiryTask: BackgroundTask;
+  #confirmed: Confirmed | null = null;
+  /** The problem that has lasted long enough to be reported. */
+  #failure: Problem | null = null;
+  /** Monotonic times. */
+  #unchangedAtMs: number;
+  #checkedAtMs = Number.NEGATIVE_INFINITY;
+  #timer: Timer | null;
+  #isStopped = false;
+
+  constructor(host: BackupHost, parts: CoordinatorParts) {
+    const { clock } = host;
+    this.#host = host;
+    this.#parts = parts;
+    this.#peers = new RoundPeers(host, parts.stored.id.generation);
+    this.#chain = new PointChain(host, parts.stored, parts.writer);
+    this.#schedule = new RoundSchedule(() => parts.row().intervalMs);
+    this.#unchangedAtMs = clock.monotonic();
+    this.#expiry = new Expiry({
+      ...host,
+      backup: parts.stored,
+      windowMs: () => parts.row().windowMs,
+      current: () => {
+        const { newest } = this.#chain;
+        if (newest === null || this.#confirmed === null) return null;
+        return { pointId: newest.id, confirmedMs: this.#confirmed.isComplete ? this.#confirmed.atMs : newest.timeMs };
+      },
+    });
+    this.#expiryTask = new BackgroundTask(clock, {
+      limits: DEFAULT_TIERING_LIMITS,
+      isDue: () => this.#mayDelete && this.#expiry.isDue,
+      run: () => this.#expire(),
+      onError: (error) => {
+        const { message } = problemOf(error, host);
+        if (!this.#isStopped) host.logger.warn("cannot delete expired backup objects; retrying", { why: message });
+      },
+    });
+    this.#timer = clock.after(0, () => void this.#run());
+  }
+
+  get window(): BackupWindow | null {
+    return this.#chain.window;
+  }
+
+  get isInRound(): boolean {
+    return this.#timer === null;
+  }
+
+  /** Another broker may have been the coordinator while this one had no session. */
+  onSession(): void {
+    this.#chain.invalidate();
+    this.report();
+  }
+
+  /** The interval has changed, so the next round must not wait for the old one. */
+  hurry(): void {
+    if (this.#timer === null || this.#isStopped) return;
+    this.#timer.cancel();
+    this.#timer = this.#host.clock.after(0, () => void this.#run());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  get #mayDelete(): boolean {
+    const { isRegistered } = this.#host.session;
+    return !this.#isStopped && !this.#chain.hasConflict && isRegistered && this.#parts.isStoreUsable();
+  }
+
+  async #run(): Promise<void> {
+    const { clock } = this.#host;
+    const startedAtMs = clock.monotonic();
+    this.#timer = null;
+    const problem = await this.#round().catch((error: unknown) => problemOf(error, this.#host));
+    if (this.#isStopped) return;
+    const delayMs = this.#schedule.onRound({ problem, startedAtMs, nowMs: clock.monotonic() });
+    if (problem !== null) this.#parts.figures.onFailure(problem.reason);
+    this.#setFailure(this.#chain.hasConflict ? PREFIX_CONFLICT : this.#schedule.isFailing ? problem : null);
+    this.report();
+    this.#expiryTask.poke();
+    this.#timer = clock.after(delayMs, () => void this.#run());
+  }
+
+  /** Resolves to null if a complete restore point covers everything that was committed before the call. */
+  async #round(): Promise<Problem | null> {
+    const { clock } = this.#host;
+    const chain = this.#chain;
+    const startedAtMs = clock.monotonic();
+    const nowMs = Math.floor(clock.now());
+    const { brokers, silent, hasChanges } = await this.#probe();
+    const isKnown = silent.length === 0 && this.#isConfirmedFor(brokers);
+    if (isKnown) this.#unchangedAtMs = startedAtMs;
+    else this.#parts.age.onChange(this.#unchangedAtMs);
+    if (chain.hasConflict) return PREFIX_CONFLICT;
+    if (isKnown && !hasChanges && this.#confirmed !== null) {
+      this.#confirmed.atMs = nowMs;
+      return null;
+    }
+    if (!this.#parts.isStoreUsable()) return STORE_UNAVAILABLE;
+    await this.#load();
+    const { pauseMs, isFailing: allowsPartial } = this.#schedule;
+    if (silent.length > 0 && !allowsPartial) return brokersUnreachable(silent);
+    const attempt = this.#parts.newAttemptId();
+    const context = { host: this.#host, peers: this.#peers, chain, isStopped: () => this.#isStopped };
+    const outcome = await attemptPoint(context, { attempt, brokers, pauseMs, allowsPartial });
+    if (outcome.kind === "failed" || this.#isStopped) return outcome.problem;
+    this.#confirm(outcome, { attempt, brokers });
+    if (outcome.problem === null) this.#unchangedAtMs = startedAtMs;
+    await this.#probe();
+    const checkMs = INTERVALS_BETWEEN_CHECKS * this.#parts.row().intervalMs;
+    if (outcome.isWritten && clock.monotonic() - this.#checkedAtMs >= checkMs) await this.#checkForConflict();
+    return outcome.problem;
+  }
+
+  /** Also tells the brokers which attempt is confirmed, and exchanges the age with them. */
+  async #probe(): Promise<{ brokers: BrokerId[]; silent: BrokerId[]; hasChanges: boolean }> {
+    const { age } = this.#parts;
+    const unfenced = this.#host.cluster.brokers().flatMap(({ id, isFenced }) => (isFenced ? [] : [id]));
+    const request = { confirmed: this.#confirmed?.attempt ?? null, age: age.shared };
+    const responses = await this.#peers.askAll(unfenced, "probe", request);
+    for (const response of responses.values()) {
+      age.merge(response.age);
+      this.#chain.onWriter(response.writer);
+    }
+    return {
+      brokers: [...responses.keys()],
+      silent: unfenced.filter((broker) => !responses.has(broker)),
+      hasChanges: responses.values().some(({ hasChanges }) => hasChanges),
+    };
+  }
+
+  /** The newest restore point is complete, and has the current metadata and these brokers. */
+  #isConfirmedFor(brokers: readonly BrokerId[]): boolean {
+    const { cluster, isSecured } = this.#host;
+    const confirmed = this.#confirmed;
+    if (confirmed?.isComplete !== true || confirmed.brokers.join() !== brokers.join()) return false;
+    if (confirmed.version === cluster.version) return true;
+    const metadata = backupMetadataOf(cluster, { row: this.#parts.row(), isSecured });
+    if (JSON.stringify(metadata) !== confirmed.metadataJson) return false;
+    confirmed.version = cluster.version;
+    return true;
+  }
+
+  async #load(): Promise<void> {
+    const { clock } = this.#host;
+    const { age } = this.#parts;
+    await this.#chain.load();
+    const { newest, window } = this.#chain;
+    // All brokers have restarted since the last complete restore point, so only the store knows its time.
+    if (age.shared.coveredMs === 0 && newest !== null && newest.outdated.length > 0) {
+      age.onChange(clock.monotonic() - (clock.now() - (window?.toMs ?? newest.timeMs)));
+    }
+  }
+
+  #confirm(outcome: Extract<AttemptOutcome, { kind: "stored" }>, plan: Pick<Confirmed, "attempt" | "brokers">): void {
+    const { age, figures } = this.#parts;
+    const { timeMs, metadata, isWritten, problem } = outcome;
+    const isComplete = problem === null;
+    this.#confirmed = { ...plan, isComplete, metadataJson: JSON.stringify(metadata), version: null, atMs: timeMs };
+    if (isComplete) age.merge({ coveredMs: Math.max(timeMs, age.shared.coveredMs + 1), ageMs: null });
+    if (!isWritten) return;
+    figures.onPoint({ isComplete });
+    this.#expiry.onPoint();
+  }
+
+  async #checkForConflict(): Promise<void> {
+    await this.#chain.checkForConflict();
+    this.#checkedAtMs = this.#host.clock.monotonic();
+  }
+
+  async #expire(): Promise<boolean> {
+    // Expiry would delete the objects of another cluster's restore points.
+    await this.#checkForConflict();
+    if (!this.#mayDelete) return true;
+    const fromMs = await this.#expiry.run();
+    const { window } = this.#chain;
+    if (fromMs !== null && window !== null) this.#chain.window = { fromMs, toMs: window.toMs };
+    return true;
+  }
+
+  #setFailure(failure: Problem | null): void {
+    const { logger } = this.#host;
+    if (failure !== null && failure.reason !== this.#failure?.reason) {
+      logger.warn("cannot write a complete restore point; retrying", { reason: failure.reason, why: failure.message });
+    } else if (failure === null && this.#failure !== null) logger.info("restore points are complete again");
+    this.#failure = failure;
+  }
+
+  /** Sends the progress to the controller. */
+  report(): void {
+    const { session } = this.#host;
+    const { generation } = this.#parts.stored.id;
+    if (this.#chain.hasConflict) session.sendBackup({ type: "backupConflict", generation });
+    // Before its first result, the coordinator does not know the window.
+    if (this.#confirmed === null && this.#failure === null) return;
+    const progress: BackupProgress = {
+      generation,
+      window: this.window,
+      ageMs: this.#parts.age.ageMs,
+      coveredMs: this.#confirmed?.isComplete === true ? this.#confirmed.atMs : undefined,
+      failure: this.#failure ?? undefined,
+    };
+    session.sendBackup({ type: "backupProgress", progress });
+  }
+}

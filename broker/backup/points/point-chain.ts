@@ -1,0 +1,140 @@
+import { isDeepStrictEqual } from "node:util";
+import type { TimestampMs } from "#base/ids.ts";
+import type { BackupWindow } from "#contract/backup.ts";
+import type { BackupMetadata } from "#contract/backup-metadata.ts";
+import { isBadObjectError } from "../../tiering/format/bad-object.ts";
+import type { BackupHost } from "../backup-host.ts";
+import type { StoredBackup } from "../catalog/stored-backup.ts";
+import { pointIdOf } from "../format/backup-keys.ts";
+import type { RestorePoint } from "../format/restore-point.ts";
+
+/** A restore point appears in the store some time after its end offsets were taken. */
+const WRITE_MS_MAX = 60_000;
+
+export interface PointContent extends Pick<RestorePoint, "timeMs" | "writers" | "partitions" | "outdated"> {
+  readonly metadata: BackupMetadata;
+}
+
+type Host = Pick<BackupHost, "clock" | "logger">;
+
+/**
+ * The restore points of one backup, for its coordinator: the newest one, the window, and whether another cluster writes
+ * restore points too. Calls reject with ObjectStoreError.
+ */
+export class PointChain {
+  /** Null until the first complete restore point exists. */
+  window: BackupWindow | null = null;
+  /** Another cluster writes to this backup. */
+  hasConflict = false;
+  readonly #host: Host;
+  readonly #stored: StoredBackup;
+  readonly #writer: string;
+  /** The broker processes that have responded to this coordinator. */
+  readonly #knownWriters: Set<string>;
+  #newest: RestorePoint | null = null;
+  /** The metadata of `#newest` as JSON; null if it is lost. */
+  #metadataJson: string | null = null;
+  #isLoaded = false;
+  /** The highest time of any restore point that may exist. */
+  #highestMs = 0;
+  /** Restore points up to this time are known not to be another cluster's. */
+  #checkedMs: number;
+
+  constructor(host: Host, stored: StoredBackup, writer: string) {
+    this.#host = host;
+    this.#stored = stored;
+    this.#writer = writer;
+    this.#knownWriters = new Set([writer]);
+    this.#checkedMs = host.clock.now();
+  }
+
+  get newest(): RestorePoint | null {
+    return this.#newest;
+  }
+
+  /** For the next restore point. Times ascend even if an earlier coordinator's clock was ahead. */
+  nextTimeMs(): TimestampMs {
+    return Math.max(Math.floor(this.#host.clock.now()), this.#highestMs + 1) as TimestampMs;
+  }
+
+  onWriter(writer: string): void {
+    this.#knownWriters.add(writer);
+  }
+
+  /** The store may have a newer restore point than `newest`, or may have lost it. */
+  invalidate(): void {
+    this.#isLoaded = false;
+  }
+
+  /** Reads the newest restore point that is intact, unless it is known. */
+  async load(): Promise<void> {
+    if (this.#isLoaded) return;
+    if (this.#newest !== null) await this.checkForConflict();
+    let newest: RestorePoint | null = null;
+    for await (const listed of this.#stored.points()) {
+      this.#highestMs = Math.max(this.#highestMs, listed.timeMs);
+      newest = await this.#intact(this.#stored.readListed(listed));
+      if (newest !== null) break;
+    }
+    const metadata = newest && (await this.#intact(this.#stored.readMetadata(newest)));
+    this.window = newest && (await this.#stored.window());
+    this.#newest = newest;
+    this.#metadataJson = metadata && JSON.stringify(metadata);
+    this.#isLoaded = true;
+  }
+
+  /** Writes a restore point that continues `newest`. Resolves to false if `newest` has the same content already. */
+  async append({ metadata, ...content }: PointContent): Promise<boolean> {
+    const newest = this.#newest;
+    const metadataJson = JSON.stringify(metadata);
+    const reusedMetadata = metadataJson === this.#metadataJson ? newest?.metadata : undefined;
+    if (newest !== null && reusedMetadata !== undefined && hasSameEntries(newest, content)) return false;
+    const { timeMs, outdated } = content;
+    const id = pointIdOf({ timeMs, writer: this.#writer, isPartial: outdated.length > 0 });
+    const point: RestorePoint = { ...content, id, previous: newest?.id ?? null, metadata: reusedMetadata ?? id };
+    this.#highestMs = Math.max(this.#highestMs, timeMs);
+    if (reusedMetadata === undefined) await this.#stored.putMetadata(id, metadata);
+    try {
+      await this.#stored.putPoint(point);
+    } catch (error) {
+      // A put that has failed may still have taken effect.
+      this.invalidate();
+      throw error;
+    }
+    this.#newest = point;
+    this.#metadataJson = metadataJson;
+    if (outdated.length === 0) this.window = { fromMs: this.window?.fromMs ?? timeMs, toMs: timeMs };
+    return true;
+  }
+
+  /**
+   * Looks for restore points that were taken while this broker was the coordinator, and in which no known broker
+   * process took part. A former coordinator's late restore point is older, or shares brokers with this coordinator.
+   */
+  async checkForConflict(): Promise<void> {
+    const checkedMs = Math.max(this.#checkedMs, this.#host.clock.now() - WRITE_MS_MAX);
+    for await (const listed of this.#stored.points()) {
+      if (listed.timeMs <= this.#checkedMs) break;
+      this.#highestMs = Math.max(this.#highestMs, listed.timeMs);
+      if (this.#knownWriters.has(listed.writer)) continue;
+      const point = await this.#intact(this.#stored.readListed(listed));
+      if (point === null || Object.keys(point.writers).some((writer) => this.#knownWriters.has(writer))) continue;
+      this.hasConflict = true;
+      return;
+    }
+    this.#checkedMs = checkedMs;
+  }
+
+  async #intact<Value>(read: Promise<Value>): Promise<Value | null> {
+    try {
+      return await read;
+    } catch (error) {
+      if (!isBadObjectError(error)) throw error;
+      this.#host.logger.warn("backup ignores an object that is missing or damaged", { key: error.key });
+      return null;
+    }
+  }
+}
+
+const hasSameEntries = (point: RestorePoint, content: Pick<RestorePoint, "partitions" | "outdated">): boolean =>
+  isDeepStrictEqual(point.outdated, content.outdated) && isDeepStrictEqual(point.partitions, content.partitions);

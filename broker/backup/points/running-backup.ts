@@ -1,0 +1,121 @@
+import { every, type Timer } from "#base/clock.ts";
+import type { BrokerId } from "#base/ids.ts";
+import type { BackupRow, BackupWindow } from "#contract/backup.ts";
+import type { TieringService } from "../../tiering/tiering-service.ts";
+import type { BackupHost } from "../backup-host.ts";
+import type { BackupFigures } from "../backup-metrics.ts";
+import { StoredBackup } from "../catalog/stored-backup.ts";
+import type { BackupLimits } from "../upload/backup-limits.ts";
+import { BackupUploads } from "../upload/backup-uploads.ts";
+import { BackupAge } from "./backup-age.ts";
+import { BackupCoordinator } from "./backup-coordinator.ts";
+import type { RoundRequest } from "./round-messages.ts";
+import { RoundParticipant } from "./round-participant.ts";
+
+/** Brokers also look for changes by themselves, so that the age is right while no coordinator runs. */
+const CHECK_MS = 5000;
+
+export interface RunningOptions {
+  readonly row: BackupRow;
+  readonly tiering: TieringService;
+  readonly figures: BackupFigures;
+  readonly limits: Partial<BackupLimits>;
+}
+
+/** One generation of the cluster's backup on one broker, while backup is enabled. */
+export class RunningBackup {
+  readonly generation: string;
+  readonly #host: BackupHost;
+  readonly #options: RunningOptions;
+  readonly #stored: StoredBackup;
+  readonly #uploads: BackupUploads;
+  readonly #age: BackupAge;
+  readonly #participant: RoundParticipant;
+  readonly #timer: Timer;
+  #row: BackupRow;
+  /** Null unless this broker is the backup coordinator. */
+  #coordinator: BackupCoordinator | null = null;
+  #coordinatorId: BrokerId | undefined;
+  #attempts = 0;
+
+  constructor(host: BackupHost, options: RunningOptions) {
+    const { row, tiering, limits } = options;
+    const backupId = { clusterId: host.session.clusterId, generation: row.generation };
+    const store = tiering.ownStore;
+    this.generation = row.generation;
+    this.#host = host;
+    this.#options = options;
+    this.#row = row;
+    this.#stored = new StoredBackup(store, backupId);
+    this.#uploads = new BackupUploads(
+      { ...host, store, throttle: tiering.uploadThrottle, isStoreUsable: () => tiering.isStoreUsable },
+      { backupId, limits },
+    );
+    this.#age = new BackupAge(host.clock);
+    this.#participant = new RoundParticipant(host, { uploads: this.#uploads, stored: this.#stored, age: this.#age });
+    this.#timer = every(host.clock, CHECK_MS, () => {
+      this.#participant.check();
+      // A slow store prolongs a round, and the age grows meanwhile.
+      if (this.#coordinator?.isInRound === true) this.#coordinator.report();
+    });
+  }
+
+  get ageMs(): number {
+    this.#participant.check();
+    return this.#age.ageMs;
+  }
+
+  /** Null except on the coordinator. */
+  get window(): BackupWindow | null {
+    return this.#coordinator?.window ?? null;
+  }
+
+  get uploadedBytes(): number {
+    return this.#uploads.uploadedBytes;
+  }
+
+  onSession(): void {
+    this.#coordinator?.onSession();
+  }
+
+  /** The metadata has changed. `row` is of this generation. */
+  refresh(row: BackupRow): void {
+    const { cluster, me } = this.#host;
+    if (row.intervalMs !== this.#row.intervalMs) this.#coordinator?.hurry();
+    this.#row = row;
+    this.#coordinatorId = cluster.brokers().find(({ isFenced }) => !isFenced)?.id;
+    if (this.#coordinatorId === me) this.#coordinator ??= this.#newCoordinator();
+    else this.#stopCoordinator();
+  }
+
+  /** Null unless the request is from the coordinator of this broker's metadata. */
+  respond(request: RoundRequest): object | Promise<object> | null {
+    const isCurrent = request.generation === this.generation && request.coordinator === this.#coordinatorId;
+    return isCurrent ? this.#participant.respond(request) : null;
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+    this.#stopCoordinator();
+    this.#participant.stop();
+    this.#uploads.stop();
+  }
+
+  #newCoordinator(): BackupCoordinator {
+    const { tiering, figures } = this.#options;
+    const { writer } = this.#uploads;
+    return new BackupCoordinator(this.#host, {
+      ...{ writer, figures },
+      stored: this.#stored,
+      age: this.#age,
+      row: () => this.#row,
+      isStoreUsable: () => tiering.isStoreUsable,
+      newAttemptId: () => `${writer}-${++this.#attempts}`,
+    });
+  }
+
+  #stopCoordinator(): void {
+    this.#coordinator?.stop();
+    this.#coordinator = null;
+  }
+}

@@ -1,0 +1,44 @@
+import type { Clock, Timer } from "#base/clock.ts";
+import type { Offset } from "#base/ids.ts";
+import type { Leadership } from "../../replication/leader/leadership.ts";
+import type { Replica } from "../../replication/replica.ts";
+
+interface Paused {
+  readonly replica: Replica;
+  readonly leadership: Leadership | null;
+  readonly logEnd: Offset;
+}
+
+/**
+ * Pauses appends to the partitions of `__transaction_state` that a broker leads. Earlier appends may still commit. The
+ * pause ends by itself, so that a failed backup coordinator cannot stop transactions.
+ */
+export class TransactionPause {
+  readonly #paused: readonly Paused[];
+  #timer: Timer | null;
+
+  constructor(clock: Clock, replicas: readonly Replica[], pauseMs: number) {
+    this.#paused = replicas.map((replica) => ({ replica, leadership: replica.leadership, logEnd: replica.log.logEnd }));
+    for (const replica of replicas) replica.pauseAppends();
+    this.#timer = replicas.length === 0 ? null : clock.after(pauseMs, () => this.end());
+  }
+
+  /** The replicas that have led without interruption since the pause began. */
+  get replicas(): Replica[] {
+    return this.#paused.filter(isStillLeading).map(({ replica }) => replica);
+  }
+
+  /** Every committed record was appended before the pause began. That may still be true after it has ended. */
+  get isIntact(): boolean {
+    return this.#paused.filter(isStillLeading).every(({ replica, logEnd }) => replica.highWatermark <= logEnd);
+  }
+
+  end(): void {
+    if (this.#timer === null) return;
+    this.#timer.cancel();
+    this.#timer = null;
+    for (const { replica } of this.#paused) replica.resumeAppends();
+  }
+}
+
+const isStillLeading = ({ replica, leadership }: Paused): boolean => replica.leadership === leadership;
