@@ -1,5 +1,6 @@
 import type { MetadataRows } from "#contract/rows.ts";
 import type { BackupHost } from "./backup-host.ts";
+import { HistoryCopies } from "./history/history-copies.ts";
 import { SourceTier } from "./history/source-tier.ts";
 import { RestoreCoordinator } from "./restore/restore-coordinator.ts";
 import { RestoreLoader } from "./restore/restore-loader.ts";
@@ -61,6 +62,7 @@ export class BackupService {
   #newParts(): BackupPart[] {
     const parts: BackupPart[] = [this.#continuous];
     parts.push(new RestoreCoordinator(this.#host), new RestoreLoader(this.#host));
+    parts.push(new HistoryCopies(this.#host, () => (this.#host.tiering ?? this.sourceTier!).access));
     return parts;
   }
 }

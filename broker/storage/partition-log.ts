@@ -43,6 +43,7 @@ import { LogTruncation, restartOf } from "./log-truncation.ts";
 import { localExpiryEnd, localRetentionEnd, type LocalRetentionOptions } from "./remote/local-retention.ts";
 import { localRestartPoint } from "./remote/local-snapshots.ts";
 import { clearRemote, dropLocalBelow, setRemote } from "./remote/local-start.ts";
+import { LogPrefix } from "./remote/log-prefix.ts";
 import type { RemoteState, RestartPoint } from "./remote/remote-state.ts";
 import { lowestLogStart } from "./remote/tiers-state.ts";
 import { LogRepair } from "./repair/log-repair.ts";
@@ -121,6 +122,10 @@ export class PartitionLog {
   get repair(): LogRepair {
     this.#repair ??= new LogRepair(this, this.#core);
     return this.#repair;
+  }
+
+  get prefix(): LogPrefix {
+    return new LogPrefix(this.#core, this.compaction);
   }
 
   /** The first offset that readers may request, in either tier. */

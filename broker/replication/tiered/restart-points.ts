@@ -56,6 +56,10 @@ export class RestartPoints {
    */
   find(replica: Replica, logEnd: Offset, isWanted: () => boolean): Promise<RestartPoint | null> {
     return this.#turns.pass(async () => {
+      // All partitions of a restore need a point at once, and their logs have just been restarted at one.
+      const isLocal = replica.restore !== null && replica.log.remote?.endOffset === replica.log.copyStart;
+      const local = isLocal ? usable(replica, await this.#askLog(replica), logEnd) : null;
+      if (local !== null) return local;
       const remote = isWanted() ? await this.#askStore(replica) : null;
       if (!isWanted()) return null;
       return usable(replica, remote, logEnd) ?? usable(replica, await this.#askLog(replica), logEnd);

@@ -68,6 +68,11 @@ export const mustForgetRemote = ({ log, tiering }: TieredReplica): boolean =>
 /** Tiering was disabled: deletes the records that are only in the object store, and forgets the remote state. */
 export async function forgetRemote(replica: TieredReplica): Promise<void> {
   const { log, start } = replica;
+  if (mustForgetRemote(replica) && log.remote?.isTemporary === true) {
+    // This replica may have been added or emptied after the others had copied the history.
+    await start.whenSaved();
+    return await log.prefix.abandon();
+  }
   // Local retention or a repair that is in progress may move the local log start again.
   while (mustForgetRemote(replica) && !log.hasFailed && !log.isClosed) {
     if (log.localStart > log.logStart) start.advance(log.localStart);

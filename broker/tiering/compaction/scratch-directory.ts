@@ -16,17 +16,19 @@ export interface ScratchFile {
 /** The files of one step of a rewrite. Nothing depends on them after a crash. Calls reject with TidemarkError. */
 export class ScratchDirectory {
   readonly #disk: Disk;
+  readonly #path: string;
 
-  constructor(disk: Disk) {
+  constructor(disk: Disk, path: string = SCRATCH_DIRECTORY) {
+    this.#path = path;
     this.#disk = disk;
   }
 
   clear(): Promise<void> {
-    return this.#disk.remove(SCRATCH_DIRECTORY);
+    return this.#disk.remove(this.#path);
   }
 
   async write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    await this.#disk.makeFolder(SCRATCH_DIRECTORY);
+    await this.#disk.makeFolder(this.#path);
     const file = await this.#open(name, { create: true });
     try {
       let position = 0;
@@ -44,7 +46,7 @@ export class ScratchDirectory {
     for (const { name, sizeBytes } of files) {
       const file = await this.#open(name, { create: false });
       try {
-        yield* chunksOf(file, { name, sizeBytes });
+        yield* chunksOf(file, { name: `${this.#path}/${name}`, sizeBytes });
       } finally {
         await file.close();
       }
@@ -52,8 +54,8 @@ export class ScratchDirectory {
   }
 
   async #open(name: string, options: { create: boolean }): Promise<DiskFile> {
-    const file = await this.#disk.open(`${SCRATCH_DIRECTORY}/${name}`, options);
-    if (file === null) throw new TidemarkError("DISK_FAILED", `${SCRATCH_DIRECTORY}/${name} is missing`);
+    const file = await this.#disk.open(`${this.#path}/${name}`, options);
+    if (file === null) throw new TidemarkError("DISK_FAILED", `${this.#path}/${name} is missing`);
     return file;
   }
 }
@@ -67,7 +69,7 @@ async function* chunksOf(file: DiskFile, { name, sizeBytes }: ScratchFile): Asyn
       return true;
     });
     if (end.kind !== "more" && end.position !== sizeBytes) {
-      throw new TidemarkError("LOG_CORRUPT", `${SCRATCH_DIRECTORY}/${name} is damaged at byte ${end.position}`);
+      throw new TidemarkError("LOG_CORRUPT", `${name} is damaged at byte ${end.position}`);
     }
     if (seen.bytes !== null) yield seen.bytes.slice(0, end.position - position);
     position = end.position;

@@ -1,0 +1,32 @@
+import type { Offset } from "#base/ids.ts";
+import type { RemoteSegment } from "../../tiering/format/manifest.ts";
+
+/** Copies the history of one restored partition on this broker. */
+export interface PartitionCopy {
+  /** False after the replica has closed, or has left the role that the copy belongs to. */
+  readonly isCurrent: boolean;
+  /** `step` has work to do. */
+  readonly isDue: boolean;
+  /** This broker may report the partition as copied. */
+  readonly isDone: boolean;
+  /** Both are estimates until the first step has read the manifest. */
+  readonly totalBytes: number;
+  readonly remainingBytes: number;
+  /** The disk space that the rest of the copy takes for good. */
+  readonly diskBytes: number;
+  /**
+   * Copies a part, and keeps it across a crash. `slot` is unique among the steps in progress. Resolves to false without
+   * progress. Rejects with ObjectStoreError or TidemarkError.
+   */
+  step(slot: number): Promise<boolean>;
+}
+
+export const bytesOf = (segments: readonly RemoteSegment[]): number =>
+  segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+
+/** The remote segments with offsets in `[from, to)`. */
+export const segmentsBetween = (
+  segments: readonly RemoteSegment[],
+  { from, to }: { readonly from: Offset; readonly to: Offset },
+): RemoteSegment[] =>
+  from >= to ? [] : segments.filter(({ baseOffset, endOffset }) => endOffset > from && baseOffset < to);
