@@ -1,5 +1,6 @@
 import { Command } from "commander";
 import { aclsCommand, quotasCommand, usersCommand } from "./access/command.ts";
+import { backupCommand } from "./backup/command.ts";
 import { reassignCommand } from "./reassign/command.ts";
 import { collect, adminCommand as command, partitionOption, integerIn } from "./terminal/command-options.ts";
 import { transactionsCommand } from "./transactions/command.ts";
@@ -137,4 +138,5 @@ export const adminCommands = (): Command[] => [
   usersCommand(),
   aclsCommand(),
   quotasCommand(),
+  backupCommand(),
 ];

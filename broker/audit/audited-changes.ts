@@ -19,6 +19,7 @@ import { alterClientQuotas } from "../wire/apis/49-alter-client-quotas.ts";
 import { alterUserScramCredentials } from "../wire/apis/51-alter-user-scram-credentials.ts";
 import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
 import { skipStoreCheck } from "../wire/apis/32004-skip-store-check.ts";
+import { ALTER_OPERATIONS, type AlterBackupRequest, alterBackup } from "../wire/apis/32007-alter-backup.ts";
 import type { Draft, Infer, Shape } from "../wire/schema.ts";
 import { rowOf } from "../security/acl-wire.ts";
 
@@ -75,6 +76,14 @@ const inPartitions = (what: string, topics: readonly PartitionAnswers[]): readon
     partitions.map(({ partitionIndex, errorCode }) => ({ what: `${what} ${name}-${partitionIndex}`, errorCode })),
   );
 
+function backupChangeText({ operation, name, topic }: AlterBackupRequest): string {
+  if (operation === ALTER_OPERATIONS.pin) return `pin ${name} created`;
+  if (operation === ALTER_OPERATIONS.unpin) return `pin ${name} deleted`;
+  if (operation === ALTER_OPERATIONS.restoreTopic) return `topic ${topic} restored as ${name}`;
+  if (operation !== ALTER_OPERATIONS.resumeRetention) return `unknown backup operation ${operation}`;
+  return `retention resumed for ${topic === null ? "all topics" : `topic ${topic}`}`;
+}
+
 /** What changed, out of a request and its answer, by API key. Requests that are not here change nothing. */
 const table: ReadonlyMap<number, Changes> = new Map([
   of(createTopics, ({ validateOnly }, { topics }) =>
@@ -126,6 +135,10 @@ const table: ReadonlyMap<number, Changes> = new Map([
   of(skipStoreCheck, ({ topic, validateOnly }, { partitions, errorCode }) =>
     validateOnly ? [] : [{ what: `object store check skipped for ${topic} [${partitions.join(",")}]`, errorCode }],
   ),
+  of(alterBackup, (request, { point, errorCode }) => {
+    const where = point ? ` (restore point ${point.pointId} of cluster ${point.clusterId})` : "";
+    return request.validateOnly ? [] : [{ what: backupChangeText(request) + where, errorCode }];
+  }),
   of(alterPartitionReassignments, (_, { responses }) => inPartitions("replicas reassigned of", responses)),
   of(offsetDelete, ({ groupId }, { topics }) => inPartitions(`offsets of group ${groupId} deleted for`, topics)),
   of(alterClientQuotas, ({ validateOnly }, { entries }) =>

@@ -1,4 +1,5 @@
 import type { MetadataRows } from "#contract/rows.ts";
+import { BackupAdmin } from "./admin/backup-admin.ts";
 import type { BackupHost } from "./backup-host.ts";
 import { HistoryCopies } from "./history/history-copies.ts";
 import { SourceTier } from "./history/source-tier.ts";
@@ -24,6 +25,8 @@ export interface BackupPart {
 export class BackupService {
   /** Null with an object store: tiered storage then serves the history of restored topics. */
   readonly sourceTier: SourceTier | null;
+  /** Null without an object store. */
+  readonly admin: BackupAdmin | null;
   readonly #host: BackupHost;
   readonly #continuous: ContinuousBackup;
   #parts: readonly BackupPart[] | null = null;
@@ -32,6 +35,8 @@ export class BackupService {
   constructor(host: BackupHost, limits: Partial<BackupLimits> = {}) {
     this.#host = host;
     this.#continuous = new ContinuousBackup(host, limits);
+    const { clock, random, cluster, session, store } = host;
+    this.admin = store === null ? null : new BackupAdmin({ clock, random, cluster, session, store });
     this.sourceTier = host.tiering === null ? new SourceTier(host) : null;
   }
 
@@ -54,6 +59,7 @@ export class BackupService {
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
+    this.admin?.stop();
     for (const part of this.#parts ?? []) part.stop();
     this.sourceTier?.stop();
     this.#host.restore?.store.close();

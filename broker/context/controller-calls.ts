@@ -46,7 +46,7 @@ export async function askController<const R extends AdminRequest>(
 }
 
 /** Null when the promise took longer. */
-function within<T>(deadlines: Deadlines, promise: Promise<T>, timeoutMs: number): Promise<T | null> {
+export function within<T>(deadlines: Deadlines, promise: Promise<T>, timeoutMs: number): Promise<T | null> {
   return new Promise((resolve, reject) => {
     const deadline = deadlines.after(timeoutMs, () => resolve(null));
     promise.then(

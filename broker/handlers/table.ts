@@ -72,6 +72,8 @@ import { describeClusterEventsHandler } from "./cluster/32002-describe-cluster-e
 import { describeTopicDetailsHandler } from "./cluster/32003-describe-topic-details.ts";
 import { skipStoreCheckHandler } from "./cluster/32004-skip-store-check.ts";
 import { backupRoundHandler } from "./cluster/32005-backup-round.ts";
+import { describeBackupHandler } from "./cluster/32006-describe-backup.ts";
+import { alterBackupHandler } from "./cluster/32007-alter-backup.ts";
 import type { Handler } from "./handler.ts";
 
 const withoutVersions: readonly Handler[] = [
@@ -147,6 +149,8 @@ const withoutVersions: readonly Handler[] = [
   describeClusterEventsHandler,
   describeTopicDetailsHandler,
   skipStoreCheckHandler,
+  describeBackupHandler,
+  alterBackupHandler,
 ];
 
 /** The handlers of all API keys. ApiVersions lists them. */

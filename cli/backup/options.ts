@@ -15,6 +15,14 @@ export function targetOf({ time, name, clusterId, allowPartial }: TargetOptions,
   return { clusterId, timeMs: time === undefined ? undefined : momentOf(time, nowMs)!, name, allowPartial };
 }
 
+/** The same in `tidemark backup`, where the name of a pin or of a topic is the argument. */
+export interface PointOptions extends Omit<TargetOptions, "name"> {
+  readonly point?: string | undefined;
+}
+
+export const pointTargetOf = (options: PointOptions): RestoreTarget =>
+  targetOf({ ...options, name: options.point }, Date.now());
+
 const durationIn =
   (least: string, most: string) =>
   (text: string): number => {

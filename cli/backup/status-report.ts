@@ -1,5 +1,6 @@
 import { shellCommand } from "#base/shell-command.ts";
-import type { BackupStatus, BackupWindow, PointRef } from "#contract/backup.ts";
+import type { BackupStatus, BackupWindow } from "#contract/backup.ts";
+import type { PointReport } from "#contract/backup-reports.ts";
 import type { RestoreStatus } from "#contract/restore.ts";
 import { durationText } from "../terminal/durations.ts";
 import { bytesText, spanText } from "../terminal/units.ts";
@@ -9,9 +10,9 @@ import { bytesText, spanText } from "../terminal/units.ts";
 /** With milliseconds, so that it selects the same restore point when it is pasted into an option. */
 export const timeText = (timeMs: number): string => new Date(timeMs).toISOString();
 
-export const windowText = ({ fromMs, toMs }: BackupWindow): string => `${timeText(fromMs)} to ${timeText(toMs)}`;
+const windowText = ({ fromMs, toMs }: BackupWindow): string => `${timeText(fromMs)} to ${timeText(toMs)}`;
 
-export const pointText = ({ clusterId, pointId, timeMs }: PointRef): string =>
+export const pointText = ({ clusterId, pointId, timeMs }: PointReport): string =>
   `cluster ${clusterId} as of ${timeText(timeMs)} (restore point ${pointId})`;
 
 const listText = (names: readonly string[], count: number): string =>

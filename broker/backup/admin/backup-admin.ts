@@ -1,0 +1,84 @@
+import type { RestoreTarget } from "#contract/backup.ts";
+import type { BackupListing, PointReport } from "#contract/backup-reports.ts";
+import { restorePinName } from "#contract/restore.ts";
+import type { ResolvedPoint } from "../catalog/resolve.ts";
+import { isPinName } from "../format/backup-keys.ts";
+import { type AdminHost, OwnBackups } from "./own-backups.ts";
+import { invalid, notFound, type Outcome, outcomeOf } from "./rejection.ts";
+import { listingOf, pointReportOf } from "./reports.ts";
+import { restoreTopic, type TopicRestoreRequest } from "./topic-restore.ts";
+import { type VerificationState, Verifications } from "./verifications.ts";
+
+const RESTORE_PIN_PREFIX = restorePinName("");
+
+interface UsedPoint {
+  readonly point: PointReport;
+  readonly warnings: readonly string[];
+}
+
+const used = ({ ref, warnings }: ResolvedPoint): UsedPoint => ({ point: pointReportOf(ref), warnings });
+
+/** The operations of `tidemark backup` that need the cluster's object store. They reject with errors for `outcomeOf`. */
+export class BackupAdmin {
+  readonly #host: AdminHost;
+  readonly #backups: OwnBackups;
+  readonly #verifications: Verifications;
+
+  constructor(host: AdminHost) {
+    this.#host = host;
+    this.#backups = new OwnBackups(host);
+    this.#verifications = new Verifications(host.clock, this.#backups);
+  }
+
+  async list(): Promise<BackupListing[]> {
+    return (await this.#backups.list()).map(listingOf);
+  }
+
+  verify(target: RestoreTarget, isQuick: boolean): Promise<VerificationState> {
+    return this.#verifications.poll(target, isQuick);
+  }
+
+  async pin(name: string, target: RestoreTarget): Promise<UsedPoint> {
+    if (name.startsWith(RESTORE_PIN_PREFIX)) {
+      throw invalid(`names that start with ${RESTORE_PIN_PREFIX} are reserved for restores; choose another name`);
+    }
+    const resolved = await this.#backups.resolve(target);
+    await resolved.backup.pin(name, resolved.point);
+    return used(resolved);
+  }
+
+  async unpin(name: string, options: { clusterId?: string | undefined; isForced: boolean }): Promise<UsedPoint> {
+    const backup = await this.#backups.select(options.clusterId);
+    const [pin] = await backup.pins(name);
+    if (pin === undefined) {
+      throw notFound(`there is no pin ${isPinName(name) ? name : "of that name"}; see \`tidemark backup list\``);
+    }
+    if (name.startsWith(RESTORE_PIN_PREFIX)) this.#checkRestorePin(name, options);
+    await backup.unpin(name);
+    return { point: pointReportOf(backup.refOf(pin)), warnings: [] };
+  }
+
+  async restoreTopic(request: TopicRestoreRequest): Promise<UsedPoint> {
+    return used(await restoreTopic(this.#host, this.#backups, request));
+  }
+
+  /** For the handlers, which must not load this directory in a broker without an object store. */
+  outcomeOf(error: unknown): Outcome {
+    return outcomeOf(error);
+  }
+
+  stop(): void {
+    this.#verifications.stop();
+  }
+
+  #checkRestorePin(name: string, { isForced }: { isForced: boolean }): void {
+    const { cluster, session } = this.#host;
+    for (const { topicId, name: topic, restore } of cluster.topics()) {
+      if (restore === undefined || name !== restorePinName(restore.scope === "topic" ? topicId : session.clusterId))
+        continue;
+      throw invalid(`topic ${topic} still needs the pin ${name}; it is removed when the restore has completed`);
+    }
+    if (isForced) return;
+    throw invalid(`a restore may still need the pin ${name}; if that cluster or topic no longer exists, add --force`);
+  }
+}

@@ -1,0 +1,71 @@
+import type { BackupId, RestoreTarget } from "#contract/backup.ts";
+import type { ObjectStore } from "#ports/object-store.ts";
+import type { BackupHost } from "../backup-host.ts";
+import { type BackupSummary, backupsOf } from "../catalog/backups.ts";
+import { type ResolvedPoint, resolveIn } from "../catalog/resolve.ts";
+import { StoredBackup } from "../catalog/stored-backup.ts";
+import { invalid, notFound } from "./rejection.ts";
+
+export type AdminHost = Pick<BackupHost, "clock" | "random" | "cluster"> & {
+  readonly store: ObjectStore;
+  readonly session: Pick<BackupHost["session"], "clusterId" | "admin">;
+};
+
+/**
+ * The backups that a cluster's clients can reach: its own and its ancestors'. Other clusters may share the prefix, and
+ * this cluster's ACLs grant nothing on their data.
+ */
+export class OwnBackups {
+  readonly #host: AdminHost;
+
+  constructor(host: AdminHost) {
+    this.#host = host;
+  }
+
+  /** Ancestors first. */
+  async list(): Promise<BackupSummary[]> {
+    const { store } = this.#host;
+    return (await Promise.all(this.#clusterIds().map((clusterId) => backupsOf(store, clusterId)))).flat();
+  }
+
+  /** `clusterId` is `ID` or `ID/GENERATION`. Without it, the backup that the cluster writes to. */
+  async select(clusterId: string | undefined): Promise<StoredBackup> {
+    const { store } = this.#host;
+    const current = this.#current();
+    const wanted = clusterId ?? this.#host.session.clusterId;
+    if (current !== null && [current.clusterId, qualifiedId(current)].includes(wanted))
+      return new StoredBackup(store, current);
+    const [id = ""] = wanted.split("/");
+    if (!this.#clusterIds().includes(id)) {
+      throw invalid("the cluster id is neither this cluster's nor an ancestor's; see `tidemark backup list`");
+    }
+    const found = (await backupsOf(store, id)).filter((one) => wanted === id || wanted === qualifiedId(one));
+    if (found.length === 1) return new StoredBackup(store, found[0]!);
+    if (found.length > 1) {
+      const ids = found.slice(-5).map(qualifiedId).join(", ");
+      throw invalid(`cluster ${id} has several backups; use one of these as the cluster id: ${ids}`);
+    }
+    const remedy = clusterId === undefined ? "enable backup first" : "see `tidemark backup list`";
+    throw notFound(`the object store has no such backup of cluster ${id}; ${remedy}`);
+  }
+
+  async resolve(target: RestoreTarget): Promise<ResolvedPoint> {
+    return await resolveIn(await this.select(target.clusterId), target, this.#host.clock.now());
+  }
+
+  #current(): BackupId | null {
+    const { cluster, session, store } = this.#host;
+    const row = cluster.backup;
+    return row?.location === store.location ? { clusterId: session.clusterId, generation: row.generation } : null;
+  }
+
+  #clusterIds(): string[] {
+    const { cluster, session } = this.#host;
+    const { restore } = cluster;
+    const ancestors =
+      cluster.backup?.ancestors ?? (restore !== null && "ancestors" in restore ? restore.ancestors : []);
+    return [...new Set([...ancestors.map(({ clusterId }) => clusterId).toReversed(), session.clusterId])];
+  }
+}
+
+export const qualifiedId = ({ clusterId, generation }: BackupId): string => `${clusterId}/${generation}`;

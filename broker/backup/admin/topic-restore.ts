@@ -1,0 +1,105 @@
+import { sleep } from "#base/clock.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { TopicId } from "#base/ids.ts";
+import type { RestoreTarget } from "#contract/backup.ts";
+import type { RestoreTopic } from "#contract/backup-control.ts";
+import type { BackupMetadata } from "#contract/backup-metadata.ts";
+import { restorePinName } from "#contract/restore.ts";
+import { listed } from "../catalog/listed.ts";
+import { openPoint, type ResolvedPoint } from "../catalog/resolve.ts";
+import { parsePointId } from "../format/backup-keys.ts";
+import type { AdminHost, OwnBackups } from "./own-backups.ts";
+import { notFound, Rejection } from "./rejection.ts";
+
+/** How many changes of the metadata are searched for a deleted topic. Each takes one request. */
+const SEARCHED_CHANGES_MAX = 50;
+const CONTROLLER_ATTEMPTS = 3;
+const RETRY_MS = 500;
+
+export interface TopicRestoreRequest {
+  /** The topic's name in the restore point. */
+  readonly topic: string;
+  readonly newName: string;
+  readonly target: RestoreTarget;
+  readonly validateOnly: boolean;
+}
+
+const topicIn = ({ topics }: BackupMetadata, name: string): BackupMetadata["topics"][number] | undefined =>
+  topics.find((one) => one.name === name);
+
+/** Pins a restore point, and has the controller create a topic from it. Rejects with an error for `outcomeOf`. */
+export async function restoreTopic(
+  host: AdminHost,
+  backups: OwnBackups,
+  request: TopicRestoreRequest,
+): Promise<ResolvedPoint> {
+  const resolved = await pointWith(await backups.resolve(request.target), request);
+  const topic = topicIn(resolved.metadata, request.topic)!;
+  const entries = resolved.point.partitions.filter(({ topicId }) => topicId === topic.topicId);
+  const restore: RestoreTopic = {
+    kind: "restoreTopic",
+    point: resolved.ref,
+    topic,
+    newName: request.newName,
+    newTopicId: host.random.id() as TopicId,
+    leaderEpochMax: entries.reduce((max, { leaderEpoch }) => Math.max(max, leaderEpoch), 0),
+    hasHistory: entries.some(({ history }) => history !== null),
+    validateOnly: true,
+  };
+  // Most rejections, and a controller that is down, then leave no pin behind.
+  const checked = await host.session.admin(restore);
+  if ("errorCode" in checked && checked.errorCode !== kafkaErrors.NONE) throw rejectionOf(checked);
+  if (request.validateOnly) return resolved;
+  const pin = restorePinName(restore.newTopicId);
+  await resolved.backup.pin(pin, resolved.point);
+  const rejection = await create(host, { ...restore, validateOnly: false });
+  if (rejection === null) return resolved;
+  await resolved.backup.unpin(pin);
+  throw rejection;
+}
+
+const rejectionOf = ({ errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): Rejection =>
+  new Rejection(errorCode, errorMessage ?? "the controller has rejected the restore");
+
+/** Resolves to the controller's rejection. Rejects if the outcome is unknown: the topic may then need its pin. */
+async function create({ session, clock }: AdminHost, restore: RestoreTopic): Promise<Rejection | null> {
+  for (let attempt = 0; attempt < CONTROLLER_ATTEMPTS; attempt++) {
+    if (attempt > 0) await sleep(clock, RETRY_MS);
+    const response = await session.admin(restore);
+    if (response.kind === "restoreTopic") return response.errorCode === kafkaErrors.NONE ? null : rejectionOf(response);
+  }
+  const remedy = `if ${restore.newName} does not appear, retry, and remove the pin ${restorePinName(restore.newTopicId)}`;
+  throw new Rejection(kafkaErrors.REQUEST_TIMED_OUT, `the controller has not confirmed the restore; ${remedy}`);
+}
+
+/** Without a time or a name, a deleted topic is restored from the last restore point that has it. */
+async function pointWith(resolved: ResolvedPoint, { topic, target }: TopicRestoreRequest): Promise<ResolvedPoint> {
+  if (topicIn(resolved.metadata, topic) !== undefined) return resolved;
+  const isLatest = target.timeMs === undefined && target.name === undefined;
+  const earlier = isLatest
+    ? await lastPointWith(resolved, { topic, allowPartial: target.allowPartial === true })
+    : null;
+  if (earlier !== null) return earlier;
+  const time = new Date(resolved.point.timeMs).toISOString();
+  throw notFound(`the restore point of ${time} has no topic ${topic}; choose a time at which the topic existed`);
+}
+
+async function lastPointWith(
+  { backup }: ResolvedPoint,
+  { topic, allowPartial }: { topic: string; allowPartial: boolean },
+): Promise<ResolvedPoint | null> {
+  // A metadata object has the id of the first restore point that uses it, so the names ascend with time.
+  const { metadataPrefix } = backup.keys;
+  const names: string[] = [];
+  for await (const { key } of listed(backup.store, metadataPrefix)) {
+    if (parsePointId(key.slice(metadataPrefix.length)) !== null) names.push(key.slice(metadataPrefix.length));
+    if (names.length > SEARCHED_CHANGES_MAX) names.shift();
+  }
+  for (let index = names.length - 2; index >= 0; index--) {
+    if (topicIn(await backup.readMetadata({ metadata: names[index]! }), topic) === undefined) continue;
+    const last = await backup.newestPoint({ timeMs: parsePointId(names[index + 1]!)!.timeMs - 1, allowPartial });
+    const resolved = last === null ? null : await openPoint(backup, last.id);
+    return resolved !== null && topicIn(resolved.metadata, topic) !== undefined ? resolved : null;
+  }
+  return null;
+}

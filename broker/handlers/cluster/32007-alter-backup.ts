@@ -1,0 +1,66 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import { topicNameProblem } from "#contract/topic-name.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import { askController } from "../../context/controller-calls.ts";
+import {
+  ALTER_OPERATIONS,
+  type AlterBackupRequest,
+  type AlterBackupResponse,
+  alterBackup,
+} from "../../wire/apis/32007-alter-backup.ts";
+import { type Call, handler } from "../handler.ts";
+import { DONE, invalid, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
+import { clusterDenial } from "../shared/cluster-authorization.ts";
+
+/*
+ * AlterBackup: 0, at any broker. Every operation requires ALTER on the cluster, because a restored topic exposes the
+ * records of any topic under a new name, and a pin keeps deleted records.
+ */
+
+type Result = Omit<AlterBackupResponse, "throttleTimeMs">;
+
+function nameError(name: string): Result | null {
+  const errorMessage = topicNameProblem(name);
+  return errorMessage === null ? null : { errorCode: kafkaErrors.INVALID_TOPIC_EXCEPTION, errorMessage };
+}
+
+async function resumeRetention({ topic, timeoutMs }: AlterBackupRequest, broker: BrokerContext): Promise<Result> {
+  const error = topic === null ? null : nameError(topic);
+  if (error !== null) return error;
+  // The controller may be of a version that does not know the request. It has then paused nothing.
+  if (topic === null && broker.backup === null && broker.image.restore === null && broker.image.backup === null)
+    return DONE;
+  return await askController(broker, { kind: "resumeRetention", topic }, timeoutMs);
+}
+
+async function resultOf(request: AlterBackupRequest, broker: BrokerContext): Promise<Result> {
+  const { operation, name, isForced, validateOnly, timeoutMs } = request;
+  const [target, topic] = [restoreTargetOf(request.target), request.topic ?? ""];
+  const limits = { timeoutMs, isChange: !validateOnly };
+  if (validateOnly && operation !== ALTER_OPERATIONS.restoreTopic) return invalid("only a restore can be validated");
+  switch (operation) {
+    case ALTER_OPERATIONS.pin:
+      return await withBackupAdmin(broker, limits, (admin) => admin.pin(name, target));
+    case ALTER_OPERATIONS.unpin:
+      return await withBackupAdmin(broker, limits, (admin) => admin.unpin(name, { ...target, isForced }));
+    case ALTER_OPERATIONS.restoreTopic: {
+      const restore = { topic, newName: name, target, validateOnly };
+      const error = nameError(topic) ?? nameError(name);
+      return error ?? (await withBackupAdmin(broker, limits, (admin) => admin.restoreTopic(restore)));
+    }
+    case ALTER_OPERATIONS.resumeRetention:
+      return await resumeRetention(request, broker);
+    default:
+      return invalid(`the operation ${operation} is unknown`);
+  }
+}
+
+async function alter(
+  request: AlterBackupRequest,
+  call: Call<AlterBackupResponse>,
+  broker: BrokerContext,
+): Promise<void> {
+  call.answer({ throttleTimeMs: 0, ...(clusterDenial(call, "ALTER") ?? (await resultOf(request, broker))) });
+}
+
+export const alterBackupHandler = handler(alterBackup, { served: { min: 0, max: 0 } }, alter);

@@ -1,0 +1,43 @@
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { RestoreTarget } from "#contract/backup.ts";
+import type { BrokerContext } from "../../context/context.ts";
+import { within } from "../../context/controller-calls.ts";
+import { type DescribeBackupRequest, NO_TIME } from "../../wire/apis/32006-describe-backup.ts";
+
+/* What the handlers of DescribeBackup and AlterBackup share. */
+
+type BackupAdmin = NonNullable<NonNullable<BrokerContext["backup"]>["admin"]>;
+
+export interface Outcome {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+}
+
+export const DONE: Outcome = { errorCode: kafkaErrors.NONE, errorMessage: null };
+
+export const invalid = (errorMessage: string): Outcome => ({ errorCode: kafkaErrors.INVALID_REQUEST, errorMessage });
+
+export const restoreTargetOf = (target: DescribeBackupRequest["target"]): RestoreTarget => ({
+  clusterId: target.clusterId ?? undefined,
+  timeMs: target.timeMs === NO_TIME ? undefined : target.timeMs,
+  name: target.name ?? undefined,
+  allowPartial: target.allowPartial,
+});
+
+/** Runs `use` for at most `timeoutMs`, and turns its failure into an error code. */
+export async function withBackupAdmin<Result extends object>(
+  { backup, deadlines }: BrokerContext,
+  { timeoutMs, isChange }: { timeoutMs: number; isChange: boolean },
+  use: (admin: BackupAdmin) => Promise<Result>,
+): Promise<Outcome & Partial<Result>> {
+  const admin = backup?.admin ?? null;
+  const failure = (outcome: Outcome): Outcome & Partial<Result> => outcome as Outcome & Partial<Result>;
+  if (admin === null) return failure(invalid("the cluster has no object store, and therefore no backup"));
+  const attempt = use(admin).then(
+    (result) => ({ ...DONE, ...result }),
+    (error: unknown) => failure(admin.outcomeOf(error)),
+  );
+  const errorMessage = `the object store has not responded in time${isChange ? "; the change may still be applied" : ""}`;
+  const timedOut = { errorCode: kafkaErrors.REQUEST_TIMED_OUT, errorMessage };
+  return (await within(deadlines, attempt, Math.max(0, timeoutMs))) ?? failure(timedOut);
+}

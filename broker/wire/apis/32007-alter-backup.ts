@@ -1,0 +1,50 @@
+import { defineApi } from "../api.ts";
+import type { Draft, Infer } from "../schema.ts";
+import { array, boolean, int8, int16, int32, string, struct } from "../schema.ts";
+import { point, target } from "./32006-describe-backup.ts";
+
+/*
+ * AlterBackup: pins or unpins a restore point, restores one topic, or resumes the retention of restored topics.
+ * Tidemark's own API.
+ */
+
+export const ALTER_OPERATIONS = { pin: 0, unpin: 1, restoreTopic: 2, resumeRetention: 3 } as const;
+
+const request = {
+  operation: int8,
+  /** For `pin` and `restoreTopic`. `unpin` uses its cluster id. */
+  target,
+  /** The name of the pin, or of the new topic. */
+  name: string,
+  /** The topic in the restore point. For `resumeRetention`, null means every topic. */
+  topic: string.nullable(),
+  /** For `unpin`: the pin may be that of another cluster's restore. */
+  isForced: boolean,
+  /** For `restoreTopic`. */
+  validateOnly: boolean,
+  timeoutMs: int32,
+};
+
+const response = {
+  throttleTimeMs: int32,
+  errorCode: int16,
+  errorMessage: string.nullable(),
+  /** Null after an error, and for `resumeRetention`. */
+  point: struct(point).nullable().default(null),
+  /** The topics whose retention has been resumed. */
+  topics: array(string).default([]),
+  warnings: array(string).default([]),
+};
+
+export type AlterBackupRequest = Infer<typeof request>;
+export type AlterBackupResponse = Draft<typeof response>;
+export type AlteredBackup = Infer<typeof response>;
+
+export const alterBackup = defineApi({
+  key: 32_007,
+  name: "AlterBackup",
+  versions: { min: 0, max: 0 },
+  flexibleFrom: 0,
+  request,
+  response,
+});

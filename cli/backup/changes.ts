@@ -1,0 +1,118 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { TidemarkError } from "#base/errors.ts";
+import { shellCommand } from "#base/shell-command.ts";
+import type { PointReport } from "#contract/backup-reports.ts";
+import type { AdminClient } from "../../client/admin/admin-client.ts";
+import { type BackupChange, backupState, changeBackup } from "../../client/admin/backup-requests.ts";
+import type { ClientOptions } from "../client/broker-access.ts";
+import { withAdmin } from "../client/with-admin.ts";
+import { warn } from "../terminal/exit.ts";
+import { StatusLine } from "../terminal/progress-line.ts";
+import { type Output, print } from "../terminal/table.ts";
+import { type PointOptions, pointTargetOf } from "./options.ts";
+import { timeText } from "./status-report.ts";
+
+/* The commands of `tidemark backup` that require ALTER on the cluster. */
+
+const POLL_INTERVAL_MS = 100;
+const COVERAGE_WAIT_MS = 30_000;
+
+interface ChangeOptions extends ClientOptions, PointOptions {
+  readonly output: Output;
+}
+
+const describePoint = ({ pointId, timeMs }: PointReport): string => `${timeText(timeMs)} (restore point ${pointId})`;
+
+async function change(client: AdminClient, request: BackupChange): Promise<PointReport> {
+  const { point, warnings } = await changeBackup(client, request);
+  for (const warning of warnings) warn(`warning: ${warning}`);
+  if (point === null) throw new TidemarkError("REFUSED", "the broker has named no restore point");
+  return point;
+}
+
+/**
+ * Without a selected restore point, the user means "now", but the latest restore point trails by up to an interval.
+ * Waits until it has every change that was committed before this call.
+ */
+async function awaitCoverage(client: AdminClient, { time, point, clusterId }: PointOptions): Promise<void> {
+  if ((time ?? point ?? clusterId) !== undefined) return;
+  let { status } = await backupState(client);
+  const startMs = status?.nowMs ?? 0;
+  while (status !== null && status.coveredMs < startMs) {
+    const isHopeless = status.intervalMs > COVERAGE_WAIT_MS || status.nowMs - startMs > COVERAGE_WAIT_MS;
+    if (isHopeless) {
+      const why = status.problem === null ? "" : `: ${status.problem}`;
+      return warn(`warning: the latest restore point may lack the most recent changes${why}`);
+    }
+    await pause(POLL_INTERVAL_MS);
+    ({ status } = await backupState(client));
+  }
+}
+
+export async function pin(name: string, options: ChangeOptions): Promise<void> {
+  await withAdmin(options, async (client) => {
+    await awaitCoverage(client, options);
+    const point = await change(client, { operation: "pin", name, target: pointTargetOf(options) });
+    print(options.output, { json: { name, point }, rows: [[`pinned ${describePoint(point)} as ${name}`]] });
+  });
+}
+
+export async function unpin(name: string, options: ChangeOptions & { force?: boolean }): Promise<void> {
+  const request = { operation: "unpin", name, target: pointTargetOf(options), isForced: options.force } as const;
+  const point = await withAdmin(options, (client) => change(client, request));
+  print(options.output, { json: { name, point }, rows: [[`removed the pin ${name} of ${describePoint(point)}`]] });
+}
+
+export async function restoreTopic(
+  topic: string,
+  options: ChangeOptions & { as?: string; dryRun?: boolean },
+): Promise<void> {
+  const { as: name = topic, dryRun: validateOnly = false } = options;
+  await withAdmin(options, async (client) => {
+    await awaitCoverage(client, options);
+    const target = pointTargetOf(options);
+    const point = await change(client, { operation: "restoreTopic", topic, name, target, validateOnly });
+    if (!validateOnly) await awaitLoad(client, name);
+    const did = `${validateOnly ? "would restore" : "restored"} ${topic} as of ${describePoint(point)}`;
+    const json = { topic, name, point, restored: !validateOnly };
+    print(options.output, { json, rows: [[name === topic ? did : `${did} as ${name}`]] });
+    if (validateOnly || options.output === "json") return;
+    const command = shellCommand(["backup", "resume-retention", name]);
+    warn(`retention is paused for ${name}; check the restored data, then run \`${command}\` on this cluster`);
+  });
+}
+
+/** History is copied afterwards, while the topic serves. */
+async function awaitLoad(client: AdminClient, name: string): Promise<void> {
+  const line = new StatusLine();
+  let [progress, outage] = ["", ""];
+  try {
+    for (let { restore } = await backupState(client); restore !== null && restore.loadingPartitionCount > 0; ) {
+      const { failure, loadingPartitionCount } = restore;
+      if (failure !== null && failure.reason !== "Unavailable") {
+        const remedy = `${name} stays offline until that is fixed; delete it to restore another point`;
+        throw new TidemarkError("REFUSED", `${failure.message.replace(/\.$/, "")}; ${remedy}`);
+      }
+      if (failure !== null && outage === "") {
+        outage = failure.message;
+        warn(`warning: the restore waits for the object store: ${outage}`);
+      }
+      progress = `partitions left to load: ${loadingPartitionCount}`;
+      line.show(() => progress);
+      await pause(POLL_INTERVAL_MS);
+      ({ restore } = await backupState(client));
+    }
+    progress &&= "partitions left to load: 0";
+  } finally {
+    if (progress !== "") line.close(() => progress);
+  }
+}
+
+export async function resumeRetention(topic: string | undefined, options: ChangeOptions): Promise<void> {
+  const { topics } = await withAdmin(options, (client) =>
+    changeBackup(client, { operation: "resumeRetention", topic }),
+  );
+  const none = `retention is not paused for ${topic ?? "any topic"}`;
+  const rows = topics.length === 0 ? [[none]] : topics.map((name) => [`${name}: resumed retention`]);
+  print(options.output, { json: { topics }, rows });
+}

@@ -1,0 +1,59 @@
+import { printable } from "#base/printable.ts";
+import type { BackupListing } from "#contract/backup-reports.ts";
+import { listingOf } from "../../broker/backup/admin/reports.ts";
+import { listBackups, noBackupError } from "../../broker/backup/catalog/backups.ts";
+import { listClusterBackups } from "../../client/admin/backup-requests.ts";
+import type { ClientOptions } from "../client/broker-access.ts";
+import { withAdmin } from "../client/with-admin.ts";
+import { parseStoreOption } from "../local/store-option.ts";
+import { warn } from "../terminal/exit.ts";
+import { jsonText, type Output, table } from "../terminal/table.ts";
+import { timeText } from "./status-report.ts";
+import { withStore } from "./stored-backups.ts";
+
+interface ListOptions extends ClientOptions {
+  readonly output: Output;
+  readonly store?: string;
+}
+
+const listStore = (store: string): Promise<BackupListing[]> =>
+  withStore(parseStoreOption(store, process.env), async (opened) => {
+    const backups = await listBackups(opened);
+    if (backups.length === 0) throw await noBackupError(opened);
+    return backups.map(listingOf);
+  });
+
+/** `tidemark backup list`. */
+export async function list(options: ListOptions): Promise<void> {
+  const { store, output } = options;
+  const backups = await (store === undefined ? withAdmin(options, listClusterBackups) : listStore(store));
+  if (output === "json") process.stdout.write(`${jsonText(backups)}\n`);
+  else if (backups.length === 0) warn("the cluster has no restore point yet");
+  else process.stdout.write(`${listLines(backups).map(printable).join("\n")}\n`);
+}
+
+export function listLines(backups: readonly BackupListing[]): string[] {
+  const counts = Map.groupBy(backups, ({ clusterId }) => clusterId);
+  // What `--cluster-id` needs to select this backup.
+  const idOf = ({ clusterId, generation }: BackupListing): string =>
+    counts.get(clusterId)!.length > 1 ? `${clusterId}/${generation}` : clusterId;
+  const rows = backups.map((backup) => {
+    const { name, namespace, window, ancestors } = backup;
+    return [
+      idOf(backup),
+      name === null ? "(damaged)" : namespace === null ? name : `${namespace}/${name}`,
+      ...(window === null ? ["-", "-"] : [timeText(window.fromMs), timeText(window.toMs)]),
+      ancestors.map(({ clusterId, timeMs }) => `${clusterId} at ${timeText(timeMs)}`).join(", ") || "-",
+    ];
+  });
+  const pins = backups.flatMap((backup) =>
+    backup.pins.map(({ name, timeMs, pointId }) => [name, timeText(timeMs), pointId, idOf(backup)]),
+  );
+  const partial = backups.filter(({ newest }) => newest.isPartial);
+  return [
+    ...table([["CLUSTER ID", "NAME", "FROM", "TO", "RESTORED FROM"], ...rows]),
+    ...(pins.length === 0 ? [] : ["", ...table([["PIN", "TIME", "RESTORE POINT", "CLUSTER ID"], ...pins])]),
+    ...(partial.length === 0 ? [] : [""]),
+    ...partial.map((one) => `${idOf(one)} has partial restore points up to ${timeText(one.newest.timeMs)}`),
+  ];
+}
