@@ -4,6 +4,7 @@
  * This API is internal: the server and the browser code always come from the same build.
  */
 import type { AccessApi } from "./access.ts";
+import type { BackupApi } from "./backup.ts";
 import type { BrokersApi } from "./brokers.ts";
 import type { GroupsApi } from "./groups.ts";
 import type { LiveApi } from "./live.ts";
@@ -12,7 +13,7 @@ import type { RecordsApi } from "./records.ts";
 import type { SessionApi } from "./session.ts";
 import type { TopicsApi } from "./topics.ts";
 
-type Api = SessionApi & LiveApi & BrokersApi & TopicsApi & RecordsApi & GroupsApi & AccessApi;
+type Api = SessionApi & LiveApi & BrokersApi & TopicsApi & RecordsApi & GroupsApi & AccessApi & BackupApi;
 
 export type CallName = { [N in keyof Api]: Api[N] extends { output: unknown } ? N : never }[keyof Api];
 export type StreamName = { [N in keyof Api]: Api[N] extends { event: unknown } ? N : never }[keyof Api];

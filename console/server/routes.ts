@@ -1,4 +1,5 @@
 import { accessRoutes } from "./access/routes.ts";
+import { backupRoutes } from "./backup/routes.ts";
 import { brokersRoutes } from "./brokers/routes.ts";
 import { groupsRoutes } from "./groups/routes.ts";
 import { liveRoutes } from "./live/routes.ts";
@@ -14,4 +15,5 @@ export const routes: readonly Route[] = [
   ...recordsRoutes,
   ...groupsRoutes,
   ...accessRoutes,
+  ...backupRoutes,
 ];

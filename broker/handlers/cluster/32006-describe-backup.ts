@@ -30,8 +30,8 @@ function statusOf({ settings, waiting, conflict, progress }: BackupStatus, nowMs
 }
 
 async function status(broker: BrokerContext, timeoutMs: number): Promise<Result> {
-  // Every console asks, so a cluster that never had a store or a restore responds without the controller.
-  if (broker.backup === null && broker.image.restore === null) return DONE;
+  // Every console asks, so a cluster without backup and restore responds while its controller is down.
+  if (broker.image.backup === null && broker.image.restore === null) return DONE;
   const response = await askController(broker, { kind: "describeBackup" }, timeoutMs);
   if (response.kind === "failed") return response;
   const { backup, restore } = response;

@@ -9,7 +9,7 @@ import {
   alterBackup,
 } from "../../wire/apis/32007-alter-backup.ts";
 import { type Call, handler } from "../handler.ts";
-import { DONE, invalid, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
+import { invalid, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 
 /*
@@ -26,11 +26,7 @@ function nameError(name: string): Result | null {
 
 async function resumeRetention({ topic, timeoutMs }: AlterBackupRequest, broker: BrokerContext): Promise<Result> {
   const error = topic === null ? null : nameError(topic);
-  if (error !== null) return error;
-  // The controller may be of a version that does not know the request. It has then paused nothing.
-  if (topic === null && broker.backup === null && broker.image.restore === null && broker.image.backup === null)
-    return DONE;
-  return await askController(broker, { kind: "resumeRetention", topic }, timeoutMs);
+  return error ?? (await askController(broker, { kind: "resumeRetention", topic }, timeoutMs));
 }
 
 async function resultOf(request: AlterBackupRequest, broker: BrokerContext): Promise<Result> {

@@ -10,6 +10,7 @@ import { Button } from "../../ui/button.tsx";
 import { CodeBlock } from "../../ui/code.tsx";
 import { Section, useTitle } from "../../ui/page.tsx";
 import { Loading } from "../../ui/states.tsx";
+import { BackupSection } from "./backup-section.tsx";
 import { Figures } from "./figures.tsx";
 import { PartitionsSection } from "./partitions-section.tsx";
 import { Timeline } from "./timeline.tsx";
@@ -52,6 +53,7 @@ function Overview({ state }: { state: ClusterState }): VNode {
       {state.brokers.length > 0 && (
         <>
           <Figures state={state} />
+          <BackupSection state={state} />
           <div class="overview-columns">
             {state.topics.length === 0 ? <FirstSteps /> : <PartitionsSection state={state} />}
             <Timeline state={state} />
