@@ -186,6 +186,10 @@ bench-damage: setup ## Measure consumer delay and repair time for a damaged batc
 bench-tiering: setup ## Measure tiered storage in half an hour (ARGS="cold memory" selects parts; --help lists sizes)
 	@$(NODE) bench/tiering/main.ts $(ARGS)
 
+.PHONY: bench-backup
+bench-backup: setup ## Measure backup and restore in 20 minutes (ARGS="loss commit" selects parts; --help lists sizes)
+	@$(NODE) bench/backup/main.ts $(ARGS)
+
 .PHONY: bench-console
 bench-console: setup ## Measure the web console in four minutes (ARGS="search idle" selects parts; --smoke tests the run)
 	@$(NODE) bench/console/main.ts $(ARGS)
@@ -206,6 +210,10 @@ conformance-security: setup ## Compare authentication and ACLs of three users wi
 .PHONY: conformance-tiering
 conformance-tiering: setup ## Compare tiered storage with a real Kafka, using Kafka's tools (needs Java and Maven)
 	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/tiering/main.ts $(ARGS)
+
+.PHONY: conformance-backup
+conformance-backup: setup ## Destroy and restore a cluster under an exactly-once Kafka Streams application (needs Maven)
+	@$(NODE) --disable-warning=TimeoutNegativeWarning test/conformance/backup/main.ts $(ARGS)
 
 .PHONY: client-config-check
 client-config-check: setup ## Check our properties files against Kafka's own classes (needs Java and Maven)

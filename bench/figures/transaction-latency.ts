@@ -21,7 +21,7 @@ interface Commit {
 }
 
 /** Transactions of one record each, and a reader of what is committed. */
-class Commits {
+export class Commits {
   private readonly producer: TransactionalProducer;
   private readonly reader: Connection;
   private offset = 0;
@@ -31,7 +31,7 @@ class Commits {
     this.reader = reader;
   }
 
-  static async begin({ running }: Pair): Promise<Commits> {
+  static async begin({ running }: Pick<Pair, "running">): Promise<Commits> {
     await makeTopic(running.brokers[0] as RunningBroker, { name: topic, partitions: 1 });
     const [leader] = await leadersOf(running, topic);
     const to = { leader: leader as RunningBroker, topic, partition: 0 };

@@ -30,6 +30,8 @@ export interface StartOptions {
   readonly isAlone?: boolean;
   /** The object store: a directory, or for Tidemark also a URL. */
   readonly store?: string;
+  /** Tidemark only: further arguments of `tidemark up`. */
+  readonly flags?: readonly string[];
   /** Tidemark only: runs as it is packaged, whatever the number of brokers. */
   readonly isPackaged?: boolean;
   /** Tidemark only: the number of brokers, run from the checkout. */

@@ -76,6 +76,7 @@ function flagsFor(folder: string, options: StartOptions): string[] {
   if (servesHttp === true) flags.push("--http-port", "0");
   if (hasTls === true) flags.push("--secure");
   if (options.store !== undefined) flags.push("--store", options.store);
+  flags.push(...(options.flags ?? []));
   if (config === undefined) return flags;
   const file = path.join(folder, "cluster.yaml");
   const spec = { replicas, config, ...(options.hasAuthorizer === true ? AUTHORIZER : {}) };

@@ -59,11 +59,12 @@ export async function withCluster(options: StartOptions, use: (running: Running)
   }
 }
 
-/** Runs `use` with two clusters that differ only in that the second has the store. */
+/** Runs `use` with two clusters that differ only in that the second has the store and the flags. */
 export const withBothClusters = (
-  { store, ...options }: StartOptions & { store: string },
+  { store, flags = [], ...options }: StartOptions & { store: string },
   use: (plain: Running, tiered: Running) => Promise<void>,
-): Promise<void> => withCluster(options, (plain) => withCluster({ ...options, store }, (tiered) => use(plain, tiered)));
+): Promise<void> =>
+  withCluster(options, (plain) => withCluster({ ...options, store, flags }, (tiered) => use(plain, tiered)));
 
 /** The sum of all series of a metric on one broker. */
 export async function metricOf({ metricsUrl }: { readonly metricsUrl?: string }, name: string): Promise<number> {

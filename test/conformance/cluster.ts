@@ -172,6 +172,12 @@ export class Cluster {
     }
   }
 
+  /** kill -9 of every process; `dispose` then deletes every disk. */
+  crash(): void {
+    this.#supervisor?.process.kill("SIGKILL");
+    for (const one of [...BROKERS, "controller"] as const) this.signal(one, "SIGKILL");
+  }
+
   /** Commits the end of every partition for a group that has no members. */
   async commitEnds(topic: string, groupId: string): Promise<void> {
     const ends = await this.admin.fetchTopicOffsets(topic);
