@@ -123,7 +123,7 @@ export class Expiry {
       const name = keys.parseBundle(key);
       if (name === null || modifiedMs >= settledMs) continue;
       // A restore point may take long to write. Bundles from that time are newer than its end offsets.
-      if (settledMs <= oldest.modifiedMs && name.sequence > (oldest.writers[name.writer] ?? Infinity)) continue;
+      if (settledMs <= oldest.timeMs && name.sequence > (oldest.writers[name.writer] ?? Infinity)) continue;
       if (byWriter.get(name.writer)?.some((run) => spans(run, name)) !== true) await deleter.add(key);
     }
   }
