@@ -1,3 +1,4 @@
+import type { TopicRestore } from "#contract/backup.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import {
   type ByteRange,
@@ -26,6 +27,19 @@ export function isSourceGeneration(
   return restore !== undefined && tiering?.generation !== generation && tiering?.inherits.includes(generation) !== true;
 }
 
+/** Where the source has the object that appears under `key`. Null if the object is the cluster's own. */
+export function sourceObjectOf(
+  key: string,
+  { keys, cluster }: Pick<OverlayOptions, "keys" | "cluster">,
+): { readonly key: string; readonly scope: TopicRestore["scope"] } | null {
+  const parsed = keys.parse(key);
+  const topic = parsed === null ? undefined : cluster.topic(parsed.topicId);
+  if (parsed === null || topic?.restore === undefined || !isSourceGeneration(topic, parsed.generation)) return null;
+  const { point, topicId, scope } = topic.restore;
+  const prefix = new ObjectKeys(point.clusterId).generationPrefix(topicId, parsed.generation);
+  return { key: prefix + key.slice(keys.generationPrefix(parsed.topicId, parsed.generation).length), scope };
+}
+
 /**
  * The cluster's object store, in which the history of restored topics appears under their own prefixes
  * (docs/adr/0049). Only `get` reaches the source. A list there would find the manifests that the source has written
@@ -41,17 +55,10 @@ export class OverlayStore implements ObjectStore {
   }
 
   get(key: string, range?: ByteRange): Promise<Uint8Array | null> {
-    const { own, source, keys, cluster } = this.#options;
-    const parsed = keys.parse(key);
-    const topic = parsed === null ? undefined : cluster.topic(parsed.topicId);
-    if (parsed === null || topic?.restore === undefined || !isSourceGeneration(topic, parsed.generation)) {
-      return own?.get(key, range) ?? noStore();
-    }
-    const { point, topicId, scope } = topic.restore;
-    const prefix = new ObjectKeys(point.clusterId).generationPrefix(topicId, parsed.generation);
-    const sourceKey = prefix + key.slice(keys.generationPrefix(parsed.topicId, parsed.generation).length);
-    if (scope === "topic") return own?.get(sourceKey, range) ?? noStore();
-    return source?.get(sourceKey, range) ?? noSource();
+    const { own, source } = this.#options;
+    const found = sourceObjectOf(key, this.#options);
+    if (found?.scope === "cluster") return source?.get(found.key, range) ?? noSource();
+    return own?.get(found?.key ?? key, range) ?? noStore();
   }
 
   put(key: string, body: ObjectBody): Promise<void> {

@@ -8,6 +8,8 @@ import type { BackupReport, PartitionInEpoch } from "#contract/backup-control.ts
 import type { MetadataRows, TopicRow } from "#contract/rows.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
+import { type BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
+import { sourceObjectOf } from "../../tiering/overlay-store.ts";
 import type { RemoteAccess } from "../../tiering/read/remote-access.ts";
 import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
 import type { BackupHost } from "../backup-host.ts";
@@ -153,10 +155,16 @@ export class HistoryCopies implements BackupPart {
       this.#host.onBug(error);
       return null;
     }
-    const { reason, message } = problem;
+    const { reason } = problem;
+    const message = isBadObjectError(error) ? this.#defectOf(error) : problem.message;
     this.#logger.warn("cannot copy the history of a restored partition; retrying", { topic, partition, why: message });
-    const remedy = reason === "BackupDamaged" ? "; restore the object in the source, or delete its records" : "";
-    return { reason, message: `cannot copy the history of ${topic}-${partition}: ${message}${remedy}` };
+    return { reason, message: `cannot copy the history of ${topic}-${partition}: ${message}` };
+  }
+
+  /** The administrator needs the key that the object has in the source. */
+  #defectOf({ key, message }: BadObjectError): string {
+    const inSource = sourceObjectOf(key, { keys: this.#access().keys, cluster: this.#host.cluster });
+    return `${message.replace(key, () => inSource?.key ?? key)}; put the object back, or delete its records`;
   }
 
   #sum(field: "totalBytes" | "remainingBytes" | "diskBytes"): number {

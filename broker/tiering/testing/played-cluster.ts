@@ -3,13 +3,16 @@ import { encodeLine, LineDecoder } from "#base/json-lines.ts";
 import type { Logger } from "#base/logging.ts";
 import { FakeClock } from "#base/testing/fake-clock.ts";
 import { CONTROL_PATH, type ToBroker, type ToController } from "#contract/control.ts";
+import type { RestoreRow } from "#contract/restore.ts";
 import type { BrokerRow, DeletionRow, MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
-import type { TieringReport, TopicTiering } from "#contract/tiering.ts";
+import type { TopicTiering } from "#contract/tiering.ts";
 import type { ByteStream, ExchangeResult, Network } from "#ports/network.ts";
 import { MemoryObjectStore, type StoredObject } from "#ports/testing/memory-object-store.ts";
 import { streamPair } from "#ports/testing/stream-pair.ts";
+import type { BackupHost } from "../../backup/backup-host.ts";
 import { BackupService } from "../../backup/backup-service.ts";
 import { Broker } from "../../broker.ts";
+import type { BrokerPorts } from "../../broker-setup.ts";
 import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
 import { EMPTY, TOPIC } from "../../testing/played-controller.ts";
 import { brokerRow, partitionRow } from "../../testing/test-broker.ts";
@@ -27,8 +30,8 @@ export interface PlayedOptions {
 
 export interface Process {
   readonly broker: Broker;
-  readonly host: TieringHost;
-  readonly service: TieringService;
+  readonly host: BackupHost;
+  readonly backup: BackupService;
   /** This broker's client of the bucket. */
   readonly store: MemoryObjectStore;
 }
@@ -47,6 +50,8 @@ export class PlayedCluster {
   readonly failures: unknown[] = [];
   topic: TopicRow | null;
   rows: PartitionRow[];
+  /** Brokers get it when they register. */
+  protected restore: RestoreRow | null = null;
   #deletions: DeletionRow[] = [];
   readonly #config: Readonly<Record<string, string>>;
   readonly #brokers = new Map<number, BrokerRow>();
@@ -75,26 +80,19 @@ export class PlayedCluster {
     const random = { next: () => 0, id: () => (++ids).toString(16).padStart(32, "0") };
     const log = (message: string): void => void this.lines.push(message);
     const logger: Logger = { debug: () => {}, info: log, warn: log, error: log };
-    const newTiering = (host: TieringHost): TieringService => {
-      const service = new TieringService(host, { backoffMsMin: 50, backoffMsMax: 200, failureMs: 1000 });
-      this.processes.set(id, { broker, host, service, store });
-      return service;
+    const newTiering = (host: TieringHost): TieringService =>
+      new TieringService(host, { backoffMsMin: 50, backoffMsMax: 200, failureMs: 1000 });
+    const newBackup = (host: BackupHost): BackupService => {
+      const backup = new BackupService(host);
+      this.processes.set(id, { broker, host, backup, store });
+      return backup;
     };
     const disk = this.disks.get(id)!.mount();
     const { http, endpoints } = brokerRow(id);
     const host = { bootId: "boot", device: "disk", mountId: "mount" };
     const network = this.#network(id, () => this.processes.get(id)?.broker === broker);
     const broker: Broker = new Broker(
-      {
-        clock,
-        random,
-        disk,
-        network,
-        logger,
-        objectStore: store,
-        newTiering,
-        newBackup: (host) => new BackupService(host),
-      },
+      this.portsOf({ clock, random, disk, network, logger, objectStore: store, newTiering, newBackup }),
       {
         brokerId: brokerId(id),
         clusterId: "c",
@@ -115,11 +113,16 @@ export class PlayedCluster {
     await clock.advance(50);
   }
 
+  protected portsOf(ports: BrokerPorts): BrokerPorts {
+    return ports;
+  }
+
   /** Kills the process. Its disk keeps what was written. */
   kill(id: number): void {
-    const { service } = this.processes.get(id)!;
+    const { host, backup } = this.processes.get(id)!;
     this.processes.delete(id);
-    service.stop();
+    backup.stop();
+    host.tiering?.stop();
     this.isolate(id);
     this.#sessions.get(id)?.destroy();
     this.#sessions.delete(id);
@@ -172,7 +175,7 @@ export class PlayedCluster {
     await this.clock.advance(50);
   }
 
-  reports<Type extends TieringReport["type"]>(type: Type): Extract<ToController, { type: Type }>[] {
+  reports<Type extends ToController["type"]>(type: Type): Extract<ToController, { type: Type }>[] {
     return this.said.filter((message): message is Extract<ToController, { type: Type }> => message.type === type);
   }
 
@@ -192,6 +195,7 @@ export class PlayedCluster {
       topics: this.topic === null ? [] : [this.topic],
       partitions: this.rows,
       deletions: this.#deletions,
+      ...(this.restore && { restore: this.restore }),
     };
     const version = { controllerEpoch: controllerEpoch(1), sequence: this.#sequence };
     const session = { controllerEpoch: controllerEpoch(1), brokerEpoch: epoch, sessionTimeoutMs: 1e9 };
