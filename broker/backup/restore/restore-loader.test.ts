@@ -1,0 +1,168 @@
+import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { offset, type TopicId } from "#base/ids.ts";
+import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
+import { batchOf } from "../../storage/testing/log-fixture.ts";
+import { stamped } from "../../tiering/read/testing/stored-partition.ts";
+import { transactionRecord } from "../../transactions/transaction-records.ts";
+import { buildBatch } from "../../wire/records/record-batch-builder.ts";
+import { chunkOf, entryOf, runOf, TOPIC_ID } from "../catalog/testing/written-backup.ts";
+import { RestoringCluster } from "./testing/restoring-cluster.ts";
+import { transactionOf } from "./testing/transactions.ts";
+
+const NOT_SERVED = [`error ${kafkaErrors.NOT_LEADER_OR_FOLLOWER}`];
+const thrice = (bounds: readonly number[]) => [bounds, bounds, bounds];
+
+let scene: RestoringCluster;
+beforeEach(() => void (scene = new RestoringCluster()));
+afterEach(() => expect(scene.cluster.failures).toEqual([]));
+
+/** Offsets 0 to 3, from two leaders. */
+async function twoRuns({ logStart = 0 } = {}) {
+  const { source } = scene;
+  await source.bundle(1, [chunkOf(["a", "b"])]);
+  await source.bundle(1, [chunkOf(["c", "d"], { from: 2, epoch: 2 })], "cc");
+  return await source.point([
+    entryOf([runOf([0, 2], [1, 1]), runOf([2, 4], [1, 1], { writer: "cc", epoch: 2 })], { logStart }),
+  ]);
+}
+
+/** Offsets 0 to 2 are history, and offset 3 is the tail. */
+async function withHistory({ logStart = 0 } = {}) {
+  const { source } = scene;
+  source.partition.append(["a", "b", "c"].map((value) => batchOf([value])));
+  await source.bundle(1, [chunkOf(["d"], { from: 3 })]);
+  return await source.point([entryOf([runOf([3, 4], [1, 1])], { history: source.history, logStart })]);
+}
+
+test("a partition serves unchanged offsets and leader epochs, but only once the controller allows it", async () => {
+  await scene.start(await twoRuns({ logStart: 1 }));
+  expect(scene.loadedEpochs).toEqual([100]);
+  expect(scene.bounds()).toEqual(thrice([1, 4]));
+  expect([1, 2, 3].map((id) => scene.cluster.replica(id).role)).toEqual(["opening", "opening", "opening"]);
+  expect(scene.leader.isReadyAsLeader).toBe(false);
+  await scene.serve();
+  expect([scene.leader.role, scene.leader.isReadyAsLeader]).toEqual(["leader", true]);
+  expect(await scene.consumed()).toEqual(["1:b", "2:c", "3:d"]);
+  expect([1, 2].map((at) => scene.leader.log.epochAt(offset(at)))).toEqual([1, 2]);
+});
+
+test("history stays in the object store, and no follower leaves the ISR for lacking it", async () => {
+  await scene.start(await withHistory({ logStart: 1 }), { isTiered: true });
+  expect(scene.loadedEpochs).toEqual([100]);
+  expect(scene.bounds()).toEqual(thrice([1, 4]));
+  expect([1, 2, 3].map((id) => scene.cluster.replica(id).log.localStart)).toEqual([3, 3, 3]);
+  expect(scene.cluster.proposals()).toEqual([]);
+});
+
+test("a topic that is not tiered is loaded with its history", async () => {
+  await scene.start(await withHistory({ logStart: 1 }));
+  await scene.serve();
+  expect(await scene.consumed()).toEqual(["1:b", "2:c", "3:d"]);
+  expect(scene.leader.log.remote).toBeNull();
+});
+
+test("an empty partition keeps its end offset", async () => {
+  await scene.start(await scene.source.point([entryOf([], { logStart: 7 })]));
+  expect(scene.loadedEpochs).toEqual([100]);
+  expect(scene.bounds()).toEqual(thrice([7, 7]));
+});
+
+test("a partition without a tail is not reported while an in-sync follower lacks its history", async () => {
+  const { source, cluster } = scene;
+  source.partition.append([batchOf(["a"])]);
+  cluster.separate(1, 3);
+  await scene.start(await source.point([entryOf([], { history: source.history })]), { isTiered: true });
+  expect([scene.leader.highWatermark, scene.loadedEpochs]).toEqual([1, []]);
+  cluster.join(1, 3);
+  await scene.wait(2000);
+  expect(scene.loadedEpochs).toEqual([100]);
+});
+
+describe("a load that is interrupted", () => {
+  test("by an election is repeated by the new leader", async () => {
+    const point = await twoRuns();
+    const held = scene.source.store.hold({ operation: "get", key: "bundles/cc", times: 1 });
+    await scene.start(point);
+    expect(scene.bounds().map(([, end]) => end)).toEqual([2, 0, 0]);
+    await scene.elect(2, [1, 2, 3]);
+    held.end();
+    await scene.wait();
+    expect(scene.loadedEpochs).toEqual([101]);
+    expect(scene.bounds()).toEqual(thrice([0, 4]));
+  });
+
+  test("by a crash continues at the log end", async () => {
+    const point = await twoRuns();
+    const { store } = scene.source;
+    store.hold({ operation: "get", key: "bundles/cc", times: 1 });
+    await scene.start(point);
+    await scene.kill(1);
+    await scene.restart(1);
+    await scene.elect(1, [1, 2, 3]);
+    await scene.serve();
+    expect(await scene.consumed()).toEqual(["0:a", "1:b", "2:c", "3:d"]);
+    expect(store.count({ operation: "get", key: "bundles/bb" })).toBe(1);
+  });
+
+  test("by a damaged bundle reports the object, serves nothing, and ends when it is repaired", async () => {
+    const point = await twoRuns();
+    const { store } = scene.source;
+    const [key] = store.keys("bundles/cc");
+    store.damage(key!, -1);
+    await scene.start(point);
+    expect(scene.failure).toEqual({ reason: "BackupDamaged", message: expect.stringContaining(key!) });
+    expect([scene.loadedEpochs, await scene.consumed()]).toEqual([[], NOT_SERVED]);
+    store.damage(key!, -1);
+    await scene.wait(3000);
+    expect([scene.loadedEpochs, scene.failure]).toEqual([[100], undefined]);
+  });
+});
+
+describe("with open transactions", () => {
+  const producer = (id: number) => ({ producer: { id, epoch: 0, baseSequence: 0 }, isTransactional: true });
+
+  /** Producer 1 has prepared its commit, and the transaction of producer 2 is ongoing. */
+  async function transactions({ isPartial = false } = {}) {
+    const { source } = scene;
+    const topicId = "2".repeat(32) as TopicId;
+    const states = [transactionOf("PrepareCommit", { producerId: 1 }), transactionOf("Ongoing", { producerId: 2 })];
+    const records = states.map((state) => ({ ...transactionRecord(`id${state.producerId}`, state), timestamp: 0 }));
+    await source.bundle(1, [
+      { ...chunkOf(["", ""]), pieces: stamped([batchOf(["yes"], producer(1)), batchOf(["no"], producer(2))]) },
+      { ...chunkOf(["", ""]), topicId, pieces: stamped([buildBatch(records)]) },
+    ]);
+    const topic = { config: {}, replicationFactor: 1, isTiered: false, partitionCount: 1 };
+    const topics = [
+      { ...topic, topicId: TOPIC_ID, name: "orders" },
+      { ...topic, topicId, name: TRANSACTIONS_TOPIC },
+    ];
+    const entry = entryOf([runOf([0, 2], [1, 1])]);
+    return await source.point([entry, { ...entry, topicId }], { isPartial, metadata: { topics } });
+  }
+
+  test("a cluster leaves the markers to its coordinators", async () => {
+    await scene.start(await transactions());
+    expect(scene.bounds()).toEqual(thrice([0, 2]));
+    expect(scene.leader.log.producers.size).toBe(2);
+  });
+
+  test("an outdated partition aborts them all", async () => {
+    await scene.start(await transactions({ isPartial: true }));
+    await scene.serve();
+    expect([await scene.consumed(), scene.leader.lastStableOffset]).toEqual([[], 4]);
+  });
+
+  test("one topic commits only the prepared one, once, and no replica keeps producer state", async () => {
+    await scene.start(await transactions(), { scope: "topic" });
+    await scene.elect(2, [1, 2, 3]);
+    await scene.serve();
+    expect(scene.loadedEpochs).toEqual([100, 101]);
+    expect([await scene.consumed(), scene.leader.lastStableOffset]).toEqual([["0:yes"], 5]);
+    await scene.kill(3);
+    await scene.restart(3);
+    expect([1, 2, 3].map((id) => scene.cluster.replica(id).log.producers.size)).toEqual([0, 0, 0]);
+    const again = batchOf(["new"], { producer: { id: 1, epoch: 0, baseSequence: 0 } });
+    expect(scene.leader.append(again, { acks: -1, nowMs: 0 })).toMatchObject({ kind: "appended", baseOffset: 5 });
+  });
+});

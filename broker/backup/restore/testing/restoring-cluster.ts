@@ -1,0 +1,128 @@
+import { type BrokerId, type LeaderEpoch, partitionKey } from "#base/ids.ts";
+import { silent } from "#base/logging.ts";
+import type { Problem, TopicRestore } from "#contract/backup.ts";
+import type { BackupReport } from "#contract/backup-control.ts";
+import type { MetadataRows, TopicRow } from "#contract/rows.ts";
+import type { RemoteTier } from "../../../replication/remote-tier.ts";
+import type { Replica } from "../../../replication/replica.ts";
+import { DiskStore } from "../../../replication/testing/disk-store.ts";
+import { TestCluster, TOPIC } from "../../../replication/testing/test-cluster.ts";
+import { TIERING } from "../../../replication/testing/tiered-cluster.ts";
+import { shownOf } from "../../../storage/testing/committed-reader.ts";
+import { endOf } from "../../../storage/testing/log-fixture.ts";
+import { TOPIC_ID, WrittenBackup } from "../../catalog/testing/written-backup.ts";
+import type { RestorePoint } from "../../format/restore-point.ts";
+import { restartPointOf } from "../../history/restart-point.ts";
+import { RestoreLoader } from "../restore-loader.ts";
+
+const BROKERS = [1, 2, 3];
+const NOTHING: MetadataRows = { brokers: [], topics: [], partitions: [], deletions: [], brokerConfigs: [] };
+
+/** Three brokers with real logs that restore partition 0 of `source`. The test plays the controller. */
+export class RestoringCluster {
+  readonly source = new WrittenBackup();
+  readonly cluster = new TestCluster(BROKERS, { minIsr: 2, newStore: (clock) => new DiskStore(clock) });
+  readonly reports: BackupReport[] = [];
+  readonly #loaders = new Map<number, RestoreLoader>();
+  #topic: TopicRow | null = null;
+
+  /** The leader epochs in which a leader has reported the partition as loaded. */
+  get loadedEpochs(): number[] {
+    const loaded = this.reports.flatMap((report) => (report.type === "restoreLoaded" ? report.partitions : []));
+    return [...new Set(loaded.map(({ leaderEpoch }) => leaderEpoch))];
+  }
+
+  get failure(): Problem | undefined {
+    return this.reports.findLast((report) => report.type === "restoreProgress")?.failure;
+  }
+
+  get leader(): Replica {
+    return this.cluster.replica(this.cluster.row.leader);
+  }
+
+  /** Creates the topic, with broker 1 as the leader in epoch 100. */
+  async start(point: RestorePoint, { scope = "cluster" as TopicRestore["scope"], isTiered = false } = {}) {
+    const { cluster, source } = this;
+    const ref = source.backup.refOf(point);
+    const restore: TopicRestore = { point: ref, topicId: TOPIC_ID, partitionCount: 1, scope, history: "store" };
+    const tiering = isTiered ? { tiering: { ...TIERING, generation: "cc" } } : {};
+    const topic: TopicRow = { topicId: TOPIC, name: "orders", config: {}, partitionCount: 1, restore, ...tiering };
+    this.#topic = topic;
+    if (topic.tiering !== undefined) for (const id of BROKERS) cluster.tierings.set(id, topic.tiering);
+    const entry = point.partitions.find((one) => partitionKey(one) === partitionKey(source.partition))!;
+    const restartPoint = async () => (await restartPointOf(source.store, { topic, entry }))!;
+    cluster.remoteTier = { restartPoint } as Partial<RemoteTier<Replica>> as RemoteTier<Replica>;
+    cluster.row = { ...cluster.row, leaderEpoch: 100 as LeaderEpoch, awaitsRestore: true };
+    await cluster.start();
+    for (const id of BROKERS) this.#startLoader(id);
+    await this.wait();
+  }
+
+  async wait(ms = 1000): Promise<void> {
+    for (let at = 0; at < ms; at += 50) await this.cluster.clock.advance(50);
+  }
+
+  async elect(leader: number, isr: readonly number[]): Promise<void> {
+    await this.cluster.elect(leader, isr);
+    for (const loader of this.#loaders.values()) loader.onRows({ ...NOTHING, partitions: [this.cluster.row] });
+    await this.wait();
+  }
+
+  async kill(id: number): Promise<void> {
+    this.#loaders.get(id)!.stop();
+    await this.cluster.kill(id);
+  }
+
+  async restart(id: number): Promise<void> {
+    await this.cluster.startBroker(id);
+    this.#startLoader(id);
+  }
+
+  async serve(): Promise<void> {
+    await this.cluster.commit({ awaitsRestore: undefined });
+    await this.wait(200);
+  }
+
+  /** Log start and log end of each running broker. */
+  bounds(): number[][] {
+    return [...this.cluster.managers.keys()]
+      .toSorted((one, other) => one - other)
+      .map((id) => {
+        const { logStart, logEnd } = this.cluster.replica(id).log;
+        return [logStart, logEnd];
+      });
+  }
+
+  /** What a `read_committed` consumer gets of the leader's local records, as "offset:value". */
+  async consumed(): Promise<string[]> {
+    const shown: string[] = [];
+    for (let from = this.leader.log.localStart; ; ) {
+      const read = await this.leader.read(from, { maxBytes: 100_000, upTo: "stable" });
+      if (read.kind === "refused") return [`error ${read.errorCode}`];
+      if (read.chunks.length === 0) return shown;
+      shown.push(...shownOf(read.chunks, read.aborted));
+      from = endOf(read.chunks.at(-1)!);
+    }
+  }
+
+  #startLoader(id: number): void {
+    const { cluster, source } = this;
+    const loader = new RestoreLoader({
+      ...{ me: id as BrokerId, clock: cluster.clock, logger: silent },
+      ...{ store: source.store, restore: { store: source.store, target: {} } },
+      replica: (topicId, partition) => cluster.managers.get(id)?.get(topicId, partition),
+      onBug: (error) => cluster.failures.push(error),
+      cluster: {
+        ...{ brokers: () => [], backup: null, restore: null },
+        ...{ topics: () => [this.#topic!], partitions: () => [cluster.row] },
+      },
+      session: {
+        ...{ clusterId: "new", isRegistered: true },
+        admin: () => Promise.reject(new Error("a loader sends no request")),
+        sendBackup: (report) => this.reports.push(report),
+      },
+    });
+    this.#loaders.set(id, loader);
+    loader.onSession();
+  }
+}
