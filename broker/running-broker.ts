@@ -6,7 +6,7 @@ import type { Logger } from "#base/logging.ts";
 import type { Metrics } from "#base/metrics.ts";
 import { effectiveBrokerConfig, followerThrottledRate } from "#contract/config-values.ts";
 import type { PartitionName } from "#contract/control.ts";
-import { isCoordinatorTopic, OFFSETS_TOPIC } from "#contract/internal-topics.ts";
+import { isCoordinatorTopic } from "#contract/internal-topics.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { Compactor } from "#ports/compactor.ts";
 import { replaceFile, undisturbed } from "#ports/disk.ts";
@@ -41,8 +41,6 @@ import { KafkaServer } from "./server/kafka-server.ts";
 import { SegmentCleaner } from "./storage/compaction/segment-cleaner.ts";
 import { DataFolder } from "./storage/directory/data-folder.ts";
 import type { TieringService } from "./tiering/tiering-service.ts";
-
-const MINUTE_MS = 60_000;
 
 /** The components that exist before the data directory is recovered. */
 export interface BrokerBase {
@@ -221,10 +219,9 @@ export class RunningBroker {
     if (this.#base.ports.disk.space !== undefined) void context.space.start();
     this.authentication?.issuers.start();
     context.transactions.start();
-    this.#expiry = every(this.#base.ports.clock, context.config().offsetsRetentionCheckIntervalMs, () => {
-      if (this.#base.image.topicByName(OFFSETS_TOPIC)?.isRetentionPaused) return;
-      context.groups.expire(context.config().offsetsRetentionMinutes * MINUTE_MS);
-    });
+    this.#expiry = every(this.#base.ports.clock, context.config().offsetsRetentionCheckIntervalMs, () =>
+      context.expireOffsets(),
+    );
   }
 
   /** Closes all connections, then syncs and closes every log. */

@@ -5,6 +5,7 @@ import type { Random } from "#base/random.ts";
 import { TimeSlices } from "#base/time-slices.ts";
 import type { BrokerConfig, BrokerConfigLayers, TopicConfig } from "#contract/config-values.ts";
 import type { GroupConfig } from "#contract/group-config.ts";
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import type { TopicRow } from "#contract/rows.ts";
 import type { BackupService } from "../backup/backup-service.ts";
 import type { MetadataImage } from "../control/metadata-image.ts";
@@ -32,6 +33,8 @@ import { FetchSessions } from "../fetch-sessions/fetch-sessions.ts";
 import { MetadataLimit } from "./metadata-limit.ts";
 import { ProducerIds } from "./producer-ids.ts";
 import type { Replicas } from "../replication/hosted-replica.ts";
+
+const MINUTE_MS = 60_000;
 
 /** Everything that a handler may use besides the request. */
 export class BrokerContext {
@@ -144,6 +147,12 @@ export class BrokerContext {
   /** Whether clients may have share groups: only while every broker of the cluster serves them. */
   get servesShareGroups(): boolean {
     return this.image.hasShareGroups;
+  }
+
+  /** Applies `offsets.retention.minutes`, unless retention is paused after a restore. */
+  expireOffsets(): void {
+    if (this.image.topicByName(OFFSETS_TOPIC)?.isRetentionPaused) return;
+    this.groups.expire(this.config().offsetsRetentionMinutes * MINUTE_MS);
   }
 
   /** An id for a member of a group whose client has not made one. */

@@ -4,6 +4,7 @@ import type { TopicRow } from "#contract/rows.ts";
 import type { LogConfig } from "../storage/log-config.ts";
 import { LogFixture, TOPIC_ID } from "../storage/testing/log-fixture.ts";
 import { CoordinatorScene } from "../testing/coordinator-scene.ts";
+import { listGroups } from "../wire/apis/16-list-groups.ts";
 import { earlierLogConfigs } from "./log-config-of.ts";
 
 const WEEKS_MS = 21 * 86_400_000;
@@ -59,7 +60,8 @@ test("group offsets and transactional ids stay until retention of their internal
     clock.jump(WEEKS_MS);
     context.expireOffsets();
     await scene.pass(50);
-    return [context.groups.partitions, context.transactions.partitions].map(([one]) => [...one!.list()].length);
+    const { groups } = await scene.client.request(listGroups, 5, {});
+    return [groups.length, [...context.transactions.partitions[0]!.list()].length];
   };
   context.transactions.start();
   expect(await countsAfterExpiry(rows.map((row) => ({ ...row, isRetentionPaused: true })))).toEqual([1, 1]);
