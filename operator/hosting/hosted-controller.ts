@@ -6,6 +6,7 @@ import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
 import { jsonPieces } from "#base/json-pieces.ts";
 import type { Logger } from "#base/logging.ts";
 import type { Random } from "#base/random.ts";
+import { NO_BACKUP_OPTIONS } from "#contract/backup-options.ts";
 import { type AdminRequest, type AdminResponse, CONTROL_PATH } from "#contract/control.ts";
 import type { MetadataRows } from "#contract/rows.ts";
 import type { Address, ByteStream, Network } from "#ports/network.ts";
@@ -116,6 +117,12 @@ export class HostedController implements ControllerCalls {
       this.#controller.configure(options.config);
       this.#look(this.#controller.allowsPlaintext);
     }
+    if (!isDeepStrictEqual(before.backup, options.backup)) {
+      this.#controller.configureBackup(options.backup ?? NO_BACKUP_OPTIONS);
+      this.#inspector.onOptions();
+      this.#clusterUpdate.add(null);
+      this.#tell();
+    }
     if (before.isPaused === true || before.metadataOwner?.uid !== options.metadataOwner?.uid) this.#own();
   }
 
@@ -210,6 +217,7 @@ export class HostedController implements ControllerCalls {
       {
         clusterId: this.#options.clusterId,
         config: this.#options.config,
+        backup: this.#options.backup ?? NO_BACKUP_OPTIONS,
         address: () => this.#hosting.address,
         isRecovering,
         tls: { isUsedByAll: () => this.#ports.areAllOperatorsNew(), settleMs: TLS_SETTLE_MS },

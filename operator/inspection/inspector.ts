@@ -32,6 +32,7 @@ export class Inspector implements ClusterQuestions {
   /** Undefined: it must be read again. */
   #tiering: TieringOverview | null | undefined;
   #spread: BrokerSpread | null = null;
+  #awaitsRestore: boolean | null = null;
   #aclsByPrincipal: ReadonlyMap<string, readonly AclRow[]> | null = null;
   #idAcls: IdAclIndex | null = null;
 
@@ -43,6 +44,7 @@ export class Inspector implements ClusterQuestions {
   /** @param rows  of one commit; null: the whole state may be another one. */
   onChange(rows: MetadataRows | null): void {
     this.#spread = null;
+    if (rows === null || rows.restore !== undefined) this.#awaitsRestore = null;
     if (rows === null || rows.security !== undefined) this.#aclsByPrincipal = null;
     if (rows === null) this.#idAcls = null;
     if (rows?.security !== undefined) this.#idAcls?.update(rows.security);
@@ -53,6 +55,11 @@ export class Inspector implements ClusterQuestions {
     for (const some of [rows.partitions, rows.topics, rows.deletions]) {
       for (const { topicId } of some) this.#uncounted.add(topicId);
     }
+  }
+
+  /** The controller has other backup options, which change its status without a commit. */
+  onOptions(): void {
+    this.#awaitsRestore = null;
   }
 
   answer<Name extends keyof ClusterQuestions>(
@@ -74,12 +81,20 @@ export class Inspector implements ClusterQuestions {
     return this.#counted(view).partitionCount + view.security.users.size + view.security.acls.size;
   }
 
+  awaitsRestore(): boolean {
+    if (this.#awaitsRestore === null) {
+      const phase = this.#view().standing().restore?.phase;
+      this.#awaitsRestore = phase === "Pending" || phase === "Rejected";
+    }
+    return this.#awaitsRestore;
+  }
+
   topic(name: string): TopicOverview {
     const view = this.#view();
     const row = view.topicNamed(name);
     this.#spread ??= spreadOf(view);
     const partitions = topicHealthOf(row === null ? [] : view.partitionsOf(row.topicId), view);
-    return { row, partitions, brokers: this.#spread };
+    return { row, partitions, brokers: this.#spread, awaitsRestore: this.awaitsRestore() };
   }
 
   sharedNodes(groups: readonly (readonly number[])[]): SharedNodesOverview {

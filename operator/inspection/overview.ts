@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import type { BrokerId } from "#base/ids.ts";
 import { rangesOnlyOn } from "#contract/partition-damage.ts";
 import type { PartitionRow } from "#contract/rows.ts";
@@ -40,8 +41,8 @@ export function overviewOf(view: ControllerView, census: Census, tiering: Tierin
   const brokerOf = (broker: RegisteredBroker): BrokerOverview => {
     const { id } = broker;
     const rows = hosted.get(id) ?? [];
-    // A partition that waits for the object store serves no client, and a roll may fix the store settings.
-    const serving = rows.filter(({ awaitsStore }) => awaitsStore !== true);
+    // A partition that waits for the object store or a restore serves no client, and a roll may fix the settings.
+    const serving = rows.filter(({ awaitsStore, awaitsRestore }) => awaitsStore !== true && awaitsRestore !== true);
     const isLastCopy = ({ isr, elr }: PartitionRow): boolean =>
       isr.every((member) => member === id) && elr.every((member) => member === id);
     return {
@@ -64,6 +65,8 @@ export function overviewOf(view: ControllerView, census: Census, tiering: Tierin
     topicCount: view.topicCount,
     deletionCount: view.deletionCount,
     tiering,
+    pausedTopicsHash:
+      (standing.restore?.pausedTopicCount ?? 0) === 0 ? null : pausedTopicsHashOf(view, standing.clusterId),
     partitions: {
       count: census.partitionCount,
       factors: [...census.factors.keys()].sort((a, b) => a - b),
@@ -78,6 +81,14 @@ export function overviewOf(view: ControllerView, census: Census, tiering: Tierin
     misplaced: tally(census.misplaced),
     crowded: tally(census.crowded),
   };
+}
+
+function pausedTopicsHashOf(view: ControllerView, clusterId: string): string {
+  const topicIds = [...view.topics()].flatMap(({ topicId, isRetentionPaused }) => (isRetentionPaused ? [topicId] : []));
+  return createHash("sha256")
+    .update([clusterId, ...topicIds.sort()].join())
+    .digest("hex")
+    .slice(0, 12);
 }
 
 export function topicHealthOf(rows: readonly PartitionRow[], view: ControllerView): PartitionHealth {

@@ -24,7 +24,8 @@ export const isUnsettled = (row: PartitionRow): boolean =>
   isUnderMinIsr(row) ||
   isReassigning(row) ||
   row.damaged !== undefined ||
-  row.awaitsStore === true;
+  row.awaitsStore === true ||
+  row.awaitsRestore === true;
 
 export const hasNoIntactCopy = (row: PartitionRow): boolean => unreadableRanges(row).length > 0;
 
@@ -77,6 +78,7 @@ export function problemsOf(
     offline: tally(offline),
     waitingFor: brokersIn(offline, (row) => view.waitsFor(row)),
     awaitingStore: tally(rows.filter((row) => row.awaitsStore === true && !isOffline(row))),
+    awaitingRestore: tally(rows.filter((row) => row.awaitsRestore === true)),
     underReplicated: tally(rows.filter(isUnderReplicated)),
     notWhole: tally(rows.filter((row) => isOffline(row) || isUnderReplicated(row))),
     underMinIsr: tally(rows.filter(isUnderMinIsr)),

@@ -1,4 +1,5 @@
 import type { BrokerId, ControllerEpoch } from "#base/ids.ts";
+import type { BackupOptions } from "#contract/backup-options.ts";
 import type { ConfigMap } from "#contract/config-values.ts";
 import type { AdminRequest, AdminResponse } from "#contract/control.ts";
 import type { ControllerCondition } from "../../controller/status.ts";
@@ -24,6 +25,8 @@ export interface ClusterControlOptions {
   readonly clusterId: string;
   /** What the brokers are started with: Kafka's keys. Validated by the caller. */
   readonly config: ConfigMap;
+  /** Absent: neither backup nor a restore is requested. */
+  readonly backup?: BackupOptions;
   /** The cluster's internal token: the current one first, then those still accepted. Never empty. */
   readonly tokens: readonly string[];
   /** Null: the metadata objects outlive the Cluster (deletionPolicy Retain). */

@@ -21,6 +21,8 @@ export interface PartitionHealth {
   readonly waitingFor: readonly BrokerId[];
   /** The leader does not serve until it has compared its log with the object store (`awaitsStore`). */
   readonly awaitingStore: Tally;
+  /** The leader does not serve until it has loaded a restore point (`awaitsRestore`). */
+  readonly awaitingRestore: Tally;
   /** A replica that is to stay, and is no newcomer, is not in sync. */
   readonly underReplicated: Tally;
   /** Offline or under-replicated. */
@@ -82,6 +84,8 @@ export interface ClusterOverview extends Omit<ControllerStanding, "brokers"> {
   readonly deletionCount: number;
   /** Null: the cluster has no object store, and no topic asks for one. */
   readonly tiering: TieringOverview | null;
+  /** Identifies this cluster together with the topics whose retention is paused; null if there is none. */
+  readonly pausedTopicsHash: string | null;
   readonly partitions: PartitionHealth;
   /** Partitions with any replica outside the ISR, also one that is being added or removed. */
   readonly partitionsOutOfSync: number;
@@ -108,6 +112,8 @@ export interface TopicOverview {
   readonly row: TopicRow | null;
   readonly partitions: PartitionHealth;
   readonly brokers: BrokerSpread;
+  /** See `ClusterQuestions.awaitsRestore`. */
+  readonly awaitsRestore: boolean;
 }
 
 export interface BrokerSpread {
@@ -134,6 +140,8 @@ export const countingNamespaceOf = ({ owner, madeIn }: TopicRow): string | undef
 export interface ClusterQuestions {
   /** Kubernetes' uid of the root MetadataShard. */
   storeUid(): string;
+  /** The requested restore has not created its topics and users, so Topics and Users must not create or change any. */
+  awaitsRestore(): boolean;
   topic(name: string): TopicOverview;
   /** @param groups  the brokers of each node that has more than one. */
   sharedNodes(groups: readonly (readonly number[])[]): SharedNodesOverview;
@@ -148,7 +156,7 @@ export interface ClusterQuestions {
 
 /** What has changed in a cluster since its reconcilers were last told. */
 export interface ClusterUpdate {
-  /** The controller has begun or ceased to decide: anything may differ. */
+  /** The controller has begun or ceased to decide, or a restore has advanced: anything may differ. */
   readonly isEverything: boolean;
   /** Topics that were made, changed or deleted. */
   readonly topics: readonly string[];
@@ -174,6 +182,7 @@ export const NO_PARTITIONS: PartitionHealth = {
   offline: NO_TALLY,
   waitingFor: [],
   awaitingStore: NO_TALLY,
+  awaitingRestore: NO_TALLY,
   underReplicated: NO_TALLY,
   notWhole: NO_TALLY,
   underMinIsr: NO_TALLY,

@@ -21,6 +21,7 @@ function outcomesOf(response: AdminResponse): readonly Outcome[] {
       return response.filters;
     case "allocateProducerIds":
     case "listReassignments":
+    case "describeBackup":
       return [];
     case "drainBroker":
     case "rebalance":
@@ -29,6 +30,9 @@ function outcomesOf(response: AdminResponse): readonly Outcome[] {
     case "setRacks":
     case "skipDamaged":
     case "skipStoreCheck":
+    case "offerRestore":
+    case "restoreTopic":
+    case "resumeRetention":
     case "manageUser":
     case "removeManagedUser":
     case "failed":

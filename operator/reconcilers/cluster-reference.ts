@@ -72,3 +72,6 @@ const admitted = <Resource extends Referring>(
   conflicts: readonly Resource[],
   cluster: ClusterResource,
 ): readonly Resource[] => conflicts.filter(({ metadata }) => isAllowed(cluster, metadata.namespace ?? ""));
+
+/** Why a Topic or User waits while `ClusterQuestions.awaitsRestore`. */
+export const AWAITS_RESTORE = "The Cluster has not been restored yet; see its condition Restored.";

@@ -1,4 +1,5 @@
 import { printable } from "#base/printable.ts";
+import type { Problem } from "#contract/backup.ts";
 import { type Condition, SUMMARY_CONDITIONS } from "../resources/conditions.ts";
 
 /** A condition without its type, generation and transition time. */
@@ -58,10 +59,10 @@ const QUIET_REASONS = new Set([
 ]);
 
 /** Every transition of these conditions is an Event. For the others, only the start or end of a problem is. */
-const ALWAYS_REPORTED = new Set(["Ready", "Degraded", "ReconciliationPaused"]);
+const ALWAYS_REPORTED = new Set(["Ready", "Degraded", "ReconciliationPaused", "Restored", "RetentionPaused"]);
 
 /** The end of a problem is an Event too. */
-const RECOVERY_REPORTED = new Set(["ReplicasIntact", "ObjectStoreReady"]);
+const RECOVERY_REPORTED = new Set(["ReplicasIntact", "ObjectStoreReady", "BackupReady"]);
 
 /** These conditions summarize other conditions. */
 const SUMMARIES: ReadonlySet<string> = new Set(SUMMARY_CONDITIONS);
@@ -84,3 +85,7 @@ export const condition = (status: ConditionState["status"], reason: string, mess
   reason,
   message,
 });
+
+/** The API server would reject the whole status for a malformed reason. */
+export const reportedCondition = (status: ConditionState["status"], { reason, message }: Problem): ConditionState =>
+  condition(status, /^[A-Z][A-Za-z]{0,63}$/.test(reason) ? reason : "Failed", message);

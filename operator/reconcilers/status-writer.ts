@@ -10,14 +10,33 @@ import { isStuck } from "./summary.ts";
 export type Status = Readonly<Record<string, unknown>> & { readonly conditions: readonly Condition[] };
 
 /** Fields that a status has at times only: a new status without them must take them away. */
-const PASSING_FIELDS = ["progress", "console", "reassigningPartitions", "bytesLeft", "binding", "otherAcls"];
+const PASSING_FIELDS = [
+  "progress",
+  "console",
+  "backup",
+  "restore",
+  "reassigningPartitions",
+  "bytesLeft",
+  "binding",
+  "otherAcls",
+];
 
 /** Reasons that every new Cluster, every resize and every roll go through: no cause for a Warning. */
 const USUAL: ReadonlySet<string> = new Set(["BrokersStarting", "Resizing", "BrokerRestarting", "UnderReplicated"]);
 
+/** Reasons that every backup and every restore go through. */
+const RESTORE_AND_BACKUP_STEPS: ReadonlySet<string> = new Set([
+  "Resolving",
+  "Loading",
+  "CopyingHistory",
+  "NoRestorePoint",
+  "WaitingForRestore",
+]);
+
 /** Whether the Event about a condition is a Warning. */
 export function isWarning({ type, status, reason }: Pick<Condition, "type" | "status" | "reason">): boolean {
-  if (USUAL.has(reason)) return false;
+  if (USUAL.has(reason) || RESTORE_AND_BACKUP_STEPS.has(reason) || type === "RetentionPaused") return false;
+  if (type === "BackupReady" || type === "Restored") return status === "False" && reason !== "WaitingForBrokers";
   if (type === "Degraded") return status === "True";
   if (type === "Progressing") return status === "False" && isStuck({ reason });
   return status === "False" && type !== "ReconciliationPaused" && type !== "Reassigning";

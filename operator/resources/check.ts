@@ -64,6 +64,10 @@ const ruleBreaches = (schema: Schema, value: unknown, path: string): Breach[] =>
     .filter(({ holds }) => holds !== undefined && !holds(value as never))
     .map(({ message }) => ({ path, says: message }));
 
+/** RFC 3339, section 5.6. */
+const isDateTime = (text: string): boolean =>
+  /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i.test(text) && !Number.isNaN(Date.parse(text));
+
 function scalarBreach(schema: Schema, value: unknown): string | null {
   if (schema.enum !== undefined && !schema.enum.includes(value)) {
     const meant = typeof value === "string" ? nearest(value, schema.enum.map(String)) : null;
@@ -82,6 +86,9 @@ function scalarBreach(schema: Schema, value: unknown): string | null {
     }
     const isTooShort = value.length < (schema.minLength ?? 0);
     if (isTooShort) return "must not be empty";
+    if (schema.format === "date-time" && !isDateTime(value)) {
+      return `must be a time such as 2026-05-01T12:00:00Z, not ${show(value)}`;
+    }
     if (schema.pattern !== undefined && !new RegExp(schema.pattern).test(value)) {
       return `must ${schema["x-tidemark-must"] ?? `match ${schema.pattern}`}, not ${show(value)}`;
     }

@@ -1,7 +1,9 @@
 import Type from "typebox";
+import { backupStatusSchema } from "./backup.ts";
 import { conditionsSchema } from "./conditions.ts";
 import { securitySchema } from "./cluster-security.ts";
 import { closed, count, wholeNumber } from "./fields.ts";
+import { restoreStatusSchema } from "./restore.ts";
 
 const text = (maxLength: number, description: string) => Type.Optional(Type.String({ maxLength, description }));
 
@@ -47,6 +49,8 @@ export const clusterStatusSchema = closed(
         { description: "Volumes of the brokers." },
       ),
     ),
+    backup: Type.Optional(backupStatusSchema),
+    restore: Type.Optional(restoreStatusSchema),
     topics: count("Number of topics."),
     partitions: count("Number of partitions."),
     underReplicatedPartitions: count("Number of under-replicated partitions."),

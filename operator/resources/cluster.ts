@@ -1,5 +1,6 @@
 import Type, { type Static } from "typebox";
 import { brokerConfigKeys } from "#contract/config-keys.ts";
+import { backupNeedsStore, backupSchema } from "./backup.ts";
 import { rules } from "./cel.ts";
 import { secretsAreEncrypted, securitySchema, requiresAuthenticatingListener } from "./cluster-security.ts";
 import { clusterStatusSchema } from "./cluster-status.ts";
@@ -21,6 +22,7 @@ import { advertisedPortsFit, listenersSchema } from "./listeners.ts";
 import { objectStoreSchema } from "./object-store.ts";
 import { podFields } from "./pod-fields.ts";
 import { ENTRIES_MAX, grantSchema } from "./permissions.ts";
+import { restoreIsImmutable, restoreSchema } from "./restore.ts";
 import { authorizationSchema } from "./security.ts";
 import { storageSchema, volumesStay } from "./storage.ts";
 import { adoptionSchema, limitsSchema } from "./tenants.ts";
@@ -131,6 +133,8 @@ const specSchema = closed(
     ),
     storage: Type.Optional(storageSchema),
     objectStore: Type.Optional(objectStoreSchema),
+    backup: Type.Optional(backupSchema),
+    restore: Type.Optional(restoreSchema),
     security: Type.Optional(
       securitySchema(
         "Secure: TLS, client authentication and ACL authorization are on, unless a listener overrides them. Open: " +
@@ -184,6 +188,8 @@ const specSchema = closed(
       { ...httpPortIsFree },
       { ...requiresAuthenticatingListener },
       { ...secretsAreEncrypted },
+      backupNeedsStore,
+      ...restoreIsImmutable,
       {
         rule: `${numberIn("self.config", DEFAULT_FACTOR, "0")} <= self.replicas`,
         message: `must have at least as many replicas as config ${DEFAULT_FACTOR}; lower that key or raise replicas`,

@@ -6,8 +6,8 @@ export const SUMMARY_CONDITIONS = ["Reconciled", "Reconciling", "Stalled"] as co
 export type SummaryConditionType = (typeof SUMMARY_CONDITIONS)[number];
 
 /**
- * The conditions that every Cluster has from the first reconcile on. With a console it also has `ConsoleReady`, and
- * with an object store `ObjectStoreReady`.
+ * The conditions that every Cluster has from the first reconcile on. With a console it also has `ConsoleReady`, with
+ * an object store `ObjectStoreReady`, with backup `BackupReady`, and with a restore `Restored` and `RetentionPaused`.
  */
 const CLUSTER_CONDITIONS = [
   "Ready",

@@ -64,3 +64,6 @@ export const count = (description: string) =>
 /** Set by hand or by Kubernetes; only the name matters here. Other keys of Kubernetes' ObjectMeta are let through. */
 export const metadata = <Name extends ReturnType<typeof Type.String>>(name: Name) =>
   Type.Object({ name }, { additionalProperties: true });
+
+/** A time in a status. */
+export const dateTime = (description: string) => Type.Optional(Type.String({ format: "date-time", description }));

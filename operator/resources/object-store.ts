@@ -67,74 +67,68 @@ const encryptionSchema = closed(
 /** One segment of a prefix. It does not start with a dot, because URL parsers resolve `.` and `..`. */
 const SEGMENT = "[A-Za-z0-9_-][A-Za-z0-9._-]*";
 
-/** The object store for tiered storage; absent: there is none. */
-export const objectStoreSchema = closed(
-  {
-    bucket: Type.String({
-      minLength: 1,
-      maxLength: 63,
-      description: "Name of an existing bucket. It cannot be changed while a topic is tiered.",
+/** The fields of `spec.objectStore` and of `spec.restore.source`. */
+export const bucketFields = {
+  bucket: Type.String({
+    minLength: 1,
+    maxLength: 63,
+    description: "Name of an existing bucket.",
+    ...matching(
+      "^[a-z0-9][a-z0-9.-]+[a-z0-9]$",
+      "be a bucket name of 3 to 63 lower-case letters, digits, '-' and '.', without s3:// or a path",
+    ),
+  }),
+  prefix: Type.Optional(
+    Type.String({
+      maxLength: 256,
+      description: "Prefix of all keys, which the cluster id follows; Clusters may share it.",
       ...matching(
-        "^[a-z0-9][a-z0-9.-]+[a-z0-9]$",
-        "be a bucket name of 3 to 63 lower-case letters, digits, '-' and '.', without s3:// or a path",
+        `^(${SEGMENT}(/${SEGMENT})*/?)?$`,
+        "be a path such as kafka/production, of letters, digits and '-_.', whose parts do not start with '/' or '.'",
       ),
     }),
-    prefix: Type.Optional(
-      Type.String({
-        maxLength: 256,
-        description:
-          "Prefix of all keys, which the cluster id follows; Clusters may share it. It cannot be changed while a " +
-          "topic is tiered.",
-        ...matching(
-          `^(${SEGMENT}(/${SEGMENT})*/?)?$`,
-          "be a path such as kafka/production, of letters, digits and '-_.', whose parts do not start with '/' or '.'",
-        ),
-      }),
-    ),
-    endpoint: Type.Optional(
-      Type.String({
-        minLength: 1,
-        maxLength: 512,
-        description:
-          "URL of an S3-compatible server. If omitted, Amazon S3 in the region. It cannot be changed while a " +
-          "topic is tiered.",
-        ...matching(
-          "^https?://([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+\\])(:[0-9]{1,5})?/?$",
-          "be a URL such as https://s3.example.org:9000, without credentials, a bucket or a path",
-        ),
-      }),
-    ),
-    region: Type.Optional(
-      Type.String({
-        minLength: 1,
-        maxLength: 63,
-        "x-tidemark-default": DEFAULT_REGION,
-        description: "Region of the bucket, with which requests are signed.",
-        ...matching("^[A-Za-z0-9][A-Za-z0-9-]*$", "be a region such as eu-central-1"),
-      }),
-    ),
-    forcePathStyle: Type.Optional(
-      Type.Boolean({
-        "x-tidemark-default": false,
-        description:
-          "Puts the bucket into the URL's path instead of its host name, as most self-hosted servers require.",
-      }),
-    ),
-    credentials: credentialsSchema,
-    caSecretName: Type.Optional(
-      objectName(
-        "A Secret in the Cluster's namespace whose ca.crt replaces the system's CAs for the endpoint. Brokers " +
-          "reload it without a restart.",
+  ),
+  endpoint: Type.Optional(
+    Type.String({
+      minLength: 1,
+      maxLength: 512,
+      description: "URL of an S3-compatible server. If omitted, Amazon S3 in the region.",
+      ...matching(
+        "^https?://([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+\\])(:[0-9]{1,5})?/?$",
+        "be a URL such as https://s3.example.org:9000, without credentials, a bucket or a path",
       ),
+    }),
+  ),
+  region: Type.Optional(
+    Type.String({
+      minLength: 1,
+      maxLength: 63,
+      "x-tidemark-default": DEFAULT_REGION,
+      description: "Region of the bucket, with which requests are signed.",
+      ...matching("^[A-Za-z0-9][A-Za-z0-9-]*$", "be a region such as eu-central-1"),
+    }),
+  ),
+  forcePathStyle: Type.Optional(
+    Type.Boolean({
+      "x-tidemark-default": false,
+      description: "Puts the bucket into the URL's path instead of its host name, as most self-hosted servers require.",
+    }),
+  ),
+  credentials: credentialsSchema,
+  caSecretName: Type.Optional(
+    objectName(
+      "A Secret in the Cluster's namespace whose ca.crt replaces the system's CAs for the endpoint. Brokers " +
+        "reload it without a restart.",
     ),
-    encryption: Type.Optional(encryptionSchema),
-  },
-  {
-    description:
-      "An S3 bucket for tiered storage. Topics use it with remote.storage.enable. Deleting the Cluster deletes no " +
-      "objects.",
-    ...onKubernetes,
-  },
-);
+  ),
+  encryption: Type.Optional(encryptionSchema),
+};
+
+export const objectStoreSchema = closed(bucketFields, {
+  description:
+    "An S3 bucket for backup and tiered storage. Topics are tiered with remote.storage.enable; while any topic is " +
+    "tiered, bucket, prefix and endpoint cannot be changed. Deleting the Cluster deletes no objects.",
+  ...onKubernetes,
+});
 
 export type ObjectStoreSpec = Static<typeof objectStoreSchema>;

@@ -14,6 +14,8 @@ export const RESTART_CONTROLLER_ANNOTATION = "tidemark.dev/restart-controller";
 export const PAUSE_ANNOTATION = "tidemark.dev/pause-reconciliation";
 export const REPLACE_ANNOTATION = "tidemark.dev/replace-broker";
 export const RECOVER_ANNOTATION = "tidemark.dev/recover-metadata";
+/** On a Cluster: resumes retention if the value is `ClusterOverview.pausedTopicsHash`. */
+export const RESUME_RETENTION_ANNOTATION = "tidemark.dev/resume-retention";
 /** On the StatefulSet: the template before this one, as JSON, for when the first broker does not come back. */
 export const PREVIOUS_TEMPLATE_ANNOTATION = "tidemark.dev/previous-template";
 /** On the StatefulSet: hash of a template with which the first broker did not come back. */
@@ -28,6 +30,8 @@ export const ACCEPTED_CONFIG_ANNOTATION = "tidemark.dev/accepted-config";
 export const ACCEPTED_LISTENERS_ANNOTATION = "tidemark.dev/accepted-listeners";
 /** On the ConfigMap: the HTTP API in force, likewise. */
 export const ACCEPTED_HTTP_ANNOTATION = "tidemark.dev/accepted-http";
+/** On the ConfigMap: the `spec.restore` that brokers have, as JSON, for when it is removed too early. */
+export const ACCEPTED_RESTORE_ANNOTATION = "tidemark.dev/accepted-restore";
 /** On the ConfigMap: keys of the running brokers' configuration that this Cluster set. */
 export const DYNAMIC_CONFIG_ANNOTATION = "tidemark.dev/dynamic-config";
 
@@ -38,6 +42,9 @@ export const SECRET_METADATA_ANNOTATION = "tidemark.dev/secret-metadata";
 
 /** On claims: whose data they hold, for when all else of a cluster is gone. */
 export const CLUSTER_ID_ANNOTATION = "tidemark.dev/cluster-id";
+
+/** On claims: a hash of the `spec.restore` that created their data. */
+export const RESTORED_FROM_ANNOTATION = "tidemark.dev/restored-from";
 
 /** On Services: the class of load balancers that was asked for, which cannot change on them. */
 export const BALANCER_CLASS_ANNOTATION = "tidemark.dev/load-balancer-class";

@@ -45,20 +45,24 @@ const oauth = {
   jwks: { keys: [jwk] },
 };
 
+const bucket = {
+  bucket: "history",
+  prefix: "kafka/production",
+  endpoint: "https://s3.example.org:9000",
+  region: "eu-central-1",
+  forcePathStyle: true,
+  credentials: { secretName: "s3", podIdentity: false, serviceAccountAnnotations: { "example.org/role": "a" } },
+  caSecretName: "corp",
+  encryption: { type: "aws:kms", kmsKeyId: "alias/tidemark" },
+};
+
 export const wholeCluster: Value = {
   replicas: 100,
   security: "Secure",
   storage: { size: "10Gi", storageClass: "fast", ephemeral: false, deletionPolicy: "Retain" },
-  objectStore: {
-    bucket: "history",
-    prefix: "kafka/production",
-    endpoint: "https://s3.example.org:9000",
-    region: "eu-central-1",
-    forcePathStyle: true,
-    credentials: { secretName: "s3", podIdentity: false, serviceAccountAnnotations: { "example.org/role": "a" } },
-    caSecretName: "corp",
-    encryption: { type: "aws:kms", kmsKeyId: "alias/tidemark" },
-  },
+  objectStore: bucket,
+  backup: { window: "7d", interval: "5s" },
+  restore: { source: bucket, clusterId: "abc", name: "before-upgrade", allowPartial: false },
   listeners: [
     {
       name: "a",
@@ -156,6 +160,8 @@ const conditions = ["Ready", "Reconciled"].map((type) => ({
   message: "3 of 3 brokers are ready",
 }));
 
+const TIME = "2026-05-01T12:00:00Z";
+
 export const wholeClusterStatus: Value = {
   observedGeneration: 1,
   conditions,
@@ -170,6 +176,12 @@ export const wholeClusterStatus: Value = {
   listeners: [{ name: "a", bootstrap: "10.0.0.1:31000" }],
   console: { url: "https://a-console.default.svc:8443/" },
   storage: { volumes: 3, size: "10Gi" },
+  backup: { from: TIME, to: TIME, ageSeconds: 3, updatedAt: TIME },
+  restore: {
+    ...{ phase: "Loading", sourceClusterId: "abc", point: "a", pointTime: TIME, partial: false },
+    ...{ dependsOnSource: true, sourceExpiresAt: TIME, partitions: 3, loadedPartitions: 1 },
+    ...{ historyBytes: 10, copiedBytes: 1, topicsWithPausedRetention: 2 },
+  },
   topics: 2,
   partitions: 30,
   underReplicatedPartitions: 1,

@@ -90,7 +90,9 @@ function visitFields({ schema, value, steps }: Place, emit: Emit): void {
       const { [key]: _, ...rest } = value as Value;
       emit(refused(`without ${key}`, rest, key), steps);
     }
-    visit(part(of, (value as Value)[key], [...steps, key], !isRequired), emit);
+    // Times are only tried with values that are rejected, so one that excludes another field may be absent.
+    const given = (value as Value)[key] ?? (of.format === "date-time" ? "" : undefined);
+    visit(part(of, given, [...steps, key], !isRequired), emit);
   }
 }
 
@@ -161,6 +163,7 @@ function longest({ pattern = "" }: Schema, length: number): string {
   const candidates = [
     labelKey,
     rule,
+    ...["d", "ms"].map((unit) => unit.padStart(length, "1")),
     ...beginnings.map((begin) => begin + "a".repeat(Math.max(0, length - begin.length))),
   ];
   const found = candidates.find((text) => text.length === length && new RegExp(pattern).test(text));

@@ -223,8 +223,10 @@ describe("scaling", () => {
     expect(world.condition("Progressing")?.message).toContain("4 partitions remain");
     // Whatever the schema declares is said by somebody.
     const status = world.kubernetes.see("Cluster", "shop")?.["status"] as Record<string, unknown>;
-    // Only a Cluster with a console has `console`.
-    expect([...Object.keys(status), "console"].sort()).toEqual(Object.keys(clusterStatusSchema.properties).sort());
+    const ofOtherFeatures = ["backup", "console", "restore"];
+    expect([...Object.keys(status), ...ofOtherFeatures].sort()).toEqual(
+      Object.keys(clusterStatusSchema.properties).sort(),
+    );
     const spread = partitions.map((row, index) => ({
       ...row,
       replicas: [index % 5, (index + 1) % 5].map(brokerId),

@@ -1,3 +1,4 @@
+import type { BackupOptions } from "#contract/backup-options.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";
 import type { ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type KubernetesObject, type ObjectName, objectNameOf } from "../../ports/kubernetes.ts";
@@ -6,12 +7,14 @@ import { type ClusterResource, isPaused, partitionCountOf } from "../../specs/cu
 import { isSecurityLevel, type SecurityLevel } from "../../resources/cluster-security.ts";
 import { namesOf, ownerOf, RESTART_CONTROLLER_ANNOTATION, SECURITY_ANNOTATION } from "../../specs/naming.ts";
 import { secretOf } from "../../specs/policies.ts";
-import { chosenSecurityOf } from "../../specs/secured-cluster.ts";
+import { chosenSecurityOf, securedCluster } from "../../specs/secured-cluster.ts";
 import { isDeletedWithCluster } from "../../specs/stateful-set.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
+import { backupOptionsOf } from "./backup-options.ts";
 import { acceptConfig } from "./cluster-config.ts";
 import { type Leftovers, leftoversOf } from "./observation/leftovers.ts";
+import { brokerPodOf } from "./observation/pods.ts";
 
 export interface ControlLinkOptions {
   /** What the API server refused, by what was asked. */
@@ -129,6 +132,17 @@ export class ControlLink {
     return this.#leftovers?.hasMetadata === false ? this.#options.security : "Open";
   }
 
+  #backupOptions(cluster: ClusterResource, configMap: KubernetesObject | null): BackupOptions {
+    const name = objectNameOf(cluster);
+    const unsynced = this.#caches.unsyncedIn(name.namespace);
+    return backupOptionsOf(securedCluster(cluster, this.security ?? undefined), {
+      configMap,
+      statefulSet: this.#caches.get("StatefulSet", { ...name, name: namesOf(name.name).statefulSet }),
+      pods: this.#caches.of("Pod", name).flatMap((pod) => brokerPodOf(pod) ?? []),
+      areBrokersKnown: !unsynced.includes("Pod") && !unsynced.includes("StatefulSet"),
+    });
+  }
+
   #ensure(
     cluster: ClusterResource,
     at: { leftovers: Leftovers; tokens: readonly string[]; configMap: KubernetesObject | null },
@@ -138,6 +152,7 @@ export class ControlLink {
     const control = this.#ports.controls.ensure(objectNameOf(cluster), {
       clusterId: typeof clusterId === "string" ? clusterId : at.leftovers.clusterId,
       config: staticConfig(acceptConfig(cluster, at.configMap).config, cluster.spec.replicas),
+      backup: this.#backupOptions(cluster, at.configMap),
       tokens: at.tokens,
       metadataOwner: isDeletedWithCluster(cluster) ? owner : null,
       isPaused: isPaused(cluster),

@@ -1,6 +1,6 @@
 import { controllerEpoch } from "#base/ids.ts";
 import type { ClusterControl } from "../../ports/cluster-control.ts";
-import type { ClusterUpdate } from "../../ports/cluster-overview.ts";
+import type { ClusterOverview, ClusterUpdate } from "../../ports/cluster-overview.ts";
 import { type Kind, objectNameOf } from "../../ports/kubernetes.ts";
 import { type ClusterResource, isPaused } from "../../specs/custom-resources.ts";
 import { hasUsers } from "../../specs/admin-user.ts";
@@ -35,7 +35,7 @@ import { replicasOf, updateRevisionOf } from "./plans/stateful-set-plan.ts";
 
 /** Polling interval while an operation is in progress that no watch reports. */
 const WAITING_MS = 2000;
-/** Polling interval while another Cluster rolls to the operator's image first, or clients' DNS caches expire. */
+/** Polling interval while another Cluster rolls first, clients' DNS caches expire, or brokers' reports are awaited. */
 const TURN_MS = 5000;
 /** Polling interval for user-supplied certificates, whose Secrets are not watched. */
 const FOREIGN_MS = 10_000;
@@ -137,6 +137,7 @@ export class ReconciledCluster {
     if (!isPaused(cluster) && control !== null) {
       await this.#recoverIfAsked(observed, control);
       this.#answer(cluster, "ReplaceRefused", facts.replace.kind === "refused" ? facts.replace.message : null);
+      this.#answer(cluster, "PrefixConflict", observed.status?.backup?.conflict?.message ?? null);
       hasFailed = (await this.#runner.run(possible(actions, unread), observed, control)) || hasFailed;
       hasFailed = (await this.#ensureAdminUser(observed, control)) || hasFailed;
     }
@@ -246,8 +247,14 @@ function restOf(observed: ClusterObserved, { roll, scale, newAddresses }: Cluste
   // Unreadable kinds are polled: when such a kind becomes readable but has no objects, its watch reports nothing.
   const isWaiting = unread.size > 0 || isRolling || scale.conditionState !== null || status?.condition !== "active";
   if (isWaiting) return WAITING_MS;
-  if (waitsFor !== null || newAddresses.length > 0) return TURN_MS;
+  if (waitsFor !== null || newAddresses.length > 0 || awaitsReports(status)) return TURN_MS;
   return certificates.isForeign ? FOREIGN_MS : RESYNC_MS;
+}
+
+/** Brokers report the progress of backup and restore without a commit, so no update of the controller tells of it. */
+function awaitsReports({ backup, restore }: ClusterOverview): boolean {
+  const isRestoring = restore !== undefined && (restore.phase === "Pending" || restore.restoringTopicCount > 0);
+  return isRestoring || (backup !== undefined && (backup.progress?.window ?? null) === null);
 }
 
 /** The console's Deployment and the Secrets that it refers to are not watched. */

@@ -306,9 +306,24 @@ export class FakeControl implements ClusterControl {
       case "skipDamaged":
       case "skipStoreCheck":
         throw new Error("the operator skips no records");
+      case "offerRestore":
+      case "restoreTopic":
+      case "describeBackup":
+        throw new Error("only brokers send this request");
+      case "resumeRetention":
+        return this.#resumeRetention();
       case "setRacks":
         return this.#setRacks(request);
     }
+  }
+
+  #resumeRetention(): AdminResponse {
+    const { restore, topics } = this.#status;
+    this.set({
+      topics: topics.map(({ isRetentionPaused: _, ...row }) => row),
+      ...(restore && { restore: { ...restore, pausedTopicCount: 0, pausedTopics: [] } }),
+    });
+    return { kind: "resumeRetention", topics: restore?.pausedTopics ?? [], errorCode: 0, errorMessage: null };
   }
 
   #setRacks(request: Extract<AdminRequest, { kind: "setRacks" }>): AdminResponse {

@@ -16,7 +16,7 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): ConditionState {
   const { topic, refusals } = observed;
   const { blocker, row, partitions, problems } = plan;
   if (blocker !== null) {
-    const isPassing = blocker.reason === "ControllerNotReady" || blocker.reason === "RacksPending";
+    const isPassing = ["ControllerNotReady", "WaitingForRestore", "RacksPending"].includes(blocker.reason);
     return condition(isPassing ? "Unknown" : "False", blocker.reason, blocker.message);
   }
   const [refusal] = refusals.values();
@@ -32,6 +32,10 @@ function readyOf(observed: TopicObserved, plan: TopicPlan): ConditionState {
   if (offline.count > 0) {
     const whom = waits.length === 0 ? "" : ` Waiting for broker ${waits.join(", ")} to return.`;
     return condition("False", "PartitionsOffline", `No leader: partition ${listNames(offline)}.${whom}`);
+  }
+  if (partitions.awaitingRestore.count > 0) {
+    // Without a count, so that the status of every Topic is not written for every partition.
+    return condition("False", "Loading", "The topic is being restored; see the Cluster's condition Restored.");
   }
   const awaited = awaitedStoreOf(partitions, { cluster: clusterNameOf(topic), topic: row.name });
   if (awaited !== null) return awaited;

@@ -14,7 +14,7 @@ import { configTexts } from "../../resources/kafka-config.ts";
 import type { ClusterResource, TopicResource } from "../../specs/custom-resources.ts";
 import { awaitsRacks } from "../cluster/plans/rack-plan.ts";
 import { awaitsNodes } from "../cluster/plans/spread-plan.ts";
-import { type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
+import { AWAITS_RESTORE, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
 import { holderOf, isBound, ownerOf } from "../ownership.ts";
 import type { MoveRequest } from "../reassignment-requests.ts";
 import { type PartitionBudget, partitionExcess } from "./partition-limit.ts";
@@ -47,6 +47,7 @@ export type BlockerReason =
   | "PartitionLimitExceeded"
   | "ReservedName"
   | "ControllerNotReady"
+  | "WaitingForRestore"
   | "RacksPending"
   | "ReplacingPrevious"
   | "OwnedByAnother";
@@ -82,6 +83,7 @@ export function planTopic(observed: TopicObserved): TopicPlan {
   if (isReservedTopic(name))
     return blocked("ReservedName", `A Topic cannot manage this topic: ${reservedTopicProblem(name)}.`);
   if (status === null) return blocked("ControllerNotReady", "The cluster's controller is not active.");
+  if (status.awaitsRestore) return blocked("WaitingForRestore", AWAITS_RESTORE);
   const { lineage } = status;
   const foreign = row === null ? null : foreignOwner(observed, { row, lineage });
   if (foreign !== null) return blocked(foreign.reason, foreign.message, foreign.requests);
@@ -190,6 +192,8 @@ function upkeep(
     const key = row.owner?.uid === owner.uid ? "bind" : "own";
     requests.push({ kind: "ask", key, request: { kind: "ownTopics", topics: [{ topicId, owner }] } });
   }
+  // Partitions, replicas and settings stay as they were restored until the topic serves.
+  if (partitions.awaitingRestore.count > 0) return requests;
   const totalCount = topic.spec.partitions ?? row.partitionCount;
   if (totalCount > row.partitionCount) {
     const topics = [{ name, totalCount, assignments: null }];

@@ -117,6 +117,8 @@ export class ReconciledUser {
     const name = clusterNameOf(user);
     const control = this.#ports.controls.get(name);
     const kafkaName = kafkaNameOf(user);
+    // Asked first: a user that is read before the restore has created it would be created anew.
+    const awaitsRestore = (await control?.read("awaitsRestore")) ?? null;
     const current = (await control?.read("user", kafkaName)) ?? null;
     const acls = [...aclsOf(user.spec, kafkaName), ...(current?.acls ?? [])];
     const named = acls.flatMap((acl) => (acl.resourceType === "TOPIC" ? acl.resourceName : []));
@@ -133,7 +135,8 @@ export class ReconciledUser {
       user,
       conflicts: names.conflictsOf(user),
       cluster,
-      current: rows === null || lineage === null ? null : current,
+      current: rows === null || lineage === null || awaitsRestore === null ? null : current,
+      awaitsRestore: awaitsRestore === true,
       lineage: lineage ?? "",
       namespacesInUse: () => names.namespacesOf(name),
       isOwnTopic: (topic) => {

@@ -25,7 +25,7 @@ export interface UserOutcome {
 }
 
 /** Bars that pass by themselves. */
-const PASSING: readonly string[] = ["ControllerNotReady"];
+const PASSING: readonly string[] = ["ControllerNotReady", "WaitingForRestore"];
 
 function readyOf(observed: UserObserved, plan: UserPlan, { problem }: UserOutcome): ConditionState {
   const { user, cluster } = observed;

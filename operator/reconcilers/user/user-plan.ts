@@ -8,7 +8,7 @@ import { aclsOf, aclsWithDefaults } from "../../resources/user-acls.ts";
 import { listenersOf } from "../../specs/broker-json.ts";
 import type { ClusterResource, UserResource } from "../../specs/custom-resources.ts";
 import type { ListenerAccess } from "../../specs/listener-access.ts";
-import { clusterNameOf, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
+import { AWAITS_RESTORE, clusterNameOf, type ReferenceBlocker, referenceBlocker } from "../cluster-reference.ts";
 import { conditionOf } from "../conditions.ts";
 import { holderOf } from "../ownership.ts";
 import { limitsOf } from "../tenant-limits.ts";
@@ -22,6 +22,8 @@ export interface UserObserved {
   readonly cluster: ClusterResource | null;
   /** Null while the cluster's controller is not active. */
   readonly current: CurrentUser | null;
+  /** See `ClusterQuestions.awaitsRestore`. */
+  readonly awaitsRestore?: boolean;
   /** The result of `lineageOf`; meaningless while `current` is null. */
   readonly lineage: string;
   readonly isOwnTopic: (name: string) => boolean;
@@ -51,6 +53,7 @@ export type UserBlocker =
   | ListenerBlocker
   | "ReservedName"
   | "ControllerNotReady"
+  | "WaitingForRestore"
   | "MadeByTool"
   | "OwnedByAnother"
   | "InvalidUsername"
@@ -133,6 +136,7 @@ export function planUser(observed: UserObserved): UserPlan {
     return blocked("InvalidUsername", message);
   }
   if (current === null) return blocked("ControllerNotReady", "The cluster's controller is not active.");
+  if (observed.awaitsRestore === true) return blocked("WaitingForRestore", AWAITS_RESTORE);
   const foreign = ownershipBlocker({ user, name, cluster, current, lineage });
   if (foreign !== null) return blocked(foreign.reason, foreign.message);
   const acls = aclsOf(user.spec, name);

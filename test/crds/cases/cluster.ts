@@ -1,4 +1,5 @@
 import { type CreateCase, cluster } from "../case.ts";
+import { backupCases } from "./backup.ts";
 import { consoleCases } from "./console.ts";
 import { objectStoreCases } from "./object-store.ts";
 
@@ -468,5 +469,6 @@ export const clusterCases: readonly CreateCase[] = [
   ),
   ...consoleCases,
   ...objectStoreCases,
+  ...backupCases,
   create("a field misspelt", { replica: 3 }, { refused: 'unknown field "spec.replica"' }),
 ];

@@ -21,6 +21,8 @@ const refusedByRules: Readonly<Record<string, string>> = {
   "spec.console.plaintext: true": "must not have both tls and plaintext: true",
   "spec.objectStore.credentials.podIdentity: true": "must have either secretName or podIdentity: true",
   "spec.objectStore.encryption.type: AES256": "must have a kmsKeyId only with type aws:kms",
+  "spec.restore.source.credentials.podIdentity: true": "must have either secretName or podIdentity: true",
+  "spec.restore.source.encryption.type: AES256": "must have a kmsKeyId only with type aws:kms",
   "spec.allowedNamespaces.from: Same": "must have names if and only if",
   "spec.allowedNamespaces.from: All": "must have names if and only if",
   "spec.allowedNamespaces.names: no item": "must have names if and only if",

@@ -1,4 +1,5 @@
 import { cluster, topic, type UpdateCase } from "../case.ts";
+import { restoreUpdateCases } from "./backup.ts";
 
 const ofCluster = (says: string, before: object, after: object, refused?: string): UpdateCase => ({
   says,
@@ -44,6 +45,7 @@ const scaled = (says: string, to: { from: number; minimum?: number; scale: numbe
 });
 
 export const updateCases: readonly UpdateCase[] = [
+  ...restoreUpdateCases,
   ofStorage("storage grows", { size: "10Gi" }, { size: "11Gi" }),
   ofStorage("storage said in another unit", { size: "1Gi" }, { size: "1024Mi" }),
   ofStorage("storage said as a number", { size: "1k" }, { size: 1000 }),

@@ -88,6 +88,13 @@ spec:
                     'Secure'))"
                   message: "must have tls: {} on a listener with certificates or with the mechanism PLAIN, which sends passwords in clear
                     text; set plainWithoutTls: true to allow PLAIN without TLS"
+                - rule: "!has(self.backup) || has(self.objectStore)"
+                  message: must have an objectStore if it has backup; add objectStore, or remove backup
+                - rule: "!has(self.restore) || has(oldSelf.restore)"
+                  message: must not get restore after the Cluster was created; create a new Cluster, or restore one topic with `tidemark
+                    backup restore-topic`
+                - rule: "!has(self.restore) || !has(oldSelf.restore) || self.restore == oldSelf.restore"
+                  message: must not change restore, which can only be removed; to restore something else, create a new Cluster
                 - rule: "(has(self.config) && has(self.config.default__dot__replication__dot__factor) &&
                     string(self.config.default__dot__replication__dot__factor).matches('^[+]?[0-9]{1,18}$') ?
                     int(string(self.config.default__dot__replication__dot__factor)) : 0) <= self.replicas"
@@ -152,8 +159,8 @@ spec:
                         - Delete
                 objectStore:
                   type: object
-                  description: An S3 bucket for tiered storage. Topics use it with remote.storage.enable. Deleting the Cluster deletes no
-                    objects.
+                  description: An S3 bucket for backup and tiered storage. Topics are tiered with remote.storage.enable; while any topic
+                    is tiered, bucket, prefix and endpoint cannot be changed. Deleting the Cluster deletes no objects.
                   required:
                     - bucket
                     - credentials
@@ -161,7 +168,7 @@ spec:
                   properties:
                     bucket:
                       type: string
-                      description: Name of an existing bucket. It cannot be changed while a topic is tiered.
+                      description: Name of an existing bucket.
                       minLength: 1
                       maxLength: 63
                       x-kubernetes-validations:
@@ -169,16 +176,14 @@ spec:
                           message: must be a bucket name of 3 to 63 lower-case letters, digits, '-' and '.', without s3:// or a path
                     prefix:
                       type: string
-                      description: Prefix of all keys, which the cluster id follows; Clusters may share it. It cannot be changed while a topic
-                        is tiered.
+                      description: Prefix of all keys, which the cluster id follows; Clusters may share it.
                       maxLength: 256
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([A-Za-z0-9_-][A-Za-z0-9._-]*(/[A-Za-z0-9_-][A-Za-z0-9._-]*)*/?)?$')
                           message: must be a path such as kafka/production, of letters, digits and '-_.', whose parts do not start with '/' or '.'
                     endpoint:
                       type: string
-                      description: URL of an S3-compatible server. If omitted, Amazon S3 in the region. It cannot be changed while a topic is
-                        tiered.
+                      description: URL of an S3-compatible server. If omitted, Amazon S3 in the region.
                       minLength: 1
                       maxLength: 512
                       x-kubernetes-validations:
@@ -263,6 +268,179 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[A-Za-z0-9:/_.-]+$')
                               message: must be the id, alias or ARN of a KMS key
+                backup:
+                  type: object
+                  description: Continuous backup of all topics, offsets, users, ACLs and quotas to spec.objectStore. Adding, changing or
+                    removing it restarts no broker.
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    window:
+                      type: string
+                      description: How far back a restore can go. Deleted records stay in the bucket for this time. The newest complete
+                        restore point and pinned restore points never expire.
+                      minLength: 1
+                      maxLength: 5
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[1-9][0-9]{0,3}[mhd]$')
+                          message: must be 1 to 9999 minutes, hours or days, such as 90m, 24h or 7d
+                    interval:
+                      type: string
+                      description: Time between restore points while the cluster changes. A shorter interval loses less data in a disaster,
+                        and makes more requests.
+                      minLength: 1
+                      maxLength: 6
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([1-9][0-9]{2,3}ms|[1-9][0-9]{0,2}s)$')
+                          message: must be from 100ms to 999s, such as 500ms or 5s
+                restore:
+                  type: object
+                  description: Creates the cluster from a backup. It can be set only in a new Cluster, and is immutable but removable. It
+                    has no effect on the cluster that it created.
+                  required:
+                    - source
+                  x-kubernetes-validations:
+                    - rule: "!has(self.time) || !has(self.name)"
+                      message: must not have both time and name; remove one
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    source:
+                      type: object
+                      description: "The bucket with the backup: the source Cluster's spec.objectStore. The restore writes only a pin there,
+                        and also works with read-only credentials. Brokers have one service account, so the annotations
+                        of spec.objectStore override those given here."
+                      required:
+                        - bucket
+                        - credentials
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        bucket:
+                          type: string
+                          description: Name of an existing bucket.
+                          minLength: 1
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9][a-z0-9.-]+[a-z0-9]$')
+                              message: must be a bucket name of 3 to 63 lower-case letters, digits, '-' and '.', without s3:// or a path
+                        prefix:
+                          type: string
+                          description: Prefix of all keys, which the cluster id follows; Clusters may share it.
+                          maxLength: 256
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([A-Za-z0-9_-][A-Za-z0-9._-]*(/[A-Za-z0-9_-][A-Za-z0-9._-]*)*/?)?$')
+                              message: must be a path such as kafka/production, of letters, digits and '-_.', whose parts do not start with '/' or '.'
+                        endpoint:
+                          type: string
+                          description: URL of an S3-compatible server. If omitted, Amazon S3 in the region.
+                          minLength: 1
+                          maxLength: 512
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:]+\])(:[0-9]{1,5})?/?$')
+                              message: must be a URL such as https://s3.example.org:9000, without credentials, a bucket or a path
+                        region:
+                          type: string
+                          description: Region of the bucket, with which requests are signed.
+                          minLength: 1
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9-]*$')
+                              message: must be a region such as eu-central-1
+                        forcePathStyle:
+                          type: boolean
+                          description: Puts the bucket into the URL's path instead of its host name, as most self-hosted servers require.
+                        credentials:
+                          type: object
+                          description: Source of the brokers' credentials. The operator does not use them.
+                          x-kubernetes-validations:
+                            - rule: has(self.secretName) != (has(self.podIdentity) && self.podIdentity)
+                              message: "must have either secretName or podIdentity: true"
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            secretName:
+                              type: string
+                              description: A Secret in the Cluster's namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, optionally,
+                                AWS_SESSION_TOKEN. Brokers reload it without a restart.
+                              minLength: 1
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                            podIdentity:
+                              type: boolean
+                              description: "Uses the identity that the platform gives the service account NAME-broker: IAM roles for service accounts
+                                (IRSA), or EKS Pod Identity. The node's role is never used."
+                            serviceAccountAnnotations:
+                              type: object
+                              description: Annotations of the brokers' service account, such as eks.amazonaws.com/role-arn. A change restarts the
+                                brokers.
+                              maxProperties: 32
+                              x-kubernetes-validations:
+                                - rule: self.all(key, key.size() <= 317 &&
+                                    key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                                  message: "must have keys such as example.com/team: an optional DNS prefix with '/', then letters, digits, '-_.'"
+                                - rule: self.all(key, !key.matches(r'^(app[.]kubernetes[.]io|tidemark[.]dev)/'))
+                                  message: "must not set keys under app.kubernetes.io/ or tidemark.dev/: the operator sets them; choose other keys"
+                              additionalProperties:
+                                type: string
+                                maxLength: 16384
+                        caSecretName:
+                          type: string
+                          description: A Secret in the Cluster's namespace whose ca.crt replaces the system's CAs for the endpoint. Brokers reload
+                            it without a restart.
+                          minLength: 1
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: must be lower-case letters, digits, '-' and '.', beginning and ending with a letter or digit
+                        encryption:
+                          type: object
+                          description: Server-side encryption of new objects. If omitted, the bucket's default applies.
+                          required:
+                            - type
+                          x-kubernetes-validations:
+                            - rule: "!has(self.kmsKeyId) || self.type == 'aws:kms'"
+                              message: must have a kmsKeyId only with type aws:kms; change the type, or remove kmsKeyId
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            type:
+                              type: string
+                              description: "AES256: keys that the store manages (SSE-S3). aws:kms: a KMS key (SSE-KMS)."
+                              enum:
+                                - AES256
+                                - aws:kms
+                            kmsKeyId:
+                              type: string
+                              description: Id, alias or ARN of the KMS key. If omitted, the store's default key.
+                              minLength: 1
+                              maxLength: 2048
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9:/_.-]+$')
+                                  message: must be the id, alias or ARN of a KMS key
+                    clusterId:
+                      type: string
+                      description: Id of the source cluster, or ID/GENERATION, as `tidemark backup list` shows it. Required if the prefix has
+                        the backups of several clusters.
+                      minLength: 1
+                      maxLength: 128
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[A-Za-z0-9_-]+(/[0-9a-f]+)?$')
+                          message: must be a cluster id, or ID/GENERATION, from `tidemark backup list`
+                    time:
+                      type: string
+                      description: Restores the last restore point at or before this time, such as 2026-05-01T12:00:00Z. Without time and
+                        name, the latest restore point.
+                      format: date-time
+                    name:
+                      type: string
+                      description: Name of a pin, or id of a restore point.
+                      minLength: 1
+                      maxLength: 128
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._-]*$')
+                          message: must be the name of a pin or the id of a restore point
+                    allowPartial:
+                      type: boolean
+                      description: Also accepts a partial restore point, in which some partitions are older than the rest. Transactions and
+                        group offsets may then be inconsistent.
                 security:
                   type: string
                   description: "Secure: TLS, client authentication and ACL authorization are on, unless a listener overrides them. Open:
@@ -3138,6 +3316,93 @@ spec:
                       type: string
                       description: Size of the largest volume.
                       maxLength: 40
+                backup:
+                  type: object
+                  description: The window of the backup, updated at most once a minute. Absent without spec.backup.
+                  properties:
+                    from:
+                      type: string
+                      description: Time of the oldest complete restore point.
+                      format: date-time
+                    to:
+                      type: string
+                      description: Time of the newest complete restore point. It does not advance while the cluster is idle.
+                      format: date-time
+                    ageSeconds:
+                      type: integer
+                      description: Age of the oldest committed change that no complete restore point covers.
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    updatedAt:
+                      type: string
+                      description: Time at which the other fields last changed.
+                      format: date-time
+                restore:
+                  type: object
+                  description: Progress of a restore of the cluster or of single topics.
+                  properties:
+                    phase:
+                      type: string
+                      description: Phase of the cluster's restore; it serves from CopyingHistory on. Absent for single topics.
+                      enum:
+                        - Pending
+                        - Loading
+                        - CopyingHistory
+                        - Completed
+                        - Rejected
+                    sourceClusterId:
+                      type: string
+                      description: Cluster id of the source.
+                      maxLength: 128
+                    point:
+                      type: string
+                      description: Id of the restore point.
+                      maxLength: 256
+                    pointTime:
+                      type: string
+                      description: Time of the restore point.
+                      format: date-time
+                    partial:
+                      type: boolean
+                      description: Whether the restore point is partial.
+                    dependsOnSource:
+                      type: boolean
+                      description: Whether brokers still need the source's objects.
+                    sourceExpiresAt:
+                      type: string
+                      description: Time after which the source may delete the restore point. Absent if it is pinned.
+                      format: date-time
+                    partitions:
+                      type: integer
+                      description: Number of partitions of the topics that are still being restored.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    loadedPartitions:
+                      type: integer
+                      description: Number of those partitions that serve.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    historyBytes:
+                      type: integer
+                      description: Bytes of history that brokers have to copy in all.
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    copiedBytes:
+                      type: integer
+                      description: Bytes of history that brokers have copied.
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    topicsWithPausedRetention:
+                      type: integer
+                      description: Number of topics whose retention is paused; see the condition RetentionPaused.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
                 topics:
                   type: integer
                   description: Number of topics.
@@ -3222,6 +3487,10 @@ spec:
         - name: Progress
           type: string
           jsonPath: .status.conditions[?(@.type=="Progressing")].message
+          priority: 1
+        - name: Backup
+          type: string
+          jsonPath: .status.conditions[?(@.type=="BackupReady")].reason
           priority: 1
         - name: Version
           type: string

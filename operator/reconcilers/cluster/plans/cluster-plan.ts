@@ -27,6 +27,7 @@ import { brokersWithNewAddresses } from "../listeners/new-addresses.ts";
 import { outsideServicesOf } from "../listeners/outside-services.ts";
 import { planRacks, type RackPlan } from "./rack-plan.ts";
 import { planReplace, type ReplacePlan } from "./replace-plan.ts";
+import { keptRestoreOf, restoreActions, withRestore } from "./restore-plan.ts";
 import { planRoll, type RollPlan } from "./roll-plan.ts";
 import { planScale, type ScalePlan } from "./scale-plan.ts";
 import { servedCluster } from "../listeners/served-listeners.ts";
@@ -87,7 +88,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
   const { wanted, served, advertised, isCertified, startable } = effectiveListeners(observed, brokers);
   const accepted = acceptConfig(cluster, observed.configMap);
   const context = withCertificateOf(statefulSet, status, {
-    cluster: served,
+    cluster: withRestore(served, keptRestoreOf({ ...observed, status })),
     brokerImage: brokerImageOf(observed),
     operatorNamespace: observed.settings.namespace,
     clusterId: "",
@@ -139,6 +140,7 @@ export function planCluster(observed: ClusterObserved): ClusterPlan {
     ...retentionActions(observed),
     ...storageActions(observed, storage),
     ...configActions(dynamic.changes),
+    ...restoreActions({ ...observed, status }),
     ...placementActions(facts),
     ...scaleActions(observed, scale),
     ...replaceActions(observed, replace),

@@ -23,7 +23,9 @@ import { type ConditionState, condition } from "../../conditions.ts";
 import { type Action, apply, identityOf } from "../actions/actions.ts";
 import { type RunningProtection, runningProtectionOf } from "../security/running-protection.ts";
 import { hasTemplateLostStore, objectStoreHold, type StoreHoldInput } from "./object-store-hold.ts";
+import { otherRestoreHold } from "./restore-plan.ts";
 import { configHashOf, previousTemplateOf, withPreviousTemplate } from "./stateful-set-plan.ts";
+import type { Claim } from "./storage-plan.ts";
 
 /* The operator fails closed: it does not apply a spec that may have been pruned or mistyped (ADR 36). */
 
@@ -33,6 +35,7 @@ export interface HoldInput extends StoreHoldInput {
   /** With `security` written out. */
   readonly cluster: ClusterResource;
   readonly tokenSecret: KubernetesObject | null;
+  readonly claims: readonly Claim[];
 }
 
 export interface HoldPlan {
@@ -68,6 +71,7 @@ export function planHold(input: HoldInput): HoldPlan {
     securityRemoved(violated?.removed ?? [], lostLimits.length > 0) ??
     unknownFieldOf(applied) ??
     invalidAuthentication(applied) ??
+    otherRestoreHold(input) ??
     objectStoreHold(input);
   const isDue = stored === null ? requiresAnything(record) : canonical(stored) !== canonical(record);
   return { conditionState, record, running, recordActions: isDue && tokenSecret ? [write(record, tokenSecret)] : [] };

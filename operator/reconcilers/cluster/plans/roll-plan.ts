@@ -200,13 +200,13 @@ function planNext(input: RollInput, outdated: readonly BrokerPod[]): RollPlan {
 
 /**
  * The new template may have wrong credentials or a wrong CA, which must not reach the brokers that can still read
- * the tiered records. A store that fails for every broker does not pause the roll, which may be the fix.
+ * the tiered records, or back up. A store that fails for every broker does not pause the roll, which may be the fix.
  */
 function waitsForStore(
   status: ClusterOverview,
   { renewed, outdated }: { renewed: readonly BrokerPod[]; outdated: readonly BrokerPod[] },
 ): RollPlan | null {
-  if (usedStoreOf(status) === null) return null;
+  if (usedStoreOf(status) === null && status.backup === undefined) return null;
   const canUseStore = (pod: BrokerPod): boolean => {
     const store = brokerOf(status, pod)?.objectStore;
     return store !== undefined && store.failure === undefined;

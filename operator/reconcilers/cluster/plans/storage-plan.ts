@@ -1,6 +1,11 @@
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { quantityOf } from "../../../resources/quantity.ts";
-import { CLUSTER_ID_ANNOTATION, INSTANCE_LABEL, STORAGE_CLASS_ANNOTATION } from "../../../specs/naming.ts";
+import {
+  CLUSTER_ID_ANNOTATION,
+  INSTANCE_LABEL,
+  RESTORED_FROM_ANNOTATION,
+  STORAGE_CLASS_ANNOTATION,
+} from "../../../specs/naming.ts";
 import { type ConditionState, condition } from "../../conditions.ts";
 
 /** A broker's volume claim. */
@@ -18,6 +23,8 @@ export interface Claim {
   readonly hasInstanceLabel: boolean;
   /** Id of the cluster whose data it holds; null when nobody has noted it. */
   readonly clusterId: string | null;
+  /** The `restoreHashOf` the restore that created its data; absent if nobody has noted one. */
+  readonly restoredFrom?: string | undefined;
   /** The storage class that was asked for, "" for the default; null when nobody has noted it. */
   readonly desiredClass: string | null;
   readonly storageClass: string | null;
@@ -58,6 +65,7 @@ export function claimOf(claim: KubernetesObject): Claim {
     owner: ownerUidOf(claim),
     hasInstanceLabel: hasInstanceLabel(claim),
     clusterId: clusterIdOf(claim),
+    restoredFrom: claim.metadata.annotations?.[RESTORED_FROM_ANNOTATION],
     desiredClass: claim.metadata.annotations?.[STORAGE_CLASS_ANNOTATION] ?? null,
     storageClass: spec?.storageClassName ?? null,
     version: claim.metadata.resourceVersion ?? "",

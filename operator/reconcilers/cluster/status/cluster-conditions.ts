@@ -23,17 +23,25 @@ import { type ConsoleStatus, securedWithConsole } from "../console/console-statu
 import { bootstrapOf } from "../listeners/advertised.ts";
 import { type ClusterObserved, activeControllerStatus } from "../observation/cluster-observed.ts";
 import type { ClusterFacts } from "../plans/cluster-plan.ts";
+import type { RestoreInput } from "../plans/restore-plan.ts";
+import { backupReadyOf, backupStatusOf } from "./backup-status.ts";
 import { nextStepsFor } from "./lost-broker.ts";
 import { objectStoreReadyOf } from "./object-store-condition.ts";
 import { operatorMemoryOf, startingOf } from "./operator-conditions.ts";
 import { cannotStart } from "../observation/pods.ts";
 import { recoveryRefusal } from "./recovery-request.ts";
+import { restoredOf, restoreStatusOf, retentionPausedOf, unrestoredOf } from "./restore-status.ts";
 import { securedOf } from "./secured-condition.ts";
 import { certificatesOf } from "./security-conditions.ts";
 import { replicasOf, updateRevisionOf } from "../plans/stateful-set-plan.ts";
 import { ownerUidOf, volumesOf } from "../plans/storage-plan.ts";
 
 const healthOf = (status: ClusterOverview | null): Health => status?.partitions ?? NO_PARTITIONS;
+
+const restoreInputOf = (observed: ClusterObserved): RestoreInput => ({
+  ...observed,
+  status: activeControllerStatus(observed),
+});
 
 const wasTrue = (cluster: ClusterResource, type: ClusterConditionType): boolean =>
   conditionOf(cluster, type)?.status === "True";
@@ -99,13 +107,16 @@ function lost({ problem, reason }: ClusterOverview, cluster: ClusterResource): C
 }
 
 /** Reasons of `Ready` while no broker has served yet. */
-const STARTING: ReadonlySet<string> = new Set(["Starting", "BrokersStarting"]);
+const STARTING: ReadonlySet<string> = new Set(["Starting", "BrokersStarting", "Resolving", "Loading"]);
 
 function readyOf(observed: ClusterObserved, health: Health): ConditionState {
   const blocker = unready(observed);
   if (blocker !== null) return blocker;
   const { cluster, pods } = observed;
   const status = observed.status!;
+  const unrestored = unrestoredOf(restoreInputOf(observed));
+  if (unrestored !== null)
+    return { ...unrestored, message: `${unrestored.message}${podProblem(observed)}${imageHint(observed)}` };
   if (health.offline.count > 0) {
     const waits = health.waitingFor;
     const whom = waits.length === 0 ? "" : ` Waiting for broker ${waits.join(", ")} to return.`;
@@ -136,6 +147,12 @@ function readyOf(observed: ClusterObserved, health: Health): ConditionState {
     return condition("False", "BrokersStarting", `${own} of ${wanted} brokers are ready.${podProblem(observed)}`);
   }
   return condition("True", "Serving", `${ready} of ${wanted} brokers are serving.`);
+}
+
+/** A broker of a release without restore exits, because it does not know the option. */
+function imageHint({ cluster, pods }: ClusterObserved): string {
+  const isSuspect = (cluster.spec.image ?? "") !== "" && pods.some(cannotStart);
+  return isSuspect ? " Check that spec.image is a version that supports restore." : "";
 }
 
 /** Excludes the pods of a just-deleted Cluster of the same name, which still serve but are about to be deleted. */
@@ -344,7 +361,11 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
         "The operator changes nothing until the annotation is removed. Leader elections continue.",
       )
     : condition("False", "NotPaused", "The operator is reconciling the Cluster.");
-  const objectStore = objectStoreReadyOf(observed.cluster, activeControllerStatus(observed));
+  const status = activeControllerStatus(observed);
+  const objectStore = objectStoreReadyOf(observed.cluster, status);
+  const backup = backupReadyOf(observed.cluster, status);
+  const restored = restoredOf(restoreInputOf(observed));
+  const retention = retentionPausedOf(observed.cluster, status);
   const states = {
     Ready: readyOf(observed, health),
     Progressing: progressingOf(observed, facts, health),
@@ -359,6 +380,9 @@ function clusterConditionStates(observed: ClusterObserved, facts: StatusFacts): 
     Secured: securedWithConsole(secured, facts.console?.running ?? null),
     ...(facts.console && { ConsoleReady: facts.console.ready }),
     ...(objectStore && { ObjectStoreReady: objectStore }),
+    ...(backup && { BackupReady: backup }),
+    ...(restored && { Restored: restored }),
+    ...(retention && { RetentionPaused: retention }),
     OperatorMemorySufficient: operatorMemoryOf(observed.host),
     ReconciliationPaused: paused,
   };
@@ -387,6 +411,8 @@ function openOf(states: Readonly<Record<string, ConditionState | undefined>>): (
     unless("ReplicasSpread", ({ reason }) => reason !== "MovingApart"),
     // A roll that brings the store to the brokers says more than the wait for it.
     unless("ObjectStoreReady", ({ status }) => status !== "Unknown"),
+    unless("Restored", ({ status }) => status !== "False"),
+    unless("BackupReady", ({ status }) => status !== "False"),
     unless("ConsoleReady", ({ status }) => status === "True"),
   ];
 }
@@ -416,6 +442,8 @@ export function clusterStatus(observed: ClusterObserved, facts: StatusFacts, now
         };
   const internal = listeners.find((listener) => !isExternal(listener));
   const bootstrap = bootstraps.find(({ name }) => name === internal?.name) ?? bootstraps[0];
+  const backup = backupStatusOf(cluster, { status, nowMs: observed.nowMs });
+  const restore = restoreStatusOf(cluster, status);
   return {
     observedGeneration: generation,
     version: observed.settings.version,
@@ -428,6 +456,8 @@ export function clusterStatus(observed: ClusterObserved, facts: StatusFacts, now
     ...(bootstrap === undefined ? {} : { bootstrap: bootstrap.bootstrap }),
     listeners: bootstraps,
     ...(facts.console?.running ? { console: { url: consoleUrlOf(facts.console.running) } } : {}),
+    ...(backup && { backup }),
+    ...(restore && { restore }),
     ...counts,
     conditions: conditionsOf(clusterConditionStates(observed, facts), {
       previous: cluster.status?.conditions ?? [],

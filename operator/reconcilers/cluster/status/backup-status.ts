@@ -1,0 +1,68 @@
+import type { BackupProgress, BackupStatus, Problem } from "#contract/backup.ts";
+import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
+import type { BackupStatusField } from "../../../resources/backup.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import { type ConditionState, condition, reportedCondition } from "../../conditions.ts";
+import { momentOf, timestamp } from "../../timestamp.ts";
+
+/** Every write of the status goes to etcd and to all watchers, and the window moves with every restore point. */
+const UPDATE_INTERVAL_MS = 60_000;
+/** Elections and rolling restarts delay restore points by less than this. */
+const TOLERATED_DELAY_MS = 60_000;
+
+const storedOf = ({ status }: ClusterResource): BackupStatusField | undefined =>
+  status?.["backup"] as BackupStatusField | undefined;
+
+function progressState(
+  { settings, conflict }: BackupStatus,
+  { window, ageMs, failure }: BackupProgress,
+): ConditionState {
+  const failed = (says: string, problem: Problem): ConditionState =>
+    reportedCondition("False", { ...problem, message: `${says} Cause: ${problem.message}` });
+  if (window === null) {
+    const says = "There is no complete restore point yet.";
+    return failure === undefined ? condition("False", "NoRestorePoint", says) : failed(says, failure);
+  }
+  if (ageMs > settings.intervalMs + TOLERATED_DELAY_MS) {
+    const says = `Changes after ${timestamp(window.toMs)} are not backed up.`;
+    return failure === undefined ? condition("False", "Behind", says) : failed(says, failure);
+  }
+  if (conflict !== null) return reportedCondition("True", conflict);
+  return condition("True", "BackingUp", "Committed changes are backed up; status.backup has the window.");
+}
+
+/**
+ * The condition `BackupReady`; null without `spec.backup`.
+ * @param status  null while the controller is not active.
+ */
+export function backupReadyOf(cluster: ClusterResource, status: ClusterOverview | null): ConditionState | null {
+  if (cluster.spec.backup === undefined) return null;
+  if (status === null) return condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+  const { backup } = status;
+  if (backup?.waiting) return reportedCondition("False", backup.waiting);
+  if (backup?.progress) return progressState(backup, backup.progress);
+  // A controller that has taken over knows nothing until the next report.
+  if (storedOf(cluster)?.to !== undefined) return condition("Unknown", "NotReported", "No broker has reported yet.");
+  return condition("False", "NoRestorePoint", "There is no complete restore point yet.");
+}
+
+/** `status.backup`. It changes at most once a minute, and never in an idle cluster. */
+export function backupStatusOf(
+  cluster: ClusterResource,
+  { status, nowMs }: { status: ClusterOverview | null; nowMs: number },
+): BackupStatusField | undefined {
+  if (cluster.spec.backup === undefined) return undefined;
+  const stored = storedOf(cluster);
+  const progress = status?.backup?.progress ?? null;
+  if (progress === null) return stored;
+  const { window, ageMs } = progress;
+  const current = {
+    ...(window && { from: timestamp(window.fromMs), to: timestamp(window.toMs) }),
+    ageSeconds: Math.floor(ageMs / 1000),
+    updatedAt: timestamp(nowMs),
+  };
+  if (stored === undefined || (stored.to === undefined) !== (window === null)) return current;
+  const isSame = stored.from === current.from && stored.to === current.to && stored.ageSeconds === current.ageSeconds;
+  const isRecent = Math.abs(nowMs - (momentOf(stored.updatedAt) ?? 0)) < UPDATE_INTERVAL_MS;
+  return isSame || isRecent ? stored : current;
+}

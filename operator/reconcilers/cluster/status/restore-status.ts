@@ -1,0 +1,132 @@
+import type { RestoreSource, RestoreStatus } from "#contract/restore.ts";
+import { type ClusterOverview, listNames } from "../../../ports/cluster-overview.ts";
+import { objectKey, objectNameOf } from "../../../ports/kubernetes.ts";
+import type { RestoreStatusField } from "../../../resources/restore.ts";
+import type { ClusterResource } from "../../../specs/custom-resources.ts";
+import { RESUME_RETENTION_ANNOTATION } from "../../../specs/naming.ts";
+import { type ConditionState, condition, conditionOf, reportedCondition } from "../../conditions.ts";
+import { timestamp } from "../../timestamp.ts";
+import { HAS_DATA_NEXT_STEP, otherRestoreHold, type RestoreInput } from "../plans/restore-plan.ts";
+
+const NAMES_MAX = 3;
+const MEBIBYTE = 2 ** 20;
+
+const NOT_DECIDING = condition("Unknown", "NotDeciding", "The controller is not active; see Ready.");
+
+/** The controller's and the brokers' messages also serve `tidemark up`, so they name no field of a Cluster. */
+const NEXT_STEPS: Readonly<Record<string, string>> = {
+  AccessDenied: "Check the credentials of the source and the bucket's policy.",
+  ClusterHasData: HAS_DATA_NEXT_STEP,
+  ClusterIdRequired: "Create the Cluster again with spec.restore.clusterId.",
+  RestoreNotRequested: "Create the Cluster again with spec.restore.",
+  SourceIsSecured: "Set spec.security to Secure, or explicitly to Open.",
+};
+
+const sentence = (text: string): string => text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, ".");
+const namesOf = (count: number, names: readonly string[]): string =>
+  listNames({ count, names: names.slice(0, NAMES_MAX) });
+
+function originOf({ point, isPartial, warnings }: RestoreSource): string {
+  const says = `The ${isPartial ? "partial " : ""}restore point is that of ${timestamp(point.timeMs)}`;
+  return [`${says}, of cluster ${point.clusterId}.`, ...warnings.map(sentence)].join(" ");
+}
+
+function dependenceOf({ source, dependsOnSource }: RestoreStatus, { spec }: ClusterResource): string | null {
+  if (!dependsOnSource || source === null) return null;
+  const until =
+    source.unpinnedUntilMs === null
+      ? "The cluster depends on the source, where its restore point is pinned."
+      : "The cluster depends on the source, and could not pin its restore point there: the source may delete it " +
+        `after ${timestamp(source.unpinnedUntilMs)}. Pin it with \`tidemark backup pin\`, or stop the source.`;
+  return spec.restore === undefined ? `${until} The removal of spec.restore is applied afterwards.` : until;
+}
+
+function progressOf(restore: RestoreStatus): ConditionState {
+  const { phase, failure, waiting, partitionCount, loadingPartitionCount, restoringTopicCount } = restore;
+  const problem = failure ?? waiting;
+  if (problem !== null) {
+    const next = Object.hasOwn(NEXT_STEPS, problem.reason) ? ` ${NEXT_STEPS[problem.reason]}` : "";
+    return reportedCondition("False", { ...problem, message: `${sentence(problem.message)}${next}` });
+  }
+  if (phase === "Pending") return condition("False", "Resolving", "Brokers are looking up the restore point.");
+  if (phase === "Loading" || loadingPartitionCount > 0) {
+    const loaded = partitionCount - loadingPartitionCount;
+    return condition("False", "Loading", `${loaded} of ${partitionCount} restored partitions are loaded.`);
+  }
+  if (phase === "CopyingHistory" || restoringTopicCount > 0) {
+    const [copied, total] = [restore.copiedBytes, restore.historyBytes].map((bytes) => Math.ceil(bytes / MEBIBYTE));
+    const topics =
+      restoringTopicCount === 0 ? "" : ` Remaining: ${namesOf(restoringTopicCount, restore.restoringTopics)}.`;
+    return condition("False", "CopyingHistory", `${copied} of ${total} MiB of history are copied.${topics}`);
+  }
+  return condition("True", "Completed", "The restore is complete, and needs its source no more.");
+}
+
+/** The condition `Restored`; null if nothing is or was restored. */
+export function restoredOf(input: RestoreInput): ConditionState | null {
+  const { cluster, status } = input;
+  const held = otherRestoreHold(input);
+  if (held !== null) return held;
+  const isRequested = cluster.spec.restore !== undefined;
+  if (status === null) return isRequested || conditionOf(cluster, "Restored") !== undefined ? NOT_DECIDING : null;
+  const { restore } = status;
+  if (isRequested && (restore?.phase ?? null) === null) {
+    return condition("False", "Starting", "The controller has not begun the restore yet.");
+  }
+  if (restore === undefined) return null;
+  const state = progressOf(restore);
+  const parts = [state.message, dependenceOf(restore, cluster), restore.source && originOf(restore.source)];
+  return { ...state, message: parts.filter((part) => part !== null).join(" ") };
+}
+
+/** `Ready` of a Cluster whose restore has not loaded every partition; null otherwise, also while one topic loads. */
+export function unrestoredOf(input: RestoreInput): ConditionState | null {
+  const phase = input.status?.restore?.phase ?? null;
+  if (phase === null && input.cluster.spec.restore === undefined) return null;
+  return phase === "CopyingHistory" || phase === "Completed" ? otherRestoreHold(input) : restoredOf(input);
+}
+
+/** The condition `RetentionPaused`; null if nothing was restored. */
+export function retentionPausedOf(cluster: ClusterResource, status: ClusterOverview | null): ConditionState | null {
+  const before = conditionOf(cluster, "RetentionPaused");
+  if (status === null) return before === undefined ? null : NOT_DECIDING;
+  const { pausedTopicCount = 0, pausedTopics = [] } = status.restore ?? {};
+  if (pausedTopicCount === 0) {
+    return before === undefined ? null : condition("False", "Resumed", "Retention applies to every topic.");
+  }
+  const message =
+    "No records, group offsets or transactional ids of restored topics expire, so disks can fill up. Check the data, " +
+    `then annotate the Cluster with ${RESUME_RETENTION_ANNOTATION}=${status.pausedTopicsHash}, or run ` +
+    `\`tidemark backup resume-retention --cluster ${objectKey(objectNameOf(cluster))}\`. ` +
+    `Paused: ${namesOf(pausedTopicCount, pausedTopics)}.`;
+  return condition("True", "AwaitingReview", message);
+}
+
+/** `status.restore`. */
+export function restoreStatusOf(
+  cluster: ClusterResource,
+  status: ClusterOverview | null,
+): RestoreStatusField | undefined {
+  if (status === null) return cluster.status?.["restore"] as RestoreStatusField | undefined;
+  if (status.restore === undefined) return undefined;
+  const { phase, source, dependsOnSource, partitionCount, loadingPartitionCount, ...rest } = status.restore;
+  const expiresMs = dependsOnSource ? (source?.unpinnedUntilMs ?? null) : null;
+  return {
+    ...(phase && { phase }),
+    ...(source && {
+      sourceClusterId: source.point.clusterId,
+      point: source.point.pointId,
+      pointTime: timestamp(source.point.timeMs),
+      partial: source.isPartial,
+    }),
+    dependsOnSource,
+    ...(expiresMs === null ? {} : { sourceExpiresAt: timestamp(expiresMs) }),
+    ...(rest.restoringTopicCount > 0 && {
+      partitions: partitionCount,
+      loadedPartitions: partitionCount - loadingPartitionCount,
+      historyBytes: rest.historyBytes,
+      copiedBytes: rest.copiedBytes,
+    }),
+    topicsWithPausedRetention: rest.pausedTopicCount,
+  };
+}
