@@ -78,6 +78,8 @@ async function removeEarlier(kube: Kube): Promise<void> {
     "doomed",
     "drained",
     "applied-again",
+    "backed-up",
+    "backed-up-copy",
     "outside",
     "closed",
     "metadata-lost",
