@@ -29,8 +29,6 @@ import { deleteGroups } from "../wire/apis/42-delete-groups.ts";
 import { describeDamage } from "../wire/apis/32000-describe-damage.ts";
 import { skipDamaged } from "../wire/apis/32001-skip-damaged.ts";
 import { skipStoreCheck } from "../wire/apis/32004-skip-store-check.ts";
-import { describeBackup, NO_TIME } from "../wire/apis/32006-describe-backup.ts";
-import { ALTER_OPERATIONS, alterBackup } from "../wire/apis/32007-alter-backup.ts";
 import { electLeaders } from "../wire/apis/43-elect-leaders.ts";
 import { listPartitionReassignments } from "../wire/apis/46-list-partition-reassignments.ts";
 import { describeUserScramCredentials } from "../wire/apis/50-describe-user-scram-credentials.ts";

@@ -71,6 +71,8 @@ export interface Handler {
   readonly advertised: Versions;
   /** Requests in other versions are rejected. */
   readonly served: Versions;
+  /** Whether this broker's ApiVersions response has the API. Absent: always. */
+  readonly isListed?: (broker: BrokerContext) => boolean;
   handle(request: unknown, call: Call<unknown>, broker: BrokerContext): void | Promise<void>;
 }
 

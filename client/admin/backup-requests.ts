@@ -39,7 +39,10 @@ async function checked<Response extends { errorCode: number; errorMessage: strin
   client: AdminClient,
   response: Response | null,
 ): Promise<Response> {
-  if (response === null) throw new TidemarkError("REFUSED", "the broker does not support backup");
+  if (response === null) {
+    const problem = "the cluster has no backup: it has no object store, or its brokers do not support backup";
+    throw new TidemarkError("REFUSED", problem);
+  }
   const { errorCode, errorMessage } = response;
   // The client words a denial, and keeps its code for the console.
   if (errorCode === kafkaErrors.CLUSTER_AUTHORIZATION_FAILED) await client.call(async () => throwIfError(response));

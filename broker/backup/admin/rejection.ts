@@ -33,7 +33,7 @@ export function outcomeOf(error: unknown): Outcome {
 
 function errorCodeOf(error: unknown): number {
   if (isObjectStoreError(error)) return kafkaErrors.KAFKA_STORAGE_ERROR;
-  if (!isBackupError(error)) return kafkaErrors.CORRUPT_MESSAGE;
+  if (!isBackupError(error) || error.reason === "BackupDamaged") return kafkaErrors.CORRUPT_MESSAGE;
   const isMissing = error.reason === "NoBackup" || error.reason === "PointNotFound";
   return isMissing ? kafkaErrors.RESOURCE_NOT_FOUND : kafkaErrors.INVALID_REQUEST;
 }

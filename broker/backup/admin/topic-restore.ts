@@ -5,8 +5,10 @@ import type { RestoreTarget } from "#contract/backup.ts";
 import type { RestoreTopic } from "#contract/backup-control.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { restorePinName } from "#contract/restore.ts";
+import { BackupError } from "../catalog/backup-error.ts";
 import { listed } from "../catalog/listed.ts";
 import { openPoint, type ResolvedPoint } from "../catalog/resolve.ts";
+import { verifyPresence } from "../catalog/verify.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import type { AdminHost, OwnBackups } from "./own-backups.ts";
 import { notFound, Rejection } from "./rejection.ts";
@@ -49,6 +51,11 @@ export async function restoreTopic(
   // Most rejections, and a controller that is down, then leave no pin behind.
   const checked = await host.session.admin(restore);
   if ("errorCode" in checked && checked.errorCode !== kafkaErrors.NONE) throw rejectionOf(checked);
+  const [problem] = await verifyPresence({ ...resolved, point: { ...resolved.point, partitions: entries } });
+  if (problem !== undefined) {
+    const cause = `restore point ${resolved.point.id} cannot restore ${topic.name}-${problem.partition}`;
+    throw new BackupError("BackupDamaged", `${cause}: ${problem.message}; choose another restore point`);
+  }
   if (request.validateOnly) return resolved;
   const pin = restorePinName(restore.newTopicId);
   await resolved.backup.pin(pin, resolved.point);

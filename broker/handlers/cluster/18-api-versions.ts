@@ -62,11 +62,16 @@ export function apiVersionsHandler(others: readonly Handler[]): Handler {
     range(apiVersions.key, VERSIONS),
   ];
   apiKeys.sort((a, b) => a.apiKey - b.apiKey);
+  const conditional = others.filter(({ isListed }) => isListed !== undefined);
+  const listedBy = (broker: BrokerContext): typeof apiKeys => {
+    const omitted = conditional.filter(({ isListed }) => !isListed!(broker)).map(({ api }) => api.key);
+    return apiKeys.filter(({ apiKey }) => !omitted.includes(apiKey));
+  };
   return handler(apiVersions, { served: VERSIONS }, (request, call: Call<ApiVersionsResponse>, broker) => {
     const { apiVersion } = call.header;
     const errorCode = errorOf(request, apiVersion, broker);
     const features = featuresFor(apiVersion, broker);
-    call.answer({ errorCode, apiKeys: errorCode === 0 ? apiKeys : [], throttleTimeMs: 0, ...features });
+    call.answer({ errorCode, apiKeys: errorCode === 0 ? listedBy(broker) : [], throttleTimeMs: 0, ...features });
   });
 }
 

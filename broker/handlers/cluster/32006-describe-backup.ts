@@ -7,8 +7,8 @@ import {
   type DescribeBackupResponse,
   describeBackup,
 } from "../../wire/apis/32006-describe-backup.ts";
-import { type Call, handler } from "../handler.ts";
-import { DONE, invalid, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
+import { type Call, type Handler, handler } from "../handler.ts";
+import { DONE, invalid, knowsBackup, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 
 /*
@@ -61,4 +61,7 @@ async function describe(
   call.answer({ throttleTimeMs: 0, ...(clusterDenial(call, "DESCRIBE") ?? (await resultOf(request, broker))) });
 }
 
-export const describeBackupHandler = handler(describeBackup, { served: { min: 0, max: 0 } }, describe);
+export const describeBackupHandler: Handler = {
+  ...handler(describeBackup, { served: { min: 0, max: 0 } }, describe),
+  isListed: knowsBackup,
+};

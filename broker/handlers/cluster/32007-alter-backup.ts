@@ -8,8 +8,8 @@ import {
   type AlterBackupResponse,
   alterBackup,
 } from "../../wire/apis/32007-alter-backup.ts";
-import { type Call, handler } from "../handler.ts";
-import { invalid, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
+import { type Call, type Handler, handler } from "../handler.ts";
+import { invalid, knowsBackup, restoreTargetOf, withBackupAdmin } from "../shared/backup-calls.ts";
 import { clusterDenial } from "../shared/cluster-authorization.ts";
 
 /*
@@ -59,4 +59,7 @@ async function alter(
   call.answer({ throttleTimeMs: 0, ...(clusterDenial(call, "ALTER") ?? (await resultOf(request, broker))) });
 }
 
-export const alterBackupHandler = handler(alterBackup, { served: { min: 0, max: 0 } }, alter);
+export const alterBackupHandler: Handler = {
+  ...handler(alterBackup, { served: { min: 0, max: 0 } }, alter),
+  isListed: knowsBackup,
+};

@@ -15,6 +15,10 @@ export interface Outcome {
 
 export const DONE: Outcome = { errorCode: kafkaErrors.NONE, errorMessage: null };
 
+/** A cluster that has never had an object store or a restore does not advertise these APIs. */
+export const knowsBackup = ({ backup, image }: BrokerContext): boolean =>
+  backup !== null || image.backup !== null || image.restore !== null;
+
 export const invalid = (errorMessage: string): Outcome => ({ errorCode: kafkaErrors.INVALID_REQUEST, errorMessage });
 
 export const restoreTargetOf = (target: DescribeBackupRequest["target"]): RestoreTarget => ({

@@ -1,0 +1,154 @@
+import { beforeEach, describe, expect, test } from "@jest/globals";
+import { kafkaErrors } from "#base/error-codes.ts";
+import type { PointRef } from "#contract/backup.ts";
+import type { RestoreTopic } from "#contract/backup-control.ts";
+import type { AdminResponse } from "#contract/control.ts";
+import { restorePinName } from "#contract/restore.ts";
+import type { TopicRow } from "#contract/rows.ts";
+import { chunkOf, entryOf, runOf, WrittenBackup } from "../catalog/testing/written-backup.ts";
+import type { RestorePoint } from "../format/restore-point.ts";
+import { BackupAdmin } from "./backup-admin.ts";
+import type { AdminHost } from "./own-backups.ts";
+
+const NEW_TOPIC_ID = "7".repeat(32);
+const RESTORE_PIN = restorePinName(NEW_TOPIC_ID);
+const ACCEPTED: AdminResponse = { kind: "restoreTopic", errorCode: 0, errorMessage: null };
+const EXISTS: AdminResponse = { ...ACCEPTED, errorCode: kafkaErrors.TOPIC_ALREADY_EXISTS, errorMessage: "exists" };
+const NO_CONTROLLER: AdminResponse = { kind: "failed", errorCode: kafkaErrors.NOT_CONTROLLER, errorMessage: "down" };
+
+let written: WrittenBackup;
+let first: RestorePoint;
+let admin: BackupAdmin;
+let ancestors: PointRef[];
+let topics: Partial<TopicRow>[];
+let created: RestoreTopic[];
+let respond: (request: RestoreTopic) => AdminResponse;
+
+beforeEach(async () => {
+  written = new WrittenBackup();
+  await written.bundle(0, [chunkOf(["a", "b"], { epoch: 3 })]);
+  first = await written.point([entryOf([runOf([0, 2], [0, 0], { epoch: 3 })])]);
+  [ancestors, topics, created] = [[], [], []];
+  respond = () => ACCEPTED;
+  const { clock, store } = written;
+  const cluster = {
+    backup: { generation: "aa", location: store.location, ancestors },
+    restore: null,
+    topics: () => topics,
+  };
+  const session = {
+    clusterId: "c",
+    admin: async (request: RestoreTopic) => {
+      if (!request.validateOnly) created.push(request);
+      return respond(request);
+    },
+  };
+  admin = new BackupAdmin({ clock, store, cluster, session, random: { id: () => NEW_TOPIC_ID } } as never as AdminHost);
+});
+
+const failureOf = (attempt: Promise<unknown>): Promise<string | null> =>
+  attempt.then(
+    () => "succeeded",
+    (error: unknown) => admin.outcomeOf(error).errorMessage,
+  );
+const pins = async (): Promise<string[]> => (await written.backup.pins()).map(({ name }) => name);
+const restore = (fields: object = {}) =>
+  admin.restoreTopic({ topic: "orders", newName: "copy", target: {}, validateOnly: false, ...fields });
+
+test("a cluster reaches its ancestors' backups, but not those of other clusters in its prefix", async () => {
+  const parent = new WrittenBackup({ clusterId: "parent", beside: written });
+  ancestors.push(parent.backup.refOf(await parent.point()));
+  await new WrittenBackup({ clusterId: "neighbour", beside: written }).point();
+  expect((await admin.list()).map(({ clusterId }) => clusterId)).toEqual(["parent", "c"]);
+  expect((await restore({ target: { clusterId: "parent" } })).point.clusterId).toBe("parent");
+  for (const clusterId of ["neighbour", "neighbour/aa", "../neighbour"]) {
+    const target = { clusterId };
+    const unpin = admin.unpin("p", { clusterId, isForced: true });
+    const attempts = [restore({ target }), admin.pin("p", target), admin.verify(target, false), unpin];
+    for (const failure of await Promise.all(attempts.map(failureOf))) expect(failure).toContain("nor an ancestor's");
+  }
+});
+
+describe("pins", () => {
+  test("name one restore point until they are removed", async () => {
+    await written.point();
+    expect((await admin.pin("old", { timeMs: first.timeMs })).point.pointId).toBe(first.id);
+    expect(await failureOf(admin.pin("old", {}))).toContain("exists for another restore point");
+    expect((await admin.unpin("old", { isForced: false })).point.pointId).toBe(first.id);
+    expect(await failureOf(admin.unpin("old", { isForced: false }))).toContain("there is no pin old");
+  });
+
+  test("of restores cannot be created, and are removed only by force and when no topic needs them", async () => {
+    expect(await failureOf(admin.pin("restore-mine", {}))).toContain("reserved");
+    await restore();
+    topics.push({
+      name: "copy",
+      topicId: created[0]!.newTopicId,
+      restore: { scope: "topic" } as TopicRow["restore"] & {},
+    });
+    expect(await failureOf(admin.unpin(RESTORE_PIN, { isForced: true }))).toContain("topic copy still needs");
+    topics.length = 0;
+    expect(await failureOf(admin.unpin(RESTORE_PIN, { isForced: false }))).toContain("add --force");
+    await admin.unpin(RESTORE_PIN, { isForced: true });
+    expect(await pins()).toEqual([]);
+  });
+});
+
+describe("restoring a topic", () => {
+  test("pins the restore point, and gives the controller a new topic id and the highest leader epoch", async () => {
+    await restore();
+    expect(created).toMatchObject([
+      { newName: "copy", newTopicId: NEW_TOPIC_ID, leaderEpochMax: 3, hasHistory: false },
+    ]);
+    expect(await pins()).toEqual([RESTORE_PIN]);
+  });
+
+  test("uses the last restore point that has a deleted topic, unless one is selected", async () => {
+    const last = await written.point();
+    await written.point([], { metadata: { topics: [] } });
+    const { timeMs } = await written.point([], { metadata: { topics: [] } });
+    expect((await restore()).point.pointId).toBe(last.id);
+    expect(await failureOf(restore({ target: { timeMs } }))).toContain("has no topic orders");
+    expect(await failureOf(restore({ topic: "never" }))).toContain("has no topic never");
+  });
+
+  test("leaves no pin after a dry run, a rejection or a missing object", async () => {
+    await restore({ validateOnly: true });
+    respond = () => NO_CONTROLLER;
+    expect(await failureOf(restore())).toBe("down");
+    respond = ({ validateOnly }) => (validateOnly ? ACCEPTED : EXISTS);
+    expect(await failureOf(restore())).toBe("exists");
+    await written.store.delete(written.store.keys("bundles"));
+    expect(await failureOf(restore())).toMatch(/cannot restore orders-0: .* is missing/);
+    expect([await pins(), created.length]).toEqual([[], 1]);
+  });
+
+  test("keeps the pin while the controller may have created the topic", async () => {
+    respond = ({ validateOnly }) => (validateOnly ? ACCEPTED : NO_CONTROLLER);
+    const failure = failureOf(restore());
+    while (created.length < 3) await written.clock.advance(500);
+    expect(await failure).toContain(`remove the pin ${RESTORE_PIN}`);
+    expect(await pins()).toEqual([RESTORE_PIN]);
+  });
+});
+
+describe("a verification", () => {
+  test("names the damaged partition, and reads the objects again each time", async () => {
+    expect(await admin.verify({}, false)).toMatchObject({ isDone: true, verification: { problemCount: 0 } });
+    written.store.damage(written.store.keys("bundles")[0]!);
+    const { verification } = await admin.verify({ clusterId: "c/aa", name: first.id }, false);
+    expect(verification.problems).toMatchObject([{ topic: "orders", partition: 0 }]);
+  });
+
+  test("continues between polls, and excludes a second one meanwhile", async () => {
+    const held = written.store.hold({ operation: "get", key: "bundles" });
+    const poll = admin.verify({}, false);
+    await held.reached;
+    await written.clock.advance(1000);
+    expect((await poll).isDone).toBe(false);
+    expect(await failureOf(admin.verify({}, true))).toContain("verifying another restore point");
+    held.end();
+    expect((await admin.verify({ clusterId: "c/aa", name: first.id }, false)).isDone).toBe(true);
+    expect(written.store.count({ operation: "get", key: "bundles" })).toBe(1);
+  });
+});
