@@ -52,6 +52,8 @@ export class PlayedCluster {
   rows: PartitionRow[];
   /** Brokers get it when they register. */
   protected restore: RestoreRow | null = null;
+  /** They replace those of the one topic in the snapshot that brokers get when they register. */
+  protected otherRows: Partial<MetadataRows> = {};
   #deletions: DeletionRow[] = [];
   readonly #config: Readonly<Record<string, string>>;
   readonly #brokers = new Map<number, BrokerRow>();
@@ -124,10 +126,14 @@ export class PlayedCluster {
     backup.stop();
     host.tiering?.stop();
     this.isolate(id);
-    this.#sessions.get(id)?.destroy();
-    this.#sessions.delete(id);
+    this.dropSession(id);
     this.disks.get(id)!.crash({ losesPageCache: false });
     this.setBroker(id, { isFenced: true });
+  }
+
+  dropSession(id: number): void {
+    this.#sessions.get(id)?.destroy();
+    this.#sessions.delete(id);
   }
 
   isolate(id: number): void {
@@ -137,7 +143,7 @@ export class PlayedCluster {
 
   setBroker(id: number, change: Partial<BrokerRow>): void {
     this.#brokers.set(id, { ...(this.#brokers.get(id) ?? brokerRow(id)), ...change });
-    this.#commit({ brokers: [this.#brokers.get(id)!] });
+    this.commit({ brokers: [this.#brokers.get(id)!] });
   }
 
   /** Changes the rows of all partitions. */
@@ -147,7 +153,7 @@ export class PlayedCluster {
       ...change,
       partitionEpoch: (row.partitionEpoch + 1) as PartitionEpoch,
     }));
-    this.#commit({ partitions: this.rows });
+    this.commit({ partitions: this.rows });
     await this.clock.advance(50);
   }
 
@@ -163,7 +169,7 @@ export class PlayedCluster {
       config: { ...config, ...change.config },
       tiering: { ...tiering!, ...change.tiering },
     };
-    this.#commit({ topics: [this.topic] });
+    this.commit({ topics: [this.topic] });
     await this.clock.advance(50);
   }
 
@@ -171,7 +177,7 @@ export class PlayedCluster {
     this.topic = null;
     this.rows = [];
     this.#deletions = [{ topicId: TOPIC, name: "orders", ...row, waitingFor: row.waitingFor as BrokerId[] }];
-    this.#commit({ deletions: this.#deletions });
+    this.commit({ deletions: this.#deletions });
     await this.clock.advance(50);
   }
 
@@ -179,7 +185,7 @@ export class PlayedCluster {
     return this.said.filter((message): message is Extract<ToController, { type: Type }> => message.type === type);
   }
 
-  #commit(rows: Partial<MetadataRows>): void {
+  protected commit(rows: Partial<MetadataRows>): void {
     const version = { controllerEpoch: controllerEpoch(1), sequence: ++this.#sequence };
     const delta = { type: "delta", version, rows: { ...EMPTY, ...rows } };
     for (const [id, stream] of this.#sessions) if (!this.#isolated.has(id)) stream.write(encodeLine(delta));
@@ -196,6 +202,7 @@ export class PlayedCluster {
       partitions: this.rows,
       deletions: this.#deletions,
       ...(this.restore && { restore: this.restore }),
+      ...this.otherRows,
     };
     const version = { controllerEpoch: controllerEpoch(1), sequence: this.#sequence };
     const session = { controllerEpoch: controllerEpoch(1), brokerEpoch: epoch, sessionTimeoutMs: 1e9 };
