@@ -29,10 +29,10 @@ export class BackupTerm {
     return !this.#isEnded && isSameLog && replica.isLeading && replica.leaderEpoch === this.leaderEpoch;
   }
 
-  /** False if tiered storage uploads the partition's records as soon as backup would. */
+  /** False if tiered storage uploads the partition's remote segments. */
   get writesHistory(): boolean {
     const { tiering } = this.replica.config;
-    return tiering === null || tiering.isCopyDisabled || (tiering.copyLagMs !== 0 && tiering.copyLagBytes !== 0);
+    return tiering === null || tiering.isCopyDisabled;
   }
 
   /** The fields of log lines. */

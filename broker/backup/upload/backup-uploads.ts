@@ -169,9 +169,16 @@ export class BackupUploads {
     return this.#host.cluster.topic(topicId)?.restore !== undefined;
   }
 
-  async #bundleUpTo({ coverage, to }: Target): Promise<void> {
+  async #bundleUpTo(target: Target): Promise<void> {
+    const { coverage, to } = target;
     try {
-      while (coverage.end < to) if (!(await this.#bundles.addChunk(coverage, to))) return;
+      for (let restarts = 0; coverage.end < to; ) {
+        const outcome = await this.#bundles.addChunk(coverage, to);
+        if (outcome === null) return;
+        if (outcome === "added") continue;
+        // The whole log is pending again. If it is small, the restore point need not be partial.
+        if (restarts++ > 0 || withoutBacklogs(this.#context, [target]).length === 0) return;
+      }
     } catch (error) {
       unlessOfOnePartition(error);
     }

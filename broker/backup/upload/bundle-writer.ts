@@ -46,15 +46,15 @@ export class BundleWriter {
   }
 
   /**
-   * Adds the partition's next chunk, which ends at or below `to`, and starts the upload of a full bundle. False if the
-   * log has no such chunk. Rejects like `PartitionCoverage.read`, and with ObjectStoreError.
+   * Adds the partition's next chunk, which ends at or below `to`, and starts the upload of a full bundle. Other results
+   * and errors are those of `PartitionCoverage.read`. Also rejects with ObjectStoreError.
    */
-  async addChunk(coverage: PartitionCoverage, to: Offset): Promise<boolean> {
+  async addChunk(coverage: PartitionCoverage, to: Offset): Promise<"added" | "restarted" | null> {
     const { clock, limits } = this.#context;
     await this.#storeAllBut(limits.bundlesInFlight - 1);
     const open = this.#open;
     const chunk = await coverage.read({ to, maxBytes: limits.bundleBytes - open.sizeBytes });
-    if (chunk === null || chunk === "restarted") return false;
+    if (chunk === null || chunk === "restarted") return chunk;
     const { replica, leaderEpoch } = coverage.term;
     const { topicId, partition } = replica;
     coverage.add(chunk, { sequence: this.#lastSequence + 1, since: this.now });
@@ -64,7 +64,7 @@ export class BundleWriter {
     if (open.sizeBytes >= limits.bundleBytes || chunk.to < to) this.seal();
     if (chunk.batches.length >= READ_BLOCK_BYTES || open.chunks.length % CHUNKS_IN_ONE_TURN === 0)
       await nextTurn(clock);
-    return true;
+    return "added";
   }
 
   /** Starts the upload of the bundle that is being filled. It does not wait for the rate limit, but counts for it. */

@@ -52,7 +52,8 @@ export class UploadSchedule {
     const offset = higherOffset(this.#publishedEnd, replica.log.logStart);
     if (offset >= replica.lastStableOffset) this.#oldest = null;
     else if (this.#oldest?.offset !== offset) this.#oldest = { offset, sinceMs: nowMs };
-    this.#ignoresLag = isShortOfSpace;
+    // With backup, records that wait for their remote segment are in bundles, all of which a restore must read.
+    this.#ignoresLag = isShortOfSpace || context.isBackedUp();
     if (this.#oldest === null) return;
     const { to, closedEnd, sizeBytes } = this.backlog;
     if (isRound || isShortOfSpace) this.#dueEnd = higherOffset(this.#dueEnd, closedEnd);
