@@ -288,6 +288,40 @@ const tiering = [
   }),
 ];
 
+const backup = [
+  graph({
+    title: "Backup age",
+    description: "Of the oldest committed change without a complete restore point. Runbook: tidemark-backup-behind.",
+    unit: "s",
+    lines: [{ query: `max(tidemark_backup_age_seconds${c})`, legend: "age" }],
+  }),
+  graph({
+    title: "Backup window",
+    description:
+      "How long ago the oldest and the newest complete restore point were taken. An idle cluster takes none.",
+    unit: "s",
+    lines: [
+      { query: `time() - max(tidemark_backup_window_start_timestamp_seconds${c})`, legend: "oldest" },
+      { query: `time() - max(tidemark_backup_window_end_timestamp_seconds${c})`, legend: "newest" },
+    ],
+  }),
+  graph({
+    title: "Restore points",
+    description: "Restore points per second, and the attempts that gave no complete one.",
+    unit: "ops",
+    lines: [
+      { query: perSecond("tidemark_backup_points_total", "kind"), legend: "{{kind}}" },
+      { query: perSecond("tidemark_backup_failed_rounds_total", "reason"), legend: "failed: {{reason}}" },
+    ],
+  }),
+  graph({
+    title: "Backup traffic",
+    description: "Records that brokers upload for backup.",
+    unit: "Bps",
+    lines: [{ query: perSecond("tidemark_backup_uploaded_bytes_total", "pod"), legend: "{{pod}}" }],
+  }),
+];
+
 export const cluster = board(
   { uid: "tidemark-cluster", title: "Tidemark: cluster", description: "Health and throughput of a cluster." },
   clusterVariables,
@@ -297,6 +331,7 @@ export const cluster = board(
     { title: "Replication", panels: replication },
     { title: "Damage and repair", panels: damage },
     { title: "Tiered storage", panels: tiering },
+    { title: "Backup", panels: backup },
     { title: "Transactions", panels: transactions },
     { title: "Share groups", panels: shareGroups },
   ],

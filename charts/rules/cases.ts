@@ -124,6 +124,17 @@ export const cases: readonly Case[] = [
     labels: { ...cluster, topic: "orders" },
   },
   {
+    alert: "TidemarkBackupBehind",
+    series: {
+      [`tidemark_backup_age_seconds{${broker}}`]: "0+60x15 3x10",
+      [`tidemark_backup_age_seconds{${other}}`]: "0x30",
+    },
+    waitsAtMinute: 9,
+    firesAtMinute: 12,
+    clearAtMinute: 18,
+    labels: cluster,
+  },
+  {
     alert: "TidemarkPartitionsAwaitObjectStore",
     series: { [`tidemark_tiering_partitions_awaiting_store{${broker}}`]: "2x5 0x10" },
     waitsAtMinute: 0,

@@ -130,6 +130,16 @@ groups:
           summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: {{ $value }} remote segments are missing or damaged'
           description: 'Consumers stop at these offsets until the objects are restored or the records are deleted.'
           runbook_url: RUNBOOKS/tidemark-remote-segment-damaged.md
+      - alert: TidemarkBackupBehind
+        expr: |-
+          max by (namespace, tidemark_cluster) (tidemark_backup_age_seconds) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.tidemark_cluster }}: the backup is behind'
+          description: 'Committed changes have had no complete restore point for ten minutes or more. A restore would lack them.'
+          runbook_url: RUNBOOKS/tidemark-backup-behind.md
   - name: tidemark-brokers
     rules:
       - alert: TidemarkBrokerLost
