@@ -39,7 +39,6 @@ export const clusterColumns: readonly PrinterColumn[] = [
   age,
   { name: "Wanted", type: "integer", jsonPath: ".spec.replicas", priority: 1 },
   { name: "Progress", type: "string", jsonPath: condition("Progressing", "message"), priority: 1 },
-  { name: "Backup", type: "string", jsonPath: condition("BackupReady", "reason"), priority: 1 },
   { name: "Version", type: "string", jsonPath: ".status.version", priority: 1 },
   { name: "Bootstrap", type: "string", jsonPath: ".status.bootstrap", priority: 1 },
 ];
