@@ -129,6 +129,16 @@ test.each([
   expect(scene.count("/segments/")).toBe(left);
 });
 
+test("the objects of a tiered partition expire also when retention has left it no remote segment", async () => {
+  const scene = sceneOf("ee");
+  scene.state.topic = tiered();
+  await withRetention(scene);
+  scene.written.partition.publish({ logStart: offset(3), segments: [] });
+  await scene.written.point([entryOf([], { logStart: 3 })]);
+  await scene.after(10 * WINDOW_MS);
+  expect(["/manifests/", "/segments/"].map(scene.count)).toEqual([1, 0]);
+});
+
 test("a damaged pin stops the expiry of objects", async () => {
   const scene = sceneOf();
   const { first } = await withRetention(scene);

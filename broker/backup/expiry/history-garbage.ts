@@ -1,7 +1,8 @@
 import { partitionKey } from "#base/ids.ts";
+import type { ManifestId } from "../../storage/remote/remote-state.ts";
 import { isBadObjectError } from "../../tiering/format/bad-object.ts";
 import type { Manifest } from "../../tiering/format/manifest.ts";
-import { compareNames } from "../../tiering/format/object-keys.ts";
+import { compareNames, type PartitionRef } from "../../tiering/format/object-keys.ts";
 import type { FoundObject } from "../../tiering/list-all.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import type { PartitionBackup } from "../format/restore-point.ts";
@@ -30,14 +31,12 @@ export class HistoryGarbage {
    * segments to the next pass after a crash. Rejects with BadObjectError if a manifest that must be kept is unreadable.
    */
   async among(objects: readonly FoundObject[], use: GenerationUse): Promise<string[]> {
-    const { historyKeys } = this.#backup;
     const partition = objects[0]!;
     const entry = this.#oldest.get(partitionKey(partition));
     const anchor = entry?.history?.manifest.generation === partition.generation ? entry.history.manifest : null;
-    // Tiered storage may need any object of a generation that the oldest restore point does not know yet.
-    if (anchor === null && use === "tiering") return [];
-    const ids = (this.#entries.get(partitionKey(partition)) ?? []).flatMap(({ history }) => history?.manifest ?? []);
-    const kept = new Map(ids.map((id) => [historyKeys.manifest(partition, id), id]));
+    const kept = this.#keptManifests(partition);
+    if (anchor === null && use === "tiering")
+      return entry === undefined ? [] : await this.#belowLogStart(objects, entry);
     const isSettled = ({ modifiedMs }: FoundObject): boolean => modifiedMs < this.#settledMs;
     const isAbandoned = anchor === null && (entry === undefined || use === "purged");
     // A leader may still add its own remote segment to a manifest, however long ago it uploaded it.
@@ -51,10 +50,7 @@ export class HistoryGarbage {
     if (expired.length === 0 && anchor !== null) return [];
     const unnamed = new Map(objects.filter(({ kind }) => kind === "segment").map((one) => [one.key, one]));
     if (unnamed.size === 0 || (expired.length === 0 && !unnamed.values().some(isOfEndedTerm))) return keysOf(expired);
-    for (const id of kept.values()) {
-      const { segments } = await this.#backup.readManifest(partition, id);
-      for (const segment of segments) unnamed.delete(historyKeys.segment(partition, segment));
-    }
+    await this.#removeKept(unnamed, partition);
     const orphans = [...unnamed.values()].filter(isOfEndedTerm);
     const older = [...unnamed.values()].filter((one) => anchor === null || compareNames(one, anchor) < 0);
     const dropped = await this.#namedBy(
@@ -62,6 +58,42 @@ export class HistoryGarbage {
       older.filter((one) => !isOfEndedTerm(one)),
     );
     return keysOf([...orphans, ...dropped, ...expired]);
+  }
+
+  /** By key. */
+  #keptManifests(partition: PartitionRef): Map<string, ManifestId> {
+    const ids = (this.#entries.get(partitionKey(partition)) ?? []).flatMap(({ history }) => history?.manifest ?? []);
+    return new Map(ids.map((id) => [this.#backup.historyKeys.manifest(partition, id), id]));
+  }
+
+  async #removeKept(segmentsByKey: { delete(key: string): boolean }, partition: PartitionRef): Promise<void> {
+    for (const id of this.#keptManifests(partition).values()) {
+      const { segments } = await this.#backup.readManifest(partition, id);
+      for (const segment of segments) segmentsByKey.delete(this.#backup.historyKeys.segment(partition, segment));
+    }
+  }
+
+  /**
+   * For a tiered partition whose entry names no manifest of tiered storage, because all its remote segments have expired
+   * or its uploads are stopped. It is unknown which manifest is confirmed, so only deleted records count as garbage.
+   */
+  async #belowLogStart(objects: readonly FoundObject[], entry: PartitionBackup): Promise<string[]> {
+    const settled = objects.filter(({ kind, modifiedMs }) => kind === "manifest" && modifiedMs < this.#settledMs);
+    const kept = this.#keptManifests(entry);
+    const segmentKeys = new Set<string>();
+    const manifestKeys: string[] = [];
+    // The highest manifest stays, and decides: the leader may not have removed its expired remote segments yet.
+    const highest = settled.length < 2 ? null : await this.#readIfIntact(settled.at(-1)!);
+    if (highest === null) return [];
+    const belowOffset = Math.min(entry.logStart, highest.segments[0]?.baseOffset ?? highest.endOffset);
+    for (const id of settled.slice(0, -1)) {
+      const segments = (await this.#readIfIntact(id))?.segments ?? [];
+      const deleted = segments.filter(({ endOffset }) => endOffset <= belowOffset);
+      for (const segment of deleted) segmentKeys.add(this.#backup.historyKeys.segment(entry, segment));
+      if (deleted.length === segments.length && !kept.has(id.key)) manifestKeys.push(id.key);
+    }
+    if (segmentKeys.size > 0) await this.#removeKept(segmentKeys, entry);
+    return [...keysOf(objects).filter((key) => segmentKeys.has(key)), ...manifestKeys];
   }
 
   /** Those of `segments` that one of the manifests names. The oldest manifest usually names them all. */

@@ -1,0 +1,26 @@
+import { execFileSync } from "node:child_process";
+import { afterAll, expect, jest, test } from "@jest/globals";
+import { until } from "../../../cli/up/testing/site.ts";
+import { LiveSite } from "../../e2e/live-site.ts";
+import { GROUP, LINES, PIN, TIERED_TOPIC, TOPIC } from "./backup.ts";
+import { fixtureOf, WRITERS } from "./fixtures.ts";
+
+jest.setTimeout(120_000);
+
+const [site, store] = [new LiveSite(), new LiveSite()];
+afterAll(() => Promise.all([site.dispose(), store.dispose()]));
+
+test("a backup of the first format verifies, and restores records, transactions, offsets and metadata", async () => {
+  execFileSync("tar", ["-xzf", fixtureOf(WRITERS[0], "backup.tar.gz"), "-C", store.folder]);
+  const verified = await store.run(["backup", "verify", "--store", store.folder, "--point", PIN]).told();
+  expect(verified).toMatchObject({ code: 0, err: "" });
+
+  await site.started("--brokers", "1", "--restore", store.folder);
+  await until(async () => (await site.json<unknown[]>("transactions", "list", "--open")).length === 0);
+  await site.produce(TOPIC, ["key:after"]);
+  expect(await site.consume(TOPIC)).toEqual([...LINES, "key:kept", "key:after"]);
+  expect(await site.consume(TIERED_TOPIC)).toEqual(LINES);
+  expect(await site.json("groups", "show", GROUP)).toMatchObject({ partitions: [{ topic: TOPIC, committed: "1" }] });
+  expect((await site.told("quotas", "list")).out).toContain("1000000");
+  expect((await site.told("topics", "show", TOPIC)).out).toContain("retention.ms");
+});

@@ -1,0 +1,10 @@
+/* What backup.tar.gz has. */
+
+/** Not tiered, with history and a tail. A committed, an aborted and an open transaction follow its records. */
+export const TOPIC = "orders";
+export const TIERED_TOPIC = "events";
+export const GROUP = "readers";
+export const OPEN_ID = "open-1";
+/** Of the restore point before the transactions. */
+export const PIN = "before";
+export const LINES = Array.from({ length: 40 }, (_, index) => `key:${String(index).padEnd(100, ".")}`);
