@@ -22,5 +22,5 @@ test("a backup of the first format verifies, and restores records, transactions,
   expect(await site.consume(TIERED_TOPIC)).toEqual(LINES);
   expect(await site.json("groups", "show", GROUP)).toMatchObject({ partitions: [{ topic: TOPIC, committed: "1" }] });
   expect((await site.told("quotas", "list")).out).toContain("1000000");
-  expect((await site.told("topics", "show", TOPIC)).out).toContain("retention.ms");
+  expect((await site.told("configs", "show", "--topic", TOPIC)).out).toContain("3600000");
 });
