@@ -21,6 +21,13 @@ const outcome = { errorCode: 0, errorMessage: null };
 const validateOnly = false;
 const config = { "retention.ms": "1000" };
 const quotas = { producer_byte_rate: 1000 };
+const point = { clusterId: "id", generation: "a1", pointId: "p", timeMs: 1000 };
+const backedUp = { topicId, name: "orders", config, partitionCount: 1, replicationFactor: 3, isTiered: true, owner };
+const metadata = {
+  ...{ name: "shop", ancestors: [point], topics: [backedUp], brokerConfigs: [{ broker: "", config }], security: null },
+  ...{ quotas: [], groupConfigs: [], isSecured: false, producerIdBound: 1000, windowMs: 1000 },
+};
+const failure = { reason: "Unreachable", message: "connection refused" };
 
 const REQUESTS: Readonly<Record<AdminRequest["kind"], object>> = {
   createTopics: {
@@ -54,6 +61,16 @@ const REQUESTS: Readonly<Record<AdminRequest["kind"], object>> = {
   },
   removeManagedUser: { name: "alice", uid: "uid" },
   alterQuotas: { changes: [{ entity: { user: "alice" }, values: quotas }], validateOnly },
+  offerRestore: {
+    ...{ point, isPartial: false, unpinnedUntilMs: null, warnings: ["old"] },
+    ...{ metadata, leaderEpochMax: 2, topicsWithHistory: [topicId] },
+  },
+  restoreTopic: {
+    ...{ point, topic: backedUp, newName: "orders-2", newTopicId: topicId },
+    ...{ leaderEpochMax: 2, hasHistory: true, validateOnly },
+  },
+  resumeRetention: { topic: "orders" },
+  describeBackup: {},
 };
 
 const RESPONSES: Readonly<Record<AdminResponse["kind"], object>> = {
@@ -81,6 +98,10 @@ const RESPONSES: Readonly<Record<AdminResponse["kind"], object>> = {
   manageUser: outcome,
   removeManagedUser: outcome,
   alterQuotas: { changes: [outcome] },
+  offerRestore: outcome,
+  restoreTopic: outcome,
+  resumeRetention: { ...outcome, topics: ["orders"] },
+  describeBackup: { backup: null, restore: null },
   failed: { errorCode: 41, errorMessage: "not the controller" },
 };
 
@@ -118,6 +139,12 @@ const TO_CONTROLLER: Readonly<Record<ToController["type"], readonly object[]>> =
   storeChecked: [{ ...partition, leaderEpoch: 2 }],
   storeConflict: [{ ...partition, generation: "a1", leaderEpoch: 2, claimedEpoch: 3 }],
   storePurged: [{ topicId, generation: "a1" }],
+  backupProgress: [{ progress: { generation: "a1", window: { fromMs: 1, toMs: 2 }, ageMs: 3, failure } }],
+  backupConflict: [{ generation: "a1" }],
+  restoreLoaded: [{ partitions: [{ ...partition, leaderEpoch: 2 }] }],
+  historyCopied: [{ partitions: [{ ...partition, leaderEpoch: 2 }] }],
+  restoreProgress: [{ stage: "copy", copiedBytes: 1, totalBytes: 2, failure }],
+  restoreUnpinned: [{ name: "restore-id" }],
   metadataReport: [{ version, rows: ROWS }],
   admin: calls("request", REQUESTS),
 };
