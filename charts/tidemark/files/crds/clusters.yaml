@@ -3488,10 +3488,6 @@ spec:
           type: string
           jsonPath: .status.conditions[?(@.type=="Progressing")].message
           priority: 1
-        - name: Backup
-          type: string
-          jsonPath: .status.conditions[?(@.type=="BackupReady")].reason
-          priority: 1
         - name: Version
           type: string
           jsonPath: .status.version
