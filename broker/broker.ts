@@ -183,6 +183,9 @@ export class Broker {
   async stop(): Promise<void> {
     const running = this.#running;
     if (running === null) return this.#session.stop();
+    // If the whole cluster stops, no later restore point gets the last records.
+    const flushed = running.backup?.flush() ?? null;
+    if (flushed !== null) await flushed;
     if (this.#session.isRegistered || this.#isNeeded()) {
       this.#departure = new Departure(this.#ports, this.#session);
       await this.#departure.end;

@@ -56,6 +56,11 @@ export class BackupService {
     return this.#continuous.respond(message);
   }
 
+  /** Asks for a restore point now, and resolves after the attempt or a timeout. Null while backup is disabled. */
+  flush(): Promise<void> | null {
+    return this.#continuous.flush();
+  }
+
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;

@@ -16,7 +16,10 @@ export function gapOf({ logStart, endOffset, history, tail }: PartitionBackup): 
 }
 
 /** One line for each partition of the metadata that the restore point does not cover, or name as outdated. */
-export function gapsOf(point: RestorePoint, { topics }: Pick<BackupMetadata, "topics">): string[] {
+export function gapsOf(
+  point: Pick<RestorePoint, "partitions" | "outdated">,
+  { topics }: Pick<BackupMetadata, "topics">,
+): string[] {
   const entries = new Map(point.partitions.map((entry) => [partitionKey(entry), entry]));
   const outdated = new Set(point.outdated.map(partitionKey));
   const gaps: string[] = [];

@@ -42,6 +42,13 @@ interface Confirmed {
   atMs: number;
 }
 
+interface Probed {
+  /** The unfenced brokers that have responded, and the others. */
+  readonly brokers: readonly BrokerId[];
+  readonly silent: readonly BrokerId[];
+  readonly hasChanges: boolean;
+}
+
 /** Runs the rounds that write restore points, and expiry, while this broker is the unfenced one with the lowest id. */
 export class BackupCoordinator {
   readonly #host: BackupHost;
@@ -57,7 +64,10 @@ export class BackupCoordinator {
   /** Monotonic times. */
   #unchangedAtMs: number;
   #checkedAtMs = Number.NEGATIVE_INFINITY;
-  #timer: Timer | null;
+  /** Null during a round. */
+  #timer: Timer | null = null;
+  /** Null unless a flush waits for the next round. */
+  #nextRound: PromiseWithResolvers<void> | null = null;
   #isStopped = false;
 
   constructor(host: BackupHost, parts: CoordinatorParts) {
@@ -87,33 +97,43 @@ export class BackupCoordinator {
         if (!this.#isStopped) host.logger.warn("cannot delete expired backup objects; retrying", { why: message });
       },
     });
-    this.#timer = clock.after(0, () => void this.#run());
+    this.#runAfter(0);
   }
 
   get window(): BackupWindow | null {
     return this.#chain.window;
   }
 
-  get isInRound(): boolean {
-    return this.#timer === null;
-  }
-
   /** Another broker may have been the coordinator while this one had no session. */
   onSession(): void {
     this.#chain.invalidate();
-    this.report();
+    this.#report();
   }
 
-  /** The interval has changed, so the next round must not wait for the old one. */
-  hurry(): void {
-    if (this.#timer === null || this.#isStopped) return;
-    this.#timer.cancel();
-    this.#timer = this.#host.clock.after(0, () => void this.#run());
+  /** Starts the next round without delay. Resolves when it has ended in any way, or the coordinator has stopped. */
+  flush(): Promise<void> {
+    this.#nextRound ??= Promise.withResolvers();
+    if (this.#timer !== null) this.#runAfter(0);
+    return this.#nextRound.promise;
+  }
+
+  /** Keeps the controller's age current during a slow round, and between rounds more than `periodMs` apart. */
+  async updateAge(periodMs: number): Promise<void> {
+    const isInRound = this.#timer === null;
+    if (!isInRound && this.#parts.row().intervalMs <= periodMs) return;
+    if (!isInRound) await this.#observe();
+    if (!this.#isStopped) this.#report();
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#nextRound?.resolve();
+  }
+
+  #runAfter(delayMs: number): void {
+    this.#timer?.cancel();
+    this.#timer = this.#host.clock.after(delayMs, () => void this.#run());
   }
 
   get #mayDelete(): boolean {
@@ -124,15 +144,18 @@ export class BackupCoordinator {
   async #run(): Promise<void> {
     const { clock } = this.#host;
     const startedAtMs = clock.monotonic();
+    const flushed = this.#nextRound;
+    this.#nextRound = null;
     this.#timer = null;
     const problem = await this.#round().catch((error: unknown) => problemOf(error, this.#host));
+    flushed?.resolve();
     if (this.#isStopped) return;
     const delayMs = this.#schedule.onRound({ problem, startedAtMs, nowMs: clock.monotonic() });
     if (problem !== null) this.#parts.figures.onFailure(problem.reason);
     this.#setFailure(this.#chain.hasConflict ? PREFIX_CONFLICT : this.#schedule.isFailing ? problem : null);
-    this.report();
+    this.#report();
     this.#expiryTask.poke();
-    this.#timer = clock.after(delayMs, () => void this.#run());
+    this.#runAfter(this.#nextRound === null ? delayMs : 0);
   }
 
   /** Resolves to null if a complete restore point covers everything that was committed before the call. */
@@ -140,16 +163,9 @@ export class BackupCoordinator {
     const { clock } = this.#host;
     const chain = this.#chain;
     const startedAtMs = clock.monotonic();
-    const nowMs = Math.floor(clock.now());
-    const { brokers, silent, hasChanges } = await this.#probe();
-    const isKnown = silent.length === 0 && this.#isConfirmedFor(brokers);
-    if (isKnown) this.#unchangedAtMs = startedAtMs;
-    else this.#parts.age.onChange(this.#unchangedAtMs);
+    const { brokers, silent, hasChanges } = await this.#observe();
     if (chain.hasConflict) return PREFIX_CONFLICT;
-    if (isKnown && !hasChanges && this.#confirmed !== null) {
-      this.#confirmed.atMs = nowMs;
-      return null;
-    }
+    if (!hasChanges) return null;
     if (!this.#parts.isStoreUsable()) return STORE_UNAVAILABLE;
     await this.#load();
     const { pauseMs, isFailing: allowsPartial } = this.#schedule;
@@ -166,8 +182,25 @@ export class BackupCoordinator {
     return outcome.problem;
   }
 
+  /** Probes the brokers, and adds the changes that only the coordinator sees. */
+  async #observe(): Promise<Probed> {
+    const { clock } = this.#host;
+    const startedAtMs = clock.monotonic();
+    const nowMs = Math.floor(clock.now());
+    const confirmed = this.#confirmed;
+    const probed = await this.#probe();
+    if (confirmed !== this.#confirmed) return { ...probed, hasChanges: true };
+    if (confirmed === null || probed.silent.length > 0 || !this.#isCurrent(confirmed, probed.brokers)) {
+      this.#parts.age.onChange(this.#unchangedAtMs);
+      return { ...probed, hasChanges: true };
+    }
+    this.#unchangedAtMs = startedAtMs;
+    if (!probed.hasChanges) confirmed.atMs = Math.max(confirmed.atMs, nowMs);
+    return probed;
+  }
+
   /** Also tells the brokers which attempt is confirmed, and exchanges the age with them. */
-  async #probe(): Promise<{ brokers: BrokerId[]; silent: BrokerId[]; hasChanges: boolean }> {
+  async #probe(): Promise<Probed> {
     const { age } = this.#parts;
     const unfenced = this.#host.cluster.brokers().flatMap(({ id, isFenced }) => (isFenced ? [] : [id]));
     const request = { confirmed: this.#confirmed?.attempt ?? null, age: age.shared };
@@ -184,10 +217,9 @@ export class BackupCoordinator {
   }
 
   /** The newest restore point is complete, and has the current metadata and these brokers. */
-  #isConfirmedFor(brokers: readonly BrokerId[]): boolean {
+  #isCurrent(confirmed: Confirmed, brokers: readonly BrokerId[]): boolean {
     const { cluster, isSecured } = this.#host;
-    const confirmed = this.#confirmed;
-    if (confirmed?.isComplete !== true || confirmed.brokers.join() !== brokers.join()) return false;
+    if (!confirmed.isComplete || confirmed.brokers.join() !== brokers.join()) return false;
     if (confirmed.version === cluster.version) return true;
     const metadata = backupMetadataOf(cluster, { row: this.#parts.row(), isSecured });
     if (JSON.stringify(metadata) !== confirmed.metadataJson) return false;
@@ -240,8 +272,7 @@ export class BackupCoordinator {
     this.#failure = failure;
   }
 
-  /** Sends the progress to the controller. */
-  report(): void {
+  #report(): void {
     const { session } = this.#host;
     const { generation } = this.#parts.stored.id;
     if (this.#chain.hasConflict) session.sendBackup({ type: "backupConflict", generation });

@@ -2,7 +2,7 @@ import type { BackupHost } from "../backup-host.ts";
 import { addBackupMetrics, BackupFigures } from "../backup-metrics.ts";
 import type { BackupPart } from "../backup-service.ts";
 import type { BackupLimits } from "../upload/backup-limits.ts";
-import { decodeMessage, encodeMessage, type RoundRequest } from "./round-messages.ts";
+import { decodeMessage, encodeMessage, type FlushRequest, type RoundRequest } from "./round-messages.ts";
 import { RunningBackup } from "./running-backup.ts";
 
 /** Starts and stops this broker's part in the cluster's backup, as the metadata says. */
@@ -37,9 +37,13 @@ export class ContinuousBackup implements BackupPart {
 
   /** Responds to the message of a BackupRound request. Null rejects it. */
   async respond(message: Uint8Array): Promise<Uint8Array | null> {
-    const request = decodeMessage(message) as RoundRequest | null;
+    const request = decodeMessage(message) as RoundRequest | FlushRequest | null;
     const response = request && (await this.#running?.respond(request));
     return response ? encodeMessage(response) : null;
+  }
+
+  flush(): Promise<void> | null {
+    return this.#running?.flush() ?? null;
   }
 
   stop(): void {

@@ -4,6 +4,7 @@ import type { Problem } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import type { PartitionRow } from "#contract/rows.ts";
 import type { BackupHost } from "../backup-host.ts";
+import { gapsOf } from "../format/coverage.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
 import { takeEndOffsets } from "./end-offsets.ts";
 import { backupMetadataOf } from "./metadata-snapshot.ts";
@@ -86,6 +87,8 @@ export async function attemptPoint(context: AttemptContext, plan: AttemptPlan): 
   if (context.isStopped()) return failed(METADATA_CHANGED);
   const writers = Object.fromEntries(Array.from(responses.values(), (one) => [one.writer, one.lastSequence]));
   const outdated = failures.map(({ topicId, partition }) => ({ topicId, partition }));
+  const [gap] = gapsOf({ partitions, outdated }, metadata);
+  if (gap !== undefined) return failed({ reason: "CoverageGap", message: gap });
   const isWritten = await chain.append({ timeMs, metadata, writers, partitions, outdated });
   return { kind: "stored", timeMs, metadata, isWritten, problem };
 }

@@ -61,6 +61,34 @@ describe("restore points", () => {
     expect(await scene.newest()).toMatchObject({ previous: last.id, metadata: last.metadata });
   });
 
+  test("a broker that shuts down first waits for one with its last records", async () => {
+    const scene = await PointsScene.start();
+    await scene.setBackup({ intervalMs: 600_000 });
+    await backUp(scene, OFFSETS_TOPIC);
+    expect(endsOf(await scene.newest())).toEqual([0, 0, 0]);
+    for (const { broker } of scene.processes.values()) void broker.stop();
+    await scene.run(50);
+    expect(endsOf(await scene.newest())).toEqual([0, 1, 0]);
+  });
+
+  test("with a long interval, the controller learns of a change long before its restore point", async () => {
+    const scene = await PointsScene.start();
+    await scene.setBackup({ intervalMs: 600_000 });
+    await backUp(scene, OFFSETS_TOPIC);
+    await scene.run(10_000);
+    expect(scene.progress!.ageMs).toBeGreaterThan(5000);
+    expect(endsOf(await scene.newest())).toEqual([0, 0, 0]);
+  });
+
+  test("a store that hangs does not prevent a shutdown", async () => {
+    const scene = await PointsScene.start();
+    scene.store(2).hold();
+    await backUp(scene, OFFSETS_TOPIC);
+    void scene.processes.get(2)!.broker.stop();
+    await scene.run(3100);
+    expect(scene.reports("shutdownWish")).not.toEqual([]);
+  });
+
   test("expire after the window", async () => {
     const scene = await PointsScene.start();
     await scene.setBackup({ windowMs: 4 * INTERVAL_MS });

@@ -64,6 +64,13 @@ export type RoundRequest = {
   };
 }[Step];
 
+/** From any broker to `coordinator`, which responds when a round that began later has ended. */
+export interface FlushRequest {
+  readonly step: "flush";
+  readonly generation: string;
+  readonly coordinator: BrokerId;
+}
+
 /** A broker responds to `cover` within this time, so that the coordinator can tell a slow store from a dead broker. */
 export const COVER_POLL_MS = 1000;
 

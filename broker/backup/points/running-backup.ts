@@ -1,7 +1,8 @@
-import { every, type Timer } from "#base/clock.ts";
+import { every, type Timer, within } from "#base/clock.ts";
 import type { BrokerId } from "#base/ids.ts";
 import type { BackupRow, BackupWindow } from "#contract/backup.ts";
 import type { TieringService } from "../../tiering/tiering-service.ts";
+import { backupRound } from "../../wire/apis/32005-backup-round.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { BackupFigures } from "../backup-metrics.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
@@ -9,11 +10,13 @@ import type { BackupLimits } from "../upload/backup-limits.ts";
 import { BackupUploads } from "../upload/backup-uploads.ts";
 import { BackupAge } from "./backup-age.ts";
 import { BackupCoordinator } from "./backup-coordinator.ts";
-import type { RoundRequest } from "./round-messages.ts";
+import { encodeMessage, type FlushRequest, type RoundRequest } from "./round-messages.ts";
 import { RoundParticipant } from "./round-participant.ts";
 
 /** Brokers also look for changes by themselves, so that the age is right while no coordinator runs. */
 const CHECK_MS = 5000;
+/** A slow store must not hold up a rolling restart. */
+const FLUSH_MS_MAX = 3000;
 
 export interface RunningOptions {
   readonly row: BackupRow;
@@ -55,8 +58,7 @@ export class RunningBackup {
     this.#participant = new RoundParticipant(host, { uploads: this.#uploads, stored: this.#stored, age: this.#age });
     this.#timer = every(host.clock, CHECK_MS, () => {
       this.#participant.check();
-      // A slow store prolongs a round, and the age grows meanwhile.
-      if (this.#coordinator?.isInRound === true) this.#coordinator.report();
+      this.#coordinator?.updateAge(CHECK_MS).catch(host.onBug);
     });
   }
 
@@ -81,17 +83,28 @@ export class RunningBackup {
   /** The metadata has changed. `row` is of this generation. */
   refresh(row: BackupRow): void {
     const { cluster, me } = this.#host;
-    if (row.intervalMs !== this.#row.intervalMs) this.#coordinator?.hurry();
+    if (row.intervalMs !== this.#row.intervalMs) void this.#coordinator?.flush();
     this.#row = row;
     this.#coordinatorId = cluster.brokers().find(({ isFenced }) => !isFenced)?.id;
     if (this.#coordinatorId === me) this.#coordinator ??= this.#newCoordinator();
     else this.#stopCoordinator();
   }
 
-  /** Null unless the request is from the coordinator of this broker's metadata. */
-  respond(request: RoundRequest): object | Promise<object> | null {
-    const isCurrent = request.generation === this.generation && request.coordinator === this.#coordinatorId;
-    return isCurrent ? this.#participant.respond(request) : null;
+  /** Null unless the request names the coordinator of this broker's metadata. */
+  respond(request: RoundRequest | FlushRequest): object | Promise<object> | null {
+    if (request.generation !== this.generation || request.coordinator !== this.#coordinatorId) return null;
+    if (request.step !== "flush") return this.#participant.respond(request);
+    return this.#coordinator?.flush().then(() => ({})) ?? null;
+  }
+
+  /** Asks the coordinator for a round now, and waits a limited time for its end. The round may fail. */
+  async flush(): Promise<void> {
+    const coordinator = this.#coordinatorId;
+    if (coordinator === undefined) return;
+    const request: FlushRequest = { step: "flush", generation: this.generation, coordinator };
+    const body = { message: encodeMessage(request) };
+    const question = { api: backupRound, version: 0, body, timeoutMs: FLUSH_MS_MAX, lane: "backup-flush" };
+    await within(this.#host.clock, FLUSH_MS_MAX, this.#host.ask(coordinator, question));
   }
 
   stop(): void {
