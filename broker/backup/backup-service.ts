@@ -1,25 +1,13 @@
 import type { MetadataRows } from "#contract/rows.ts";
 import { BackupAdmin } from "./admin/backup-admin.ts";
 import type { BackupHost } from "./backup-host.ts";
+import type { BackupPart } from "./backup-part.ts";
 import { HistoryCopies } from "./history/history-copies.ts";
 import { SourceTier } from "./history/source-tier.ts";
 import { RestoreCoordinator } from "./restore/restore-coordinator.ts";
 import { RestoreLoader } from "./restore/restore-loader.ts";
 import { ContinuousBackup } from "./points/continuous-backup.ts";
 import type { BackupLimits } from "./upload/backup-limits.ts";
-
-/**
- * A component of backup or restore. It is created at the broker's first registration, because keys need the cluster id
- * and stored metadata may be a copy's. It starts no timer and draws no random number until the metadata gives it work.
- */
-export interface BackupPart {
-  /** The broker has registered, and its metadata is current. */
-  onSession(): void;
-  /** The metadata has changed, and the replicas have their rows. `rows` lacks security, quotas and group settings. */
-  onRows(rows: MetadataRows): void;
-  /** Does not wait: a request in progress may still take effect, as after a crash. */
-  stop(): void;
-}
 
 /** Backup and restore on one broker (docs/adr/0049). Loaded only with an object store or a restore source. */
 export class BackupService {

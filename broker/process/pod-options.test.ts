@@ -115,3 +115,11 @@ test("a pod serves applications over HTTP where it is told to", () => {
   expect(() => read({ api: { port: 70_000 } })).toThrow("broker.json: api.port must be an integer from 0 to 65535");
   expect(() => read({ api: { prot: 1 } })).toThrow('broker.json: api has an unknown field "prot"');
 });
+
+test("the option restore has a source and a target, and an error names its field", () => {
+  const source = { kind: "directory", path: "/backup" };
+  const target = { clusterId: "c", timeMs: 1_800_000_000_000, allowPartial: true };
+  expect(read({ restore: { source, target } }).restore).toEqual({ source, target });
+  expect(() => read({ restore: { source: { kind: "ftp" } } })).toThrow("restore.source.kind must be s3 or directory");
+  expect(() => read({ restore: { source, target: { timeMs: "noon" } } })).toThrow("restore.target.timeMs must be");
+});

@@ -13,7 +13,7 @@ import { sourceObjectOf } from "../../tiering/overlay-store.ts";
 import type { RemoteAccess } from "../../tiering/read/remote-access.ts";
 import { DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
 import type { BackupHost } from "../backup-host.ts";
-import type { BackupPart } from "../backup-service.ts";
+import type { BackupPart } from "../backup-part.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { DiskCopy } from "./disk-copy.ts";
 import { checkRoom } from "./disk-room.ts";

@@ -1,6 +1,6 @@
 import type { BackupHost } from "../backup-host.ts";
 import { addBackupMetrics, BackupFigures } from "../backup-metrics.ts";
-import type { BackupPart } from "../backup-service.ts";
+import type { BackupPart } from "../backup-part.ts";
 import type { BackupLimits } from "../upload/backup-limits.ts";
 import { decodeMessage, encodeMessage, type FlushRequest, type RoundRequest } from "./round-messages.ts";
 import { RunningBackup } from "./running-backup.ts";

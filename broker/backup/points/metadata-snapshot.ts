@@ -4,7 +4,7 @@ import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import { securityRowsOf } from "#contract/security.ts";
 import type { MetadataImage } from "../../control/metadata-image.ts";
 
-/** What a restore needs of the metadata. Elections and reassignments that keep the replication factor change nothing. */
+/** What a restore needs of the metadata. It is the same after an election, or a move of replicas. */
 export function backupMetadataOf(
   cluster: MetadataImage,
   { row, isSecured }: { row: BackupRow; isSecured: boolean },

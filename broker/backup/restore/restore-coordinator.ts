@@ -4,7 +4,7 @@ import type { PointRef, Problem } from "#contract/backup.ts";
 import { restorePinName } from "#contract/restore.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
-import type { BackupPart } from "../backup-service.ts";
+import type { BackupPart } from "../backup-part.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
 import { missingStoreError, type RestoreHost } from "./restore-host.ts";

@@ -5,7 +5,7 @@ import type { PartitionInEpoch } from "#contract/backup-control.ts";
 import type { MetadataRows, PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { backoffMs, DEFAULT_TIERING_LIMITS } from "../../tiering/tiering-limits.ts";
-import type { BackupPart } from "../backup-service.ts";
+import type { BackupPart } from "../backup-part.ts";
 import { failureOf } from "../catalog/backup-error.ts";
 import { openPoint } from "../catalog/resolve.ts";
 import { StoredBackup } from "../catalog/stored-backup.ts";
