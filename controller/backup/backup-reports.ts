@@ -26,15 +26,21 @@ export class BackupReports {
   }
 
   onReport({ broker, epoch }: SessionHolder, report: BackupReport): void {
-    if (report.type === "backupProgress") {
-      if (report.progress.generation === this.#queue.state.backup?.generation) this.#progress = report.progress;
-    } else if (report.type === "restoreProgress") {
+    if (report.type === "backupProgress") this.#onProgress(report.progress);
+    else if (report.type === "restoreProgress") {
       this.#stages.set(`${broker} ${report.stage}`, { broker, epoch, report });
     } else if (report.type === "historyCopied") {
       const leaderEpochs = new Map(report.partitions.map((one) => [partitionKey(one), one.leaderEpoch]));
       this.#copied = new Map(this.#copied).set(broker, { brokerEpoch: epoch, leaderEpochs });
       this.#submit({ kind: "historyCopied", copied: this.#copied });
     } else this.#submit({ kind: "backupReported", broker, report, nowMs: Math.floor(this.#ports.clock.now()) });
+  }
+
+  /** A new coordinator knows no window until it can read the store. */
+  #onProgress(progress: BackupProgress): void {
+    if (progress.generation !== this.#queue.state.backup?.generation) return;
+    const known = this.#progress?.generation === progress.generation ? this.#progress.window : null;
+    this.#progress = { ...progress, window: progress.window ?? known };
   }
 
   /** Keeps the reason why a restore point was rejected, until the next one is offered. */

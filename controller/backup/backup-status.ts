@@ -56,12 +56,15 @@ export function restoreStatusOf(state: State, reported: Reported): RestoreStatus
   if (row === null && backup === null && backupOptions.restore === null) return null;
   const { restoring, paused, partitionCount, loading } = censusOf(state);
   const phase = phaseOf(state, { isLoading: loading.cluster > 0 });
-  if (phase === null && restoring.length + paused.length === 0) return null;
+  const isUnpinning = row?.phase === "unpinning" || (backup?.unpins?.length ?? 0) > 0;
+  if (phase === null && restoring.length + paused.length === 0 && !isUnpinning) return null;
   const loadingPartitionCount = loading.cluster + loading.topic;
   const of = (stage: RestoreProgress["stage"]): RestoreProgress[] =>
     reported.stages.flatMap(({ report }) => (report.stage === stage ? [report] : []));
   const copies = restoring.length === 0 ? [] : of("copy");
-  const failure = [...(loadingPartitionCount === 0 ? [] : of("load")), ...copies].find((one) => one.failure)?.failure;
+  const running = [...(loadingPartitionCount === 0 ? [] : of("load")), ...copies];
+  const unpinFailure = isUnpinning ? coordinatorFailure(state, reported) : null;
+  const failure = running.find((report) => report.failure !== undefined)?.failure ?? unpinFailure;
   const imported = row === null || isPending(row) ? null : row;
   return {
     phase,
@@ -74,7 +77,7 @@ export function restoreStatusOf(state: State, reported: Reported): RestoreStatus
     dependsOnSource: row !== null && row.phase !== "done",
     ...(phase === "Pending"
       ? pendingProblems(state, reported)
-      : { waiting: null, failure: phase === "Rejected" ? HAS_DATA : (failure ?? null) }),
+      : { waiting: null, failure: phase === "Rejected" ? HAS_DATA : failure }),
     restoringTopicCount: restoring.length,
     restoringTopics: restoring.slice(0, LISTED_MAX),
     partitionCount,
@@ -115,13 +118,16 @@ function phaseOf({ restore, backupOptions }: State, { isLoading }: { isLoading: 
   return isLoading ? "Loading" : "CopyingHistory";
 }
 
-function pendingProblems(state: State, { stages, rejection }: Reported): Pick<RestoreStatus, "waiting" | "failure"> {
+function pendingProblems(state: State, reported: Reported): Pick<RestoreStatus, "waiting" | "failure"> {
   const obstacle = importObstacle(state);
   if (obstacle?.reason === "RestoreNotRequested") return { waiting: null, failure: obstacle };
   if (obstacle !== null) return { waiting: obstacle, failure: null };
-  // Another broker's report is from a time when that broker had the lowest id.
-  const resolver = Math.min(...state.brokers.values().flatMap(({ id, isFenced }) => (isFenced ? [] : [id])));
-  const report = stages.find((one) => one.broker === resolver && one.report.stage === "resolve")?.report;
-  const failure = report?.failure ?? rejection;
+  const failure = coordinatorFailure(state, reported) ?? reported.rejection;
   return { waiting: failure === null ? RESOLVING : null, failure };
+}
+
+/** The live broker with the lowest id pins and unpins. Another broker's report is from a time when it had that role. */
+function coordinatorFailure({ brokers }: State, { stages }: Reported): Problem | null {
+  const lowest = Math.min(...brokers.values().flatMap(({ id, isFenced }) => (isFenced ? [] : [id])));
+  return stages.find(({ broker, report }) => broker === lowest && report.stage === "resolve")?.report.failure ?? null;
 }

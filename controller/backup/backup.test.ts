@@ -126,13 +126,15 @@ describe("generations", () => {
     expect(cluster.state.backup?.generation).not.toBe(generation);
   });
 
-  test("a conflict starts one new generation, hides the old one's progress, and is reported for one window", async () => {
+  test("a conflict starts one new generation without progress, and is reported for one window", async () => {
     const cluster = await backedUp();
     await cluster.configure({ ...BACKED_UP, settings: { windowMs: 1000, intervalMs: 100 } });
     const { generation } = cluster.state.backup!;
     const progress = { generation, window: { fromMs: 1, toMs: 2 }, ageMs: 3 };
     await cluster.report(1, { type: "backupProgress", progress });
     expect(statusOf(cluster)?.progress).toEqual(progress);
+    await cluster.report(2, { type: "backupProgress", progress: { ...progress, window: null, ageMs: 9 } });
+    expect(statusOf(cluster)?.progress).toEqual({ ...progress, ageMs: 9 });
     await cluster.report(1, { type: "backupConflict", generation });
     const after = cluster.state.backup;
     await cluster.report(1, { type: "backupConflict", generation });

@@ -163,7 +163,7 @@ describe("the import", () => {
     expect(snapshotRows(state)).toMatchObject(rows);
   });
 
-  test("a recovery replaces a pending restore with the brokers' row, and stays above the source's producer ids", async () => {
+  test("a recovery takes the brokers' restore row, and stays above the source's producer ids", async () => {
     const { state: created } = await pending();
     const recover = (kept: BackupCluster) => {
       const changes = recoveredChanges(created, { kept: snapshotRows(kept.state), epoch: controllerEpoch(1000) });
@@ -236,8 +236,24 @@ describe("copying history", () => {
     expect(cluster.topic().restore).toBeUndefined();
     expect(cluster.topic().tiering).toMatchObject({ isEnabled: false, epoch: 1, purges: [] });
     expect([cluster.state.restore?.phase, statusOf(cluster)?.dependsOnSource]).toEqual(["unpinning", true]);
+    const failure = { reason: "Unreachable", message: "cannot delete the pin" };
+    await cluster.report(1, { type: "restoreProgress", stage: "resolve", failure });
+    expect(statusOf(cluster)?.failure).toEqual(failure);
     await cluster.report(1, { type: "restoreUnpinned", name: restorePinName("c1") });
     expect(statusOf(cluster)).toMatchObject({ phase: "Completed", dependsOnSource: false, source: { point: POINT } });
+  });
+
+  test.each([
+    ["1", true],
+    ["2", false],
+  ])("with min ISR %s, it ends without a dead replica: %s", async (minIsr, isEnded) => {
+    const config = { "min.insync.replicas": minIsr };
+    const cluster = await imported(offerOf({ topics: [backedUpTopic("t", { config })] }));
+    await cluster.load();
+    cluster.broker(2).die();
+    await cluster.pass(500);
+    await cluster.reportAll(1, "historyCopied");
+    expect(cluster.topic().restore === undefined).toBe(isEnded);
   });
 
   test("the report of a broker's earlier process does not count", async () => {
@@ -253,7 +269,7 @@ describe("copying history", () => {
     expect(cluster.topic().restore).toBeUndefined();
   });
 
-  test("to the store needs only the leaders of restored partitions, and tiering cannot be turned off meanwhile", async () => {
+  test("to the store needs only the leaders of restored partitions, and keeps tiering on meanwhile", async () => {
     const cluster = await imported(offerOf({ topics: [TIERED] }), WITH_BOTH);
     await cluster.load();
     await setConfig(cluster, "remote.log.delete.on.disable", "true");

@@ -1,8 +1,9 @@
 import { type BrokerEpoch, type BrokerId, type LeaderEpoch, partitionKey } from "#base/ids.ts";
+import { hasFailed } from "#contract/partition-damage.ts";
 import { restorePinName } from "#contract/restore.ts";
 import type { PartitionRow, TopicRow } from "#contract/rows.ts";
 import type { Change } from "../changes.ts";
-import type { State } from "../state.ts";
+import { isAlive, type State } from "../state.ts";
 import { withTieringDisabled } from "../tiering/generations.ts";
 import { isTiered } from "../tiering/store-location.ts";
 
@@ -45,7 +46,9 @@ function isRestored(state: State, topic: TopicRow, copied: CopiedHistory): boole
     if (row.awaitsRestore === true) return false;
     if (!isTiered(topic) || row.partition >= restore.partitionCount) return true;
     if (restore.history === "store") return hasCopied(row.leader, row);
-    // Also replicas outside the ISR: one without the history could later lead, and its log would start too late.
-    return row.replicas.every((broker) => hasCopied(broker, row));
+    // With min ISR the ELR is empty. A replica that is down repairs the missing range from the others when it returns.
+    const isAwaited = (broker: BrokerId): boolean =>
+      row.isr.includes(broker) || (isAlive(state, broker) && !hasFailed(row, broker));
+    return row.isr.length >= row.minIsr && row.replicas.filter(isAwaited).every((broker) => hasCopied(broker, row));
   });
 }

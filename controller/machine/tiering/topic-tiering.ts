@@ -50,7 +50,7 @@ function reconfigured(state: State, topic: TopicRow, before: TopicRow): TopicRow
     return tieringConflicts(topic.config, layers).find((conflict) => !known.includes(conflict)) ?? topic;
   }
   if (topic.restore !== undefined) {
-    return `${REMOTE_STORAGE_KEY} cannot be turned off while the history of ${topic.name} is being restored; retry later`;
+    return `${REMOTE_STORAGE_KEY} cannot be turned off while ${topic.name} is being restored; retry later`;
   }
   if (isTrue(topicValue("remote.log.delete.on.disable", topic.config, layers))) {
     return withTieringDisabled(state, topic);
