@@ -24,7 +24,8 @@ export class BackupService {
     this.#host = host;
     this.#continuous = new ContinuousBackup(host, limits);
     const { clock, random, cluster, session, store } = host;
-    this.admin = store === null ? null : new BackupAdmin({ clock, random, cluster, session, store });
+    const flush = (): Promise<void> | null => this.flush();
+    this.admin = store === null ? null : new BackupAdmin({ clock, random, cluster, session, store, flush });
     this.sourceTier = host.tiering === null ? new SourceTier(host) : null;
   }
 

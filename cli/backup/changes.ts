@@ -15,7 +15,6 @@ import { timeText } from "./status-report.ts";
 /* The commands of `tidemark backup` that require ALTER on the cluster. */
 
 const POLL_INTERVAL_MS = 100;
-const COVERAGE_WAIT_MS = 30_000;
 
 interface ChangeOptions extends ClientOptions, PointOptions {
   readonly output: Output;
@@ -30,28 +29,8 @@ async function change(client: AdminClient, request: BackupChange): Promise<Point
   return point;
 }
 
-/**
- * Without a selected restore point, the user means "now", but the latest restore point trails by up to an interval.
- * Waits until it has every change that was committed before this call.
- */
-async function awaitCoverage(client: AdminClient, { time, point, clusterId }: PointOptions): Promise<void> {
-  if ((time ?? point ?? clusterId) !== undefined) return;
-  let { status } = await backupState(client);
-  const startMs = status?.nowMs ?? 0;
-  while (status !== null && status.coveredMs < startMs) {
-    const isHopeless = status.intervalMs > COVERAGE_WAIT_MS || status.nowMs - startMs > COVERAGE_WAIT_MS;
-    if (isHopeless) {
-      const why = status.problem === null ? "" : `: ${status.problem}`;
-      return warn(`warning: the latest restore point may lack the most recent changes${why}`);
-    }
-    await pause(POLL_INTERVAL_MS);
-    ({ status } = await backupState(client));
-  }
-}
-
 export async function pin(name: string, options: ChangeOptions): Promise<void> {
   await withAdmin(options, async (client) => {
-    await awaitCoverage(client, options);
     const point = await change(client, { operation: "pin", name, target: pointTargetOf(options) });
     print(options.output, { json: { name, point }, rows: [[`pinned ${describePoint(point)} as ${name}`]] });
   });
@@ -69,7 +48,6 @@ export async function restoreTopic(
 ): Promise<void> {
   const { as: name = topic, dryRun: validateOnly = false } = options;
   await withAdmin(options, async (client) => {
-    await awaitCoverage(client, options);
     const target = pointTargetOf(options);
     const point = await change(client, { operation: "restoreTopic", topic, name, target, validateOnly });
     if (!validateOnly) await awaitLoad(client, name);

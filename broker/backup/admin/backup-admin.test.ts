@@ -22,6 +22,7 @@ let admin: BackupAdmin;
 let ancestors: PointRef[];
 let topics: Partial<TopicRow>[];
 let created: RestoreTopic[];
+let isStoreDown: boolean;
 let respond: (request: RestoreTopic) => AdminResponse;
 
 beforeEach(async () => {
@@ -30,6 +31,11 @@ beforeEach(async () => {
   first = await written.point([entryOf([runOf([0, 2], [0, 0], { epoch: 3 })])]);
   [ancestors, topics, created] = [[], [], []];
   respond = () => ACCEPTED;
+  isStoreDown = false;
+  let coveredMs = 0;
+  const flush = async (): Promise<void> => {
+    if (!isStoreDown) coveredMs = written.clock.now();
+  };
   const { clock, store } = written;
   const cluster = {
     backup: { generation: "aa", location: store.location, ancestors },
@@ -38,12 +44,23 @@ beforeEach(async () => {
   };
   const session = {
     clusterId: "c",
-    admin: async (request: RestoreTopic) => {
+    admin: async (request: RestoreTopic | { kind: "describeBackup" }) => {
+      if (request.kind === "describeBackup") {
+        const failure = isStoreDown ? { message: "the store is down" } : undefined;
+        return { ...request, backup: { waiting: null, progress: { coveredMs, failure } } };
+      }
       if (!request.validateOnly) created.push(request);
       return respond(request);
     },
   };
-  admin = new BackupAdmin({ clock, store, cluster, session, random: { id: () => NEW_TOPIC_ID } } as never as AdminHost);
+  admin = new BackupAdmin({
+    clock,
+    store,
+    cluster,
+    session,
+    flush,
+    random: { id: () => NEW_TOPIC_ID },
+  } as never as AdminHost);
 });
 
 const failureOf = (attempt: Promise<unknown>): Promise<string | null> =>
@@ -76,6 +93,16 @@ describe("pins", () => {
     expect(await failureOf(admin.pin("old", {}))).toContain("exists for another restore point");
     expect((await admin.unpin("old", { isForced: false })).point.pointId).toBe(first.id);
     expect(await failureOf(admin.unpin("old", { isForced: false }))).toContain("there is no pin old");
+  });
+
+  test("never silently lack the latest changes", async () => {
+    isStoreDown = true;
+    const [pinned, restored] = [failureOf(admin.pin("now", {})), restore({ validateOnly: true })];
+    for (let step = 0; step < 40; step++) await written.clock.advance(200);
+    expect(await pinned).toContain("not backed up yet (the store is down)");
+    expect((await restored).warnings).toEqual([expect.stringContaining("not backed up yet")]);
+    await admin.pin("earlier", { name: first.id });
+    expect(await pins()).toEqual(["earlier"]);
   });
 
   test("of restores cannot be created, and are removed only by force and when no topic needs them", async () => {

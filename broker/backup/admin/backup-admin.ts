@@ -1,10 +1,12 @@
+import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { BackupListing, PointReport } from "#contract/backup-reports.ts";
 import { restorePinName } from "#contract/restore.ts";
 import type { ResolvedPoint } from "../catalog/resolve.ts";
 import { isPinName } from "../format/backup-keys.ts";
+import { catchUp } from "./catch-up.ts";
 import { type AdminHost, OwnBackups } from "./own-backups.ts";
-import { invalid, notFound, type Outcome, outcomeOf } from "./rejection.ts";
+import { invalid, notFound, type Outcome, outcomeOf, Rejection } from "./rejection.ts";
 import { listingOf, pointReportOf } from "./reports.ts";
 import { restoreTopic, type TopicRestoreRequest } from "./topic-restore.ts";
 import { type VerificationState, Verifications } from "./verifications.ts";
@@ -42,6 +44,11 @@ export class BackupAdmin {
     if (name.startsWith(RESTORE_PIN_PREFIX)) {
       throw invalid(`names that start with ${RESTORE_PIN_PREFIX} are reserved for restores; choose another name`);
     }
+    const delay = await catchUp(this.#host, target);
+    if (delay !== null) {
+      const remedy = "retry, or pin an earlier state by its time or restore point";
+      throw new Rejection(kafkaErrors.REQUEST_TIMED_OUT, `${delay}; ${remedy}`);
+    }
     const resolved = await this.#backups.resolve(target);
     await resolved.backup.pin(name, resolved.point);
     return used(resolved);
@@ -59,7 +66,10 @@ export class BackupAdmin {
   }
 
   async restoreTopic(request: TopicRestoreRequest): Promise<UsedPoint> {
-    return used(await restoreTopic(this.#host, this.#backups, request));
+    // Unlike a pin, a restore is most needed when the cluster is unwell, and the user sees its result at once.
+    const delay = await catchUp(this.#host, request.target);
+    const { point, warnings } = used(await restoreTopic(this.#host, this.#backups, request));
+    return { point, warnings: delay === null ? warnings : [...warnings, delay] };
   }
 
   /** For the handlers, which must not load this directory in a broker without an object store. */

@@ -9,6 +9,8 @@ import { invalid, notFound } from "./rejection.ts";
 export type AdminHost = Pick<BackupHost, "clock" | "random" | "cluster"> & {
   readonly store: ObjectStore;
   readonly session: Pick<BackupHost["session"], "clusterId" | "admin">;
+  /** See `BackupService.flush`. */
+  flush(): Promise<void> | null;
 };
 
 /**

@@ -18,13 +18,11 @@ import { clusterDenial } from "../shared/cluster-authorization.ts";
 
 type Result = Omit<DescribeBackupResponse, "throttleTimeMs">;
 
-function statusOf({ settings, waiting, conflict, progress }: BackupStatus, nowMs: number): Result["status"] {
+function statusOf({ settings, waiting, conflict, progress }: BackupStatus): Result["status"] {
   return {
-    nowMs,
     ...settings,
     window: progress?.window ?? null,
     ageMs: Math.round(progress?.ageMs ?? -1),
-    coveredMs: progress?.coveredMs ?? -1,
     problem: (waiting ?? progress?.failure ?? conflict)?.message ?? null,
   };
 }
@@ -35,7 +33,7 @@ async function status(broker: BrokerContext, timeoutMs: number): Promise<Result>
   const response = await askController(broker, { kind: "describeBackup" }, timeoutMs);
   if (response.kind === "failed") return response;
   const { backup, restore } = response;
-  return { ...DONE, status: backup && statusOf(backup, Math.floor(broker.clock.now())), restore };
+  return { ...DONE, status: backup && statusOf(backup), restore };
 }
 
 async function resultOf(request: DescribeBackupRequest, broker: BrokerContext): Promise<Result> {

@@ -38,14 +38,11 @@ const response = {
   errorMessage: string.nullable(),
   /** For `status`. Null if backup is off. */
   status: struct({
-    /** By the broker's clock. */
-    nowMs: int64,
     windowMs: int64,
     intervalMs: int64,
     window,
-    /** As in `BackupProgress`; −1 until the backup coordinator has reported them. */
+    /** As in `BackupProgress`; −1 until the backup coordinator has reported it. */
     ageMs: int64,
-    coveredMs: int64,
     /** Why backup waits or fails. */
     problem: string.nullable(),
   })
