@@ -22,6 +22,7 @@ export interface DiskCopyParts extends Pick<BackupHost, "me" | "config"> {
 
 /** `history: "disks"`: puts the remote segments in front of one replica's local log, the newest first. */
 export class DiskCopy implements PartitionCopy {
+  readonly obstacle = null;
   readonly #replica: Replica;
   readonly #parts: DiskCopyParts;
   /** By the manifest: the bytes between the log start and `localStart`. */

@@ -129,6 +129,34 @@ describe("a copy to the store", () => {
     expect(scene.keysOf("segment", OWN_GENERATION)).toHaveLength(1);
   });
 
+  test.each([
+    ["the restore point's manifest", 0],
+    ["a manifest with the source's remote segments", COPY_MS],
+  ])("is served by a new leader whose state still names %s", async (_, waitMs) => {
+    const rules: CallRule[] = [];
+    const prepare = (source: MemoryObjectStore): void => void rules.push(source.hold({ key: FIRST_SEGMENT }));
+    const scene = await RestoredScene.restore(await original(), { history: "store", brokers: [1, 2], prepare });
+    await scene.run(waitMs);
+    scene.kill(2);
+    await scene.setRows({ isr: [1 as BrokerId] });
+    rules[0]!.end();
+    await scene.run(COPY_MS);
+    await scene.finish();
+    scene.kill(1);
+    await scene.elect(2, [2]);
+    await scene.start(2);
+    await scene.consume();
+    await scene.run(COPY_MS);
+    expect(await scene.consume()).toEqual(values(0, 20));
+  });
+
+  test("reports that the store rejects it", async () => {
+    const scene = await RestoredScene.restore(await original(), { history: "store" });
+    scene.store().fail({}, "AccessDenied");
+    await scene.run(COPY_MS);
+    expect([scene.isReportedAsCopied, scene.progress.failure?.reason]).toEqual([false, "AccessDenied"]);
+  });
+
   test("writes no manifest in place of the restore point's while that is missing", async () => {
     const prepare = (source: MemoryObjectStore): void =>
       void source.intercept({ key: "/manifests/", times: 1, afterEffect: true }, async ({ key }) => source.remove(key));
@@ -147,6 +175,18 @@ describe("a copy to the disks", () => {
     scene.freeBytes = 2 ** 31;
     await scene.run(2 * COPY_MS);
     expect(scene.isReportedAsCopied).toBe(true);
+  });
+
+  test("downloads records again that were damaged on the only replica", async () => {
+    const scene = await RestoredScene.restore(await original(), { history: "disks" });
+    await scene.run(COPY_MS);
+    const { log } = scene.replica();
+    scene.disks.get(1)!.corrupt(log.segments[1]!.path, 100);
+    await log.verifySegment(log.segments[1]!);
+    await scene.run(2 * COPY_MS);
+    expect([log.localStart, log.damage.ranges]).toEqual([0, []]);
+    await scene.finish();
+    expect(await scene.consume()).toEqual(values(0, 20));
   });
 
   test("gives an emptied replica the leader's records, without the source", async () => {

@@ -114,8 +114,7 @@ export class HistoryCopies implements BackupPart {
     }
     const led = tiering?.led(replica);
     if (tiering === null || led === undefined) return null;
-    const isStoreUsable = (): boolean => tiering.isStoreUsable;
-    return new StoreCopy(led, { access, disk, isStoreUsable, checkSpace: (sizeBytes) => checkRoom(host, sizeBytes) });
+    return new StoreCopy(led, { access, disk, tiering, checkSpace: (sizeBytes) => checkRoom(host, sizeBytes) });
   }
 
   #jobOf(replica: Replica, copy: PartitionCopy): Job {
@@ -164,7 +163,7 @@ export class HistoryCopies implements BackupPart {
   /** The administrator needs the key that the object has in the source. */
   #defectOf({ key, message }: BadObjectError): string {
     const inSource = sourceObjectOf(key, { keys: this.#access().keys, cluster: this.#host.cluster });
-    return `${message.replace(key, () => inSource?.key ?? key)}; put the object back, or delete its records`;
+    return `${message.replace(key, () => inSource?.key ?? key)}; put it back, or delete its records or the topic`;
   }
 
   #sum(field: "totalBytes" | "remainingBytes" | "diskBytes"): number {
@@ -176,7 +175,7 @@ export class HistoryCopies implements BackupPart {
     let failure: Problem | undefined;
     for (const [{ topicId, partition, leaderEpoch }, job] of this.#jobs) {
       if (job.copy.isDone) partitions.push({ topicId, partition, leaderEpoch });
-      else failure ??= job.failure ?? undefined;
+      else failure ??= job.copy.obstacle ?? job.failure ?? undefined;
     }
     const totalBytes = this.#sum("totalBytes");
     const copiedBytes = Math.max(0, totalBytes - this.#sum("remainingBytes"));

@@ -1,4 +1,5 @@
 import type { Offset } from "#base/ids.ts";
+import type { Problem } from "#contract/backup.ts";
 import type { RemoteSegment } from "../../tiering/format/manifest.ts";
 
 /** Copies the history of one restored partition on this broker. */
@@ -7,6 +8,8 @@ export interface PartitionCopy {
   readonly isCurrent: boolean;
   /** `step` has work to do. */
   readonly isDue: boolean;
+  /** A fault that keeps `step` from being due. */
+  readonly obstacle: Problem | null;
   /** This broker may report the partition as copied. */
   readonly isDone: boolean;
   /** Both are estimates until the first step has read the manifest. */

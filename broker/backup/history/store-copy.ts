@@ -1,3 +1,4 @@
+import type { Problem } from "#contract/backup.ts";
 import type { Disk } from "#ports/disk.ts";
 import { ScratchDirectory } from "../../tiering/compaction/scratch-directory.ts";
 import { SegmentTransfers } from "../../tiering/compaction/segment-transfers.ts";
@@ -5,6 +6,7 @@ import { type BadObjectError, isBadObjectError } from "../../tiering/format/bad-
 import type { RemoteSegment } from "../../tiering/format/manifest.ts";
 import { isSameManifest } from "../../tiering/format/object-keys.ts";
 import type { RemoteAccess } from "../../tiering/read/remote-access.ts";
+import type { TieringService } from "../../tiering/tiering-service.ts";
 import { isSameSegment } from "../../tiering/upload/draft-state.ts";
 import { isFencedError } from "../../tiering/upload/fencing.ts";
 import { type LeaderTerm, TermEndedError } from "../../tiering/upload/leader-term.ts";
@@ -20,7 +22,7 @@ const LEADER_CHECK_TIMEOUT_MS = 10_000;
 export interface StoreCopyParts {
   readonly access: RemoteAccess;
   readonly disk: Disk;
-  isStoreUsable(): boolean;
+  readonly tiering: Pick<TieringService, "isStoreUsable" | "report">;
   /** Throws TidemarkError DISK_FULL unless the disk has room for a scratch file. */
   checkSpace(scratchBytes: number): Promise<void>;
 }
@@ -54,7 +56,13 @@ export class StoreCopy implements PartitionCopy {
   }
 
   get isDue(): boolean {
-    return !this.#isDone && this.#mayWrite && this.#parts.isStoreUsable();
+    return !this.#isDone && this.#mayWrite && this.#parts.tiering.isStoreUsable;
+  }
+
+  get obstacle(): Problem | null {
+    const { location, failure } = this.#parts.tiering.report;
+    if (failure === undefined || failure.reason === "Probing") return null;
+    return { reason: failure.reason, message: `cannot copy history to ${location}: ${failure.message}` };
   }
 
   get isDone(): boolean {
@@ -100,7 +108,7 @@ export class StoreCopy implements PartitionCopy {
     return !manifest.segments.some((segment) => term.isOfSource(segment));
   }
 
-  /** The followers respond after they have received the state, so the next leader does not name the source again. */
+  /** The followers respond after they have received the state, so they rarely keep one that names the source. */
   async #finish(): Promise<boolean> {
     this.remainingBytes = 0;
     const errorCode = await new Promise<number>((resolve) =>

@@ -113,7 +113,7 @@ export class PointLoad {
     const { entry, topic } = load;
     if (load.isTiered && !load.hasStart) {
       await this.#logTurns.pass(async () => {
-        const point = load.isWanted ? await restartPointOf(backup.store, { topic, entry }) : null;
+        const point = load.isWanted ? await restartPointOf(backup, { topic, entry }) : null;
         if (point !== null) await load.restartAt(point);
       });
     }

@@ -50,7 +50,7 @@ export class RestoringCluster {
     this.#topic = topic;
     if (topic.tiering !== undefined) for (const id of BROKERS) cluster.tierings.set(id, topic.tiering);
     const entry = point.partitions.find((one) => partitionKey(one) === partitionKey(source.partition))!;
-    const restartPoint = async () => (await restartPointOf(source.store, { topic, entry }))!;
+    const restartPoint = async () => (await restartPointOf(source.backup, { topic, entry }))!;
     cluster.remoteTier = { restartPoint } as Partial<RemoteTier<Replica>> as RemoteTier<Replica>;
     cluster.row = { ...cluster.row, leaderEpoch: 100 as LeaderEpoch, awaitsRestore: true };
     await cluster.start();
