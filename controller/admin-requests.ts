@@ -56,8 +56,10 @@ export async function answerAdmin(request: AdminRequest, links: AdminLinks): Pro
   if (request.kind === "alterConfigs") links.review();
   // The removed broker may have been the only one without the object store.
   if (request.kind === "removeBroker") links.reviewStoreUse();
-  // The deleted topic may have been the last one that needed the source.
-  if (request.kind === "deleteTopics" && links.state().restore?.phase === "restoring") links.reviewStoreUse();
+  // The deleted topic may have been the last one that was being restored.
+  const { restore, backup } = links.state();
+  const mayEnd = restore?.phase === "restoring" || (backup?.unpins?.length ?? 0) > 0;
+  if (request.kind === "deleteTopics" && mayEnd) links.reviewStoreUse();
   return answer.response;
 }
 

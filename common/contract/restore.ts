@@ -76,6 +76,7 @@ export const RESTORE_REASONS = [
   "RestoreNotRequested",
   "SourceIsSecured",
   "InsufficientCapacity",
+  "BackupDamaged",
   "MetadataNotStored",
   "ClusterHasData",
 ] as const;

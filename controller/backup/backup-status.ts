@@ -4,7 +4,7 @@ import type { BackupProgress, BackupStatus, Problem } from "#contract/backup.ts"
 import { isPending, type RestorePhase, type RestoreStatus } from "#contract/restore.ts";
 import { type BackupProblem, backupLocation } from "../machine/backup/backup-row.ts";
 import { importObstacle, type RestoreProblem } from "../machine/backup/pending-restore.ts";
-import type { State } from "../machine/state.ts";
+import { hasLeader, type State } from "../machine/state.ts";
 
 const LISTED_MAX = 20;
 
@@ -54,16 +54,18 @@ export function backupStatusOf(state: State, { progress, nowMs }: Reported): Bac
 export function restoreStatusOf(state: State, reported: Reported): RestoreStatus | null {
   const { restore: row, backup, backupOptions } = state;
   if (row === null && backup === null && backupOptions.restore === null) return null;
-  const { restoring, paused, partitionCount, loading } = censusOf(state);
-  const phase = phaseOf(state, { isLoading: loading.cluster > 0 });
+  const { restoring, paused, partitionCount, loading, offline } = censusOf(state);
   const isUnpinning = row?.phase === "unpinning" || (backup?.unpins?.length ?? 0) > 0;
+  const unpinFailure = isUnpinning ? coordinatorFailure(state, reported) : null;
+  // The source may be gone for good. Only its pin is left, so the administrator may remove the source.
+  const isDone = row?.phase === "done" || (row?.phase === "unpinning" && unpinFailure !== null);
+  const phase = phaseOf(state, { isLoading: loading.cluster > 0, isDone });
   if (phase === null && restoring.length + paused.length === 0 && !isUnpinning) return null;
   const loadingPartitionCount = loading.cluster + loading.topic;
   const of = (stage: RestoreProgress["stage"]): RestoreProgress[] =>
     reported.stages.flatMap(({ report }) => (report.stage === stage ? [report] : []));
   const copies = restoring.length === 0 ? [] : of("copy");
   const running = [...(loadingPartitionCount === 0 ? [] : of("load")), ...copies];
-  const unpinFailure = isUnpinning ? coordinatorFailure(state, reported) : null;
   const failure = running.find((report) => report.failure !== undefined)?.failure ?? unpinFailure;
   const imported = row === null || isPending(row) ? null : row;
   return {
@@ -74,10 +76,10 @@ export function restoreStatusOf(state: State, reported: Reported): RestoreStatus
       unpinnedUntilMs: imported.unpinnedUntilMs,
       warnings: imported.warnings,
     },
-    dependsOnSource: row !== null && row.phase !== "done",
+    dependsOnSource: row !== null && !isDone,
     ...(phase === "Pending"
       ? pendingProblems(state, reported)
-      : { waiting: null, failure: phase === "Rejected" ? HAS_DATA : failure }),
+      : { waiting: offline, failure: phase === "Rejected" ? HAS_DATA : failure }),
     restoringTopicCount: restoring.length,
     restoringTopics: restoring.slice(0, LISTED_MAX),
     partitionCount,
@@ -93,12 +95,20 @@ interface Census {
   readonly restoring: string[];
   readonly paused: string[];
   partitionCount: number;
+  /** The first partition that cannot be loaded or copied because it has no leader. */
+  offline: RestoreProblem | null;
   /** Partitions with `awaitsRestore`, by the scope of their restore. */
   readonly loading: { cluster: number; topic: number };
 }
 
 function censusOf(state: State): Census {
-  const census: Census = { restoring: [], paused: [], partitionCount: 0, loading: { cluster: 0, topic: 0 } };
+  const census: Census = {
+    restoring: [],
+    paused: [],
+    partitionCount: 0,
+    offline: null,
+    loading: { cluster: 0, topic: 0 },
+  };
   for (const { topicId, name, restore, isRetentionPaused } of state.topics.values()) {
     if (isRetentionPaused === true) census.paused.push(name);
     if (restore === undefined) continue;
@@ -106,15 +116,21 @@ function censusOf(state: State): Census {
     census.partitionCount += restore.partitionCount;
     for (const row of state.partitions.get(topicId) ?? []) {
       if (row.awaitsRestore === true) census.loading[restore.scope]++;
+      if (hasLeader(row)) continue;
+      const message = `${name}-${row.partition} has no leader; its replicas are on brokers ${row.replicas.join(", ")}`;
+      census.offline ??= { reason: "WaitingForBrokers", message };
     }
   }
   return census;
 }
 
-function phaseOf({ restore, backupOptions }: State, { isLoading }: { isLoading: boolean }): RestorePhase | null {
+function phaseOf(
+  { restore, backupOptions }: State,
+  { isLoading, isDone }: { isLoading: boolean; isDone: boolean },
+): RestorePhase | null {
   if (restore === null) return backupOptions.restore === null ? null : "Rejected";
   if (isPending(restore)) return "Pending";
-  if (restore.phase === "done") return "Completed";
+  if (isDone) return "Completed";
   return isLoading ? "Loading" : "CopyingHistory";
 }
 

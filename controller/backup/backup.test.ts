@@ -171,15 +171,17 @@ describe("restoring one topic", () => {
     expect(cluster.state.backup?.unpins).toEqual([]);
   });
 
-  test("brokers need the store even with backup off, until the topic is deleted, which releases its pin", async () => {
+  test("backup stays on until the topic is deleted, which releases its pin", async () => {
     const cluster = await backedUp();
     await cluster.admin({ ...request, hasHistory: true });
     await cluster.configure(OFF);
+    expect(cluster.state.backup?.isEnabled).toBe(true);
     expect(await cluster.rejectionOf(3, {})).toContain("topic again is being restored");
     await cluster.admin({ kind: "deleteTopics", topics: [{ name: "again", topicId: null }] });
     expect(cluster.state.backup?.unpins).toEqual(unpins);
     expect(cluster.state.deletions.get(newTopicId)?.purges).toBeUndefined();
-    expect(await cluster.rejectionOf(3, {})).toBeNull();
+    await cluster.pass(50);
+    expect(await cluster.admin(request)).toMatchObject({ errorMessage: expect.stringContaining("Backup is off") });
   });
 
   test.each([

@@ -128,6 +128,24 @@ describe("the import", () => {
     expect(await cluster.admin({ kind: "allocateProducerIds" })).toMatchObject({ first: 10_000_005_000 });
   });
 
+  test.each([
+    ["an invalid topic name", offerOf({ topics: [backedUpTopic("../x")] })],
+    ["a repeated name", offerOf({ topics: [backedUpTopic("t"), backedUpTopic("u", { name: "t" })] })],
+    ["a repeated id", offerOf({ topics: [backedUpTopic("t"), backedUpTopic("t", { name: "u" })] })],
+    ["an exhausted leader epoch", offerOf({}, { leaderEpochMax: 2 ** 31 - 2 })],
+  ])("rejects %s", async (_, offer) => {
+    const cluster = await pending();
+    await cluster.admin(offer);
+    expect(statusOf(cluster)).toMatchObject({ phase: "Pending", failure: { reason: "BackupDamaged" } });
+  });
+
+  test("leaves out a setting that this version rejects, with a warning", async () => {
+    const config = { "retention.ms": "5", "later.key": "1" };
+    const cluster = await imported(offerOf({ topics: [backedUpTopic("t", { config })] }));
+    expect(cluster.topic().config).toEqual({ "retention.ms": "5" });
+    expect(statusOf(cluster)?.source?.warnings).toEqual([expect.stringContaining("later.key of topic t")]);
+  });
+
   test("happens once, also after a restart of the controller", async () => {
     const cluster = await imported();
     await cluster.takeOver();
@@ -190,6 +208,13 @@ describe("loading", () => {
     expect(statusOf(cluster)).toMatchObject({ phase: "CopyingHistory", loadingPartitionCount: 0, partitionCount: 1 });
   });
 
+  test("the status names a partition without a leader", async () => {
+    const cluster = await imported(offerOf({ topics: [backedUpTopic("t", { replicationFactor: 1 })] }));
+    cluster.broker(cluster.row().leader).die();
+    await cluster.pass(500);
+    expect(statusOf(cluster)?.waiting?.message).toContain("t-0 has no leader");
+  });
+
   test("a replica that left the ISR before the load is not eligible afterwards", async () => {
     const cluster = await imported(
       offerOf({ topics: [backedUpTopic("t", { config: { "min.insync.replicas": "2" } })] }),
@@ -238,7 +263,7 @@ describe("copying history", () => {
     expect([cluster.state.restore?.phase, statusOf(cluster)?.dependsOnSource]).toEqual(["unpinning", true]);
     const failure = { reason: "Unreachable", message: "cannot delete the pin" };
     await cluster.report(1, { type: "restoreProgress", stage: "resolve", failure });
-    expect(statusOf(cluster)?.failure).toEqual(failure);
+    expect(statusOf(cluster)).toMatchObject({ phase: "Completed", dependsOnSource: false, failure });
     await cluster.report(1, { type: "restoreUnpinned", name: restorePinName("c1") });
     expect(statusOf(cluster)).toMatchObject({ phase: "Completed", dependsOnSource: false, source: { point: POINT } });
   });

@@ -1,5 +1,6 @@
 import { encodeRecord } from "#base/checked-record.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
+import { backupMetadata } from "#contract/row-shapes.ts";
 import { readVersioned } from "../../tiering/format/versioned-record.ts";
 
 const VERSION = 1;
@@ -7,13 +8,11 @@ const VERSION = 1;
 export const encodeMetadata = (metadata: BackupMetadata): Uint8Array => encodeRecord(VERSION, metadata);
 
 /**
- * Null if the content is damaged. Throws ObjectStoreError if a newer release wrote it. The controller checks the rows
- * before it imports them.
+ * Null if the content is damaged. Throws ObjectStoreError if a newer release wrote it. The controller checks names and
+ * settings before it imports them.
  */
 export function decodeMetadata(bytes: Uint8Array): BackupMetadata | null {
   const record = readVersioned(bytes, { what: "backup of metadata", version: VERSION });
   if (record === null || record.end !== bytes.length) return null;
-  const { name, topics, ancestors, windowMs } = (record.value ?? {}) as Partial<BackupMetadata>;
-  const isValid = typeof name === "string" && typeof windowMs === "number" && [topics, ancestors].every(Array.isArray);
-  return isValid ? (record.value as BackupMetadata) : null;
+  return backupMetadata(record.value) ? (record.value as BackupMetadata) : null;
 }

@@ -54,7 +54,10 @@ export function wantedBackupRow(state: State): BackupRow | null {
   const location = settings === null ? null : backupLocation(state);
   const origin = row?.origin ?? host.storeIdentity;
   if (settings === null || typeof location !== "string") {
-    return row === null ? null : unlessSame(row, { ...row, isEnabled: false, origin });
+    if (row === null) return null;
+    // With backup off, tiered storage would delete objects that the restore of a topic still needs.
+    const isEnabled = row.isEnabled && state.topics.values().some((topic) => topic.restore?.scope === "topic");
+    return unlessSame(row, { ...row, isEnabled, origin });
   }
   const next: BackupRow = {
     ...row,

@@ -13,6 +13,11 @@ import { storeOffer } from "../tiering/store-location.ts";
 
 /** The source may still elect leaders, and a client ignores metadata with a lower epoch than one that it has seen. */
 const LEADER_EPOCHS_AHEAD = 1_000_000;
+const LEADER_EPOCH_MAX = 2 ** 31 - 1;
+
+/** Null, or why a restore point with this leader epoch leaves no room for later ones. */
+export const leaderEpochProblem = (leaderEpochMax: number): string | null =>
+  leaderEpochMax + 2 * LEADER_EPOCHS_AHEAD > LEADER_EPOCH_MAX ? `leader epoch ${leaderEpochMax} is too high` : null;
 
 export interface TopicToRestore {
   /** With the id, name and ownership that it gets in this cluster. */

@@ -2,13 +2,15 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { OfferRestore } from "#contract/backup-control.ts";
 import { isPending, type RestoreReason } from "#contract/restore.ts";
 import { applyAll, draftOf } from "../apply.ts";
+import { withValidSettings } from "../backup/checked-metadata.ts";
 import { importObstacle } from "../backup/pending-restore.ts";
 import { namespaceMap, restoredSettings, withRestoredOwnership } from "../backup/restored-settings.ts";
-import { restoredTopic } from "../backup/restored-topic.ts";
+import { leaderEpochProblem, restoredTopic } from "../backup/restored-topic.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import type { State } from "../state.ts";
+import { nameProblem } from "./topics-create-requested.ts";
 
 /** The source may go on issuing producer ids, and its producers may turn to the restored cluster. */
 const PRODUCER_IDS_AHEAD = 10_000_000_000;
@@ -30,7 +32,7 @@ export function decideClusterRestoreRequested(
   state: State,
   { request, start }: Extract<Event, { kind: "clusterRestoreRequested" }>,
 ): Decision {
-  const { metadata, point, leaderEpochMax } = request;
+  const { point, leaderEpochMax } = request;
   if (!isPending(state.restore)) {
     const imported = state.restore?.point;
     const isRepeated = imported?.generation === point.generation && imported.pointId === point.pointId;
@@ -39,6 +41,7 @@ export function decideClusterRestoreRequested(
   }
   const obstacle = importObstacle(state);
   if (obstacle !== null) return respond(kafkaErrors.BROKER_NOT_AVAILABLE, obstacle.message);
+  const { metadata, warnings } = withValidSettings(request.metadata);
   const { isSecured, allowOpen } = state.backupOptions.restore!;
   if (metadata.isSecured && !isSecured && !allowOpen) {
     const risk = "the source authenticated its clients, but this cluster would let anyone read its records";
@@ -52,6 +55,10 @@ export function decideClusterRestoreRequested(
   const withHistory = new Set(request.topicsWithHistory);
   const topics: Change[][] = [];
   for (const [index, topic] of metadata.topics.entries()) {
+    const repeated = draft.topics.has(topic.topicId) ? `topic id ${topic.topicId} is used twice` : null;
+    const defect = nameProblem(draft, topic.name)?.errorMessage ?? repeated ?? leaderEpochProblem(leaderEpochMax);
+    if (defect !== null)
+      return reject("BackupDamaged", `choose another restore point than ${point.pointId}: ${defect}`);
     const changes = restoredTopic(draft, {
       topic: withRestoredOwnership(topic, mapped),
       from: { point, topicId: topic.topicId, scope: "cluster" },
@@ -63,17 +70,21 @@ export function decideClusterRestoreRequested(
     applyAll(draft, changes);
     topics.push(changes);
   }
-  return respond(kafkaErrors.NONE, null, [...settings, ...topics.flat(), ...imported(request)]);
+  const rows = importedRows({ ...request, warnings: [...request.warnings, ...warnings] });
+  return respond(kafkaErrors.NONE, null, [...settings, ...topics.flat(), ...rows]);
 }
 
-function imported({ point, isPartial, unpinnedUntilMs, warnings, metadata }: OfferRestore): Change[] {
+function importedRows({ point, isPartial, unpinnedUntilMs, warnings, metadata }: OfferRestore): Change[] {
   const firstProducerId = metadata.producerIdBound + PRODUCER_IDS_AHEAD;
+  const omitted =
+    warnings.length > WARNINGS_MAX ? [`${warnings.length - WARNINGS_MAX} more warnings are not shown`] : [];
+  const shown = warnings.slice(0, WARNINGS_MAX).map((warning) => warning.slice(0, WARNING_LENGTH_MAX));
   const row = {
     phase: "restoring",
     point,
     isPartial,
     unpinnedUntilMs,
-    warnings: warnings.slice(0, WARNINGS_MAX).map((warning) => warning.slice(0, WARNING_LENGTH_MAX)),
+    warnings: [...shown, ...omitted],
     ancestors: [point, ...metadata.ancestors].slice(0, ANCESTORS_MAX),
     firstProducerId,
   } as const;

@@ -2,11 +2,12 @@ import { kafkaErrors } from "#base/error-codes.ts";
 import type { RestoreTopic } from "#contract/backup-control.ts";
 import { isInternalTopic, isReservedTopic, reservedTopicProblem } from "#contract/internal-topics.ts";
 import { hasBackupStore } from "../backup/broker-support.ts";
-import { restoredTopic } from "../backup/restored-topic.ts";
+import { leaderEpochProblem, restoredTopic } from "../backup/restored-topic.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
 import type { Event } from "../events.ts";
 import type { State } from "../state.ts";
+import { storeOffer } from "../tiering/store-location.ts";
 import { nameProblem } from "./topics-create-requested.ts";
 
 type Problem = { readonly errorCode: number; readonly errorMessage: string };
@@ -37,15 +38,23 @@ export function decideTopicRestoreRequested(
   return "errorCode" in changes ? respond(changes) : respond(null, request.validateOnly ? [] : changes);
 }
 
-function problemOf(state: State, { topic, newName, newTopicId }: RestoreTopic): Problem | null {
+function problemOf(state: State, { topic, newName, newTopicId, leaderEpochMax }: RestoreTopic): Problem | null {
   const invalid = (errorMessage: string): Problem => ({ errorCode: kafkaErrors.INVALID_REQUEST, errorMessage });
   const { backup } = state;
-  if (backup === null) return invalid("The cluster has no backup.");
+  // With backup off, tiered storage may delete the restore point's objects.
+  if (backup?.isEnabled !== true) return invalid("Backup is off; turn it on to restore a topic.");
+  const exhausted = leaderEpochProblem(leaderEpochMax);
+  if (exhausted !== null) return invalid(`The restore point cannot be used: ${exhausted}.`);
   if (isInternalTopic(topic.name)) return invalid(`${topic.name} is an internal topic; only a cluster restore has it.`);
   if (isReservedTopic(newName)) return invalid(reservedTopicProblem(newName));
   if (state.topics.has(newTopicId) || state.deletions.has(newTopicId)) return invalid("The new topic id is in use.");
   const other = state.brokers.values().find((broker) => !hasBackupStore(broker, backup.location));
-  if (other === undefined) return nameProblem(state, newName);
+  if (other === undefined) {
+    // Otherwise a tiered topic's history would go to the disks.
+    const offer = storeOffer(state);
+    if (offer.kind === "ready") return nameProblem(state, newName);
+    return { errorCode: kafkaErrors.KAFKA_STORAGE_ERROR, errorMessage: `Retry later: ${offer.reason}` };
+  }
   const errorMessage =
     `Broker ${other.id} does not use the object store ${backup.location}, or runs a version without backup; ` +
     "restart it with that store and this version, or remove it.";
