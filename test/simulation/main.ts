@@ -4,11 +4,11 @@ import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
 
 /*
- * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--with copiers|members|sharers|compaction|damage|tiering]
+ * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--with copiers|members|sharers|compaction|damage|tiering|backup]
  *   [--plant NAME] [--trace]
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and
- * `--with tiering` with an object store. It may be repeated.
+ * `--with tiering` with an object store, and `--with backup` with backup and restores. It may be repeated.
  * `--keep-going` continues after a failure, and lists the failing seeds at the end.
  */
 
@@ -52,10 +52,11 @@ async function main(): Promise<void> {
   const injected = values.plant === undefined ? null : (await import("./plants/hook.ts")).injectBug(values.plant);
   const needs = values.with ?? [injected?.needs ?? []].flat();
   // A plant that does not need disk faults runs without them, so that nothing else can pass for the plant.
-  const isTiered = needs.includes("tiering");
+  const isBackedUp = needs.includes("backup");
+  const isTiered = isBackedUp || needs.includes("tiering");
   const damage = needs.includes("damage") ? "dense" : injected === null && !isTiered ? "some" : "none";
-  const form = { damage, isTiered } as const;
-  const wanted = needs.filter((kind) => kind !== "damage" && kind !== "tiering");
+  const form = { damage, isTiered, isBackedUp } as const;
+  const wanted = needs.filter((kind) => !["damage", "tiering", "backup"].includes(kind));
   const { clientsOf } = await import("./plan.ts");
   const { runSeed } = await import("./run-seed.ts");
   const seeds = values.seed

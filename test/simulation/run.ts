@@ -1,3 +1,4 @@
+import { SimulatedBackup } from "./backup/simulated-backup.ts";
 import type { SimulatedConsumer } from "./clients/consumer.ts";
 import { SimulatedCopiers } from "./copiers.ts";
 import { DamageFaults } from "./damage/damage-faults.ts";
@@ -73,6 +74,8 @@ export class Run {
   readonly #damage: DamageFaults | null;
   /** Null: there is no object store. */
   readonly #tiering: SimulatedTiering | null;
+  /** Null: the cluster is not backed up. */
+  readonly #backup: SimulatedBackup | null;
   readonly #plan: RunPlan;
   readonly #least: typeof ORDINARY;
   #auditors: SimulatedConsumer[] = [];
@@ -118,6 +121,8 @@ export class Run {
     const sessionTimeoutMs = Number(cluster.config["broker.session.timeout.ms"]);
     const ofTiering = tiering && { ...setting, plan: tiering, sessionTimeoutMs };
     this.#tiering = ofTiering && new SimulatedTiering(this.#cluster, ofTiering, random.split("tiering"));
+    const ofBackup = { client: this.#client, tiering: this.#tiering, plan: this.#plan };
+    this.#backup = this.#plan.backup && new SimulatedBackup(this.#cluster, ofBackup, random.split("backup"));
   }
 
   get #nowMs(): number {
@@ -126,7 +131,7 @@ export class Run {
 
   /** An error came up that no event of a process threw: a promise was rejected and nobody looked. */
   onUnhandled(error: unknown): void {
-    const owner = this.#scheduler.current;
+    const owner = (this.#backup?.scheduler ?? this.#scheduler).current;
     if (owner === null) this.#cluster.bugs.push({ process: "the world", error, atMs: this.#nowMs });
     else owner.onThrow(error);
   }
@@ -139,6 +144,7 @@ export class Run {
     this.#groups.start();
     this.#copiers.start();
     this.#sharers?.start();
+    this.#backup?.start();
     this.#scheduler.after(FAULTS_FROM_MS * 1000, null, () => {
       this.#faults.start();
       this.#damage?.start();
@@ -152,6 +158,7 @@ export class Run {
       (this.#facts.counters.faults >= this.#least.faults || this.#nowMs >= FAULTS_UNTIL_MS_MAX);
     this.#until(areEnough, goOn);
     if (goOn()) this.#finish(goOn);
+    if (goOn()) this.#backup?.restore();
     return this.#result();
   }
 
@@ -176,6 +183,7 @@ export class Run {
     while (!isDone() && goOn() && this.#scheduler.executed < EVENTS_MAX) {
       if (!this.#scheduler.step()) return;
       this.#coordinatorCommits.poll();
+      this.#backup?.poll();
     }
     if (this.#scheduler.executed >= EVENTS_MAX) this.#facts.fail(0, `over ${EVENTS_MAX} events: something spins`);
   }
@@ -184,6 +192,7 @@ export class Run {
   #finish(goOn: () => boolean): void {
     this.#damage?.stop();
     this.#tiering?.stop();
+    this.#backup?.stop();
     this.#faults.stop();
     this.#topicChanges.stop();
     this.#reassignments.stop();
@@ -211,7 +220,7 @@ export class Run {
       checkedMs = this.#nowMs;
       const clients = { unacked: this.#client.unacked, auditors: this.#auditors };
       why = notHealed(this.#facts, clients) ?? this.#groups.notStable() ?? this.#copiers.notWhole(healedMs);
-      why ??= this.#tiering?.notWhole() ?? null;
+      why ??= this.#tiering?.notWhole() ?? this.#backup?.notWhole() ?? null;
       return why === null && this.#nowMs >= this.#least.runMs;
     };
     const untilMs = Math.max(this.#nowMs, healedMs) + HEALED_WITHIN_MS;

@@ -11,7 +11,7 @@ import type { SeededRandom } from "./world/random.ts";
 
 /** Coordinators' topics of a simulated cluster are small. */
 const LOG_PARTITIONS = 1;
-const GROUP = "sharers-of-all";
+export const SHARE_GROUP = "sharers-of-all";
 const LOOK_MS = 500;
 const MEMBERS = 3;
 /** Mean time between two members that die. */
@@ -67,8 +67,8 @@ export class SimulatedSharers {
 
   async #watch(): Promise<never> {
     const client = this.#client.newClient("share-admin", [this.#topic.name]);
-    const [routes, place] = [new Routes(client), { kind: "group", key: GROUP } as const];
-    const request = { groups: [{ groupId: GROUP, topics: null }] };
+    const [routes, place] = [new Routes(client), { kind: "group", key: SHARE_GROUP } as const];
+    const request = { groups: [{ groupId: SHARE_GROUP, topics: null }] };
     for (;;) {
       const told = (await (await routes.to(place))?.ask(describeShareGroupOffsets, 1, request))?.groups[0];
       if (told?.errorCode !== 0) routes.forget(place);
@@ -112,7 +112,7 @@ export class SimulatedSharers {
   #member(): ShareMember {
     const name = `sharer-${this.#serial++}`;
     const { name: topic } = this.#topic;
-    const options = { group: GROUP, topic, memberId: name, observer: this.#records };
+    const options = { group: SHARE_GROUP, topic, memberId: name, observer: this.#records };
     const member = new ShareMember(name, this.#client.newClient(name, [topic]), options);
     member.start();
     return member;

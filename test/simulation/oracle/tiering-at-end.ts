@@ -17,8 +17,11 @@ export function notTiered(facts: Facts, oracle: TieringOracle): string | null {
   for (const { topicId, name, config, tiering } of facts.topics.values()) {
     if (facts.partition(topicId, 0).isDeleted) continue;
     if (config["remote.storage.enable"] === "true" && tiering?.isEnabled !== true) return `topic ${name} is not tiered`;
-    if ((tiering?.purges.length ?? 0) > 0) return `topic ${name} still lists generations to purge`;
+    const mustPurge = facts.backupGenerations.size === 0 && (tiering?.purges.length ?? 0) > 0;
+    if (mustPurge) return `topic ${name} still lists generations to purge`;
   }
+  // Restore points and pins keep objects that no manifest needs any more.
+  if (facts.backupGenerations.size > 0) return null;
   const orphan = oracle.store.existing.values().find((key) => !needed.has(key) && !oracle.isInherited(key));
   return orphan === undefined ? null : `the object ${orphan} is an orphan`;
 }

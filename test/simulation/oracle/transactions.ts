@@ -23,6 +23,12 @@ const neverTold: ReadonlySet<number> = new Set([
   kafkaErrors.INVALID_TRANSACTION_TIMEOUT,
 ]);
 
+export interface AskedTransaction {
+  readonly moves: readonly Move[];
+  /** The coordinator's response; null without one. */
+  ending: { readonly isCommitted: boolean; readonly atMs: number } | null;
+}
+
 export interface TransactionOracleParts {
   acked(ack: Ack): void;
   said(text: () => string): void;
@@ -31,6 +37,8 @@ export interface TransactionOracleParts {
 
 /** Hears what copiers and readers of their outputs are told, and holds it against the invariants of transactions. */
 export class TransactionOracle implements TransactionalObserver, CopyObserver, PositionObserver {
+  /** By name: the transactions that copiers have asked to commit. */
+  readonly asked = new Map<string, AskedTransaction>();
   readonly #facts: Facts;
   readonly #parts: TransactionOracleParts;
   readonly #transactions: CopiedTransactions;
@@ -81,10 +89,13 @@ export class TransactionOracle implements TransactionalObserver, CopyObserver, P
 
   committing(transaction: string, moves: readonly Move[]): void {
     this.#transactions.ask(transaction);
+    this.asked.set(transaction, { moves, ending: null });
     this.#eleven.committing(transaction, moves);
   }
 
   ended(transaction: string, isCommitted: boolean): void {
+    const asked = this.asked.get(transaction);
+    if (asked !== undefined) asked.ending = { isCommitted, atMs: this.#facts.nowMs };
     const text = `its coordinator says that it was ${isCommitted ? "committed" : "aborted"}`;
     this.#transactions.settle(transaction, { isCommitted, witness: "coordinator", text });
   }

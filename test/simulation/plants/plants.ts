@@ -1,6 +1,6 @@
 import type { ClientKind } from "../plan.ts";
 
-type Need = ClientKind | "damage" | "tiering";
+type Need = ClientKind | "damage" | "tiering" | "backup";
 
 export interface InjectedBug {
   /** Also the name of the file beside this one. */
@@ -8,7 +8,7 @@ export interface InjectedBug {
   readonly replaces: string;
   /** What goes wrong with it, in a sentence. */
   readonly story: string;
-  /** As for `--with`: seeds without these clients are skipped, and `damage` and `tiering` select the seeds' form. */
+  /** As for `--with`: seeds without these clients are skipped, and the other needs select the seeds' form. */
   readonly needs?: Need | readonly Need[];
   /** Of a bug that few seeds bring out: where the search begins, since it was found soon after. */
   readonly rareFrom?: number;
@@ -395,5 +395,53 @@ export const injectedBugs: readonly InjectedBug[] = [
     replaces: "broker/tiering/read/time-lookup.ts",
     story: "a lookup by time finds nothing in the store",
     needs: "tiering",
+  },
+  {
+    name: "starts-at-high-watermark",
+    replaces: "broker/backup/upload/continuation.ts",
+    story: "a new leader backs up from its own high watermark instead of the end of the backup",
+    needs: "backup",
+  },
+  {
+    name: "coverage-unchecked",
+    replaces: "broker/backup/points/point-entries.ts",
+    story: "a restore point counts as complete although stored objects do not cover a partition",
+    needs: "backup",
+  },
+  {
+    name: "unstored-bundle-counts",
+    replaces: "broker/backup/catalog/stored-backup.ts",
+    story: "a restore point names a bundle whose upload has failed",
+    needs: "backup",
+  },
+  {
+    name: "divergent-batches-restored",
+    replaces: "broker/backup/upload/continuation.ts",
+    story: "a restore point keeps the batches of an epoch that an unclean election has cut off",
+    needs: "backup",
+  },
+  {
+    name: "producer-ids-reused",
+    replaces: "controller/machine/decide/cluster-restore-requested.ts",
+    story: "a restored cluster issues the producer ids of its source",
+    needs: "backup",
+  },
+  {
+    name: "transactions-not-paused",
+    replaces: "broker/backup/points/transaction-pause.ts",
+    story: "transactions commit while the end offsets are taken",
+    needs: ["backup", "copiers"],
+  },
+  {
+    name: "records-before-offsets",
+    replaces: "broker/backup/points/end-offsets.ts",
+    story: "the end offsets of data are taken before those of group offsets",
+    needs: "backup",
+  },
+  {
+    name: "expiry-ignores-pins",
+    replaces: "broker/backup/expiry/expiry.ts",
+    story: "expiry deletes the objects of a pinned restore point",
+    needs: "backup",
   },
 ];

@@ -12,6 +12,8 @@ const REWIND_MS = 900;
 
 /** Gives a cluster an object store, its faults, and clients that read the history. */
 export class SimulatedTiering {
+  /** An object was stored or deleted. */
+  onChange: (key: string) => void = () => {};
   readonly #cluster: SimulatedCluster;
   readonly #setting: Omit<TieringSetting, "store">;
   readonly #random: SeededRandom;
@@ -24,10 +26,18 @@ export class SimulatedTiering {
     this.#setting = setting;
     this.#random = random;
     const { tiering, facts } = cluster.oracle;
+    const isOfTiering = (key: string): boolean =>
+      !facts.backupGenerations.has(tiering.store.keys.parse(key)?.generation ?? "");
     const listener: ObjectStoreListener = {
       sending: (broker, operation, key) => this.#faults.sending(broker, operation, key),
-      stored: (broker, key, bytes) => tiering.stored(broker, key, bytes),
-      deleted: (keys) => tiering.deleted(keys),
+      stored: (broker, key, bytes) => {
+        this.onChange(key);
+        if (isOfTiering(key)) tiering.stored(broker, key, bytes);
+      },
+      deleted: (keys) => {
+        for (const key of keys) this.onChange(key);
+        tiering.deleted(keys.filter(isOfTiering));
+      },
       failed: () => void facts.counters.failedStoreCalls++,
     };
     const brokerCount = cluster.brokers.length;

@@ -1,3 +1,4 @@
+import { isInternalTopic } from "#contract/internal-topics.ts";
 import type { StoreOperation } from "#ports/testing/memory-object-store.ts";
 import { FaultModel } from "../damage/fault-model.ts";
 import type { PartitionFacts } from "../oracle/facts.ts";
@@ -8,8 +9,8 @@ import { type SimulatedObjectStore, StoreLink } from "../world/object-store.ts";
 import type { SeededRandom } from "../world/random.ts";
 import type { TieringPlan } from "./tiering-plan.ts";
 
-/** The request that `deposeUploader` waits for: the put of a remote segment or a manifest, or a list. */
-type Step = "/segments/" | "/manifests/" | "list";
+/** The request that `deposeUploader` waits for: the put of such an object, or a list. */
+type Step = "/segments/" | "/manifests/" | "/bundles/" | "/points/" | "list";
 
 export interface TieringSetting {
   readonly client: SimulatedClient;
@@ -140,7 +141,8 @@ export class TieringFaults {
 
   /** A leader is replaced in the middle of an upload, and its request arrives when its successor begins. */
   protected deposeUploader(): void {
-    this.#awaitedStep = this.#random.pick<Step>(["/segments/", "/manifests/", "/manifests/", "list"]);
+    const ofBackup: Step[] = this.#setting.plan.isBackedUp ? ["/bundles/", "/bundles/", "/points/", "/points/"] : [];
+    this.#awaitedStep = this.#random.pick<Step>(["/segments/", "/manifests/", "/manifests/", "list", ...ofBackup]);
   }
 
   /** A follower falls behind the store, and then is the only replica that the controller can elect. */
@@ -164,8 +166,10 @@ export class TieringFaults {
 
   #anyPartition(): PartitionFacts | null {
     const { facts } = this.#cluster.oracle;
-    const tiered = [...facts.partitions.values()].filter((one) => one.remote && !facts.isVolatile(one.topicId));
-    return tiered.length === 0 ? null : this.#random.pick(tiered);
+    const isStored = ({ remote, topicId }: PartitionFacts): boolean =>
+      remote !== null || (this.#setting.plan.isBackedUp === true && !isInternalTopic(facts.nameOf(topicId)));
+    const stored = [...facts.partitions.values()].filter((one) => isStored(one) && !facts.isVolatile(one.topicId));
+    return stored.length === 0 ? null : this.#random.pick(stored);
   }
 
   /** A broker returns with an empty volume, if an intact copy of every record remains. */

@@ -27,6 +27,8 @@ export interface TieringPlan {
   readonly kinds: readonly TieringFaultName[];
   /** From the first fault until the topics that stay become tiered; null: they are created tiered. */
   readonly enablesAtMs: number | null;
+  /** Faults also hit the uploads of backup, and topics that are not tiered. */
+  readonly isBackedUp?: true;
 }
 
 type Config = Record<string, string>;

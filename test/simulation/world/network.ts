@@ -24,7 +24,7 @@ export interface Way {
   readonly to: number;
 }
 
-const HOSTS_MAX = 128;
+const HOSTS_MAX = 256;
 
 const nameOf = (address: Address): string => `${address.host}:${address.port}`;
 

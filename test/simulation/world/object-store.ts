@@ -10,9 +10,11 @@ import { type SimulatedProcess, WALL_START_MS } from "./process.ts";
 import type { SeededRandom } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 
-const LOCATION = "s3://simulated";
 /** A put or delete that was rejected or repeated takes effect within this time. */
 export const LATE_MS_MAX = 1500;
+
+/** The objects of a store, by key. */
+export type Bucket = ReadonlyMap<string, StoredObject>;
 
 /** How the store treats the calls of one broker. Faults set these fields. */
 export class StoreLink {
@@ -47,7 +49,8 @@ interface Client {
 
 /** The bucket of a cluster. A request that has left a broker takes effect even if the broker ends. */
 export class SimulatedObjectStore {
-  readonly objects = new Map<string, StoredObject>();
+  readonly objects: Map<string, StoredObject>;
+  readonly location: string;
   /** By broker. */
   readonly links: readonly StoreLink[];
   trace: ((text: string) => void) | null = null;
@@ -60,8 +63,10 @@ export class SimulatedObjectStore {
   constructor(
     scheduler: Scheduler,
     random: SeededRandom,
-    what: { brokerCount: number; listener: ObjectStoreListener },
+    what: { brokerCount: number; listener: ObjectStoreListener; location?: string; objects?: Bucket },
   ) {
+    this.objects = new Map(what.objects);
+    this.location = what.location ?? "s3://simulated";
     this.#scheduler = scheduler;
     this.#random = random;
     this.#listener = what.listener;
@@ -73,7 +78,7 @@ export class SimulatedObjectStore {
   portOf(broker: number, process: SimulatedProcess): ObjectStore {
     const client: Client = { broker, process, link: this.links[broker] as StoreLink, calls: new Set() };
     return {
-      location: LOCATION,
+      location: this.location,
       put: async (key, body) => {
         const bytes = await receiveBody(key, body);
         await this.#call(client, { operation: "put", key }, () => this.#put(broker, key, bytes));

@@ -35,6 +35,8 @@ export class Scheduler {
   onTurnEnd: () => void = () => {};
   /** Whose event runs now; null for the world itself. */
   current: Owner | null = null;
+  /** Whose event ran last. */
+  last: Owner | null = null;
   readonly #random: SeededRandom;
   readonly #heap: Entry[] = [];
 
@@ -86,6 +88,7 @@ export class Scheduler {
     this.executed++;
     this.note(entry.timeUs);
     this.current = owner;
+    this.last = owner;
     try {
       entry.run();
     } catch (error) {

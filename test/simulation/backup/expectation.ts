@@ -1,0 +1,99 @@
+import { isInternalTopic, SHARES_TOPIC } from "#contract/internal-topics.ts";
+import type { PartitionBackup, RestorePoint } from "../../../broker/backup/format/restore-point.ts";
+import { entryIn } from "../oracle/entry-in.ts";
+import type { PartitionFacts } from "../oracle/facts.ts";
+import { type ExpectedLog, nameOfLog, outcomesOf } from "../oracle/invariant-23-restored-records.ts";
+import type { SourceTransaction } from "../oracle/invariant-24-restored-transactions.ts";
+import type { Oracle } from "../oracle/oracle.ts";
+import type { SourceLogs } from "../oracle/source-logs.ts";
+import { SKEW_MS_MAX, WALL_START_MS } from "../world/process.ts";
+import type { StoredPoint } from "./bucket-history.ts";
+
+export const READERS_GROUP = "followers";
+
+/** An offset commit of READERS_GROUP. Its offsets ascend. */
+export interface ReaderCommit {
+  readonly offset: number;
+  readonly sentMs: number;
+  confirmedMs: number;
+}
+
+/** What happened in the cluster that was backed up. */
+export interface SourceHistory {
+  readonly oracle: Oracle;
+  readonly logs: SourceLogs;
+  /** Of partition 0 of the first topic. */
+  readonly commits: readonly ReaderCommit[];
+  /** The topic that groups consume. */
+  readonly input: string;
+}
+
+/** What a restore of one point must yield. */
+export interface Expectation {
+  readonly logs: readonly ExpectedLog[];
+  readonly transactions: ReadonlyMap<string, SourceTransaction>;
+  /** Whatever was confirmed before this time is in the restore point. */
+  readonly coveredMs: number;
+  readonly storedMs: number;
+  /** The point is complete, and no coordinator had lost its log, so the partitions agree with each other. */
+  readonly isConsistent: boolean;
+}
+
+/** The point's time is by the coordinator's clock. */
+export const coveredMsOf = ({ timeMs }: RestorePoint): number => timeMs - WALL_START_MS - SKEW_MS_MAX - 1;
+
+/** The entries name only leader epochs and offsets. The records are those that the simulator saw the leaders commit. */
+export function expectationOf(source: SourceHistory, { point, storedMs }: StoredPoint): Expectation {
+  const { facts } = source.oracle;
+  const isIntact = (partition: PartitionFacts): boolean => source.logs.of(partition).lossyFromMs > storedMs;
+  const isCoordinator = (name: string): boolean => isInternalTopic(name) && name !== SHARES_TOPIC;
+  const areCoordinatorsIntact = facts.partitions
+    .values()
+    .every((partition) => !isCoordinator(facts.nameOf(partition.topicId)) || isIntact(partition));
+  const logs = point.partitions.map((entry): ExpectedLog => {
+    const { topicId, partition, leaderEpoch, logStart, endOffset } = entry;
+    const [known, topic] = [facts.partition(topicId, partition), facts.nameOf(topicId)];
+    const committed = source.logs.of(known).terms.get(leaderEpoch)?.records ?? [];
+    const records = committed.slice(logStart, endOffset).filter((record) => record !== undefined);
+    const isTrusted = areCoordinatorsIntact && isIntact(known);
+    const kind = { isCompacted: known.isCompacted, isInternal: isInternalTopic(topic), isTrusted };
+    return { topic, partition, logStart, endOffset, records, outcomes: outcomesOf(records), ...kind };
+  });
+  const isConsistent = areCoordinatorsIntact && point.outdated.length === 0;
+  return { logs, transactions: transactionsOf(source), coveredMs: coveredMsOf(point), storedMs, isConsistent };
+}
+
+function transactionsOf({ oracle: { facts, transactions }, logs }: SourceHistory): Map<string, SourceTransaction> {
+  const all = new Map<string, SourceTransaction>();
+  for (const [name, asked] of transactions.asked) all.set(name, { ...asked, records: new Map() });
+  for (const partition of facts.partitions.values()) {
+    const log = nameOfLog({ topic: facts.nameOf(partition.topicId), partition: partition.partition });
+    // After a loss, a producer may have written a record again.
+    const seen = new Set<string>();
+    for (const record of logs
+      .of(partition)
+      .terms.values()
+      .flatMap(({ records }) => records)) {
+      if (record === undefined || record.transaction === null || seen.has(record.content)) continue;
+      seen.add(record.content);
+      const records = all.get(record.transaction)?.records;
+      if (records !== undefined) entryIn(records, log, () => []).push(record);
+    }
+  }
+  return all;
+}
+
+/** Null if the entry has all that was committed before the point's time, and nothing that its leader had not. */
+export function entryProblem(source: SourceHistory, { point, storedMs }: StoredPoint, entry: PartitionBackup) {
+  const { topicId, partition, leaderEpoch, logStart, endOffset } = entry;
+  const log = source.logs.of(source.oracle.facts.partition(topicId, partition));
+  const term = log.terms.get(leaderEpoch);
+  const highWatermark = term?.highWatermarks.findLast(({ atMs }) => atMs <= storedMs)?.offset ?? -1;
+  if (term === undefined || endOffset > highWatermark) {
+    return `ends at ${endOffset}, but the leader of epoch ${leaderEpoch} had committed only up to ${highWatermark}`;
+  }
+  if (logStart > term.logStart) return `starts at ${logStart}, but its leader's log started at ${term.logStart}`;
+  const isOutdated = point.outdated.some((one) => one.topicId === topicId && one.partition === partition);
+  const committedEnd = isOutdated || log.lossyFromMs <= storedMs ? 0 : log.committedEndAt(coveredMsOf(point));
+  return endOffset < committedEnd ? `ends at ${endOffset}, but ${committedEnd} was committed before its time` : null;
+}

@@ -1,0 +1,104 @@
+import type { BackupSettings, PointRef, RestoreTarget } from "#contract/backup.ts";
+import type { StoreOperation } from "#ports/testing/memory-object-store.ts";
+import type { Change } from "../../../controller/machine/changes.ts";
+import { Facts } from "../oracle/facts.ts";
+import { Oracle } from "../oracle/oracle.ts";
+import { SimulatedCluster } from "../world/cluster.ts";
+import { SimulatedNetwork } from "../world/network.ts";
+import { type Bucket, SimulatedObjectStore } from "../world/object-store.ts";
+import type { SeededRandom } from "../world/random.ts";
+import { Scheduler } from "../world/scheduler.ts";
+import { DrivenCluster, RestoreViolation } from "./driven-cluster.ts";
+
+/** The invariant of the source's bucket and of the copy of history. */
+export const INDEPENDENT_COPY = 27;
+
+export interface RestoreSetting {
+  /** The source's bucket, and the time at which the new cluster starts. */
+  readonly bucket: Bucket;
+  readonly startMs: number;
+  readonly target: RestoreTarget;
+  readonly brokerCount: number;
+  readonly config: Readonly<Record<string, string>>;
+  readonly hasOwnStore: boolean;
+  /** Null: the new cluster is not backed up. */
+  readonly backup: BackupSettings | null;
+  readonly trace: ((text: string) => void) | null;
+}
+
+/** Follows only the metadata. The other invariants need to have seen every record from its first write on. */
+class MetadataOracle extends Oracle {
+  onChange: (change: Change) => void = () => {};
+
+  override watchVolume(): void {}
+
+  override watchControl(): void {}
+
+  override committed(_version: unknown, changes: readonly Change[]): void {
+    for (const change of changes) {
+      if (change.kind === "topic") this.facts.topics.set(change.row.topicId, change.row);
+      if (change.kind === "partition") this.facts.partition(change.row.topicId, change.row.partition).row = change.row;
+      this.onChange(change);
+    }
+  }
+}
+
+/** A new cluster in a simulated world of its own, which has nothing of the source but its bucket. */
+export class RestoredCluster extends DrivenCluster {
+  readonly source: SimulatedObjectStore;
+  readonly setting: RestoreSetting;
+  /** The restore point that the controller has imported. */
+  point: PointRef | null = null;
+  /** A broker is about to call a store, or the controller has committed a change. */
+  onProgress: () => void = () => {};
+  readonly #random: SeededRandom;
+
+  constructor(setting: RestoreSetting, random: SeededRandom) {
+    const { brokerCount, config, trace } = setting;
+    const scheduler = new Scheduler(random.split("scheduler"));
+    scheduler.nowUs = setting.startMs * 1000;
+    const oracle = new MetadataOracle(new Facts(() => scheduler.nowUs / 1000), () => scheduler.nowUs);
+    const network = new SimulatedNetwork(scheduler, random.split("network"));
+    const restore = { brokerCount, isSecured: false, allowOpen: false };
+    const backup = { name: "restored", settings: setting.backup, restore };
+    const machineOf = Array.from({ length: brokerCount }, (_, id) => id);
+    const plan = { brokerCount, machineOf, config, clusterId: random.id(), backup };
+    super(new SimulatedCluster({ scheduler, network, oracle, random: random.split("cluster") }, plan), random);
+    this.setting = setting;
+    this.#random = random;
+    oracle.onChange = (change) => {
+      if (change.kind === "topic") this.point ??= change.row.restore?.point ?? null;
+      this.onProgress();
+    };
+    if (trace !== null) this.cluster.trace = (text) => trace(`[restore ${this.nowMs.toFixed(3)}] ${text}`);
+    this.source = this.#newStore("source", setting.bucket);
+    this.cluster.restore = { store: this.source, target: setting.target };
+    if (setting.hasOwnStore) this.cluster.objectStore = this.#newStore("own", new Map());
+  }
+
+  #newStore(name: "source" | "own", objects: Bucket): SimulatedObjectStore {
+    const { scheduler, clusterId } = this.cluster;
+    const sending = (broker: number, operation: StoreOperation, keys: string): number => {
+      const isWrite = operation === "put" || operation === "delete";
+      const isAllowed = (key: string): boolean =>
+        name === "source" ? key.includes(`/pins/restore-${clusterId}/`) : key.startsWith(`${clusterId}/`);
+      if (isWrite && !keys.split(" ").every(isAllowed)) {
+        const text = `broker ${broker} sends a ${operation} of ${keys} to the ${name} store`;
+        this.violation ??= new RestoreViolation(INDEPENDENT_COPY, text);
+      }
+      this.onProgress();
+      return 0;
+    };
+    const listener = { sending, stored() {}, deleted() {}, failed() {} };
+    const what = { brokerCount: this.setting.brokerCount, listener, objects, location: `s3://${name}-${clusterId}` };
+    const store = new SimulatedObjectStore(scheduler, this.#random.split(name), what);
+    const { trace } = this.cluster;
+    store.trace = trace && ((text) => trace(`${name} ${text}`));
+    return store;
+  }
+
+  start(): void {
+    this.cluster.startController(0);
+    for (const slot of this.cluster.brokers) this.cluster.startBroker(slot);
+  }
+}

@@ -1,0 +1,127 @@
+import { isPending } from "#contract/restore.ts";
+import type { Counters } from "../oracle/facts.ts";
+import { type ExpectedLog } from "../oracle/invariant-23-restored-records.ts";
+import {
+  RESTORED_TRANSACTIONS,
+  type RestoredLog,
+  RestoredTransactions,
+} from "../oracle/invariant-24-restored-transactions.ts";
+import { SKEW_MS_MAX } from "../world/process.ts";
+import type { SeededRandom } from "../world/random.ts";
+import type { Scheduler } from "../world/scheduler.ts";
+import type { BucketHistory } from "./bucket-history.ts";
+import { appendRecords, untilBackedUp } from "./continued-cluster.ts";
+import { expectationOf, type SourceHistory } from "./expectation.ts";
+import type { RestoreChoice } from "./restore-choice.ts";
+import { RestoreFaults } from "./restore-faults.ts";
+import { checkOffsets, checkProducerId } from "./restored-clients.ts";
+import { INDEPENDENT_COPY, RestoredCluster, type RestoreSetting } from "./restored-cluster.ts";
+import { RestoreViolation } from "./driven-cluster.ts";
+import { RESTORED_RECORDS, readAndCompare } from "./restored-reads.ts";
+
+/** No clock of the new cluster is behind any clock of the source. */
+const DOWNTIME_MS = 2 * SKEW_MS_MAX + 200;
+const FOLLOWER_READS = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+const OWN_BACKUP = { windowMs: 60_000, intervalMs: 300 };
+
+export interface RestoreWorld {
+  readonly source: SourceHistory;
+  readonly history: BucketHistory;
+  readonly config: Readonly<Record<string, string>>;
+  readonly trace: ((text: string) => void) | null;
+}
+
+/** Restores points of a finished run into new clusters, and checks them through the Kafka protocol. */
+export class Restores {
+  /** Of the cluster that runs now. */
+  scheduler: Scheduler | null = null;
+  readonly #world: RestoreWorld;
+  readonly #counters: Counters;
+
+  constructor(world: RestoreWorld) {
+    this.#world = world;
+    this.#counters = world.source.oracle.facts.counters;
+  }
+
+  /** Throws RestoreViolation. */
+  restore({ disasterMs, target, stored }: RestoreChoice, random: SeededRandom): void {
+    const { source, history } = this.#world;
+    const counters = this.#counters;
+    const expectation = expectationOf(source, stored);
+    const from = { bucket: history.bucketAt(disasterMs), startMs: disasterMs + DOWNTIME_MS, target };
+    const { restored, faults } = this.#start(from, random);
+    const logs = readAndCompare(restored, expectation.logs, "leaders");
+    if (restored.point?.pointId !== stored.point.id) {
+      throw new RestoreViolation(RESTORED_RECORDS, `the restore point ${restored.point?.pointId} was restored instead`);
+    }
+    const transactions = new RestoredTransactions(expectation.transactions, logs);
+    const problem = expectation.isConsistent ? transactions.problem(expectation.coveredMs) : null;
+    if (problem !== null) throw new RestoreViolation(RESTORED_TRANSACTIONS, problem);
+    counters.restoredOffsets += checkOffsets({ restored, source, expectation }, transactions);
+    const producerId = checkProducerId(restored, source.logs.producerIdMax);
+    this.#finish({ restored, faults }, expectation.logs, random);
+    counters.restores++;
+    counters.restoredRecords += logs.reduce((sum, { read }) => sum + read.records.size, 0);
+    if (expectation.isConsistent) counters.restoredTransactions += transactions.count;
+    if (stored.point.outdated.length > 0) counters.partialRestores++;
+    if (stored.pin !== null) counters.pinnedRestores++;
+    if (restored.setting.backup !== null) this.#restoreAgain(restored, { logs, producerId }, random.split("again"));
+  }
+
+  /** A restored cluster takes new records, and its own backup has those and all that it was restored with. */
+  #restoreAgain(
+    first: RestoredCluster,
+    had: { logs: readonly RestoredLog[]; producerId: number },
+    random: SeededRandom,
+  ): void {
+    const logs = appendRecords(first, had.logs);
+    const bucket = untilBackedUp(first, logs);
+    const { restored, faults } = this.#start({ bucket, startMs: first.nowMs + DOWNTIME_MS, target: {} }, random);
+    readAndCompare(restored, logs, "leaders");
+    checkProducerId(restored, had.producerId);
+    this.#finish({ restored, faults }, logs, random);
+    this.#counters.chainedRestores++;
+  }
+
+  /** Returns when the controller has imported the restore point. */
+  #start(from: Pick<RestoreSetting, "bucket" | "startMs" | "target">, random: SeededRandom) {
+    const { trace } = this.#world;
+    const config = { ...this.#world.config, "replica.selector.class": FOLLOWER_READS };
+    const brokerCount = random.pick([1, 1, 2, 3, 3, 4]);
+    const hasOwnStore = random.chance(0.5);
+    const backup = hasOwnStore && random.chance(0.3) ? OWN_BACKUP : null;
+    trace?.(`restoring ${JSON.stringify({ target: from.target, brokerCount, hasOwnStore, backup })}`);
+    const restored = new RestoredCluster(
+      { ...from, brokerCount, config, hasOwnStore, backup, trace },
+      random.split("world"),
+    );
+    this.scheduler = restored.cluster.scheduler;
+    const faults = new RestoreFaults(restored, random.split("faults"));
+    restored.start();
+    const { store } = restored.cluster;
+    const isImported = (): boolean => (store.state.restore ?? null) !== null && !isPending(store.state.restore);
+    restored.until(() => (isImported() ? null : "the restore point is not imported"));
+    return { restored, faults };
+  }
+
+  /** Once the history is copied, every replica has all records without the source, also after a restart. */
+  #finish(
+    { restored, faults }: { restored: RestoredCluster; faults: RestoreFaults },
+    logs: readonly ExpectedLog[],
+    random: SeededRandom,
+  ): void {
+    const { cluster, source } = restored;
+    restored.until(() => (cluster.store.state.restore?.phase === "done" ? null : "the restore is not done"));
+    const pin = source.objects.keys().find((key) => key.includes(`/pins/restore-${cluster.clusterId}/`));
+    if (pin !== undefined && faults.count === 0) throw new RestoreViolation(INDEPENDENT_COPY, `the pin ${pin} is left`);
+    source.objects.clear();
+    faults.end();
+    this.#counters.restoreFaults += faults.count;
+    if (random.chance(0.3)) {
+      for (const slot of cluster.brokers) cluster.crashBroker(slot);
+      for (const slot of cluster.brokers) cluster.startBroker(slot);
+    }
+    restored.untilInSync();
+    readAndCompare(restored, logs, "replicas");
+  }
+}

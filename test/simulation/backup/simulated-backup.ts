@@ -1,0 +1,197 @@
+import { sleep } from "#base/clock.ts";
+import { KAFKA_PATH } from "#contract/control.ts";
+import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
+import { StoredBackup } from "../../../broker/backup/catalog/stored-backup.ts";
+import { commitHighWatermarks } from "../clients/committing-reader.ts";
+import { INTACT_POINTS, pointProblem } from "../oracle/invariant-28-intact-points.ts";
+import { SourceLogs } from "../oracle/source-logs.ts";
+import type { RunPlan } from "../plan.ts";
+import type { SimulatedTiering } from "../tiering/simulated-tiering.ts";
+import type { SimulatedClient, TopicPlan } from "../workload.ts";
+import type { SimulatedCluster } from "../world/cluster.ts";
+import type { Connection } from "../world/network.ts";
+import type { SimulatedObjectStore } from "../world/object-store.ts";
+import { WALL_START_MS } from "../world/process.ts";
+import type { SeededRandom } from "../world/random.ts";
+import type { Scheduler } from "../world/scheduler.ts";
+import { BucketHistory, type StoredPoint } from "./bucket-history.ts";
+import { entryProblem, expectationOf, READERS_GROUP, type ReaderCommit, type SourceHistory } from "./expectation.ts";
+import { RestoreChoices } from "./restore-choice.ts";
+import { RestoreViolation } from "./driven-cluster.ts";
+import { RESTORED_RECORDS } from "./restored-reads.ts";
+import { Restores } from "./restores.ts";
+import { restoreTopic } from "./topic-restore.ts";
+
+const RESTORES_IN_RUN = 8;
+/** Of the restore points. All pins are verified. */
+const VERIFIED_SHARE = 0.2;
+/** The key of the API with which the backup coordinator takes end offsets. */
+const BACKUP_API_KEY = 32_005;
+
+export interface BackupSetting {
+  readonly client: SimulatedClient;
+  readonly tiering: SimulatedTiering | null;
+  readonly plan: RunPlan;
+}
+
+/** Watches the backup of a run, and restores some of its points afterwards. */
+export class SimulatedBackup {
+  readonly #cluster: SimulatedCluster;
+  readonly #setting: BackupSetting;
+  readonly #random: SeededRandom;
+  readonly #store: SimulatedObjectStore;
+  readonly #history = new BucketHistory();
+  readonly #commits: ReaderCommit[] = [];
+  readonly #source: SourceHistory;
+  readonly #restores: Restores;
+  #isOver = false;
+
+  constructor(cluster: SimulatedCluster, setting: BackupSetting, random: SeededRandom) {
+    const { oracle, objectStore: store, trace } = cluster;
+    if (store === null || setting.tiering === null) throw new Error("backup needs an object store");
+    this.#cluster = cluster;
+    this.#setting = setting;
+    this.#random = random;
+    this.#store = store;
+    const logs = new SourceLogs(oracle.facts, cluster.brokers);
+    oracle.onMirrorGrew = (partition, mirror, fromOffset) => logs.mirrorGrew(partition, mirror, fromOffset);
+    setting.tiering.onChange = (key) => this.#changed(key);
+    const { name: input } = setting.plan.workload.topics[0] as TopicPlan;
+    this.#source = { oracle, logs, commits: this.#commits, input };
+    const { config } = setting.plan.cluster;
+    this.#restores = new Restores({ source: this.#source, history: this.#history, config, trace });
+  }
+
+  /** Of the restore that runs now; null before the first one. */
+  get scheduler(): Scheduler | null {
+    return this.#restores.scheduler;
+  }
+
+  start(): void {
+    const { network, oracle } = this.#cluster;
+    const { input: topic } = this.#source;
+    const committing = (offset: number) => {
+      const commit = { offset, sentMs: oracle.facts.nowMs, confirmedMs: Infinity };
+      this.#commits.push(commit);
+      return () => void (commit.confirmedMs = oracle.facts.nowMs);
+    };
+    const reader = this.#setting.client.newClient("follower", [topic]);
+    const options = { group: READERS_GROUP, topic, partition: 0, committing, isStopped: () => this.#isOver };
+    reader.process.clock.soon(() => void commitHighWatermarks(reader, options));
+    const { process } = this.#setting.client.newClient("pins", []);
+    process.clock.soon(async () => {
+      for (const name of ["first", "second"]) {
+        await sleep(process.clock, this.#random.between(2000, 8000));
+        await this.#pin(name);
+      }
+    });
+    const { onConnection } = network;
+    const stallShare = this.#random.pick([0, 0.1, 0.3]);
+    network.onConnection = (connection) => {
+      onConnection(connection);
+      if (connection.path === KAFKA_PATH) this.#stallBetweenPhases(connection, stallShare);
+    };
+  }
+
+  /** Must be called after every event. */
+  poll(): void {
+    this.#source.logs.poll(this.#cluster.scheduler.last);
+  }
+
+  stop(): void {
+    this.#isOver = true;
+  }
+
+  #changed(key: string): void {
+    this.#history.changed(key, { object: this.#store.objects.get(key), atMs: this.#cluster.oracle.facts.nowMs });
+  }
+
+  /** As `tidemark backup pin` does, but without latency. */
+  async #pin(name: string): Promise<void> {
+    const points = this.#history.pointsAt(this.#cluster.oracle.facts.nowMs).filter(({ pin }) => pin === null);
+    if (points.length === 0) return;
+    const { backup, point } = this.#random.pick(points);
+    const stored = new StoredBackup(new MemoryObjectStore({ objects: this.#store.objects }), backup);
+    await stored.pin(name, point);
+    this.#changed(stored.keys.pin(name, point.id));
+  }
+
+  /** The phases of a restore point follow each other within a millisecond, unless the coordinator stalls. */
+  #stallBetweenPhases({ dialler, fromDialler }: Connection, share: number): void {
+    fromDialler.tap = (bytes) => {
+      const isPhase = bytes.length > 6 && Buffer.from(bytes.subarray(4, 6)).readInt16BE() === BACKUP_API_KEY;
+      if (!isPhase || this.#isOver || dialler.state !== "running" || !this.#random.chance(share)) return;
+      dialler.pause();
+      this.#cluster.scheduler.after(this.#random.between(1, 30) * 1000, null, () => dialler.resume());
+    };
+  }
+
+  /** Null once a complete restore point covers everything. */
+  notWhole(): string | null {
+    const { facts } = this.#cluster.oracle;
+    const generation = [...facts.backupGenerations].at(-1);
+    const isCurrent = ({ backup, point, pin }: StoredPoint): boolean =>
+      backup.generation === generation && pin === null && point.outdated.length === 0;
+    const points = this.#history.pointsAt(facts.nowMs).filter(isCurrent);
+    const newest = points.toSorted((one, other) => other.point.timeMs - one.point.timeMs)[0];
+    if (newest === undefined) return "the backup has no complete restore point";
+    for (const { topicId, partition, name, isDeleted, row, leaderEnd } of facts.partitions.values()) {
+      const entry = newest.point.partitions.find((one) => one.topicId === topicId && one.partition === partition);
+      if (isDeleted || row === null || (entry !== undefined && entry.endOffset >= leaderEnd)) continue;
+      const ageMs = WALL_START_MS + facts.nowMs - newest.point.timeMs;
+      return `${name} is backed up to ${entry?.endOffset} of ${leaderEnd}, by a restore point of ${ageMs} ms ago`;
+    }
+    return null;
+  }
+
+  /** After the run: checks all restore points, verifies some, and restores a few. */
+  restore(): void {
+    const { facts } = this.#cluster.oracle;
+    for (const stored of this.#history.points.values()) this.#check(stored);
+    const choices = new RestoreChoices(this.#source, this.#history, this.#random.split("choices"));
+    for (const [place, choice] of choices.choose(RESTORES_IN_RUN).entries()) {
+      const name = `restore ${place}, of point ${choice.stored.point.id}`;
+      this.#attempt(name, () => this.#restores.restore(choice, this.#random.split(`restore-${place}`)));
+    }
+    this.#restores.scheduler = null;
+    const pins = this.#history.pointsAt(facts.nowMs).filter(({ pin }) => pin !== null);
+    if (pins.length === 0) return;
+    const random = this.#random.split("topic");
+    const stored = random.pick(pins);
+    const expectation = expectationOf(this.#source, stored);
+    const name = `restore of a topic from point ${stored.point.id}`;
+    this.#attempt(name, () => restoreTopic(this.#cluster, { stored, expectation }, random));
+  }
+
+  #attempt(name: string, restore: () => void): void {
+    const { facts } = this.#cluster.oracle;
+    try {
+      if (facts.violation === null) restore();
+    } catch (error) {
+      if (!(error instanceof RestoreViolation)) throw error;
+      facts.violation = { invariant: error.invariant, text: `${name}: ${error.message}`, atMs: facts.nowMs };
+    }
+  }
+
+  #check(stored: StoredPoint): void {
+    const { oracle, scheduler } = this.#cluster;
+    const { facts } = oracle;
+    const { point, pin, storedMs, deletedMs } = stored;
+    if (pin === null) facts.counters.restorePoints++;
+    if (deletedMs < Infinity) facts.counters.expiredPoints++;
+    for (const entry of pin === null ? point.partitions : []) {
+      const problem = entryProblem(this.#source, stored, entry);
+      const name = `${facts.nameOf(entry.topicId)}-${entry.partition}`;
+      if (problem !== null) facts.fail(RESTORED_RECORDS, `in restore point ${point.id}, ${name} ${problem}`);
+    }
+    if (pin === null && !this.#random.chance(VERIFIED_SHARE)) return;
+    const atMs = pin === null && this.#random.chance(0.3) ? storedMs : Math.max(storedMs, deletedMs - 1);
+    const problems: (string | null)[] = [];
+    const verified = pointProblem(this.#history.bucketAt(atMs), stored);
+    scheduler.after(0, null, () => void verified.then((problem) => problems.push(problem)));
+    while (problems.length === 0 && this.#cluster.bugs.length === 0) scheduler.step();
+    facts.counters.verifiedPoints++;
+    const what = pin === null ? `restore point ${point.id}` : `the pin ${pin} of restore point ${point.id}`;
+    if (problems[0] != null) facts.fail(INTACT_POINTS, `${what} is not intact at ${atMs} ms: ${problems[0]}`);
+  }
+}

@@ -1,0 +1,90 @@
+import type { ReadLog } from "../clients/log-reader.ts";
+import type { LoggedRecord } from "./logged-record.ts";
+
+/** What a restore must make of one partition. */
+export interface ExpectedLog {
+  readonly topic: string;
+  readonly partition: number;
+  readonly logStart: number;
+  readonly endOffset: number;
+  /** Ascending, from `logStart` to `endOffset`. */
+  readonly records: readonly LoggedRecord[];
+  /** By offset, for the records of transactions that had ended: whether they were committed. */
+  readonly outcomes: ReadonlyMap<number, boolean>;
+  readonly isCompacted: boolean;
+  /** A coordinator appends to the log, and deletes its older records. */
+  readonly isInternal: boolean;
+  /** Neither the partition nor a coordinator has lost committed records, so transactions have all their markers. */
+  readonly isTrusted: boolean;
+}
+
+export const nameOfLog = ({ topic, partition }: { topic: string; partition: number }): string =>
+  `${topic}-${partition}`;
+
+/** By offset: how the markers among `records` end the transactions before them. */
+export function outcomesOf(records: readonly LoggedRecord[]): Map<number, boolean> {
+  const outcomes = new Map<number, boolean>();
+  const nextMarkers = new Map<number, boolean>();
+  for (const { offset, producerId, isCommitMarker, isTransactional } of records.toReversed()) {
+    if (isCommitMarker !== null) nextMarkers.set(producerId, isCommitMarker);
+    const outcome = isTransactional ? nextMarkers.get(producerId) : undefined;
+    if (outcome !== undefined) outcomes.set(offset, outcome);
+  }
+  return outcomes;
+}
+
+/**
+ * A restored partition has the records that its leader had committed at the restore point, with their offsets and
+ * leader epochs, and after them only transaction markers. Null, or the first difference.
+ */
+export function restoredRecordsProblem(expected: ExpectedLog, read: ReadLog): string | null {
+  const { logStart, endOffset, isInternal } = expected;
+  if (isInternal ? read.logStart < logStart : read.logStart !== logStart) {
+    return `starts at ${read.logStart} instead of ${logStart}`;
+  }
+  if (read.endOffset < endOffset) return `ends at ${read.endOffset} instead of ${endOffset}`;
+  const offsets = new Set(expected.records.map(({ offset }) => offset));
+  for (const { offset, isCommitMarker } of read.records.values()) {
+    const isAllowed = offset < endOffset ? offsets.has(offset) : isInternal || isCommitMarker !== null;
+    if (!isAllowed) return `has a record at ${offset}, where the restore point has none`;
+  }
+  for (const record of expected.records) {
+    const problem = record.offset < read.logStart ? null : recordProblem(expected, read, record);
+    if (problem !== null) return `${problem} at offset ${record.offset}`;
+  }
+  return expected.isCompacted ? compactionProblem(expected, read) : null;
+}
+
+function recordProblem(expected: ExpectedLog, read: ReadLog, record: LoggedRecord): string | null {
+  const found = read.records.get(record.offset);
+  if (found === undefined) return expected.isCompacted ? null : "lacks the record";
+  if (found.leaderEpoch !== record.leaderEpoch) {
+    return `has a record of leader epoch ${found.leaderEpoch} instead of ${record.leaderEpoch}`;
+  }
+  if (found.content !== record.content || found.producerId !== record.producerId) return "has another record";
+  const isCommitted = expected.isTrusted ? expected.outcomes.get(record.offset) : undefined;
+  if (isCommitted === undefined || isCommitted === found.isVisible) return null;
+  return isCommitted ? "hides a committed record" : "shows an aborted record";
+}
+
+/** A consumer that reads the whole partition ends with the same value for each key. */
+function compactionProblem({ records, outcomes, isTrusted }: ExpectedLog, read: ReadLog): string | null {
+  const [last, lastRead] = [new Map<string | null, LoggedRecord>(), new Map<string | null, LoggedRecord>()];
+  const doubtful = new Set<string | null>();
+  for (const record of records) {
+    if (record.isCommitMarker !== null) continue;
+    const found = read.records.get(record.offset);
+    if (record.isTransactional && !isTrusted) doubtful.add(record.key);
+    const isOpen = record.isTransactional && !outcomes.has(record.offset);
+    if (isOpen && isTrusted && found?.isVisible !== true) continue;
+    if (!record.isTransactional || outcomes.get(record.offset) !== false) last.set(record.key, record);
+    if (found?.isVisible === true) lastRead.set(record.key, record);
+  }
+  for (const [key, record] of last) {
+    const found = lastRead.get(key);
+    if (doubtful.has(key) || found === record || (record.isTombstone && found?.isTombstone !== false)) continue;
+    const what = found === undefined ? "no record" : `the older record at ${found.offset}`;
+    return `has ${what} of key ${key}, whose last ${record.isTombstone ? "tombstone" : "value"} is at ${record.offset}`;
+  }
+  return null;
+}

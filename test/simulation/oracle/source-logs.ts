@@ -1,0 +1,100 @@
+import type { HostedReplica } from "../../../broker/replication/hosted-replica.ts";
+import type { BrokerSlot } from "../world/hosts.ts";
+import type { Owner } from "../world/scheduler.ts";
+import { entryIn } from "./entry-in.ts";
+import type { Facts, PartitionFacts } from "./facts.ts";
+import { type LoggedRecord, loggedRecordsOf } from "./logged-record.ts";
+import type { ReplicaMirror } from "./replica-mirror.ts";
+
+/** The committed log of one leader. */
+export interface Term {
+  readonly leaderEpoch: number;
+  /** By offset. */
+  readonly records: (LoggedRecord | undefined)[];
+  /** Ascending. */
+  readonly highWatermarks: { readonly atMs: number; readonly offset: number }[];
+  /** The last one that the leader had. */
+  logStart: number;
+}
+
+/** The history of one partition of a cluster that is backed up. */
+export class SourceLog {
+  /** By leader epoch and offset: every record that was ever on a disk. */
+  readonly written = new Map<number, LoggedRecord[]>();
+  readonly terms = new Map<number, Term>();
+  /** From then on the partition may have lost committed records. */
+  lossyFromMs = Number.POSITIVE_INFINITY;
+
+  /** The highest high watermark that any leader had at that time. */
+  committedEndAt(timeMs: number): number {
+    const ends = this.terms.values().map((term) => term.highWatermarks.findLast(({ atMs }) => atMs <= timeMs));
+    return Math.max(0, ...ends.map((end) => end?.offset ?? 0));
+  }
+
+  /** When a high watermark first passed the offset; infinite if none did. */
+  committedAtMs(offset: number): number {
+    const times = this.terms.values().map((term) => term.highWatermarks.find((one) => one.offset > offset));
+    return Math.min(...times.map((time) => time?.atMs ?? Number.POSITIVE_INFINITY));
+  }
+}
+
+/**
+ * Remembers what each leader has committed, and when. The other invariants know only the current log, but a restore
+ * point also has records that were since deleted, compacted or lost.
+ */
+export class SourceLogs {
+  /** The highest producer id in any log. */
+  producerIdMax = -1;
+  readonly #facts: Facts;
+  readonly #brokers: readonly BrokerSlot[];
+  readonly #logs = new Map<PartitionFacts, SourceLog>();
+
+  constructor(facts: Facts, brokers: readonly BrokerSlot[]) {
+    this.#facts = facts;
+    this.#brokers = brokers;
+  }
+
+  of(partition: PartitionFacts): SourceLog {
+    return entryIn(this.#logs, partition, () => new SourceLog());
+  }
+
+  /** The first write of a batch is its leader's, so it has all its records. */
+  mirrorGrew(partition: PartitionFacts, mirror: ReplicaMirror, fromOffset: number): void {
+    const { written } = this.of(partition);
+    for (const { file, batches } of mirror.files) {
+      const first = batches.findLastIndex(({ baseOffset, count }) => baseOffset + count <= fromOffset) + 1;
+      for (const { at, baseOffset, leaderEpoch, producerId, isIntact } of batches.slice(first)) {
+        const records = entryIn(written, leaderEpoch, () => []);
+        if (!isIntact || records[baseOffset] !== undefined) continue;
+        this.producerIdMax = Math.max(this.producerIdMax, producerId);
+        for (const record of loggedRecordsOf(file.content, at)) records[record.offset] ??= record;
+      }
+    }
+  }
+
+  /** Must be called after every event, with the process that it happened to. */
+  poll(owner: Owner | null): void {
+    const replicas = this.#brokers.find(({ life }) => life?.process === owner)?.life?.broker.gateway?.broker.replicas;
+    if (replicas === undefined) return;
+    for (const partition of this.#facts.partitions.values()) {
+      const replica = replicas.get(partition.topicId as never, partition.partition);
+      if (replica?.isReadyAsLeader === true) this.#read(this.of(partition), replica);
+      if (!partition.hasLost && partition.unclean === null && partition.emptiedCount === 0) continue;
+      const log = this.of(partition);
+      log.lossyFromMs = Math.min(log.lossyFromMs, this.#facts.nowMs);
+    }
+  }
+
+  #read({ terms, written }: SourceLog, { leaderEpoch, highWatermark, log }: HostedReplica): void {
+    let term = terms.get(leaderEpoch);
+    if (term === undefined)
+      terms.set(leaderEpoch, (term = { leaderEpoch, records: [], highWatermarks: [], logStart: 0 }));
+    term.logStart = log.logStart;
+    const from = term.highWatermarks.at(-1)?.offset ?? -1;
+    if (from >= highWatermark) return;
+    term.highWatermarks.push({ atMs: this.#facts.nowMs, offset: highWatermark });
+    for (let offset = Math.max(from, log.logStart); offset < highWatermark; offset++) {
+      term.records[offset] = written.get(log.epochAt(offset as never))?.[offset];
+    }
+  }
+}
