@@ -79,14 +79,24 @@ export async function verifyPresence({
   metadata,
 }: Pick<ResolvedPoint, "backup" | "point" | "metadata">): Promise<PartitionProblem[]> {
   const names = new Map(metadata.topics.map(({ topicId, name }) => [topicId, name]));
-  const problems: PartitionProblem[] = [];
+  return (await missingObjects(backup, point.partitions)).map(({ entry: { topicId, partition }, message }) => ({
+    topic: names.get(topicId) ?? topicId,
+    partition,
+    message,
+  }));
+}
+
+/** Like `verifyPresence`, for any entries. */
+export async function missingObjects(
+  backup: StoredBackup,
+  entries: readonly PartitionBackup[],
+): Promise<{ entry: PartitionBackup; message: string }[]> {
+  const problems: { entry: PartitionBackup; message: string }[] = [];
   const findings: Findings = {
     onBytes: () => {},
-    onProblem: ({ topicId, partition }, { message }) => {
-      problems.push({ topic: names.get(topicId) ?? topicId, partition, message });
-    },
+    onProblem: (entry, { message }) => void problems.push({ entry, message }),
   };
-  const runs = point.partitions.flatMap(({ tail }) => tail);
+  const runs = entries.flatMap(({ tail }) => tail);
   const bundles = new Set((await listBundles(backup, runs)).map(({ key }) => key));
   const verify = async (entry: PartitionBackup): Promise<void> => {
     const { tail, history, logStart } = entry;
@@ -100,7 +110,7 @@ export async function verifyPresence({
     if (history === null || history.endOffset <= logStart) return;
     await reporting(findings, entry, () => verifyHistory(backup, { entry, history, isQuick: true }, findings));
   };
-  await Array.fromAsync(readAhead(point.partitions, verify, { ...PARALLEL, itemsMax: LISTS_AT_ONCE }));
+  await Array.fromAsync(readAhead(entries, verify, { ...PARALLEL, itemsMax: LISTS_AT_ONCE }));
   return problems;
 }
 

@@ -9,6 +9,7 @@ import type { Replica } from "../../replication/replica.ts";
 import { BackgroundTask } from "../../tiering/background-task.ts";
 import { ObjectKeys, type PartitionRef } from "../../tiering/format/object-keys.ts";
 import { ManifestCache } from "../../tiering/read/manifest-cache.ts";
+import { StoredBackup } from "../catalog/stored-backup.ts";
 import { BackupKeys } from "../format/backup-keys.ts";
 import type { PartitionBackup, RestorePoint } from "../format/restore-point.ts";
 import { type BackupLimits, DEFAULT_BACKUP_LIMITS } from "./backup-limits.ts";
@@ -16,11 +17,14 @@ import { type BackupTerm, isTermEnded } from "./backup-term.ts";
 import { renewOldTails, type Target, withoutBacklogs } from "./bundle-plan.ts";
 import { BundleWriter } from "./bundle-writer.ts";
 import { entriesOf, LedPartitions } from "./led-partitions.ts";
+import { ObjectCheck } from "./object-check.ts";
 import { type Position, positionOf } from "./position.ts";
 import type { BackupContext, UploadHost } from "./upload-context.ts";
 
 /** 64 random bits keep names short. */
 const WRITER_DIGITS = 16;
+/** An idle broker looks at its partitions only in one of this many ticks. */
+const IDLE_TICKS = 20;
 
 /** What follows "partition NAME" in the message of each reason. */
 const FAILURES = {
@@ -51,7 +55,11 @@ export class BackupUploads {
   /** Only one piece of work changes tails at a time. */
   readonly #turns = new Semaphore(1);
   readonly #earlyBundles: BackgroundTask;
+  readonly #check: ObjectCheck;
+  readonly #checking: BackgroundTask;
   readonly #timer: Timer;
+  /** Null unless the last look at the partitions found no work. */
+  #idle: { readonly progress: number; ticks: number } | null = null;
   #serial = 0;
   /** Of the newest position that `cover` has had. An older one could name objects that were dropped since. */
   #coveredSerial = 0;
@@ -61,7 +69,7 @@ export class BackupUploads {
   constructor(host: UploadHost, options: { backupId: BackupId; limits?: Partial<BackupLimits> | undefined }) {
     const context = contextOf(host, options.backupId, { ...DEFAULT_BACKUP_LIMITS, ...options.limits });
     const { clock, limits } = context;
-    const isStoreUsable = (): boolean => host.isStoreUsable?.() ?? true;
+    const isStoreUsable = (): boolean => host.isStoreUsable();
     this.#host = host;
     this.#context = context;
     this.#partitions = new LedPartitions(context, { isStoreUsable, onError: (...what) => this.#onError(...what) });
@@ -70,6 +78,13 @@ export class BackupUploads {
       limits,
       isDue: () => isStoreUsable() && this.#earlyTargets().length > 0,
       run: () => this.#turns.pass(() => this.#writeEarlyBundle()),
+      onError: (error) => this.#onError(error),
+    });
+    this.#check = new ObjectCheck(context, new StoredBackup(host.store, options.backupId));
+    this.#checking = new BackgroundTask(clock, {
+      limits,
+      isDue: () => !this.#isStopped && isStoreUsable() && this.#check.isDue,
+      run: () => this.#check.run().then(() => true),
       onError: (error) => this.#onError(error),
     });
     this.#timer = every(clock, limits.tickMs, () => this.#tick());
@@ -108,21 +123,17 @@ export class BackupUploads {
       const targets = await this.#moveTo(positions, previous);
       const hasNews = this.lastSequence > this.#coveredSequence || targets.some((one) => one.coverage.end < one.to);
       if (hasNews) renewOldTails(this.#context, targets, this.#bundles.now);
-      const behind = targets.filter(({ coverage, to }) => coverage.end < to);
-      try {
-        for (const target of withoutBacklogs(this.#context, behind)) await this.#bundleUpTo(target);
-      } finally {
-        this.#bundles.seal();
-      }
-      await this.#bundles.flush();
+      this.#idle = null;
+      await this.#bundle(targets.filter(({ coverage, to }) => coverage.end < to));
       this.#coveredSequence = this.lastSequence;
-      const entries = new Map<Position, PartitionBackup>();
-      for (const { coverage, position } of targets) {
+      const reported = targets.flatMap(({ coverage, position }) => {
         const entry = coverage.term.isCurrent ? coverage.entryAt(position) : null;
-        if (entry !== null) entries.set(position, entry);
-      }
-      const failures = positions.filter((one) => !entries.has(one)).map((one) => this.#failureOf(one));
-      return { entries: [...entries.values()], failures };
+        return entry === null ? [] : [{ coverage, position, entry }];
+      });
+      this.#check.onReported(reported);
+      const covered = new Set(reported.map(({ position }) => position));
+      const failures = positions.filter((one) => !covered.has(one)).map((one) => this.#failureOf(one));
+      return { entries: reported.map(({ entry }) => entry), failures };
     });
   }
 
@@ -134,8 +145,13 @@ export class BackupUploads {
   }
 
   #tick(): void {
-    this.#partitions.tick();
-    this.#earlyBundles.poke();
+    const { progress } = this.#partitions;
+    this.#checking.poke();
+    if (this.#idle?.progress === progress && ++this.#idle.ticks < IDLE_TICKS) return;
+    const hasHistoryWork = this.#partitions.tick() || this.#context.throttle.isExhausted;
+    const hasBundleWork = this.#earlyTargets().length > 0;
+    if (hasBundleWork) this.#earlyBundles.poke();
+    this.#idle = hasHistoryWork || hasBundleWork ? null : { progress, ticks: 0 };
   }
 
   async #moveTo(
@@ -167,6 +183,18 @@ export class BackupUploads {
 
   #isRestoring({ topicId }: Position): boolean {
     return this.#host.cluster.topic(topicId)?.restore !== undefined;
+  }
+
+  /** Resolves when the bundles are stored. A large backlog gets remote segments instead. */
+  async #bundle(targets: readonly Target[]): Promise<void> {
+    const bundled = new Set(withoutBacklogs(this.#context, targets));
+    for (const target of targets) if (!bundled.has(target)) target.coverage.writer.hurry();
+    try {
+      for (const target of bundled) await this.#bundleUpTo(target);
+    } finally {
+      this.#bundles.seal();
+    }
+    await this.#bundles.flush();
   }
 
   async #bundleUpTo(target: Target): Promise<void> {

@@ -16,7 +16,7 @@ export interface Target {
 
 /**
  * The targets that go into bundles. The others have a large backlog, which would be uploaded twice and would delay all
- * partitions, so this makes their remote segments due. Records of open transactions do not count: they cannot get one.
+ * partitions. Records of open transactions do not count, because no remote segment may have them.
  */
 export function withoutBacklogs<One extends Target>(context: BackupContext, targets: readonly One[]): One[] {
   const { remoteSegmentBytes, remotePendingBytesMax } = context.config();
@@ -31,11 +31,9 @@ export function withoutBacklogs<One extends Target>(context: BackupContext, targ
   });
   const kept: One[] = [];
   for (const { target, sizeBytes } of sized.sort((one, other) => one.sizeBytes - other.sizeBytes)) {
-    const { term, writer } = target.coverage;
-    const owner = term.writesHistory ? "backup" : "tiering";
+    const owner = target.coverage.term.writesHistory ? "backup" : "tiering";
     sums[owner] += sizeBytes;
     if (sizeBytes <= partitionBytesMax && sums[owner] <= brokerBytesMax) kept.push(target);
-    else writer.hurry();
   }
   return kept;
 }

@@ -33,14 +33,14 @@ describe("a round", () => {
     expect(await scene.restored(await scene.entry())).toEqual(values(0, 2));
   });
 
-  test("of an idle broker sends no request, however old its tails are", async () => {
+  test("of an idle broker writes nothing, however old its tails are", async () => {
     const scene = await BackupScene.start();
     scene.append(2);
     const entry = await scene.entry();
-    const before = scene.store().count();
+    const before = scene.store().count({ operation: "put" });
     await scene.run(2 * SWEEP_MS);
     expect(await scene.entry()).toEqual(entry);
-    expect(scene.store().count()).toBe(before);
+    expect(scene.store().count({ operation: "put" })).toBe(before);
   });
 
   test("that is older than the last one gets no entry", async () => {

@@ -50,7 +50,10 @@ test("a leader that has copied a compacted log knows that tombstones may be miss
   await scene.round();
   const outage = scene.store().fail();
   await deleteWithoutTrace(scene);
-  await scene.setTopic({ config: { "min.compaction.lag.ms": "3600000" }, tiering: { ...scene.tiering, isEnabled: false } });
+  await scene.setTopic({
+    config: { "min.compaction.lag.ms": "3600000" },
+    tiering: { ...scene.tiering, isEnabled: false },
+  });
   await scene.start(2);
   await scene.run(500);
   outage.end();

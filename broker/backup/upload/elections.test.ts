@@ -1,4 +1,4 @@
-import { describe, expect, test } from "@jest/globals";
+import { describe, expect, jest, test } from "@jest/globals";
 import type { BrokerId, LeaderEpoch } from "#base/ids.ts";
 import { newProducer } from "../../tiering/compaction/testing/compacted-scene.ts";
 import { values } from "../../tiering/testing/tiered-scene.ts";
@@ -75,6 +75,16 @@ describe("a new leader", () => {
     await scene.elect(2, [1, 2, 3]);
     expect(scene.positions()).toHaveLength(0);
   });
+});
+
+test("a leader reads the previous restore point only until that has an entry of its own", async () => {
+  const scene = await BackupScene.start();
+  scene.append(2);
+  await scene.round();
+  await scene.round();
+  const previous = jest.fn(async () => scene.previous);
+  await scene.uploads().cover(scene.positions(), previous);
+  expect(previous).not.toHaveBeenCalled();
 });
 
 test("a leader that is deposed during a round reports no entry", async () => {

@@ -2,7 +2,7 @@ import { describe, expect, jest, test } from "@jest/globals";
 import type { Offset } from "#base/ids.ts";
 import type { BackupRow } from "#contract/backup.ts";
 import { newProducer } from "../../tiering/compaction/testing/compacted-scene.ts";
-import { NO_LOCAL_RETENTION, values } from "../../tiering/testing/tiered-scene.ts";
+import { NO_LOCAL_RETENTION, SWEEP_MS, values } from "../../tiering/testing/tiered-scene.ts";
 import { BACKUP_ID, BackupScene } from "./testing/backup-scene.ts";
 
 const OWN = { manifest: { generation: BACKUP_ID.generation } };
@@ -89,6 +89,19 @@ describe("a topic that is not tiered", () => {
     for (const key of scene.bucket.keys(`/${kind}/`)) scene.bucket.objects.delete(key);
     await scene.produce(16);
     expect(await scene.restored(await scene.entry())).toEqual(values(0, 52));
+  });
+
+  test.each(["bundles", "segments", "manifests"] as const)("notices missing %s while it is idle", async (kind) => {
+    const scene = await withHistory(await BackupScene.start());
+    await scene.run(SWEEP_MS);
+    expect(scene.uploads().hasNewHistory).toBe(false);
+    const { history } = await scene.entry();
+    for (const key of scene.bucket.keys(`/${kind}/`)) scene.bucket.objects.delete(key);
+    await scene.run(SWEEP_MS);
+    expect(scene.uploads().hasNewHistory).toBe(true);
+    const entry = await scene.entry();
+    expect(entry.history).toEqual(kind === "bundles" ? history : null);
+    expect(await scene.restored(entry)).toEqual(values(0, 36));
   });
 
   test("waits for the rate limit with remote segments, but not with bundles", async () => {

@@ -53,6 +53,14 @@ export class LedPartitions {
     return Array.from(this.#led.values(), ({ coverage }) => coverage).filter(({ term }) => term.isCurrent);
   }
 
+  /** Changes when a partition commits or deletes records, or is compacted. It allocates nothing. */
+  get progress(): number {
+    let sum = 0;
+    for (const { highWatermark, log } of this.#led.keys())
+      sum += highWatermark + log.logStart + log.compaction.rewrites;
+    return sum;
+  }
+
   get(replica: Replica): PartitionCoverage | undefined {
     return this.#current(replica)?.coverage;
   }
@@ -69,9 +77,9 @@ export class LedPartitions {
   async establish(replica: Replica, previous: PreviousEntry | null, now: TailPiece["since"]): Promise<void> {
     const known = this.#current(replica);
     const entry = previous?.entry ?? null;
-    if (known !== undefined && isDeepStrictEqual(known.base, entry)) return;
-    if (known !== undefined && entry?.leaderEpoch === replica.leaderEpoch) {
-      known.base = "superseded";
+    const base = entry?.leaderEpoch === replica.leaderEpoch ? "superseded" : entry;
+    if (known !== undefined && (base === "superseded" || isDeepStrictEqual(known.base, base))) {
+      known.base = base;
       return;
     }
     known?.coverage.term.end();
@@ -79,17 +87,18 @@ export class LedPartitions {
     const continuation = await continueFrom(term, previous);
     term.check();
     const coverage = new PartitionCoverage(term, continuation, now);
-    this.#led.set(replica, { coverage, history: this.#historyTask(coverage), base: entry });
+    this.#led.set(replica, { coverage, history: this.#historyTask(coverage), base });
   }
 
-  /** Starts the remote segments and manifests that are due. */
-  tick(): void {
+  /** Starts the remote segments and manifests that are due. Returns whether there are any. */
+  tick(): boolean {
     for (const [replica, { coverage }] of this.#led) {
       if (coverage.term.isCurrent) coverage.look();
       else this.#led.delete(replica);
     }
     hurryLargest(this.#context, this.all);
     for (const { history } of this.#led.values()) history.poke();
+    return this.#led.values().some(({ coverage }) => coverage.writer.isDue);
   }
 
   stop(): void {

@@ -32,9 +32,12 @@ export interface ReadChunk {
   readonly cleanedEnd: Offset;
 }
 
+export type LostPart = "history" | "tail";
+
 /**
  * The history and the tail of one partition in one leader term. The tail includes bundles that are not stored yet. An
- * object that it has dropped is never named again, because expiry may delete it. Calls must not overlap, except `look`.
+ * object that it has dropped is never named again, because expiry may delete it. Calls must not overlap, except `look` and
+ * `onLost`.
  */
 export class PartitionCoverage {
   readonly term: BackupTerm;
@@ -46,6 +49,7 @@ export class PartitionCoverage {
   readonly #logStartMin: Offset;
   /** The log start of the newest position. */
   #logStart: Offset;
+  #lost: LostPart | null = null;
 
   constructor(term: BackupTerm, { history, tail, logStartMin, guard }: Continuation, since: TailPiece["since"]) {
     // The entry does not say whether its chunks were compacted.
@@ -77,9 +81,9 @@ export class PartitionCoverage {
     return this.#tail.at(-1)?.to ?? this.#history?.endOffset ?? this.#logStart;
   }
 
-  /** A manifest that no entry names yet would change the entry. */
+  /** A manifest that no entry names yet, or a lost object, would change the entry. */
   get hasNewHistory(): boolean {
-    return this.#writer.isLost || this.#isNew(this.#writer.newest);
+    return this.#lost !== null || this.#writer.isLost || this.#isNew(this.#writer.newest);
   }
 
   /** A manifest that the next entry will name already has the next records, or the log no longer has them. */
@@ -101,6 +105,11 @@ export class PartitionCoverage {
     this.#writer.look();
   }
 
+  /** An object is missing. The next position drops that part, which is then uploaded again. */
+  onLost(part: LostPart): void {
+    if (this.#lost !== "history") this.#lost = part;
+  }
+
   /** Takes the manifests and the log start of a position, and drops what they make unnecessary. */
   moveTo(position: Position): void {
     const { remote, writtenHistory } = position;
@@ -108,7 +117,10 @@ export class PartitionCoverage {
     // Tiered storage removes only remote segments below a log start that all electable replicas have stored.
     const deletedEnd = higherOffset(this.#logStartMin, remote?.startOffset ?? FIRST_OFFSET);
     this.#logStart = higherOffset(position.logStart, deletedEnd);
-    if (this.#writer.isLost || (this.#history !== null && !this.#isOwn(this.#history) && !isTiered)) this.#restart();
+    const isPurged = this.#history !== null && !this.#isOwn(this.#history) && !isTiered;
+    if (isPurged || this.#writer.isLost || this.#lost === "history") this.#restart();
+    else if (this.#lost === "tail") this.#dropTail();
+    this.#lost = null;
     if (position.historyWriter === this.#writer && this.#isNew(writtenHistory)) this.#adopt(writtenHistory!);
     if (this.#history !== null && this.#history.endOffset <= this.#logStart) this.#replaceHistory(null);
     if (this.#history === null) this.#tail = this.#tail.filter(({ to }) => to > this.#logStart);
@@ -187,6 +199,7 @@ export class PartitionCoverage {
     const tail = logStart < endOffset ? tailBelow(this.#tail, endOffset) : [];
     const known = this.#history;
     if (this.end < endOffset || logStart > endOffset || (known?.endOffset ?? FIRST_OFFSET) > endOffset) return null;
+    if (known === null && (tail[0]?.from ?? logStart) > logStart) return null;
     // Records above the position have replaced some of its records.
     if (tail.some(({ cleanedEnd }) => cleanedEnd > endOffset)) return null;
     // The next leader compares the last record with its log, also if the tail is empty.

@@ -10,8 +10,8 @@ export interface UploadHost extends Pick<BackupHost, "clock" | "random" | "logge
   readonly store: ObjectStore;
   /** Shared with tiered storage. */
   readonly throttle: UploadThrottle;
-  /** While it is false, only a restore point starts an upload. Default: true. */
-  readonly isStoreUsable?: () => boolean;
+  /** While it is false, only a restore point starts an upload. */
+  isStoreUsable(): boolean;
 }
 
 type Shared = "clock" | "logger" | "store" | "keys" | "manifests" | "throttle" | "writer" | "nextSequence" | "config";

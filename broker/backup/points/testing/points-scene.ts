@@ -38,7 +38,9 @@ export class PointsScene extends TieredScene {
   }
 
   constructor(options: PlayedOptions) {
-    super({ ...options, brokers: BROKERS });
+    // As by default, leaders check their objects once a day.
+    const config = { "remote.log.orphan.check.interval.ms": "86400000", ...options.config };
+    super({ ...options, config, brokers: BROKERS });
     const topics = TOPICS.map(
       (name, index): TopicRow => ({
         topicId: idOf(index + 1),

@@ -64,8 +64,8 @@ export class BackupScene extends CompactedScene {
 
   override async start(id: number): Promise<void> {
     await super.start(id);
-    const { host, service, store } = this.processes.get(id)!;
-    const uploadHost = { ...host, store, throttle: service.uploadThrottle };
+    const { host, store } = this.processes.get(id)!;
+    const uploadHost = { ...host, store, throttle: host.tiering!.uploadThrottle, isStoreUsable: () => true };
     this.#uploads.set(id, new BackupUploads(uploadHost, { backupId: BACKUP_ID, limits: LIMITS }));
   }
 
