@@ -12,7 +12,7 @@ import type { BackupAge } from "./backup-age.ts";
 import { backupMetadataOf } from "./metadata-snapshot.ts";
 import { type AttemptOutcome, attemptPoint } from "./point-attempt.ts";
 import { PointChain } from "./point-chain.ts";
-import { brokersUnreachable, PREFIX_CONFLICT, problemOf, STORE_UNAVAILABLE } from "./problems.ts";
+import { BACKUP_DELETED, brokersUnreachable, problemOf, STORE_UNAVAILABLE } from "./problems.ts";
 import { RoundPeers } from "./round-peers.ts";
 import { RoundSchedule } from "./round-schedule.ts";
 
@@ -75,7 +75,7 @@ export class BackupCoordinator {
     this.#host = host;
     this.#parts = parts;
     this.#peers = new RoundPeers(host, parts.stored.id.generation);
-    this.#chain = new PointChain(host, parts.stored, parts.writer);
+    this.#chain = new PointChain(host, { ...parts, windowMs: () => parts.row().windowMs });
     this.#schedule = new RoundSchedule(() => parts.row().intervalMs);
     this.#unchangedAtMs = clock.monotonic();
     this.#expiry = new Expiry({
@@ -138,7 +138,7 @@ export class BackupCoordinator {
 
   get #mayDelete(): boolean {
     const { isRegistered } = this.#host.session;
-    return !this.#isStopped && !this.#chain.hasConflict && isRegistered && this.#parts.isStoreUsable();
+    return !this.#isStopped && this.#chain.conflict === null && isRegistered && this.#parts.isStoreUsable();
   }
 
   async #run(): Promise<void> {
@@ -152,7 +152,7 @@ export class BackupCoordinator {
     if (this.#isStopped) return;
     const delayMs = this.#schedule.onRound({ problem, startedAtMs, nowMs: clock.monotonic() });
     if (problem !== null) this.#parts.figures.onFailure(problem.reason);
-    this.#setFailure(this.#chain.hasConflict ? PREFIX_CONFLICT : this.#schedule.isFailing ? problem : null);
+    this.#setFailure(this.#chain.conflict ?? (this.#schedule.isFailing ? problem : null));
     this.#report();
     this.#expiryTask.poke();
     this.#runAfter(this.#nextRound === null ? delayMs : 0);
@@ -164,7 +164,7 @@ export class BackupCoordinator {
     const chain = this.#chain;
     const startedAtMs = clock.monotonic();
     const { brokers, silent, hasChanges } = await this.#observe();
-    if (chain.hasConflict) return PREFIX_CONFLICT;
+    if (chain.conflict !== null) return chain.conflict;
     if (!hasChanges) return null;
     if (!this.#parts.isStoreUsable()) return STORE_UNAVAILABLE;
     await this.#load();
@@ -230,10 +230,13 @@ export class BackupCoordinator {
   async #load(): Promise<void> {
     const { clock } = this.#host;
     const { age } = this.#parts;
+    const wasCovered = age.shared.coveredMs > 0;
+    if (wasCovered && this.#chain.newest === null) this.#chain.invalidate();
     await this.#chain.load();
     const { newest, window } = this.#chain;
+    if (wasCovered && newest === null) this.#chain.conflict ??= BACKUP_DELETED;
     // All brokers have restarted since the last complete restore point, so only the store knows its time.
-    if (age.shared.coveredMs === 0 && newest !== null && newest.outdated.length > 0) {
+    if (!wasCovered && newest !== null && newest.outdated.length > 0) {
       age.onChange(clock.monotonic() - (clock.now() - (window?.toMs ?? newest.timeMs)));
     }
   }
@@ -275,7 +278,7 @@ export class BackupCoordinator {
   #report(): void {
     const { session } = this.#host;
     const { generation } = this.#parts.stored.id;
-    if (this.#chain.hasConflict) session.sendBackup({ type: "backupConflict", generation });
+    if (this.#chain.conflict !== null) session.sendBackup({ type: "backupConflict", generation });
     // Before its first result, the coordinator does not know the window.
     if (this.#confirmed === null && this.#failure === null) return;
     const progress: BackupProgress = {

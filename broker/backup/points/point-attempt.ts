@@ -72,16 +72,16 @@ export async function attemptPoint(context: AttemptContext, plan: AttemptPlan): 
   if (!plan.allowsPartial && ends.partitionCount < rows.length) {
     return failed(partitionsNotReady(rows.length - ends.partitionCount));
   }
-  chain.hasConflict ||= previous !== null && hasUnknownEpoch(previous, rows);
-  if (chain.hasConflict) return failed(PREFIX_CONFLICT);
-  const responses = await coverAll(context, plan, previous?.id ?? null);
-  if (!(responses instanceof Map)) return failed(responses);
+  if (previous !== null && hasUnknownEpoch(previous, rows)) chain.conflict ??= PREFIX_CONFLICT;
+  if (chain.conflict !== null) return failed(chain.conflict);
+  const { responses, coverProblem } = await coverAll(context, plan, previous?.id ?? null);
+  if (coverProblem !== null && (!plan.allowsPartial || responses.size === 0)) return failed(coverProblem);
   const { partitions, failures } = selectEntries(rows, {
     topics: metadata.topics,
     responses,
     previous: previous?.partitions ?? [],
   });
-  const problem = failures.length === 0 ? null : partitionsOutdated(failures);
+  const problem = failures.length === 0 ? null : (coverProblem ?? partitionsOutdated(failures));
   if (problem !== null && !plan.allowsPartial) return failed(problem);
   assert(silent.length === 0 || problem !== null, "every unfenced broker takes part in a complete restore point");
   if (context.isStopped()) return failed(METADATA_CHANGED);
@@ -103,7 +103,7 @@ async function coverAll(
   { peers, chain, isStopped }: AttemptContext,
   { brokers, attempt }: AttemptPlan,
   previous: string | null,
-): Promise<Map<BrokerId, Covered> | Problem> {
+): Promise<{ responses: Map<BrokerId, Covered>; coverProblem: Problem | null }> {
   const cover = async (broker: BrokerId): Promise<ResponseOf<"cover"> | null> => {
     for (;;) {
       const response = await peers.ask(broker, "cover", { attempt, previous });
@@ -112,15 +112,15 @@ async function coverAll(
   };
   const responses = await Promise.all(brokers.map(cover));
   const covered = new Map<BrokerId, Covered>();
+  let coverProblem: Problem | null = null;
   for (const [index, broker] of brokers.entries()) {
     const response = responses[index];
     if (response?.kind === "failed") {
       const { reason, message } = response.problem;
       if (reason === "BackupDamaged") chain.invalidate();
-      return { reason, message: `broker ${broker}: ${message}` };
-    }
-    if (response?.kind !== "covered") return brokersUnreachable([broker]);
-    covered.set(broker, response);
+      coverProblem ??= { reason, message: `broker ${broker}: ${message}` };
+    } else if (response?.kind === "covered") covered.set(broker, response);
+    else coverProblem ??= brokersUnreachable([broker]);
   }
-  return covered;
+  return { responses: covered, coverProblem };
 }

@@ -1,18 +1,25 @@
 import { isDeepStrictEqual } from "node:util";
 import type { TimestampMs } from "#base/ids.ts";
-import type { BackupWindow } from "#contract/backup.ts";
+import type { BackupWindow, Problem } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { isBadObjectError } from "../../tiering/format/bad-object.ts";
 import type { BackupHost } from "../backup-host.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import { pointIdOf } from "../format/backup-keys.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
+import { BACKUP_DELETED, PREFIX_CONFLICT } from "./problems.ts";
 
 /** A restore point appears in the store some time after its end offsets were taken. */
 const WRITE_MS_MAX = 60_000;
 
 export interface PointContent extends Pick<RestorePoint, "timeMs" | "writers" | "partitions" | "outdated"> {
   readonly metadata: BackupMetadata;
+}
+
+export interface ChainOptions {
+  readonly stored: StoredBackup;
+  readonly writer: string;
+  readonly windowMs: () => number;
 }
 
 type Host = Pick<BackupHost, "clock" | "logger">;
@@ -24,11 +31,12 @@ type Host = Pick<BackupHost, "clock" | "logger">;
 export class PointChain {
   /** Null until the first complete restore point exists. */
   window: BackupWindow | null = null;
-  /** Another cluster writes to this backup. */
-  hasConflict = false;
+  /** Why this generation must not be continued: another cluster writes to it, or its objects were deleted. */
+  conflict: Problem | null = null;
   readonly #host: Host;
   readonly #stored: StoredBackup;
   readonly #writer: string;
+  readonly #windowMs: () => number;
   /** The broker processes that have responded to this coordinator. */
   readonly #knownWriters: Set<string>;
   #newest: RestorePoint | null = null;
@@ -39,11 +47,14 @@ export class PointChain {
   #highestMs = 0;
   /** Restore points up to this time are known not to be another cluster's. */
   #checkedMs: number;
+  /** The newest restore point at the last check. */
+  #checkedId: string | null = null;
 
-  constructor(host: Host, stored: StoredBackup, writer: string) {
+  constructor(host: Host, { stored, writer, windowMs }: ChainOptions) {
     this.#host = host;
     this.#stored = stored;
     this.#writer = writer;
+    this.#windowMs = windowMs;
     this.#knownWriters = new Set([writer]);
     this.#checkedMs = host.clock.now();
   }
@@ -78,6 +89,9 @@ export class PointChain {
     }
     const metadata = newest && (await this.#intact(this.#stored.readMetadata(newest)));
     this.window = newest && (await this.#stored.window());
+    // An earlier coordinator's clock may have been ahead of this one's.
+    if (this.#newest === null) this.#checkedMs = Math.max(this.#checkedMs, this.#highestMs);
+    this.#checkedId = newest?.id ?? null;
     this.#newest = newest;
     this.#metadataJson = metadata && JSON.stringify(metadata);
     this.#isLoaded = true;
@@ -113,16 +127,32 @@ export class PointChain {
    */
   async checkForConflict(): Promise<void> {
     const checkedMs = Math.max(this.#checkedMs, this.#host.clock.now() - WRITE_MS_MAX);
+    const checkedId = this.#newest?.id ?? null;
+    if (await this.#wasDeleted()) {
+      this.conflict = BACKUP_DELETED;
+      return;
+    }
     for await (const listed of this.#stored.points()) {
       if (listed.timeMs <= this.#checkedMs) break;
       this.#highestMs = Math.max(this.#highestMs, listed.timeMs);
       if (this.#knownWriters.has(listed.writer)) continue;
       const point = await this.#intact(this.#stored.readListed(listed));
       if (point === null || Object.keys(point.writers).some((writer) => this.#knownWriters.has(writer))) continue;
-      this.hasConflict = true;
+      this.conflict = PREFIX_CONFLICT;
       return;
     }
     this.#checkedMs = checkedMs;
+    this.#checkedId = checkedId;
+  }
+
+  /** Leaders would go on naming the deleted objects, in restore points that look complete. */
+  async #wasDeleted(): Promise<boolean> {
+    const { store, keys } = this.#stored;
+    if (this.#checkedId === null) return false;
+    if ((await store.get(keys.point(this.#checkedId), { position: 0, sizeBytes: 1 })) !== null) return false;
+    // If expiry has deleted the restore point, it has kept a later one from before the window.
+    const timeMs = this.#host.clock.now() - this.#windowMs();
+    return (await this.#stored.newestPoint({ timeMs, allowPartial: false })) === null;
   }
 
   async #intact<Value>(read: Promise<Value>): Promise<Value | null> {

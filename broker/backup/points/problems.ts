@@ -31,6 +31,11 @@ export const PREFIX_CONFLICT: Problem = {
   message: "another cluster with this cluster id writes to the backup; backup waits for a new generation",
 };
 
+export const BACKUP_DELETED: Problem = {
+  reason: "BackupDamaged",
+  message: "restore points were deleted from the object store; backup waits for a new generation",
+};
+
 export const brokersUnreachable = (brokers: readonly BrokerId[]): Problem => ({
   reason: "BrokerUnreachable",
   message: `the backup coordinator got no response from broker ${brokers.slice(0, 5).join(", ")}`,

@@ -202,7 +202,6 @@ describe("failures", () => {
     await backUp(scene);
     const ahead = await putForeign(scene, {
       timeMs: (scene.clock.now() + 60_000) as TimestampMs,
-      writers: (await scene.newest()).writers,
     });
     scene.lose(1);
     await scene.run(INTERVAL_MS);
@@ -272,6 +271,28 @@ describe("failures", () => {
     await scene.run(3 * INTERVAL_MS);
     expect(endsOf(await scene.newest())).toEqual([1, 0, 0]);
     expect(scene.metric(AGE, 3)).toBe(0);
+  });
+
+  test("a broker that cannot reach the store makes restore points partial, and is named", async () => {
+    const scene = await PointsScene.start();
+    scene.store(2).fail({ operation: "put" });
+    await backUp(scene, OFFSETS_TOPIC);
+    await backUp(scene);
+    await scene.run(INTERVAL_MS);
+    expect(endsOf(await scene.newest())).toEqual([1, 0, 0]);
+    expect((await scene.newest()).outdated).toHaveLength(1);
+    expect(scene.progress!.failure!.message).toMatch(/^broker 2: /);
+  });
+
+  test.each([false, true])("an emptied prefix needs a new generation (new coordinator: %s)", async (isNew) => {
+    const scene = await PointsScene.start();
+    await backUp(scene, OFFSETS_TOPIC);
+    scene.bucket.objects.clear();
+    if (isNew) scene.lose(1);
+    await scene.run(100);
+    for (let count = 0; count < 5; count++) await backUp(scene);
+    expect(scene.reports("backupConflict")).not.toEqual([]);
+    expect(scene.progress).toMatchObject({ failure: { reason: "BackupDamaged" } });
   });
 
   test("the age grows while no coordinator runs", async () => {

@@ -1,10 +1,9 @@
 import type { Problem } from "#contract/backup.ts";
 import { PAUSE_EXPIRED } from "./problems.ts";
+import { PAUSE_MS_MAX } from "./transaction-pause.ts";
 
 /** Three round trips between brokers take a few milliseconds. */
 const PAUSE_MS = 50;
-/** A slow network or overloaded brokers get longer pauses rather than no restore point. */
-const PAUSE_MS_MAX = 800;
 const RETRY_MS = 100;
 
 /** When the backup coordinator starts its next round, and what that round may do. */

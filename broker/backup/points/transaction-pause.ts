@@ -3,6 +3,9 @@ import type { Offset } from "#base/ids.ts";
 import type { Leadership } from "../../replication/leader/leadership.ts";
 import type { Replica } from "../../replication/replica.ts";
 
+/** A slow network or overloaded brokers get pauses up to this long rather than no restore point. */
+export const PAUSE_MS_MAX = 800;
+
 interface Paused {
   readonly replica: Replica;
   readonly leadership: Leadership | null;
@@ -20,7 +23,7 @@ export class TransactionPause {
   constructor(clock: Clock, replicas: readonly Replica[], pauseMs: number) {
     this.#paused = replicas.map((replica) => ({ replica, leadership: replica.leadership, logEnd: replica.log.logEnd }));
     for (const replica of replicas) replica.pauseAppends();
-    this.#timer = replicas.length === 0 ? null : clock.after(pauseMs, () => this.end());
+    this.#timer = replicas.length === 0 ? null : clock.after(Math.min(pauseMs, PAUSE_MS_MAX), () => this.end());
   }
 
   /** The replicas that have led without interruption since the pause began. */
