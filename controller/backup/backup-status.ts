@@ -33,8 +33,9 @@ const HAS_DATA: RestoreProblem = {
 const CONFLICT: BackupProblem = {
   reason: "PrefixConflict",
   message:
-    "another cluster with this cluster id wrote to the same prefix, so backup continues under a new generation; " +
-    "give the other cluster its own prefix, and name the generation when you restore",
+    "another cluster with this cluster id wrote to the same prefix, or restore points were deleted from it, " +
+    "so backup continues under a new generation; " +
+    "give any other cluster its own prefix, and name the generation when you restore",
 };
 
 export function backupStatusOf(state: State, { progress, nowMs }: Reported): BackupStatus | null {

@@ -132,6 +132,10 @@ export class PointChain {
       this.conflict = BACKUP_DELETED;
       return;
     }
+    const metadata = this.#newest?.metadata;
+    // The next restore point then writes the metadata again.
+    if (metadata !== undefined && !(await this.#exists(this.#stored.keys.metadata(metadata))))
+      this.#metadataJson = null;
     for await (const listed of this.#stored.points()) {
       if (listed.timeMs <= this.#checkedMs) break;
       this.#highestMs = Math.max(this.#highestMs, listed.timeMs);
@@ -147,12 +151,14 @@ export class PointChain {
 
   /** Leaders would go on naming the deleted objects, in restore points that look complete. */
   async #wasDeleted(): Promise<boolean> {
-    const { store, keys } = this.#stored;
-    if (this.#checkedId === null) return false;
-    if ((await store.get(keys.point(this.#checkedId), { position: 0, sizeBytes: 1 })) !== null) return false;
+    if (this.#checkedId === null || (await this.#exists(this.#stored.keys.point(this.#checkedId)))) return false;
     // If expiry has deleted the restore point, it has kept a later one from before the window.
     const timeMs = this.#host.clock.now() - this.#windowMs();
     return (await this.#stored.newestPoint({ timeMs, allowPartial: false })) === null;
+  }
+
+  async #exists(key: string): Promise<boolean> {
+    return (await this.#stored.store.get(key, { position: 0, sizeBytes: 1 })) !== null;
   }
 
   async #intact<Value>(read: Promise<Value>): Promise<Value | null> {

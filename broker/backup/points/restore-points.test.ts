@@ -284,6 +284,13 @@ describe("failures", () => {
     expect(scene.progress!.failure!.message).toMatch(/^broker 2: /);
   });
 
+  test("lost metadata is written again", async () => {
+    const scene = await PointsScene.start();
+    scene.bucket.remove(scene.bucket.keys("/metadata/")[0]!);
+    for (let count = 0; count < 6; count++) await backUp(scene);
+    expect(await scene.stored.readMetadata(await scene.newest())).toMatchObject({ name: "log" });
+  });
+
   test.each([false, true])("an emptied prefix needs a new generation (new coordinator: %s)", async (isNew) => {
     const scene = await PointsScene.start();
     await backUp(scene, OFFSETS_TOPIC);
