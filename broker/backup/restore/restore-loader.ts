@@ -17,12 +17,13 @@ import { missingStoreError, type RestoreHost } from "./restore-host.ts";
 /** While partitions are being loaded or replicated. */
 const TICK_MS = 25;
 const REPORT_AGAIN_MS = 1000;
-/** Partitions that are loaded together read each bundle once, so a load waits this long for directories to open. */
+/** Partitions that are loaded together read each bundle once, so a load waits this long for the next log to open. */
 const OPEN_WAIT_MS = 2000;
 
 /** The partitions of one restore point that this broker leads and has not loaded. */
 interface Job {
-  readonly sinceMs: number;
+  /** How many of them have no open log, and since when. */
+  unopened: { readonly count: number; readonly sinceMs: number } | null;
   load: PointLoad | null;
   isRunning: boolean;
   failures: number;
@@ -109,9 +110,8 @@ export class RestoreLoader implements BackupPart {
   }
 
   #jobOf(key: string): Job {
-    const sinceMs = this.#host.clock.monotonic();
     const job = this.#jobs.get(key) ?? {
-      sinceMs,
+      unopened: null,
       load: null,
       isRunning: false,
       failures: 0,
@@ -126,7 +126,9 @@ export class RestoreLoader implements BackupPart {
     const { clock, session, logger } = this.#host;
     const nowMs = clock.monotonic();
     const opened = partitions.flatMap(({ replica, topic }) => (replica === undefined ? [] : [{ replica, topic }]));
-    const waitsForOthers = opened.length < partitions.length && nowMs - job.sinceMs < OPEN_WAIT_MS;
+    const count = partitions.length - opened.length;
+    if (job.unopened?.count !== count) job.unopened = { count, sinceMs: nowMs };
+    const waitsForOthers = count > 0 && nowMs - job.unopened.sinceMs < OPEN_WAIT_MS;
     if (job.isRunning || nowMs < job.retryAtMs || opened.length === 0 || waitsForOthers || !session.isRegistered)
       return;
     job.isRunning = true;
