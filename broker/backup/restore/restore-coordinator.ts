@@ -10,6 +10,9 @@ import { StoredBackup } from "../catalog/stored-backup.ts";
 import { missingStoreError, type RestoreHost } from "./restore-host.ts";
 import { isAccessDenied, prepareOffer } from "./restore-offer.ts";
 
+/** A rejection lasts until an administrator acts, and every offer takes requests to the source for each partition. */
+const AFTER_REJECTION = { ...DEFAULT_TIERING_LIMITS, backoffMsMin: 2000, backoffMsMax: 30_000 };
+
 interface ObsoletePin {
   readonly name: string;
   readonly point: PointRef;
@@ -26,6 +29,7 @@ export class RestoreCoordinator implements BackupPart {
   #isRunning = false;
   #timer: Timer | null = null;
   #attempts = 0;
+  #isRejected = false;
   #failure: Problem | null = null;
   #isStopped = false;
 
@@ -69,7 +73,8 @@ export class RestoreCoordinator implements BackupPart {
       .finally(() => {
         this.#isRunning = false;
         if (this.#isStopped) return;
-        this.#timer = clock.after(backoffMs(++this.#attempts, DEFAULT_TIERING_LIMITS), () => {
+        const limits = this.#isRejected ? AFTER_REJECTION : DEFAULT_TIERING_LIMITS;
+        this.#timer = clock.after(backoffMs(++this.#attempts, limits), () => {
           this.#timer = null;
           this.#runIfDue();
         });
@@ -96,13 +101,14 @@ export class RestoreCoordinator implements BackupPart {
     if (this.#isStopped) return;
     this.#setFailure(null);
     const response = await session.admin(offer);
-    if (response.kind !== "offerRestore") return;
+    if (response.kind !== "offerRestore" && response.kind !== "failed") return;
     if (response.errorCode === 0) {
       logger.info("restoring the cluster", { ...offer.point, isPinned: offer.unpinnedUntilMs === null });
       for (const warning of offer.warnings) logger.warn("restoring with a warning", { warning });
     }
     // A restore that is given up must not leave a pin that keeps the source's objects.
     const isRejected = response.errorCode === kafkaErrors.POLICY_VIOLATION && cluster.restore?.phase === "resolving";
+    this.#isRejected = isRejected;
     if (isRejected && offer.unpinnedUntilMs === null) await this.#deletePin(backup, pinName);
   }
 

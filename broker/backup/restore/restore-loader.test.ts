@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "@jest/globals";
 import { kafkaErrors } from "#base/error-codes.ts";
+import { TidemarkError } from "#base/errors.ts";
 import { offset, type TopicId } from "#base/ids.ts";
 import { TRANSACTIONS_TOPIC } from "#contract/internal-topics.ts";
 import { batchOf } from "../../storage/testing/log-fixture.ts";
@@ -103,6 +104,15 @@ describe("a load that is interrupted", () => {
     await scene.serve();
     expect(await scene.consumed()).toEqual(["0:a", "1:b", "2:c", "3:d"]);
     expect(store.count({ operation: "get", key: "bundles/bb" })).toBe(1);
+  });
+
+  test("by a disk error reports the broker", async () => {
+    const point = await twoRuns();
+    scene.source.store.hold({ operation: "get", key: "bundles/cc" });
+    await scene.start(point);
+    scene.leader.onLogFailure(new TidemarkError("DISK_FAILED", "EIO"));
+    await scene.wait(100);
+    expect(scene.failure?.message).toContain("cannot load orders-0: its log on broker 1 has failed");
   });
 
   test("by a damaged bundle reports the object, serves nothing, and ends when it is repaired", async () => {

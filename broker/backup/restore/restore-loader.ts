@@ -51,6 +51,8 @@ export class RestoreLoader implements BackupPart {
   readonly #host: RestoreHost;
   readonly #jobs = new Map<string, Job>();
   readonly #loaded = new WeakMap<Replica, Loaded>();
+  /** The topics with `restore`; null after a change of topics. */
+  #topics: readonly TopicRow[] | null = null;
   #tick: { readonly timer: Timer; readonly atMs: number } | null = null;
   #reported: { readonly failure: Problem; readonly atMs: number } | null = null;
   #isStopped = false;
@@ -60,10 +62,12 @@ export class RestoreLoader implements BackupPart {
   }
 
   onSession(): void {
+    this.#topics = null;
     if (this.#awaited().length > 0) this.#tickWithin(0);
   }
 
-  onRows({ partitions }: MetadataRows): void {
+  onRows({ topics, deletions, partitions }: MetadataRows): void {
+    if (topics.length + deletions.length > 0) this.#topics = null;
     if (partitions.some((row) => this.#isAwaited(row))) this.#tickWithin(TICK_MS);
   }
 
@@ -79,8 +83,8 @@ export class RestoreLoader implements BackupPart {
   #awaited(): Awaited[] {
     const { cluster } = this.#host;
     const awaited: Awaited[] = [];
-    for (const topic of cluster.topics()) {
-      if (topic.restore === undefined) continue;
+    this.#topics ??= cluster.topics().filter(({ restore }) => restore !== undefined);
+    for (const topic of this.#topics) {
       for (const row of cluster.partitions(topic.topicId)) {
         if (this.#isAwaited(row)) awaited.push({ row, topic, replica: this.#host.replica(row.topicId, row.partition) });
       }
@@ -104,7 +108,7 @@ export class RestoreLoader implements BackupPart {
     for (const [key, job] of this.#jobs) if (!byJob.has(key) && !job.isRunning) this.#jobs.delete(key);
     for (const [key, partitions] of byJob) this.#runIfDue(this.#jobOf(key), partitions);
     this.#reportLoaded(awaited);
-    const failure = this.#reportFailure();
+    const failure = this.#reportFailure(awaited);
     if (awaited.length === 0 && this.#jobs.size === 0) return;
     this.#tickWithin(failure !== null && unloaded.length === awaited.length ? REPORT_AGAIN_MS / 4 : TICK_MS);
   }
@@ -189,11 +193,21 @@ export class RestoreLoader implements BackupPart {
     if (partitions.length > 0) this.#host.session.sendBackup({ type: "restoreLoaded", partitions });
   }
 
-  #reportFailure(): Problem | null {
-    const failure = this.#jobs.values().find((job) => job.failure !== null)?.failure ?? null;
+  #diskFailureOf(awaited: readonly Awaited[]): Problem | null {
+    const failed = awaited.find(({ replica }) => replica?.log.hasFailed === true);
+    if (failed === undefined) return null;
+    const { topic, row } = failed;
+    const cause = `cannot load ${topic.name}-${row.partition}: its log on broker ${this.#host.me} has failed`;
+    return { reason: "CopyFailed", message: `${cause}; check that the disk works and has free space` };
+  }
+
+  #reportFailure(awaited: readonly Awaited[]): Problem | null {
+    const failure = this.#jobs.values().find((job) => job.failure !== null)?.failure ?? this.#diskFailureOf(awaited);
     const atMs = this.#host.clock.monotonic();
     const last = this.#reported;
-    if (failure === null ? last === null : failure === last?.failure && atMs - last.atMs < REPORT_AGAIN_MS)
+    if (
+      failure === null ? last === null : failure.message === last?.failure.message && atMs - last.atMs < REPORT_AGAIN_MS
+    )
       return failure;
     this.#reported = failure === null ? null : { failure, atMs };
     this.#host.session.sendBackup({ type: "restoreProgress", stage: "load", failure: failure ?? undefined });

@@ -1,8 +1,8 @@
 import type { RestoreTarget } from "#contract/backup.ts";
 import type { OfferRestore } from "#contract/backup-control.ts";
 import { isObjectStoreError, type ObjectStore } from "#ports/object-store.ts";
-import { BackupError } from "../catalog/backup-error.ts";
-import { openPoint, type ResolvedPoint, resolveTarget } from "../catalog/resolve.ts";
+import { BackupError, isBackupError } from "../catalog/backup-error.ts";
+import { type ResolvedPoint, resolveTarget } from "../catalog/resolve.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import { verifyPresence } from "../catalog/verify.ts";
 
@@ -13,8 +13,8 @@ export interface OfferOptions {
 }
 
 /**
- * Finds, checks and pins the restore point of a new cluster. Rejects with an error that `failureOf` describes; nothing
- * is then pinned.
+ * Finds, checks and pins the restore point of a new cluster. Rejects with an error that `failureOf` describes.
+ * Expiry deletes a restore point before its objects, so the pin fails if one was deleted after the check.
  */
 export async function prepareOffer(
   store: ObjectStore,
@@ -53,8 +53,10 @@ export const isAccessDenied = (error: unknown): boolean => isObjectStoreError(er
 
 /** An earlier attempt's restore point takes precedence, because the controller may still receive its offer. */
 async function pinnedOrResolved(store: ObjectStore, { target, pinName, nowMs }: OfferOptions): Promise<ResolvedPoint> {
-  const resolved = await resolveTarget(store, target, nowMs);
-  const [pin] = await resolved.backup.pins(pinName);
-  if (pin === undefined || pin.id === resolved.point.id) return resolved;
-  return await openPoint(resolved.backup, pin.id);
+  try {
+    return await resolveTarget(store, { ...target, timeMs: undefined, name: pinName }, nowMs);
+  } catch (error) {
+    if (!isBackupError(error) || error.reason !== "PointNotFound") throw error;
+    return await resolveTarget(store, target, nowMs);
+  }
 }
