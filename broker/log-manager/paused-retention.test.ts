@@ -60,7 +60,7 @@ test("group offsets and transactional ids stay until retention of their internal
     clock.jump(WEEKS_MS);
     context.expireOffsets();
     await scene.pass(50);
-    const { groups } = await scene.client.request(listGroups, 5, {});
+    const { groups } = await scene.client.request(listGroups, 5, { statesFilter: [], typesFilter: [] });
     return [groups.length, [...context.transactions.partitions[0]!.list()].length];
   };
   context.transactions.start();

@@ -78,7 +78,9 @@ test("groups of every protocol are empty, and new members join at once", async (
     await scene.settled(scene.shareHeartbeat("share", { memberId })),
   ];
   const statesIn = async ({ client }: CoordinatorScene): Promise<string[]> =>
-    (await client.request(listGroups, 5, {})).groups.map(({ groupState }) => groupState);
+    (await client.request(listGroups, 5, { statesFilter: [], typesFilter: [] })).groups.map(
+      ({ groupState }) => groupState,
+    );
   await join(source, "old");
   const log = source.broker.context.replicas.getByName(OFFSETS_TOPIC, 0) as unknown as FakeReplica;
   for (const batch of await closed(
