@@ -22,7 +22,8 @@ export function withoutBacklogs<One extends Target>(context: BackupContext, targ
   const { remoteSegmentBytes, remotePendingBytesMax } = context.config();
   const { backlogBytesMin } = context.limits;
   const partitionBytesMax = Math.max(BACKLOG_SEGMENTS * remoteSegmentBytes, backlogBytesMin);
-  const brokerBytesMax = Math.max(remotePendingBytesMax, backlogBytesMin);
+  // Under a steady load the pending bytes stay just above their limit, which is no backlog.
+  const brokerBytesMax = Math.max(2 * remotePendingBytesMax, backlogBytesMin);
   // Tiered storage applies the broker's limit to its own partitions only.
   const sums = { backup: 0, tiering: 0 };
   const sized = targets.map((target) => {

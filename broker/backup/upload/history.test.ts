@@ -71,6 +71,12 @@ describe("a topic that is not tiered", () => {
     expect(entries.map(({ history }) => history?.endOffset)).toEqual([8, undefined]);
   });
 
+  test("has no backlog just above remote.log.pending.max.bytes", async () => {
+    const scene = await BackupScene.start({ config: { "remote.log.pending.max.bytes": "9000" } });
+    scene.append(40);
+    expect((await scene.round()).failures).toEqual([]);
+  });
+
   test("drops the remote segments and chunks below the log start", async () => {
     const scene = await withHistory(await BackupScene.start());
     void scene.replica().expireBelow(20 as Offset);

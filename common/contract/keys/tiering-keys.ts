@@ -26,7 +26,7 @@ export const tieringTopicKeys: ConfigKeyDrafts = {
     synonyms: ["log.remote.copy.lag.bytes"],
     doc:
       "Delays the upload of a tiered topic's records until this many newer bytes exist, or until " +
-      "remote.copy.lag.ms has passed. 0: no delay. -1: local.retention.bytes.",
+      "remote.copy.lag.ms has passed. 0: no delay. -1: local.retention.bytes. Backup overrides it.",
   },
   "remote.copy.lag.ms": {
     type: "long",
@@ -35,7 +35,7 @@ export const tieringTopicKeys: ConfigKeyDrafts = {
     synonyms: ["log.remote.copy.lag.ms"],
     doc:
       "Delays the upload of a tiered topic's records by this time, or until remote.copy.lag.bytes is reached. " +
-      "0: no delay. -1: local.retention.ms.",
+      "0: no delay. -1: local.retention.ms. Backup overrides it.",
   },
   "remote.log.copy.disable": {
     type: "boolean",
@@ -77,7 +77,9 @@ export const tieringBrokerKeys: ConfigKeyDrafts = {
     defaultValue: LONG_MAX,
     least: 1,
     update: "perBroker",
-    doc: "The highest rate at which a broker uploads to the object store.",
+    doc:
+      "The highest rate at which a broker uploads to the object store. The bundles of a backup count for it, but " +
+      "do not wait for it.",
   },
   "remote.log.manager.fetch.max.bytes.per.second": {
     type: "long",
@@ -98,7 +100,9 @@ export const tieringBrokerKeys: ConfigKeyDrafts = {
     defaultValue: String(24 * HOUR_MS),
     least: 1,
     update: "clusterWide",
-    doc: "How often a leader lists a tiered partition's objects, to delete those that no manifest names.",
+    doc:
+      "How often a leader lists a tiered partition's objects, to delete those that no manifest names, and checks " +
+      "that the objects of a backup exist.",
   },
   "remote.log.pending.max.bytes": {
     type: "long",
