@@ -19,8 +19,8 @@ interface Unstored {
 }
 
 /**
- * Fills and uploads one broker's bundles. A bundle stays in memory until it is stored, and a failed put is repeated with
- * the same key and content, so tails have neither gaps nor duplicates. Calls must not overlap.
+ * Fills and uploads one broker's bundles. A bundle stays in memory until it is stored, and a failed put is repeated
+ * with the same key and content, so tails have neither gaps nor duplicates. Calls must not overlap.
  */
 export class BundleWriter {
   readonly #context: BackupContext;

@@ -36,8 +36,8 @@ export type LostPart = "history" | "tail";
 
 /**
  * The history and the tail of one partition in one leader term. The tail includes bundles that are not stored yet. An
- * object that it has dropped is never named again, because expiry may delete it. Calls must not overlap, except `look` and
- * `onLost`.
+ * object that it has dropped is never named again, because expiry may delete it. Calls must not overlap, except
+ * `look` and `onLost`.
  */
 export class PartitionCoverage {
   readonly term: BackupTerm;

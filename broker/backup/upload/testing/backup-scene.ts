@@ -165,7 +165,8 @@ export class BackupScene extends CompactedScene {
     const before = this.#names.get(partitionKey(entry)) ?? { named, dropped: new Set<string>() };
     const revived = [...named].filter((key) => before.dropped.has(key));
     assert(revived.length === 0, `no dropped object is named again, but ${revived[0]} is`);
-    this.#names.set(partitionKey(entry), { named, dropped: before.dropped.union(before.named.difference(named)) });
+    const dropped = new Set([...before.dropped, ...before.named].filter((key) => !named.has(key)));
+    this.#names.set(partitionKey(entry), { named, dropped });
   }
 }
 
