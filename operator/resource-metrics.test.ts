@@ -33,3 +33,15 @@ test("a failed roll is reported until the Cluster is corrected", async () => {
   await world.pass(10_000);
   expect(samplesOf(world, "tidemark_cluster_roll_failed")).toMatchObject([{ labels: cluster, value: 0 }]);
 });
+
+test("a backup that waits is reported until it runs", async () => {
+  const world = new World();
+  await world.start({ objectStore: { bucket: "history", credentials: { secretName: "s3" } }, backup: {} });
+  const backup = { settings: { windowMs: 60_000, intervalMs: 5000 }, conflict: null, progress: null };
+  for (const waiting of [{ reason: "WaitingForBrokers", message: "broker 1 does not support backup" }, null]) {
+    world.control.set({ backup: { ...backup, waiting } });
+    await world.pass(500);
+    const value = waiting === null ? 0 : 1;
+    expect(samplesOf(world, "tidemark_cluster_backup_waiting")).toMatchObject([{ labels: cluster, value }]);
+  }
+});

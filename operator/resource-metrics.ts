@@ -38,4 +38,16 @@ export function addResourceMetrics(metrics: Metrics, resources: CachedResources)
       yield { labels: clusterLabelsOf(cluster), value: hasFailed ? 1 : 0 };
     }
   });
+  // Brokers export the backup's age only while backup runs.
+  metrics.gauge(
+    "tidemark_cluster_backup_waiting",
+    "1 while a Cluster has spec.backup, but its backup waits.",
+    function* () {
+      for (const cluster of resources("Cluster")) {
+        const ready = conditionsOf(cluster).find(({ type }) => type === "BackupReady");
+        if (ready === undefined) continue;
+        yield { labels: clusterLabelsOf(cluster), value: ready.reason.startsWith("WaitingFor") ? 1 : 0 };
+      }
+    },
+  );
 }

@@ -72,10 +72,11 @@ const cluster = [
 const reconciling = [
   graph({
     title: "Stalled resources",
-    description: "Resources whose Stalled condition is True, and 1 while a roll has failed.",
+    description: "Resources whose Stalled condition is True, and 1 while a roll has failed or backup waits.",
     lines: [
       { query: `sum by (kind, reason) (tidemark_stalled_resources${c})`, legend: "{{kind}} {{reason}}" },
       { query: `max(tidemark_cluster_roll_failed${c})`, legend: "roll failed" },
+      { query: `max(tidemark_cluster_backup_waiting${c})`, legend: "backup waiting" },
     ],
   }),
   graph({

@@ -121,7 +121,12 @@ function clusterMetrics(): Metrics {
   };
   addControllerMetrics(metrics, () => [cluster]);
   addSecurityMetrics(metrics, () => [{ cluster: cluster.cluster, protection: "tls", isEnforced: true, isLost: false }]);
-  const status = { conditions: [{ type: "Stalled", status: "True", reason: "RollFailed" }] };
+  const status = {
+    conditions: [
+      { type: "Stalled", status: "True", reason: "RollFailed" },
+      { type: "BackupReady", status: "True", reason: "BackingUp" },
+    ],
+  };
   addResourceMetrics(metrics, (kind) => [{ apiVersion: "", kind, metadata: cluster.cluster, status }]);
   return metrics;
 }

@@ -338,6 +338,14 @@ export const cases: readonly Case[] = [
     labels: { namespace: "ops", controller: "cluster" },
   },
   {
+    alert: "TidemarkBackupNotRunning",
+    series: { [`tidemark_cluster_backup_waiting{${controller}}`]: "1x35 0x10" },
+    waitsAtMinute: 29,
+    firesAtMinute: 31,
+    clearAtMinute: 38,
+    labels: managed,
+  },
+  {
     alert: "TidemarkResourceStalled",
     series: {
       [`tidemark_stalled_resources{${controller},kind="Topic",resource_namespace="a",reason="NotCreated"}`]:

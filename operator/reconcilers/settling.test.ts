@@ -1,7 +1,7 @@
 import { expect, jest, test } from "@jest/globals";
 import { brokerWith } from "./testing/fake-controls.ts";
 import { clusterObject, topicObject, userObject, World } from "./testing/world.ts";
-import { timestamp } from "./timestamp.ts";
+import { timestamp } from "../resources/timestamp.ts";
 
 jest.setTimeout(30_000);
 

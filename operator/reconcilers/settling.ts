@@ -1,7 +1,7 @@
 import type { KubernetesObject } from "../ports/kubernetes.ts";
 import type { ClusterResource } from "../specs/custom-resources.ts";
 import { conditionOf, type ConditionState } from "./conditions.ts";
-import { momentOf } from "./timestamp.ts";
+import { momentOf } from "../resources/timestamp.ts";
 
 /** Resources that are applied together reach the operator in any order. */
 const GRACE_MS = 30_000;

@@ -65,8 +65,8 @@ const ruleBreaches = (schema: Schema, value: unknown, path: string): Breach[] =>
     .map(({ message }) => ({ path, says: message }));
 
 /** RFC 3339, section 5.6. */
-const isDateTime = (text: string): boolean =>
-  /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i.test(text) && !Number.isNaN(Date.parse(text));
+const DATE_TIME =
+  /^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])T([01]\d|2[0-3])(:[0-5]\d){2}(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
 
 function scalarBreach(schema: Schema, value: unknown): string | null {
   if (schema.enum !== undefined && !schema.enum.includes(value)) {
@@ -86,7 +86,7 @@ function scalarBreach(schema: Schema, value: unknown): string | null {
     }
     const isTooShort = value.length < (schema.minLength ?? 0);
     if (isTooShort) return "must not be empty";
-    if (schema.format === "date-time" && !isDateTime(value)) {
+    if (schema.format === "date-time" && !DATE_TIME.test(value)) {
       return `must be a time such as 2026-05-01T12:00:00Z, not ${show(value)}`;
     }
     if (schema.pattern !== undefined && !new RegExp(schema.pattern).test(value)) {

@@ -3,6 +3,7 @@ import type { RestoreTarget } from "#contract/backup.ts";
 import { matching, type Rule, rules } from "./cel.ts";
 import { closed, count, dateTime, onKubernetes, wholeNumber } from "./fields.ts";
 import { bucketFields } from "./object-store.ts";
+import { momentOf } from "./timestamp.ts";
 
 export const restoreSchema = closed(
   {
@@ -67,7 +68,7 @@ export const restoreIsImmutable: readonly Rule[] = [
   {
     rule: "!has(self.restore) || has(oldSelf.restore)",
     message:
-      "must not get restore after the Cluster was created; create a new Cluster, or restore one topic with " +
+      "must not add restore after the Cluster was created; create a new Cluster, or restore one topic with " +
       "`tidemark backup restore-topic`",
   },
   {
@@ -76,9 +77,17 @@ export const restoreIsImmutable: readonly Rule[] = [
   },
 ];
 
+/** Keeps the milliseconds, with which `tidemark backup list` shows a restore point. */
+function timeMsOf(time: string): number {
+  const [, fraction = ""] = /\.(\d{1,3})/.exec(time) ?? [];
+  const timeMs = (momentOf(time.toUpperCase()) ?? 0) + Number(fraction.padEnd(3, "0"));
+  // Brokers would not start with a time before 1970. They report this one as before the window.
+  return Math.max(1, timeMs);
+}
+
 export const restoreTargetOf = ({ clusterId, time, name, allowPartial }: RestoreSpec): RestoreTarget => ({
   ...(clusterId === undefined ? {} : { clusterId }),
-  ...(time === undefined ? {} : { timeMs: Date.parse(time) }),
+  ...(time === undefined ? {} : { timeMs: timeMsOf(time) }),
   ...(name === undefined ? {} : { name }),
   ...(allowPartial === true ? { allowPartial } : {}),
 });

@@ -322,6 +322,16 @@ groups:
           summary: '{{ $labels.controller }}: reconciles keep failing'
           description: 'The running state does not match the spec of some resources.'
           runbook_url: RUNBOOKS/tidemark-reconciles-fail.md
+      - alert: TidemarkBackupNotRunning
+        expr: |-
+          max by (tidemark_namespace, tidemark_cluster) (tidemark_cluster_backup_waiting) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.tidemark_namespace }}/{{ $labels.tidemark_cluster }}: backup is not running'
+          description: 'The Cluster has spec.backup, but its brokers write no restore points. The condition BackupReady says why.'
+          runbook_url: RUNBOOKS/tidemark-backup-not-running.md
       - alert: TidemarkResourceStalled
         expr: |-
           max by (tidemark_namespace, tidemark_cluster, kind, resource_namespace, reason) (tidemark_stalled_resources{reason!="RollFailed"}) > 0

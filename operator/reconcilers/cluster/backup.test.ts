@@ -3,7 +3,7 @@ import { type BackupProgress, type BackupStatus, DEFAULT_BACKUP_SETTINGS } from 
 import type { ObjectStoreSpec } from "../../resources/object-store.ts";
 import { partitionWith, tieringWith, topicWith } from "../testing/fake-controls.ts";
 import { World } from "../testing/world.ts";
-import { timestamp } from "../timestamp.ts";
+import { timestamp } from "../../resources/timestamp.ts";
 
 jest.setTimeout(30_000);
 

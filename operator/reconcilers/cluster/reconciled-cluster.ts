@@ -10,7 +10,7 @@ import { securedCluster } from "../../specs/secured-cluster.ts";
 import type { Caches } from "../caches.ts";
 import type { ReconcilerPorts } from "../ports.ts";
 import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
-import { timestamp } from "../timestamp.ts";
+import { timestamp } from "../../resources/timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { ActionRunner } from "./actions/action-runner.ts";
 import type { Action } from "./actions/actions.ts";

@@ -13,7 +13,7 @@ jest.setTimeout(30_000);
 const BARE: ClusterSpec = { replicas: 3, storage: { size: "1Gi" } };
 const RESTORE: RestoreSpec = {
   source: { bucket: "history", credentials: { secretName: "read-only" }, caSecretName: "corp" },
-  time: "1970-01-01T01:00:02+01:00",
+  time: "1970-01-01T01:00:02.25+01:00",
 };
 const point = { clusterId: "old", generation: "a1", pointId: "p1", timeMs: 1000 } as PointRef;
 const source: RestoreSource = { point, isPartial: false, unpinnedUntilMs: null, warnings: [] };
@@ -57,7 +57,7 @@ test("brokers get the source with its own credentials and CA, and the restore po
   const credentials = { source: "files", directory: "/etc/tidemark-restore-source" };
   expect(brokerSettings(world)["restore"]).toMatchObject({
     source: { bucket: "history", credentials, caFile: "/etc/tidemark-restore-source-ca/ca.crt" },
-    target: { timeMs: 2000 },
+    target: { timeMs: 2250 },
   });
   const { volumes } = template(world)!["spec"] as { volumes: { name: string; secret?: { secretName: string } }[] };
   expect(volumes.map(({ name, secret }) => `${name} ${secret?.secretName}`)).toEqual(
@@ -107,6 +107,15 @@ test("the restore of one topic does not affect the Cluster's Ready", async () =>
   await world.start();
   await report(world, { ...COPYING, phase: null, source: null, dependsOnSource: false, loadingPartitionCount: 1 });
   expect([stateOf(world, "Ready"), stateOf(world, "Restored")]).toEqual(["True Serving", "False Loading"]);
+});
+
+test("the object store is not removed while a restored topic copies its history from it", async () => {
+  const world = new World();
+  await world.start({ objectStore: RESTORE.source });
+  await report(world, { ...COPYING, phase: null, source: null, dependsOnSource: false });
+  world.replaceSpec(BARE);
+  await world.pass(1000);
+  expect([stateOf(world, "Progressing"), restarts(world)]).toEqual(["False WaitingForRestore", 0]);
 });
 
 test("brokers keep a removed spec.restore while the cluster depends on the source, or may", async () => {

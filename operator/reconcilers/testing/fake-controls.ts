@@ -275,13 +275,7 @@ export class FakeControl implements ClusterControl {
           resources: request.resources.map(({ kind, name }) => ({ kind, name, ...fine })),
         };
       case "createPartitions":
-        this.set({
-          topics: topics.map((row) => {
-            const grown = request.topics.find(({ name }) => name === row.name);
-            return grown === undefined ? row : { ...row, partitionCount: grown.totalCount };
-          }),
-        });
-        return { kind: "createPartitions", topics: request.topics.map(({ name }) => ({ name, ...fine })) };
+        return this.#grow(request);
       case "electLeaders":
       case "allocateProducerIds":
       case "alterReassignments":
@@ -315,6 +309,19 @@ export class FakeControl implements ClusterControl {
       case "setRacks":
         return this.#setRacks(request);
     }
+  }
+
+  #grow(request: Extract<AdminRequest, { kind: "createPartitions" }>): AdminResponse {
+    this.set({
+      topics: this.#status.topics.map((row) => {
+        const grown = request.topics.find(({ name }) => name === row.name);
+        return grown === undefined ? row : { ...row, partitionCount: grown.totalCount };
+      }),
+    });
+    return {
+      kind: "createPartitions",
+      topics: request.topics.map(({ name }) => ({ name, errorCode: 0, errorMessage: null })),
+    };
   }
 
   #resumeRetention(): AdminResponse {

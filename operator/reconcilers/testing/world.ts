@@ -11,7 +11,7 @@ import { hashOf } from "../../specs/hash.ts";
 import { Caches } from "../caches.ts";
 import type { ReconcileMeter } from "../ports.ts";
 import { type Reconcilers, startReconcilers } from "../start.ts";
-import { timestamp } from "../timestamp.ts";
+import { timestamp } from "../../resources/timestamp.ts";
 import { brokerWith, type FakeControl, FakeControls } from "./fake-controls.ts";
 import { FakeKubernetes } from "./fake-kubernetes.ts";
 

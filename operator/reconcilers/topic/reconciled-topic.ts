@@ -13,7 +13,7 @@ import { awaitsRecord, clusterWithLimits } from "../recorded-security.ts";
 import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
 import { limitsOf } from "../tenant-limits.ts";
-import { timestamp } from "../timestamp.ts";
+import { timestamp } from "../../resources/timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { topicStatus } from "./topic-conditions.ts";
 import {

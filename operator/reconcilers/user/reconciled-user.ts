@@ -21,7 +21,7 @@ import { awaitsRecord, clusterWithLimits, isSecurityRemoved } from "../recorded-
 import { hasStatusChanged, StatusWriter } from "../status-writer.ts";
 import { isTakingOver } from "../taking-over.ts";
 import { hasAllowedPrefix, limitsOf } from "../tenant-limits.ts";
-import { timestamp } from "../timestamp.ts";
+import { timestamp } from "../../resources/timestamp.ts";
 import { RETRY, type Reconciled } from "../work-queue.ts";
 import { type UserOutcome, userStatus } from "./user-conditions.ts";
 import { isSecretLost, saltUidOf } from "./user-ownership.ts";
@@ -117,7 +117,7 @@ export class ReconciledUser {
     const name = clusterNameOf(user);
     const control = this.#ports.controls.get(name);
     const kafkaName = kafkaNameOf(user);
-    // Asked first: a user that is read before the restore has created it would be created anew.
+    // Asked first: a user that is read just before the restore creates it would look missing.
     const awaitsRestore = (await control?.read("awaitsRestore")) ?? null;
     const current = (await control?.read("user", kafkaName)) ?? null;
     const acls = [...aclsOf(user.spec, kafkaName), ...(current?.acls ?? [])];

@@ -41,7 +41,7 @@ const restore = { source, time: "2026-05-01T12:00:00Z" };
 export const restoreUpdateCases: readonly UpdateCase[] = [
   update("a restore stays while other fields change", { restore }, { restore, replicas: 5 }),
   update("a restore is removed", { restore }, {}),
-  update("a restore is added", {}, { restore }, "must not get restore after the Cluster was created"),
+  update("a restore is added", {}, { restore }, "must not add restore after the Cluster was created"),
   update("a restore loses its time", { restore }, { restore: { source } }, "must not change restore"),
   update(
     "a restore gets another source",

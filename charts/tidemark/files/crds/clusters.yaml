@@ -91,7 +91,7 @@ spec:
                 - rule: "!has(self.backup) || has(self.objectStore)"
                   message: must have an objectStore if it has backup; add objectStore, or remove backup
                 - rule: "!has(self.restore) || has(oldSelf.restore)"
-                  message: must not get restore after the Cluster was created; create a new Cluster, or restore one topic with `tidemark
+                  message: must not add restore after the Cluster was created; create a new Cluster, or restore one topic with `tidemark
                     backup restore-topic`
                 - rule: "!has(self.restore) || !has(oldSelf.restore) || self.restore == oldSelf.restore"
                   message: must not change restore, which can only be removed; to restore something else, create a new Cluster

@@ -14,7 +14,7 @@ import {
 import { namesOf } from "../../../specs/naming.ts";
 import type { Caches } from "../../caches.ts";
 import type { ReconcilerPorts } from "../../ports.ts";
-import { momentOf, timestamp } from "../../timestamp.ts";
+import { momentOf, timestamp } from "../../../resources/timestamp.ts";
 import { regressionOf } from "./certificate-regression.ts";
 import { type CertificateProblem, CertificateSources, type Sourced } from "./certificate-sources.ts";
 import { certifiedHosts, type Surroundings, advertisedHosts, verifiedHosts } from "../listeners/listener-hosts.ts";

@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "../../../ports/kubernetes.ts";
 import { CERTIFICATES_ANNOTATION, KUBECTL_RESTART_ANNOTATION, ordinalOf } from "../../../specs/naming.ts";
-import { momentOf } from "../../timestamp.ts";
+import { momentOf } from "../../../resources/timestamp.ts";
 
 /** What a reconciler reads of a broker's pod. */
 export interface BrokerPod {

@@ -20,14 +20,15 @@ export interface StoreHoldInput extends RunningBrokers {
 export function objectStoreHold({ cluster, status, statefulSet, configMap }: StoreHoldInput): ConditionState | null {
   const desired = objectStoreLocationOf(cluster);
   const change = desired === null ? "The spec has no objectStore" : `The spec's objectStore is ${desired}`;
+  const runningOf = (): string | null => storeLocationAt(configMap, configHashOf(templateOf(statefulSet)));
   if (status?.condition !== "active") {
-    const running = storeLocationAt(configMap, configHashOf(templateOf(statefulSet)));
+    const running = runningOf();
     if (running === null || running === desired) return null;
     const message = `${change}. It is applied once the controller is active and no topic is tiered to ${running}.`;
     return condition("False", "WaitingForController", message);
   }
   const used = usedStoreOf(status);
-  if (used === null) return purgeHold(status, desired);
+  if (used === null) return restoreHold(status, { runningOf, desired }) ?? purgeHold(status, desired);
   if (status.tiering === null || used === desired) return null;
   const { tieredTopicCount: count, tieredTopics } = status.tiering;
   const topics = listNames({ count, names: tieredTopics.slice(0, NAMES_MAX) });
@@ -39,15 +40,30 @@ export function objectStoreHold({ cluster, status, statefulSet, configMap }: Sto
   return condition("False", "ObjectStoreInUse", message);
 }
 
+/** A topic that is restored from the cluster's own backup reads its history there, also if it is not tiered. */
+function restoreHold(
+  { restore }: ClusterOverview,
+  { runningOf, desired }: { runningOf: () => string | null; desired: string | null },
+): ConditionState | null {
+  if (restore === undefined || restore.restoringTopicCount === 0) return null;
+  const running = runningOf();
+  if (running === null || running === desired) return null;
+  const topics = listNames({ count: restore.restoringTopicCount, names: restore.restoringTopics.slice(0, NAMES_MAX) });
+  const message = `The spec is applied once these topics are restored, because they may need ${running}: ${topics}.`;
+  return condition("False", "WaitingForRestore", message);
+}
+
 /** Brokers could no longer delete the objects afterwards. A store that no broker can use may be removed at once. */
-function purgeHold({ tiering, brokers }: ClusterOverview, desired: string | null): ConditionState | null {
+function purgeHold({ tiering, brokers, backup }: ClusterOverview, desired: string | null): ConditionState | null {
   if (tiering === null || tiering.purgingTopicCount === 0) return null;
   const { location, purgingTopicCount } = tiering;
   const isUsable = brokers.some(({ isFenced, objectStore }) => !isFenced && objectStore?.failure === undefined);
   if (location === null || location === desired || !isUsable) return null;
   const message =
     `The spec is applied once brokers have deleted the objects of ${purgingTopicCount} topics from ${location}, ` +
-    "which takes at least remote.log.delete.delay.ms.";
+    (backup === undefined
+      ? "which takes at least remote.log.delete.delay.ms."
+      : "which backup keeps for its window and its pins. To give them up now, remove spec.backup.");
   return condition("False", "DeletingObjects", message);
 }
 

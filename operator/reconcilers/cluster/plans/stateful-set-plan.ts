@@ -11,7 +11,7 @@ import {
 } from "../../../specs/naming.ts";
 import { hasCertificateVolume, podTemplateOf, USER_ID } from "../../../specs/pod.ts";
 import { statefulSetOf } from "../../../specs/stateful-set.ts";
-import { momentOf } from "../../timestamp.ts";
+import { momentOf } from "../../../resources/timestamp.ts";
 import { isPlaintextRefused } from "../cluster-config.ts";
 import type { BrokerPod } from "../observation/pods.ts";
 import type { ClaimTemplate } from "./storage-plan.ts";

@@ -3,7 +3,7 @@ import type { ClusterOverview } from "../../../ports/cluster-overview.ts";
 import type { BackupStatusField } from "../../../resources/backup.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { type ConditionState, condition, reportedCondition } from "../../conditions.ts";
-import { momentOf, timestamp } from "../../timestamp.ts";
+import { momentOf, timestamp } from "../../../resources/timestamp.ts";
 
 /** Every write of the status goes to etcd and to all watchers, and the window moves with every restore point. */
 const UPDATE_INTERVAL_MS = 60_000;

@@ -5,7 +5,7 @@ import type { RestoreStatusField } from "../../../resources/restore.ts";
 import type { ClusterResource } from "../../../specs/custom-resources.ts";
 import { RESUME_RETENTION_ANNOTATION } from "../../../specs/naming.ts";
 import { type ConditionState, condition, conditionOf, reportedCondition } from "../../conditions.ts";
-import { timestamp } from "../../timestamp.ts";
+import { timestamp } from "../../../resources/timestamp.ts";
 import { HAS_DATA_NEXT_STEP, otherRestoreHold, type RestoreInput } from "../plans/restore-plan.ts";
 
 const NAMES_MAX = 3;
@@ -37,7 +37,8 @@ function dependenceOf({ source, dependsOnSource }: RestoreStatus, { spec }: Clus
     source.unpinnedUntilMs === null
       ? "The cluster depends on the source, where its restore point is pinned."
       : "The cluster depends on the source, and could not pin its restore point there: the source may delete it " +
-        `after ${timestamp(source.unpinnedUntilMs)}. Pin it with \`tidemark backup pin\`, or stop the source.`;
+        `after ${timestamp(source.unpinnedUntilMs)}. If the source runs, pin it there: ` +
+        `\`tidemark backup pin NAME --point ${source.point.pointId}\`.`;
   return spec.restore === undefined ? `${until} The removal of spec.restore is applied afterwards.` : until;
 }
 
@@ -59,7 +60,7 @@ function progressOf(restore: RestoreStatus): ConditionState {
       restoringTopicCount === 0 ? "" : ` Remaining: ${namesOf(restoringTopicCount, restore.restoringTopics)}.`;
     return condition("False", "CopyingHistory", `${copied} of ${total} MiB of history are copied.${topics}`);
   }
-  return condition("True", "Completed", "The restore is complete, and needs its source no more.");
+  return condition("True", "Completed", "The restore is complete; the cluster no longer depends on its source.");
 }
 
 /** The condition `Restored`; null if nothing is or was restored. */

@@ -1,5 +1,5 @@
 import { type ConditionState, condition } from "../../conditions.ts";
-import { timestamp } from "../../timestamp.ts";
+import { timestamp } from "../../../resources/timestamp.ts";
 import type { CertificateState } from "../certificates/listener-certificates.ts";
 
 /** Operator and cert-manager renew certificates with a third of their time left: with a fifth, something is wrong. */
