@@ -146,6 +146,14 @@ sim-ci: setup ## Simulate 2,000 seeds and check their coverage of faults and eve
 sim-plants: setup ## Check that the simulator detects every injected bug
 	@$(NODE) test/simulation/plants.ts
 
+.PHONY: sim-restores
+sim-restores: setup ## Restore 1,000 points of simulated runs, and check the restored clusters (ARGS="COUNT FIRST-SEED")
+	@$(NODE) test/simulation/backup/many-restores.ts $(ARGS)
+
+.PHONY: sim-backup-age
+sim-backup-age: setup ## Measure the age of restore points with 3 and 100 simulated brokers, also in a rolling restart
+	@$(NODE) test/simulation/backup/age.ts $(ARGS)
+
 .PHONY: crds
 crds: setup ## Generate crds/, docs/resources.md and the tables of docs/configuration.md from the code
 	@$(NODE) test/crds/write.ts

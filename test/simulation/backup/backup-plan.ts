@@ -4,6 +4,9 @@ import type { TieringFaultName, TieringPlan } from "../tiering/tiering-plan.ts";
 import type { TopicPlan } from "../workload.ts";
 import type { SeededRandom } from "../world/random.ts";
 
+/** A run costs far more than a restore. */
+export const RESTORES_IN_RUN = 8;
+
 export interface BackupPlan {
   readonly options: BackupOptions & { readonly settings: BackupSettings };
   /** Replaces the plan in which all topics are tiered. */

@@ -1,7 +1,7 @@
 import { produce } from "../../../broker/wire/apis/00-produce.ts";
 import { decodePoint } from "../../../broker/backup/format/point-codec.ts";
 import { buildBatch } from "../../../broker/wire/records/record-batch-builder.ts";
-import { LogReader, type ReadRecord } from "../clients/log-reader.ts";
+import { LogReader, type ReadLog } from "../clients/log-reader.ts";
 import { Routes } from "../clients/routes.ts";
 import type { ExpectedLog } from "../oracle/invariant-23-restored-records.ts";
 import type { RestoredLog } from "../oracle/invariant-24-restored-transactions.ts";
@@ -29,14 +29,20 @@ export function appendRecords(driven: DrivenCluster, restored: readonly Restored
         routes.forget(place);
         return null;
       });
-      const read = await new LogReader(client, { ...log, isCommitted: log.isTrusted }).read();
-      const all = [...read.records.values()];
-      const outcomeOf = ({ offset, isVisible }: ReadRecord): [number, boolean] => [offset, isVisible];
-      const outcomes = new Map(all.filter(({ isTransactional }) => isTransactional).map(outcomeOf));
-      return { ...log, endOffset: read.endOffset, records: all, outcomes };
+      return extended(log, await new LogReader(client, { ...log, isCommitted: log.isTrusted }).read());
     };
     return Promise.all(logs.map(append));
   });
+}
+
+/** A backup may have records that the cluster has compacted by now. */
+function extended(log: ExpectedLog, read: ReadLog): ExpectedLog {
+  const records = [...log.records.filter(({ offset }) => !read.records.has(offset)), ...read.records.values()];
+  const outcomes = new Map(log.outcomes);
+  for (const { offset, isTransactional, isVisible } of read.records.values()) {
+    if (isTransactional) outcomes.set(offset, isVisible);
+  }
+  return { ...log, endOffset: read.endOffset, records: records.sort((a, b) => a.offset - b.offset), outcomes };
 }
 
 /** Runs the cluster until its own store has a complete restore point with these logs. Returns that bucket. */

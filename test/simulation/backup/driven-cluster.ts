@@ -6,7 +6,8 @@ import type { SeededRandom } from "../world/random.ts";
 
 /** Every step of a restore must end within this time. */
 const STEP_MS_MAX = 60_000;
-const STEP_EVENTS_MAX = 400_000;
+/** For each broker. */
+const STEP_EVENTS_MAX = 100_000;
 
 /** A broken invariant, which ends a restore. Invariant 0 is liveness. */
 export class RestoreViolation extends Error {
@@ -44,7 +45,7 @@ export class DrivenCluster {
   until(why: () => string | null): void {
     const { scheduler, bugs, oracle } = this.cluster;
     const limitMs = this.nowMs + STEP_MS_MAX;
-    const eventsMax = scheduler.executed + STEP_EVENTS_MAX;
+    const eventsMax = scheduler.executed + STEP_EVENTS_MAX * this.cluster.brokers.length;
     for (let reason = why(); reason !== null; reason = why()) {
       if (this.nowMs > limitMs || scheduler.executed > eventsMax || !scheduler.step()) {
         const { waiting, failure } = this.cluster.activeController.life?.controller.view().standing().restore ?? {};
@@ -78,7 +79,7 @@ export class DrivenCluster {
     { topics, state }: { topics: readonly string[]; state: () => string },
     work: (client: ClusterClient) => Promise<Result>,
   ): Result {
-    const client = this.#newClient(topics);
+    const client = this.newClient(topics);
     const results: Result[] = [];
     client.process.clock.soon(() => void work(client).then((result) => results.push(result), client.process.onThrow));
     this.until(() => (results.length === 0 ? state() : null));
@@ -86,7 +87,7 @@ export class DrivenCluster {
     return results[0] as Result;
   }
 
-  #newClient(topics: readonly string[]): ClusterClient {
+  newClient(topics: readonly string[]): ClusterClient {
     const { network, scheduler, bootstrap, oracle, bugs } = this.cluster;
     const name = `client-${this.#clientCount++}`;
     const process = new SimulatedProcess(scheduler, { name, host: network.addHost(name), machine: this.#clients });

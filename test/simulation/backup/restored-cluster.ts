@@ -1,8 +1,7 @@
 import type { BackupSettings, PointRef, RestoreTarget } from "#contract/backup.ts";
 import type { StoreOperation } from "#ports/testing/memory-object-store.ts";
-import type { Change } from "../../../controller/machine/changes.ts";
 import { Facts } from "../oracle/facts.ts";
-import { Oracle } from "../oracle/oracle.ts";
+import { MetadataOracle } from "../oracle/metadata-oracle.ts";
 import { SimulatedCluster } from "../world/cluster.ts";
 import { SimulatedNetwork } from "../world/network.ts";
 import { type Bucket, SimulatedObjectStore } from "../world/object-store.ts";
@@ -24,23 +23,6 @@ export interface RestoreSetting {
   /** Null: the new cluster is not backed up. */
   readonly backup: BackupSettings | null;
   readonly trace: ((text: string) => void) | null;
-}
-
-/** Follows only the metadata. The other invariants need to have seen every record from its first write on. */
-class MetadataOracle extends Oracle {
-  onChange: (change: Change) => void = () => {};
-
-  override watchVolume(): void {}
-
-  override watchControl(): void {}
-
-  override committed(_version: unknown, changes: readonly Change[]): void {
-    for (const change of changes) {
-      if (change.kind === "topic") this.facts.topics.set(change.row.topicId, change.row);
-      if (change.kind === "partition") this.facts.partition(change.row.topicId, change.row.partition).row = change.row;
-      this.onChange(change);
-    }
-  }
 }
 
 /** A new cluster in a simulated world of its own, which has nothing of the source but its bucket. */

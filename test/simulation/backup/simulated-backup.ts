@@ -14,6 +14,7 @@ import type { SimulatedObjectStore } from "../world/object-store.ts";
 import { WALL_START_MS } from "../world/process.ts";
 import type { SeededRandom } from "../world/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
+import { RESTORES_IN_RUN } from "./backup-plan.ts";
 import { BucketHistory, type StoredPoint } from "./bucket-history.ts";
 import { entryProblem, expectationOf, READERS_GROUP, type ReaderCommit, type SourceHistory } from "./expectation.ts";
 import { RestoreChoices } from "./restore-choice.ts";
@@ -22,7 +23,6 @@ import { RESTORED_RECORDS } from "./restored-reads.ts";
 import { Restores } from "./restores.ts";
 import { restoreTopic } from "./topic-restore.ts";
 
-const RESTORES_IN_RUN = 8;
 /** Of the restore points. All pins are verified. */
 const VERIFIED_SHARE = 0.2;
 /** The key of the API with which the backup coordinator takes end offsets. */

@@ -1,0 +1,147 @@
+import { availableParallelism } from "node:os";
+import { type Counters, counterNames, noCounts } from "./oracle/facts.ts";
+import { runChild } from "./pool.ts";
+import type { KnownSeed } from "./seeds.ts";
+
+/** What must have happened at least, over 2,000 seeds. */
+const LEAST_OF_2000: Partial<Counters> = {
+  elections: 5000,
+  electionsFromElr: 1000,
+  waitsForAll: 200,
+  truncations: 1000,
+  duplicateAnswers: 1000,
+  takeovers: 500,
+  unknownCommits: 200,
+  reassigned: 3000,
+  cancelled: 500,
+  removedReplicas: 3000,
+  retired: 8000,
+  deletions: 2000,
+  cleanings: 20_000,
+  cleanedRecords: 1_000_000,
+  expiredTombstones: 20_000,
+  interruptedCleanings: 200,
+  generations: 12_000,
+  offsetCommits: 150_000,
+  offsetFetches: 30_000,
+  newOwners: 3000,
+  memberCommits: 25_000,
+  sharedRecords: 150_000,
+  coordinatorMoves: 4000,
+  transactions: 15_000,
+  abortedTransactions: 2000,
+  fencedRequests: 1000,
+  repeatedRequests: 1000,
+  stablePositions: 10_000,
+  markedOffsets: 2000,
+  epochOverflows: 100,
+  heldLocks: 5000,
+  readOfFollowers: 500_000,
+  diskFaults: 5000,
+  damagedBatches: 20_000,
+  failedReplicas: 500,
+};
+/** The same over 2,000 seeds with tiering. */
+const LEAST_OF_2000_TIERED: Partial<Counters> = {
+  remoteSegments: 80_000,
+  deletedRemoteSegments: 8000,
+  cleanedRemoteRecords: 200_000,
+  droppedSegments: 150_000,
+  remoteReads: 150_000,
+  remoteLookups: 100_000,
+  fastRestarts: 2500,
+  fencedManifests: 200,
+  storeChecks: 800,
+  failedStoreCalls: 25_000,
+};
+/** The same over 2,000 seeds with backup. */
+const LEAST_OF_2000_BACKED_UP: Partial<Counters> = {
+  restorePoints: 40_000,
+  expiredPoints: 20_000,
+  verifiedPoints: 8000,
+  restores: 15_000,
+  chainedRestores: 500,
+  topicRestores: 1000,
+  restoreFaults: 10_000,
+  restoredRecords: 5_000_000,
+  restoredTransactions: 50_000,
+  restoredOffsets: 10_000,
+};
+const leastOfForms = { ordinary: LEAST_OF_2000, tiering: LEAST_OF_2000_TIERED, backup: LEAST_OF_2000_BACKED_UP };
+type Form = keyof typeof leastOfForms;
+/** What each ordinary seed must have by itself. */
+const LEAST_A_SEED = { virtualMs: 60_000, ackedRecords: 2000, faults: 10 } as const;
+/** Each child pays for optimizing the product's code again, which takes as long as about ten seeds. */
+const SEEDS_A_CHILD = 100;
+
+interface SeedLine {
+  readonly seed: number;
+  readonly virtualMs: number;
+  readonly events: number;
+  readonly counters: Counters;
+}
+
+/** Sums up what the seeds of one form have done, and checks that it was enough for silence to mean something. */
+export class Tally {
+  readonly total = noCounts();
+  readonly problems: string[] = [];
+  seeds = 0;
+  events = 0;
+  readonly #startMs = performance.now();
+  readonly #form: Form;
+
+  constructor(form: Form) {
+    this.#form = form;
+  }
+
+  take(line: string): void {
+    if (!line.startsWith("{")) {
+      if (/^seed \d+(:| breaks)/.test(line))
+        this.#fail(this.#form === "ordinary" ? line : `with ${this.#form}, ${line}`);
+      return;
+    }
+    const { seed, virtualMs, counters, events } = JSON.parse(line) as SeedLine;
+    this.seeds++;
+    this.events += events;
+    for (const name of counterNames) this.total[name] += counters[name];
+    if (counters.outsideFaultModel > 0 || this.#form !== "ordinary") return;
+    if (virtualMs < LEAST_A_SEED.virtualMs) this.#fail(`seed ${seed} ran ${virtualMs} ms only`);
+    if (counters.ackedRecords < LEAST_A_SEED.ackedRecords) this.#fail(`seed ${seed}: ${counters.ackedRecords} acked`);
+    if (counters.faults < LEAST_A_SEED.faults) this.#fail(`seed ${seed}: ${counters.faults} faults`);
+    if (this.seeds % 100 === 0) this.print();
+  }
+
+  #fail(problem: string): void {
+    this.problems.push(problem);
+    process.stdout.write(`${problem}\n`);
+  }
+
+  print(): void {
+    const seconds = ((performance.now() - this.#startMs) / 1000).toFixed(0);
+    const counts = counterNames.map((name) => `${name} ${this.total[name]}`).join(", ");
+    process.stdout.write(`${this.seeds} seeds, ${seconds} s, ${this.events} events: ${counts}\n`);
+  }
+
+  checkTotals(wanted: number): void {
+    if (this.seeds < wanted) this.problems.push(`${this.seeds} of ${wanted} seeds came to an end`);
+    for (const [name, least] of Object.entries(leastOfForms[this.#form])) {
+      const needed = Math.ceil((least * wanted) / 2000);
+      const seen = this.total[name as keyof Counters];
+      if (seen < needed) this.problems.push(`${name}: ${seen}, at least ${needed} must be seen`);
+    }
+  }
+}
+
+/** Shares the seeds that once found bugs and the fresh ones out among child processes. */
+export function jobsOf(
+  tally: Tally,
+  what: { known: readonly KnownSeed[]; first: number; count: number; args: string[] },
+) {
+  const fresh = Array.from({ length: what.count }, (_, at) => what.first + at);
+  const all = [...new Set([...what.known.map(({ seed }) => seed), ...fresh])];
+  const childCount = Math.max(availableParallelism(), Math.round(all.length / SEEDS_A_CHILD));
+  return Array.from({ length: Math.min(childCount, all.length) }, (_, child) => () => {
+    const own = all.filter((_seed, at) => at % childCount === child);
+    return runChild(["--seed", own.join(), ...what.args, "--json", "--keep-going"], (line) => tally.take(line));
+  });
+}
