@@ -60,7 +60,9 @@ export class LocalRestore {
 
   /** Resolves when the restore has reached `phase`. @throws TidemarkError REFUSED if it cannot continue. */
   async reach(phase: RestorePhase, controller: () => ControllerAt): Promise<void> {
-    while (this.#active !== null && !this.#host.isStopping()) {
+    while (this.#active !== null) {
+      // The process is about to exit, and must not print that an incomplete restore is ready.
+      if (this.#host.isStopping()) await new Promise(() => {});
       const status = (await controllerStanding(controller()))?.restore;
       if (status !== undefined) {
         if (PHASES.indexOf(status.phase) < PHASES.indexOf("CopyingHistory")) this.#throwIfFailed(status);
