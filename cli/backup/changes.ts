@@ -1,20 +1,17 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { TidemarkError } from "#base/errors.ts";
 import { shellCommand } from "#base/shell-command.ts";
 import type { PointReport } from "#contract/backup-reports.ts";
 import type { AdminClient } from "../../client/admin/admin-client.ts";
-import { type BackupChange, backupState, changeBackup } from "../../client/admin/backup-requests.ts";
+import { type BackupChange, changeBackup } from "../../client/admin/backup-requests.ts";
 import type { ClientOptions } from "../client/broker-access.ts";
 import { withAdmin } from "../client/with-admin.ts";
 import { warn } from "../terminal/exit.ts";
-import { StatusLine } from "../terminal/progress-line.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { type PointOptions, pointTargetOf } from "./options.ts";
 import { timeText } from "./status-report.ts";
+import { whenLoaded } from "./topic-load.ts";
 
 /* The commands of `tidemark backup` that require ALTER on the cluster. */
-
-const POLL_INTERVAL_MS = 100;
 
 interface ChangeOptions extends ClientOptions, PointOptions {
   readonly output: Output;
@@ -50,7 +47,7 @@ export async function restoreTopic(
   await withAdmin(options, async (client) => {
     const target = pointTargetOf(options);
     const point = await change(client, { operation: "restoreTopic", topic, name, target, validateOnly });
-    if (!validateOnly) await awaitLoad(client, name);
+    if (!validateOnly) await whenLoaded(client, name);
     const did = `${validateOnly ? "would restore" : "restored"} ${topic} as of ${describePoint(point)}`;
     const json = { topic, name, point, restored: !validateOnly };
     print(options.output, { json, rows: [[name === topic ? did : `${did} as ${name}`]] });
@@ -58,32 +55,6 @@ export async function restoreTopic(
     const command = shellCommand(["backup", "resume-retention", name]);
     warn(`retention is paused for ${name}; check the restored data, then run \`${command}\` on this cluster`);
   });
-}
-
-/** History is copied afterwards, while the topic serves. */
-async function awaitLoad(client: AdminClient, name: string): Promise<void> {
-  const line = new StatusLine();
-  let [progress, outage] = ["", ""];
-  try {
-    for (let { restore } = await backupState(client); restore !== null && restore.loadingPartitionCount > 0; ) {
-      const { failure, loadingPartitionCount } = restore;
-      if (failure !== null && failure.reason !== "Unavailable") {
-        const remedy = `${name} stays offline until that is fixed; delete it to restore another point`;
-        throw new TidemarkError("REFUSED", `${failure.message.replace(/\.$/, "")}; ${remedy}`);
-      }
-      if (failure !== null && outage === "") {
-        outage = failure.message;
-        warn(`warning: the restore waits for the object store: ${outage}`);
-      }
-      progress = `partitions left to load: ${loadingPartitionCount}`;
-      line.show(() => progress);
-      await pause(POLL_INTERVAL_MS);
-      ({ restore } = await backupState(client));
-    }
-    progress &&= "partitions left to load: 0";
-  } finally {
-    if (progress !== "") line.close(() => progress);
-  }
 }
 
 export async function resumeRetention(topic: string | undefined, options: ChangeOptions): Promise<void> {

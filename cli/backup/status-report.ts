@@ -1,5 +1,5 @@
 import { shellCommand } from "#base/shell-command.ts";
-import type { BackupStatus, BackupWindow } from "#contract/backup.ts";
+import type { BackupStatus, BackupWindow, Problem } from "#contract/backup.ts";
 import type { PointReport } from "#contract/backup-reports.ts";
 import type { RestoreStatus } from "#contract/restore.ts";
 import { durationText } from "../terminal/durations.ts";
@@ -14,6 +14,9 @@ const windowText = ({ fromMs, toMs }: BackupWindow): string => `${timeText(fromM
 
 export const pointText = ({ clusterId, pointId, timeMs }: PointReport): string =>
   `cluster ${clusterId} as of ${timeText(timeMs)} (restore point ${pointId})`;
+
+/** Every other failure of a restore needs an administrator. */
+export const isTransient = ({ reason }: Problem): boolean => reason === "Unavailable" || reason === "MetadataNotStored";
 
 const listText = (names: readonly string[], count: number): string =>
   `${names.join(", ")}${count > names.length ? ` and ${count - names.length} more` : ""}`;

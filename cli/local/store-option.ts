@@ -14,8 +14,8 @@ function reject(problem: string): never {
 }
 
 /**
- * Reads `--store` or `--restore`: a directory, or `s3://BUCKET/PREFIX` with parameters. Endpoint and region default to the
- * environment variables of the AWS CLI.
+ * Reads `--store` or `--restore`: a directory, or `s3://BUCKET/PREFIX` with parameters. Endpoint and region default
+ * to the environment variables of the AWS CLI.
  * @throws TidemarkError BAD_INPUT
  */
 export function parseStoreOption(value: string, env: NodeJS.ProcessEnv, option = "--store"): ObjectStoreSettings {

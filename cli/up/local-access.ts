@@ -33,10 +33,18 @@ function securityOf(spec: ClusterSpec): LocalSecurity | null {
   };
 }
 
-/** Whether clients of a new cluster have to authenticate. `isSecure`: `--secure` is given. */
-export function requiresAuthentication(resources: Resources | null, { isSecure }: { isSecure: boolean }): boolean {
+/** Anonymous clients are rejected, or limited by ACLs. */
+function isRestrictive(security: LocalSecurity | null): boolean {
+  if (security === null) return false;
+  const { mechanisms, certificates, authorization } = security;
+  const requiresCertificate = certificates !== undefined && (certificates as { mode?: string }).mode !== "Requested";
+  return mechanisms.length > 0 || requiresCertificate || authorization?.mode === "Enforce";
+}
+
+/** Whether a new cluster keeps anonymous clients from its data. `isSecure`: `--secure` is given. */
+export function restrictsAccess(resources: Resources | null, { isSecure }: { isSecure: boolean }): boolean {
   const asked = resources?.cluster?.spec ?? { replicas: 1 };
-  return securityOf(written(asked, isSecure && asked.security !== "Open" ? "Secure" : "Open")) !== null;
+  return isRestrictive(securityOf(written(asked, isSecure && asked.security !== "Open" ? "Secure" : "Open")));
 }
 
 /** How clients get into a cluster on this machine: its certificates, its first user, and the file that has both. */
@@ -114,6 +122,10 @@ export class LocalAccess {
 
   get mustLogIn(): boolean {
     return this.#security !== null;
+  }
+
+  get restrictsAccess(): boolean {
+    return isRestrictive(this.#security);
   }
 
   /** For the URLs of the HTTP API. */

@@ -117,6 +117,7 @@ export class LocalCluster {
     this.#restore = new LocalRestore(options.restore, {
       clock: ports.clock,
       directory: options.folder,
+      isTemporary: options.isTemporary,
       identityFile: this.#path(IDENTITY_FILE),
       say: this.#say,
       isStopping: () => this.#isStopping,
@@ -401,7 +402,7 @@ export class LocalCluster {
 
   #backupOptions(): { backup?: BackupOptions } {
     const settings = this.#options.backup;
-    const cluster = { brokerCount: this.#ports.kafka.length, isSecured: this.#access.mustLogIn };
+    const cluster = { brokerCount: this.#ports.kafka.length, isSecured: this.#access.restrictsAccess };
     const restore = this.#restore.controllerOptions(cluster);
     if (settings === null && restore === null) return {};
     return { backup: { name: this.#name, settings, location: this.#store.location, restore } };

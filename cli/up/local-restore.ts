@@ -2,7 +2,7 @@ import { type Clock, sleep } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { RestoreOptions } from "#contract/backup-options.ts";
 import { type RestorePhase, type RestoreStatus, restorePinName } from "#contract/restore.ts";
-import { pointText, progressText, retentionLine } from "../backup/status-report.ts";
+import { isTransient, pointText, progressText, retentionLine } from "../backup/status-report.ts";
 import { type Identity, readIdentity, type RememberedRestore, writeIdentity } from "../local/cluster-file.ts";
 import { type ControllerAt, controllerStanding } from "../local/controller-client.ts";
 
@@ -19,6 +19,7 @@ export interface RestoreChoice {
 interface RestoreHost {
   readonly clock: Clock;
   readonly directory: string;
+  readonly isTemporary: boolean;
   readonly identityFile: string;
   say(line: string): void;
   isStopping(): boolean;
@@ -77,7 +78,8 @@ export class LocalRestore {
   onStatus(status: RestoreStatus | undefined): void {
     if (this.#active === null || status === undefined) return;
     const failure = status.failure?.message ?? "";
-    if (failure !== "" && failure !== this.#failure) this.#host.say(`warning: the restore is blocked: ${failure}`);
+    if (failure !== "" && failure !== this.#failure)
+      this.#host.say(`warning: the restore is blocked, and keeps retrying: ${failure}`);
     this.#failure = failure;
     if (status.source !== null && PHASES.indexOf(this.#phase) < PHASES.indexOf("Loading")) this.#announce(status);
     const isNewPhase = status.phase !== this.#phase;
@@ -100,13 +102,15 @@ export class LocalRestore {
   }
 
   #throwIfFailed({ phase, failure }: RestoreStatus): void {
-    // Brokers retry a store that is unavailable; every other failure needs an administrator.
-    if (failure === null || failure.reason === "Unavailable") return;
+    if (failure === null || isTransient(failure)) return;
     if (phase === "Loading" && !this.#choice.isRequested) return;
     this.#hasFailedEmpty = phase === "Pending";
     const remedy = `; fix that and run the command again, or delete ${this.#host.directory} and restore another point`;
     const problem = failure.message.replace(/\.$/, "");
-    throw new TidemarkError("REFUSED", `--restore: ${problem}${phase === "Loading" ? remedy : ""}`);
+    throw new TidemarkError(
+      "REFUSED",
+      `--restore: ${problem}${phase === "Loading" && !this.#host.isTemporary ? remedy : ""}`,
+    );
   }
 
   #announce({ source, dependsOnSource }: RestoreStatus): void {

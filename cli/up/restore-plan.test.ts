@@ -7,7 +7,14 @@ import type { Identity } from "../local/cluster-file.ts";
 import { planRestore } from "./restore-plan.ts";
 
 const restore = mkdtempSync(path.join(tmpdir(), "tidemark-store-"));
-const start = { directory: null, identity: null, isSecured: true, isExplicitlyOpen: false, say: () => {} };
+const start = {
+  directory: null,
+  identity: null,
+  isSecured: true,
+  isExplicitlyOpen: false,
+  hasRestoreSpec: false,
+  say: () => {},
+};
 let pointId: string;
 
 beforeAll(async () => {
@@ -40,4 +47,8 @@ test("a secured source becomes an open cluster only on request", async () => {
 
 test("an option of a restore is rejected without --restore", async () => {
   await expect(planRestore({ restoreTime: "-1h" }, start)).rejects.toThrow("--restore-time needs --restore");
+});
+
+test("a file with spec.restore does not start an empty cluster", async () => {
+  await expect(planRestore({}, { ...start, hasRestoreSpec: true })).rejects.toThrow("add --restore");
 });

@@ -22,6 +22,8 @@ interface Start {
   readonly isSecured: boolean;
   /** The Cluster resource has `security: Open`. */
   readonly isExplicitlyOpen: boolean;
+  /** The Cluster resource has `spec.restore`, which applies only on Kubernetes. */
+  readonly hasRestoreSpec: boolean;
   say(line: string): void;
 }
 
@@ -49,6 +51,9 @@ export async function planRestore(options: RestoreOptions, start: Start): Promis
   const remembered = start.identity?.restore;
   if (options.restore === undefined) {
     for (const [key, flag] of Object.entries(DEPENDENT_OPTIONS)) if (key in options) reject(`${flag} needs --restore`);
+    if (start.hasRestoreSpec && start.identity === null) {
+      reject("spec.restore applies only on Kubernetes; add --restore DIRECTORY or --restore URL, or remove the field");
+    }
     return remembered ?? null;
   }
   const source = parseStoreOption(options.restore, process.env, "--restore");
@@ -57,7 +62,7 @@ export async function planRestore(options: RestoreOptions, start: Start): Promis
   const selection = JSON.stringify({ location: storeLocation(source), ...selected });
   const allowOpen = options.allowOpen === true || start.isExplicitlyOpen;
   // The same command may have other credentials or another CA by now.
-  if (remembered?.selection === selection) return { ...remembered, source };
+  if (remembered?.selection === selection) return { ...remembered, source, allowOpen };
   if (start.identity !== null || hasProcessData(start.directory)) {
     const has = remembered === undefined ? "already has a cluster" : "was restored with other options";
     reject(`--restore: ${start.directory} ${has}; use a new --data, or omit --restore to start that cluster`);

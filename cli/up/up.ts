@@ -17,7 +17,7 @@ import { shellCommand } from "#base/shell-command.ts";
 import { ConsoleProcess } from "./console-process.ts";
 import { recoverRunning } from "./live-recovery.ts";
 import { LocalCluster, type Ready } from "./local-cluster.ts";
-import { requiresAuthentication } from "./local-access.ts";
+import { restrictsAccess } from "./local-access.ts";
 import { type BackupOptions, backupSettingsOf } from "./local-backup.ts";
 import type { LocalOptions } from "./local-options.ts";
 import { planRestore, type RestoreOptions } from "./restore-plan.ts";
@@ -110,8 +110,9 @@ async function storageOf(
   const restore = await planRestore(options, {
     directory: options.temporary === true ? null : path.resolve(options.data),
     identity,
-    isSecured: requiresAuthentication(resources, { isSecure: options.secure === true }),
+    isSecured: restrictsAccess(resources, { isSecure: options.secure === true }),
     isExplicitlyOpen: resources?.cluster?.spec.security === "Open",
+    hasRestoreSpec: resources?.cluster?.spec.restore !== undefined,
     say,
   });
   return { store, backup, restore: { restore, isRequested: options.restore !== undefined } };

@@ -77,11 +77,14 @@ test("a cluster reaches its ancestors' backups, but not those of other clusters 
   ancestors.push(parent.backup.refOf(await parent.point()));
   await new WrittenBackup({ clusterId: "neighbour", beside: written }).point();
   expect((await admin.list()).map(({ clusterId }) => clusterId)).toEqual(["parent", "c"]);
-  expect((await restore({ target: { clusterId: "parent" } })).point.clusterId).toBe("parent");
+  const afterFork = await parent.point();
+  expect((await restore({ target: { clusterId: "parent" } })).point).toEqual(ancestors[0]);
+  expect(await failureOf(restore({ target: { clusterId: "parent", name: afterFork.id } }))).toContain("is newer than");
+  const changes = [admin.pin("p", { clusterId: "parent" }), admin.unpin("p", { clusterId: "parent", isForced: true })];
+  for (const failure of await Promise.all(changes.map(failureOf))) expect(failure).toContain("its own backups");
   for (const clusterId of ["neighbour", "neighbour/aa", "../neighbour"]) {
     const target = { clusterId };
-    const unpin = admin.unpin("p", { clusterId, isForced: true });
-    const attempts = [restore({ target }), admin.pin("p", target), admin.verify(target, false), unpin];
+    const attempts = [restore({ target }), admin.verify(target, false)];
     for (const failure of await Promise.all(attempts.map(failureOf))) expect(failure).toContain("nor an ancestor's");
   }
 });

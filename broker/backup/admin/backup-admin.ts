@@ -20,7 +20,7 @@ interface UsedPoint {
 
 const used = ({ ref, warnings }: ResolvedPoint): UsedPoint => ({ point: pointReportOf(ref), warnings });
 
-/** The operations of `tidemark backup` that need the cluster's object store. They reject with errors for `outcomeOf`. */
+/** The operations of `tidemark backup` that need the object store. They reject with errors for `outcomeOf`. */
 export class BackupAdmin {
   readonly #host: AdminHost;
   readonly #backups: OwnBackups;
@@ -44,6 +44,7 @@ export class BackupAdmin {
     if (name.startsWith(RESTORE_PIN_PREFIX)) {
       throw invalid(`names that start with ${RESTORE_PIN_PREFIX} are reserved for restores; choose another name`);
     }
+    this.#backups.requireOwn(target.clusterId);
     const delay = await catchUp(this.#host, target);
     if (delay !== null) {
       const remedy = "retry, or pin an earlier state by its time or restore point";
@@ -55,6 +56,7 @@ export class BackupAdmin {
   }
 
   async unpin(name: string, options: { clusterId?: string | undefined; isForced: boolean }): Promise<UsedPoint> {
+    this.#backups.requireOwn(options.clusterId);
     const backup = await this.#backups.select(options.clusterId);
     const [pin] = await backup.pins(name);
     if (pin === undefined) {

@@ -1,4 +1,4 @@
-import type { BackupId, RestoreTarget } from "#contract/backup.ts";
+import type { BackupId, PointRef, RestoreTarget } from "#contract/backup.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
 import type { BackupHost } from "../backup-host.ts";
 import { type BackupSummary, backupsOf } from "../catalog/backups.ts";
@@ -51,8 +51,23 @@ export class OwnBackups {
     throw notFound(`the object store has no such backup of cluster ${id}; ${remedy}`);
   }
 
+  /** An ancestor may have run on under other ACLs, so its restore points after the fork are out of reach. */
   async resolve(target: RestoreTarget): Promise<ResolvedPoint> {
-    return await resolveIn(await this.select(target.clusterId), target, this.#host.clock.now());
+    const backup = await this.select(target.clusterId);
+    const nowMs = this.#host.clock.now();
+    const fork = this.#ancestors().find(({ clusterId }) => clusterId === backup.id.clusterId);
+    if (fork === undefined) return await resolveIn(backup, target, nowMs);
+    const isLatest = target.timeMs === undefined && target.name === undefined;
+    const resolved = await resolveIn(backup, isLatest ? { ...target, timeMs: fork.timeMs } : target, nowMs);
+    if (resolved.point.timeMs <= fork.timeMs) return resolved;
+    const later = `restore point ${resolved.point.id} is newer than the one that this cluster descends from`;
+    throw invalid(`${later}; choose an earlier one, or restore it as a new cluster`);
+  }
+
+  /** The pins of an ancestor are its own. */
+  requireOwn(clusterId: string | undefined): void {
+    if (clusterId === undefined || clusterId.split("/")[0] === this.#host.session.clusterId) return;
+    throw invalid("a cluster changes only the pins of its own backups; run the command against the other cluster");
   }
 
   #current(): BackupId | null {
@@ -61,12 +76,14 @@ export class OwnBackups {
     return row?.location === store.location ? { clusterId: session.clusterId, generation: row.generation } : null;
   }
 
+  #ancestors(): readonly PointRef[] {
+    const { backup, restore } = this.#host.cluster;
+    return backup?.ancestors ?? (restore !== null && "ancestors" in restore ? restore.ancestors : []);
+  }
+
   #clusterIds(): string[] {
-    const { cluster, session } = this.#host;
-    const { restore } = cluster;
-    const ancestors =
-      cluster.backup?.ancestors ?? (restore !== null && "ancestors" in restore ? restore.ancestors : []);
-    return [...new Set([...ancestors.map(({ clusterId }) => clusterId).toReversed(), session.clusterId])];
+    const ancestors = this.#ancestors().map(({ clusterId }) => clusterId);
+    return [...new Set([...ancestors.toReversed(), this.#host.session.clusterId])];
   }
 }
 

@@ -75,7 +75,8 @@ async function create({ session, clock }: AdminHost, restore: RestoreTopic): Pro
     const response = await session.admin(restore);
     if (response.kind === "restoreTopic") return response.errorCode === kafkaErrors.NONE ? null : rejectionOf(response);
   }
-  const remedy = `if ${restore.newName} does not appear, retry, and remove the pin ${restorePinName(restore.newTopicId)}`;
+  const pin = restorePinName(restore.newTopicId);
+  const remedy = `if ${restore.newName} does not appear, retry, and remove the pin ${pin}`;
   throw new Rejection(kafkaErrors.REQUEST_TIMED_OUT, `the controller has not confirmed the restore; ${remedy}`);
 }
 
@@ -87,8 +88,9 @@ async function pointWith(resolved: ResolvedPoint, { topic, target }: TopicRestor
     ? await lastPointWith(resolved, { topic, allowPartial: target.allowPartial === true })
     : null;
   if (earlier !== null) return earlier;
-  const time = new Date(resolved.point.timeMs).toISOString();
-  throw notFound(`the restore point of ${time} has no topic ${topic}; choose a time at which the topic existed`);
+  const searched = isLatest ? `, nor do those of the last ${SEARCHED_CHANGES_MAX} metadata changes` : "";
+  const lacks = `restore point ${resolved.point.id} has no topic ${topic}${searched}`;
+  throw notFound(`${lacks}; choose a time at which the topic existed`);
 }
 
 async function lastPointWith(

@@ -57,7 +57,7 @@ test("retention is resumed without an object store, which the other operations n
   expect(await described(broker, DESCRIBE_OPERATIONS.list)).toBe(INVALID_REQUEST);
 });
 
-test("unknown operations and invalid names are rejected, and validateOnly hides no change from the audit log", async () => {
+test("bad operations and names are rejected, and validateOnly hides no change from the audit log", async () => {
   const broker = brokerGranting("ALTER");
   expect([await described(broker, 9), (await alter(broker, 9)).errorCode]).toEqual([INVALID_REQUEST, INVALID_REQUEST]);
   expect((await alter(broker, ALTER_OPERATIONS.restoreTopic, { name: "a b" })).errorCode).toBe(INVALID_TOPIC_EXCEPTION);

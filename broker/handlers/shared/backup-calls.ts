@@ -41,7 +41,8 @@ export async function withBackupAdmin<Result extends object>(
     (result) => ({ ...DONE, ...result }),
     (error: unknown) => failure(admin.outcomeOf(error)),
   );
-  const errorMessage = `the object store has not responded in time${isChange ? "; the change may still be applied" : ""}`;
+  const consequence = isChange ? "; the change may still be applied" : "";
+  const errorMessage = `the object store or the controller has not responded in time${consequence}`;
   const timedOut = { errorCode: kafkaErrors.REQUEST_TIMED_OUT, errorMessage };
   return (await within(deadlines, attempt, Math.max(0, timeoutMs))) ?? failure(timedOut);
 }

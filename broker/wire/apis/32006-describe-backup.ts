@@ -51,10 +51,6 @@ const response = {
   /** For `status`. Null if nothing was restored. */
   restore: struct({
     restoringTopicCount: int32,
-    partitionCount: int32,
-    loadingPartitionCount: int32,
-    copiedBytes: int64,
-    historyBytes: int64,
     pausedTopicCount: int32,
     /** The reason is that of a condition. */
     failure: struct({ reason: string, message: string }).nullable(),
