@@ -17,10 +17,10 @@ import { transactionOf } from "./testing/transactions.ts";
 const HEAP_BYTES = 1 << 28;
 
 /** The closing batches of a log with `batches`. A second leader must find nothing to add. */
-async function closed(topic: string, batches: readonly Uint8Array[], { isPartial = false } = {}) {
+async function closed(topic: string, batches: readonly Uint8Array[]) {
   const fixture = new LogFixture();
   const log = await fixture.open();
-  const closing = { topic, log, isPartial, logger: silent, logStart: FIRST_OFFSET, committed: null };
+  const closing = { topic, log, logger: silent, logStart: FIRST_OFFSET, committed: new Set<number>() };
   const clock = Object.assign(fixture.clock, { soon: queueMicrotask });
   const appendAndClose = (next: readonly Uint8Array[]): Promise<Uint8Array[]> => {
     for (const batch of next) log.appendAsLeader(new Uint8Array(batch), { leaderEpoch: 0 as LeaderEpoch, nowMs: 0 });
@@ -32,25 +32,22 @@ async function closed(topic: string, batches: readonly Uint8Array[], { isPartial
 }
 
 describe("transactional ids", () => {
-  async function restored(options: { isPartial: boolean }) {
+  async function restored() {
     const records = transactionStatuses.map((status) => transactionRecord(status, transactionOf(status)));
     const batch = buildBatch(records.map((record) => ({ ...record, timestamp: 0 })));
     const stored = new StoredTransactions();
-    stored.apply([batch, ...(await closed(TRANSACTIONS_TOPIC, [batch], options))]);
+    stored.apply([batch, ...(await closed(TRANSACTIONS_TOPIC, [batch]))]);
     return [...stored.transactions.values()];
   }
 
   test("keep their decided outcomes, and ongoing transactions abort", async () => {
-    const outcomes = ["Empty", "PrepareAbort", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort"];
-    expect((await restored({ isPartial: false })).map(({ status }) => status)).toEqual(outcomes);
-    expect((await restored({ isPartial: true })).map(({ status }) => status)).toEqual(
-      outcomes.map((status) => status.replace("Prepare", "Complete")),
-    );
+    const outcomes = ["Empty", "CompleteAbort", "CompleteCommit", "CompleteAbort", "CompleteCommit", "CompleteAbort"];
+    expect((await restored()).map(({ status }) => status)).toEqual(outcomes);
   });
 
   test("fence the source's producers in any epoch, and give the next producer a new producer id", async () => {
     const given = { nowMs: 0, newProducerId: 1000 };
-    for (const transaction of await restored({ isPartial: true })) {
+    for (const transaction of await restored()) {
       const state = { transaction, isChanging: false };
       const events = [4, 5, 6, 32_766].flatMap((producerEpoch): TransactionEvent[] => {
         const producer = { producerId: 1, producerEpoch };

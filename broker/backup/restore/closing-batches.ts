@@ -28,9 +28,8 @@ export interface Closing {
   /** The restore point's; the log may start lower. */
   readonly logStart: Offset;
   readonly scope: "cluster" | "topic";
-  readonly isPartial: boolean;
-  /** The producers whose open transactions commit. Null if coordinators will send the markers. */
-  readonly committed: ReadonlySet<number> | null;
+  /** The producers whose open transactions commit. */
+  readonly committed: ReadonlySet<number>;
 }
 
 /** The log must not change until the batches are appended. */
@@ -39,8 +38,8 @@ export async function closingBatches(closing: Closing): Promise<Uint8Array[]> {
   return [...markersOf(closing, nowMs), ...batchesOf(await coordinatorRecords(closing), nowMs)];
 }
 
+/** A coordinator's marker could come after a surviving producer has added a batch of its next transaction. */
 function markersOf({ log, scope, committed }: Closing, nowMs: number): Uint8Array[] {
-  if (committed === null) return [];
   const producers = [...log.producers.describe()];
   const ends = producers
     .filter(({ openSince }) => openSince >= 0)
@@ -61,7 +60,7 @@ function markersOf({ log, scope, committed }: Closing, nowMs: number): Uint8Arra
 async function coordinatorRecords(closing: Closing): Promise<Iterable<StoredRecord>> {
   if (closing.topic === TRANSACTIONS_TOPIC) {
     const { transactions } = await replay(closing, new StoredTransactions());
-    return fencingRecords(transactions, closing);
+    return fencingRecords(transactions);
   }
   if (closing.topic !== OFFSETS_TOPIC) return [];
   return emptyingRecords(await replay(closing, new StoredGroups(closing.logger)), closing.clock.now());

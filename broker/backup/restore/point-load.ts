@@ -147,9 +147,8 @@ export class PointLoad {
     if (!load.isWanted) return;
     if (!load.hasAllRecords) throw load.errorOf("records are missing");
     const { scope } = load.topic.restore!;
-    const isPartial = this.#resolved.point.outdated.length > 0;
-    const committed = scope === "cluster" && !isPartial ? null : await this.#committedIn(load);
-    const closing = { clock, logger, topic, log, logStart: entry.logStart, scope, isPartial, committed };
+    const committed = await this.#committedIn(load);
+    const closing = { clock, logger, topic, log, logStart: entry.logStart, scope, committed };
     await (isInternalTopic(topic) ? this.#historyTurns : this.#logTurns).pass(async () => {
       if (await load.finish(() => closingBatches(closing), clock.now())) this.#host.onLoaded(replica, entry);
     });

@@ -151,9 +151,11 @@ describe("with open transactions", () => {
     return await source.point([entry, { ...entry, topicId }], { isPartial, metadata: { topics } });
   }
 
-  test("a cluster leaves the markers to its coordinators", async () => {
+  test("a cluster ends them before it serves, and keeps their producers", async () => {
     await scene.start(await transactions());
-    expect(scene.bounds()).toEqual(thrice([0, 2]));
+    expect(scene.bounds()).toEqual(thrice([0, 4]));
+    await scene.serve();
+    expect(await scene.consumed()).toEqual(["0:yes"]);
     expect(scene.leader.log.producers.size).toBe(2);
   });
 
