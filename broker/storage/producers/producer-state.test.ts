@@ -1,7 +1,8 @@
 import { describe, expect, test } from "@jest/globals";
 import { crc32c } from "#base/crc32c.ts";
 import { type Offset, offset } from "#base/ids.ts";
-import { endMarker } from "../../wire/records/end-marker.ts";
+import { kafkaErrors } from "#base/error-codes.ts";
+import { endMarker, FORGET_PRODUCERS_EPOCH } from "../../wire/records/end-marker.ts";
 import { decodeSnapshot, encodeSnapshot } from "./producer-snapshot.ts";
 import { ProducerStates } from "./producer-state.ts";
 import { withoutRecords } from "../../wire/records/record-filter.ts";
@@ -212,4 +213,9 @@ test("a snapshot with a valid CRC is rejected if a producer's batches are out of
   bytes.copy(bytes, 56, 10, 56);
   bytes.writeUint32BE(crc32c(bytes.subarray(6)), 2);
   expect(decodeSnapshot(bytes, 0)).toBeNull();
+});
+
+test("a request cannot append the marker that makes replicas forget their producers", () => {
+  const end = { producerId: 1, producerEpoch: 0, coordinatorEpoch: FORGET_PRODUCERS_EPOCH, isCommit: false };
+  expect(new ProducerStates().checkEnd(end, 0)).toBe(kafkaErrors.TRANSACTION_COORDINATOR_FENCED);
 });

@@ -243,6 +243,8 @@ export class ProducerStates {
    */
   checkEnd(end: TransactionEnd, transactionVersion: number): number {
     if (this.#gap !== null) return kafkaErrors.KAFKA_STORAGE_ERROR;
+    // Only a restore may append this marker.
+    if (end.coordinatorEpoch === FORGET_PRODUCERS_EPOCH) return kafkaErrors.TRANSACTION_COORDINATOR_FENCED;
     const producer = this.#producers.get(end.producerId);
     if (producer === undefined) return 0;
     if (end.coordinatorEpoch < producer.coordinatorEpoch) return kafkaErrors.TRANSACTION_COORDINATOR_FENCED;

@@ -1,8 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { afterAll, expect, jest, test } from "@jest/globals";
-import { until } from "../../../cli/up/testing/site.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
-import { GROUP, LINES, PIN, TIERED_TOPIC, TOPIC } from "./backup.ts";
+import { GROUP, LINES, PIN, RESTORED_TOPIC, TIERED_TOPIC, TOPIC } from "./backup.ts";
 import { fixtureOf, WRITERS } from "./fixtures.ts";
 
 jest.setTimeout(120_000);
@@ -16,9 +15,10 @@ test("a backup of the first format verifies, and restores records, transactions,
   expect(verified).toMatchObject({ code: 0, err: "" });
 
   await site.started("--brokers", "1", "--restore", store.folder);
-  await until(async () => (await site.json<unknown[]>("transactions", "list", "--open")).length === 0);
+  expect(await site.json("transactions", "list", "--open")).toEqual([]);
   await site.produce(TOPIC, ["key:after"]);
   expect(await site.consume(TOPIC)).toEqual([...LINES, "key:kept", "key:after"]);
+  expect(await site.consume(RESTORED_TOPIC)).toEqual([...LINES, "key:kept"]);
   expect(await site.consume(TIERED_TOPIC)).toEqual(LINES);
   expect(await site.json("groups", "show", GROUP)).toMatchObject({ partitions: [{ topic: TOPIC, committed: "1" }] });
   expect((await site.told("quotas", "list")).out).toContain("1000000");

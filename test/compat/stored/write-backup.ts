@@ -4,7 +4,7 @@ import path from "node:path";
 import { Kafka, logLevel } from "kafkajs";
 import { until } from "../../../cli/up/testing/site.ts";
 import { LiveSite } from "../../e2e/live-site.ts";
-import { GROUP, LINES, OPEN_ID, PIN, TIERED_TOPIC, TOPIC } from "./backup.ts";
+import { GROUP, LINES, OPEN_ID, PIN, RESTORED_TOPIC, TIERED_TOPIC, TOPIC } from "./backup.ts";
 
 /*
  * Writes backup.tar.gz, an object store with a backup in format 1. Run it in a checkout of the version whose files they
@@ -20,7 +20,9 @@ async function run(...args: string[]): Promise<void> {
 }
 
 const count = (part: string): number =>
-  readdirSync(storeSite.folder, { recursive: true, encoding: "utf8" }).filter((file) => file.includes(part)).length;
+  readdirSync(storeSite.folder, { recursive: true, withFileTypes: true }).filter(
+    (entry) => entry.isFile() && `${entry.parentPath}/`.includes(part),
+  ).length;
 
 try {
   process.env["KAFKAJS_NO_PARTITIONER_WARNING"] = "1";
@@ -45,6 +47,10 @@ try {
     if (value === "aborted") await transaction.abort();
   }
   // A pin waits for a restore point that has everything so far.
+  await run("backup", "pin", "last");
+  await run("backup", "restore-topic", TOPIC, "--point", "last", "--as", RESTORED_TOPIC);
+  await run("backup", "unpin", "last");
+  await until(() => count("/pins/restore-") === 0);
   await run("backup", "pin", "last");
   await run("backup", "unpin", "last");
   await site.stop(up);
