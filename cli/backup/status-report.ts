@@ -63,7 +63,9 @@ export function restoreLines(status: RestoreStatus | undefined, { data }: { data
   const topics = listText(restoringTopics, restoringTopicCount);
   const lines = [
     ...(waiting === null ? [] : [`waiting: ${waiting.message}`]),
-    ...(failure === null ? [] : [`failing: ${failure.message}`]),
+    ...(failure === null
+      ? []
+      : [`${phase === "Completed" && restoringTopicCount === 0 ? "warning" : "failing"}: ${failure.message}`]),
     ...(restoringTopicCount === 0 ? [] : [`${progressText(status)} (${topics})`]),
     ...dependenceLine(status),
     ...(source?.warnings ?? []).map((warning) => `warning: ${warning}`),

@@ -78,8 +78,9 @@ export class LocalRestore {
   onStatus(status: RestoreStatus | undefined): void {
     if (this.#active === null || status === undefined) return;
     const failure = status.failure?.message ?? "";
-    if (failure !== "" && failure !== this.#failure)
-      this.#host.say(`warning: the restore is blocked, and keeps retrying: ${failure}`);
+    // A complete restore can only fail to remove its pin.
+    const state = status.phase === "Completed" ? "" : "the restore is blocked, and keeps retrying: ";
+    if (failure !== "" && failure !== this.#failure) this.#host.say(`warning: ${state}${failure}`);
     this.#failure = failure;
     if (status.source !== null && PHASES.indexOf(this.#phase) < PHASES.indexOf("Loading")) this.#announce(status);
     const isNewPhase = status.phase !== this.#phase;
