@@ -8,6 +8,7 @@ import { backupAtTakeover, raisedProducerIdBound } from "../machine/backup/backu
 import { recoveredChanges } from "../machine/recovered-metadata.ts";
 import { EMPTY_STORED_STATE, FIRST_VERSION, snapshotRows, stateOf } from "../machine/state.ts";
 import { formatOfState, WITH_BACKUP } from "../machine/stored-format.ts";
+import { withTieringEnabled } from "../machine/tiering/generations.ts";
 import { BACKED_UP, BackupCluster, backedUpTopic, having, LOCATION, POINT } from "../testing/backup-cluster.ts";
 
 const WITH_STORE = having({ store: LOCATION });
@@ -169,6 +170,16 @@ describe("restoring one topic", () => {
     expect(cluster.state.backup?.unpins).toEqual(unpins);
     await cluster.report(1, { type: "restoreUnpinned", name: unpins[0]!.name });
     expect(cluster.state.backup?.unpins).toEqual([]);
+  });
+
+  test("the topic has another generation than any topic that it may be restored from", async () => {
+    const cluster = await backedUp();
+    await cluster.createTopic("t", [[1]]);
+    const source = withTieringEnabled(cluster.state, cluster.topic("t")!, LOCATION);
+    await cluster.admin({ ...request, hasHistory: true });
+    await cluster.admin({ ...request, hasHistory: true, newName: "third", newTopicId: topicId("c".repeat(32)) });
+    const rows = [source, cluster.topic("again"), cluster.topic("third")];
+    expect(new Set(rows.map((row) => row!.tiering!.generation)).size).toBe(3);
   });
 
   test("backup stays on until the topic is deleted, which releases its pin", async () => {

@@ -8,7 +8,7 @@ import { newPartition, roomProblem } from "../new-partitions.ts";
 import { PartitionMemory } from "../partition-memory.ts";
 import { place } from "../placement.ts";
 import type { State } from "../state.ts";
-import { withTieringEnabled } from "../tiering/generations.ts";
+import { withRestoredTiering } from "../tiering/generations.ts";
 import { storeOffer } from "../tiering/store-location.ts";
 
 /** The source may still elect leaders, and a client ignores metadata with a lower epoch than one that it has seen. */
@@ -69,5 +69,5 @@ function topicRowOf(state: State, { topic, from, hasHistory }: TopicToRestore, r
     restore: { ...from, partitionCount, history: location === null ? "disks" : "store" },
     isRetentionPaused: true,
   };
-  return servesHistory ? withTieringEnabled(state, row, location ?? "") : row;
+  return servesHistory ? withRestoredTiering(state, row, location ?? "") : row;
 }

@@ -27,6 +27,15 @@ export function withTieringEnabled(state: Namer, topic: TopicRow, location: stri
   return { ...topic, tiering: named(state, { isEnabled: true, epoch, location, inherits: [], purges }) };
 }
 
+/**
+ * Brokers tell a restored topic's own objects from its source's by their generation. The same controller may have named
+ * the source's generation with the same counters, so the name also has the metadata's sequence.
+ */
+export function withRestoredTiering(state: Namer, topic: TopicRow, location: string): TopicRow {
+  const tiering = withTieringEnabled(state, topic, location).tiering!;
+  return { ...topic, tiering: { ...tiering, generation: `${tiering.generation}f${state.version.sequence}` } };
+}
+
 /** Inherited generations are not purged, because another cluster may still use them. */
 export const purgesOf = (topic: TopicRow): readonly string[] =>
   usesStore(topic) ? [...topic.tiering!.purges, topic.tiering!.generation] : (topic.tiering?.purges ?? []);
