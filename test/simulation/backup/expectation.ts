@@ -92,7 +92,10 @@ export function entryProblem(source: SourceHistory, { point, storedMs }: StoredP
   if (term === undefined || endOffset > highWatermark) {
     return `ends at ${endOffset}, but the leader of epoch ${leaderEpoch} had committed only up to ${highWatermark}`;
   }
-  if (logStart > term.logStart) return `starts at ${logStart}, but its leader's log started at ${term.logStart}`;
+  // Records that an earlier leader has deleted stay deleted, even if its successor has missed the deletion.
+  const deletedEnd = Math.max(...log.terms.values().map((one) => (one.leaderEpoch <= leaderEpoch ? one.logStart : 0)));
+  if (logStart > deletedEnd)
+    return `starts at ${logStart}, but no leader had deleted the records from ${deletedEnd} on`;
   const isOutdated = point.outdated.some((one) => one.topicId === topicId && one.partition === partition);
   const committedEnd = isOutdated || log.lossyFromMs <= storedMs ? 0 : log.committedEndAt(coveredMsOf(point));
   return endOffset < committedEnd ? `ends at ${endOffset}, but ${committedEnd} was committed before its time` : null;

@@ -1,11 +1,9 @@
 import { continueFrom as original } from "../../../broker/backup/upload/continuation.ts";
-import { epochsBetween } from "../../../broker/tiering/upload/log-agreement.ts";
 
 export * from "../../../broker/backup/upload/continuation.ts";
 
-export const continueFrom: typeof original = (term, previous) => {
-  const { log } = term.replica;
-  if (previous === null || previous.entry.endOffset > log.logEnd) return original(term, previous);
-  const epochs = epochsBetween(log, { from: log.logStart, to: previous.entry.endOffset });
-  return original(term, { ...previous, entry: { ...previous.entry, epochs } });
+export const continueFrom: typeof original = async (term, previous) => {
+  const continuation = await original(term, previous);
+  const isSameHistory = continuation.history?.endOffset === previous?.entry.history?.endOffset;
+  return previous !== null && isSameHistory ? { ...continuation, tail: previous.entry.tail } : continuation;
 };

@@ -4,5 +4,6 @@ export * from "../../../controller/machine/decide/cluster-restore-requested.ts";
 
 export const decideClusterRestoreRequested: typeof original = (state, event) => {
   const decision = original(state, event);
-  return { ...decision, changes: decision.changes.filter(({ kind }) => kind !== "nextProducerId") };
+  const commits = decision.commits.map((changes) => changes.filter(({ kind }) => kind !== "nextProducerId"));
+  return { ...decision, commits };
 };
