@@ -4,6 +4,7 @@ import type { BackupWindow, Problem } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import { isBadObjectError } from "../../tiering/format/bad-object.ts";
 import type { BackupHost } from "../backup-host.ts";
+import { BackupError } from "../catalog/backup-error.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
 import { pointIdOf } from "../format/backup-keys.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
@@ -97,12 +98,19 @@ export class PointChain {
     this.#isLoaded = true;
   }
 
-  /** Writes a restore point that continues `newest`. Resolves to false if `newest` has the same content already. */
+  /**
+   * Writes a restore point that continues `newest`. Resolves to false if `newest` has the same content already. Also
+   * rejects with BackupError.
+   */
   async append({ metadata, ...content }: PointContent): Promise<boolean> {
     const newest = this.#newest;
     const metadataJson = JSON.stringify(metadata);
     const reusedMetadata = metadataJson === this.#metadataJson ? newest?.metadata : undefined;
     if (newest !== null && reusedMetadata !== undefined && hasSameEntries(newest, content)) return false;
+    if (await this.#wasDeleted()) {
+      this.conflict = BACKUP_DELETED;
+      throw new BackupError("BackupDamaged", BACKUP_DELETED.message);
+    }
     const { timeMs, outdated } = content;
     const id = pointIdOf({ timeMs, writer: this.#writer, isPartial: outdated.length > 0 });
     const point: RestorePoint = { ...content, id, previous: newest?.id ?? null, metadata: reusedMetadata ?? id };

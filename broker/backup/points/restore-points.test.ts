@@ -297,7 +297,8 @@ describe("failures", () => {
     scene.bucket.objects.clear();
     if (isNew) scene.lose(1);
     await scene.run(100);
-    for (let count = 0; count < 5; count++) await backUp(scene);
+    await backUp(scene);
+    expect(await scene.points()).toEqual([]);
     expect(scene.reports("backupConflict")).not.toEqual([]);
     expect(scene.progress).toMatchObject({ failure: { reason: "BackupDamaged" } });
   });
