@@ -146,6 +146,8 @@ describe("restoring a topic", () => {
     await restore({ validateOnly: true });
     respond = () => NO_CONTROLLER;
     expect(await failureOf(restore())).toBe("down");
+    respond = () => EXISTS;
+    expect(await failureOf(restore())).toMatch(/already exists; choose another name with --as$/);
     respond = ({ validateOnly }) => (validateOnly ? ACCEPTED : EXISTS);
     expect(await failureOf(restore())).toBe("exists");
     await written.store.delete(written.store.keys("bundles"));

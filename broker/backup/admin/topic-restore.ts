@@ -50,6 +50,9 @@ export async function restoreTopic(
   };
   // Most rejections, and a controller that is down, then leave no pin behind.
   const checked = await host.session.admin(restore);
+  if ("errorCode" in checked && checked.errorCode === kafkaErrors.TOPIC_ALREADY_EXISTS) {
+    throw new Rejection(checked.errorCode, `topic ${request.newName} already exists; choose another name with --as`);
+  }
   if ("errorCode" in checked && checked.errorCode !== kafkaErrors.NONE) throw rejectionOf(checked);
   const [problem] = await verifyPresence({ ...resolved, point: { ...resolved.point, partitions: entries } });
   if (problem !== undefined) {
@@ -90,7 +93,7 @@ async function pointWith(resolved: ResolvedPoint, { topic, target }: TopicRestor
   if (earlier !== null) return earlier;
   const searched = isLatest ? `, nor do those of the last ${SEARCHED_CHANGES_MAX} metadata changes` : "";
   const lacks = `restore point ${resolved.point.id} has no topic ${topic}${searched}`;
-  throw notFound(`${lacks}; choose a time at which the topic existed`);
+  throw notFound(`${lacks}; choose a time or a pin that has it`);
 }
 
 async function lastPointWith(

@@ -68,9 +68,9 @@ describe("one line says what is wrong with", () => {
     const written = new WrittenBackup();
     await written.point();
     written.store.damage(written.backup.keys.point((await written.point()).id), -2);
-    expect(await rejectionOf(written)).toMatch(/^BackupDamaged: .* is damaged$/);
+    expect(await rejectionOf(written)).toMatch(/^BackupDamaged: .* is damaged; .* choose a time before \S+Z$/);
     await written.point([entryOf([runOf([1, 2], [1, 1])])]);
-    expect(await rejectionOf(written)).toMatch(/^BackupDamaged: .* partition orders-0 lacks offsets 0 to 0$/);
+    expect(await rejectionOf(written)).toMatch(/^BackupDamaged: .* partition orders-0 lacks offsets 0 to 0; /);
   });
 });
 

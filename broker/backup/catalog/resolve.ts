@@ -1,7 +1,7 @@
 import type { PointRef, RestoreTarget } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
-import { BadObjectError } from "../../tiering/format/bad-object.ts";
+import { BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
 import { parsePointId } from "../format/backup-keys.ts";
 import { gapsOf } from "../format/coverage.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
@@ -61,7 +61,11 @@ export async function resolveIn(backup: StoredBackup, target: RestoreTarget, now
     if (isSkipped) warnings.push(`newer restore points exist, up to ${iso(newest.timeMs)}, but they are partial`);
     id = chosen.id;
   }
-  const resolved = await openPoint(backup, id);
+  const resolved = await openPoint(backup, id).catch((error: unknown) => {
+    if (!isBadObjectError(error)) throw error;
+    const remedy = `recover the object, or choose a time before ${iso(parsePointId(id)!.timeMs)}`;
+    throw new BackupError("BackupDamaged", `${error.message}; ${remedy}`);
+  });
   if (resolved.point.outdated.length > 0 && !allowPartial) {
     throw notFound(`${resolved.warnings[0]}; choose another restore point, or allow a partial one`);
   }
