@@ -56,7 +56,7 @@ export interface RestoreStatus {
   /** Topics that still need the objects of their restore point. */
   readonly restoringTopicCount: number;
   readonly restoringTopics: readonly string[];
-  /** The restored partitions of those topics, and how many of them do not serve yet. */
+  /** The restored partitions of those topics (of all topics while a cluster loads), and how many do not serve yet. */
   readonly partitionCount: number;
   readonly loadingPartitionCount: number;
   /** The history that brokers have copied and have to copy in all, by their latest reports. */

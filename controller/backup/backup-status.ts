@@ -110,9 +110,13 @@ function censusOf(state: State): Census {
     offline: null,
     loading: { cluster: 0, topic: 0 },
   };
-  for (const { topicId, name, restore, isRetentionPaused } of state.topics.values()) {
+  let finishedCount = 0;
+  for (const { topicId, name, partitionCount, restore, isRetentionPaused } of state.topics.values()) {
     if (isRetentionPaused === true) census.paused.push(name);
-    if (restore === undefined) continue;
+    if (restore === undefined) {
+      if (isRetentionPaused === true) finishedCount += partitionCount;
+      continue;
+    }
     census.restoring.push(name);
     census.partitionCount += restore.partitionCount;
     for (const row of state.partitions.get(topicId) ?? []) {
@@ -122,6 +126,8 @@ function censusOf(state: State): Census {
       census.offline ??= { reason: "WaitingForBrokers", message };
     }
   }
+  // A topic without history loses `restore` as soon as it is loaded, and the progress must not go back then.
+  if (census.loading.cluster > 0) census.partitionCount += finishedCount;
   return census;
 }
 

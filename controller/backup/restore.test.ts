@@ -208,6 +208,14 @@ describe("loading", () => {
     expect(statusOf(cluster)).toMatchObject({ phase: "CopyingHistory", loadingPartitionCount: 0, partitionCount: 1 });
   });
 
+  test("a topic whose restore has ended still counts as loaded", async () => {
+    const topics = [backedUpTopic("t"), backedUpTopic("u")];
+    const cluster = await imported(offerOf({ topics }, { topicsWithHistory: [] }));
+    const { topicId, partition, leader, leaderEpoch } = cluster.row();
+    await cluster.report(leader, { type: "restoreLoaded", partitions: [{ topicId, partition, leaderEpoch }] });
+    expect(statusOf(cluster)).toMatchObject({ restoringTopicCount: 1, partitionCount: 2, loadingPartitionCount: 1 });
+  });
+
   test("the status names a partition without a leader", async () => {
     const cluster = await imported(offerOf({ topics: [backedUpTopic("t", { replicationFactor: 1 })] }));
     cluster.broker(cluster.row().leader).die();
