@@ -48,6 +48,8 @@ export interface Identity {
   readonly objectStore?: ObjectStoreSettings;
   /** From `--backup`. */
   readonly backup?: BackupSettings;
+  /** The settings from before `--no-backup`. */
+  readonly disabledBackup?: BackupSettings;
   /** The `--restore` that created the cluster. */
   readonly restore?: RememberedRestore;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "@jest/globals";
 import type { Identity } from "../local/cluster-file.ts";
-import { backupSettingsOf } from "./local-backup.ts";
+import { backupIdentityOf, backupSettingsOf } from "./local-backup.ts";
 
 const store = { kind: "directory", path: "/store" } as const;
 const backup = { windowMs: 60_000, intervalMs: 1000 };
@@ -15,6 +15,13 @@ test("options override the remembered settings, and --no-backup ends them", () =
   expect(backupSettingsOf({}, remembering)).toEqual(backup);
   expect(backupSettingsOf({ backupInterval: 200 }, remembering)).toEqual({ ...backup, intervalMs: 200 });
   expect(backupSettingsOf({ backup: false }, { ...remembering, store: false })).toBeNull();
+});
+
+test("--backup after --no-backup has the earlier window", () => {
+  const once = backupIdentityOf(null, remembering.identity) as Identity;
+  const identity = backupIdentityOf(null, once) as Identity;
+  expect(backupSettingsOf({}, { identity, store })).toBeNull();
+  expect(backupSettingsOf({ backup: true }, { identity, store })).toEqual(backup);
 });
 
 test.each([

@@ -31,11 +31,21 @@ export function backupSettingsOf(
   }
   if (store === false && options.backup === undefined) reject("--no-store: backup needs the store; add --no-backup");
   if (!(store ?? identity?.objectStore)) reject("--backup needs an object store; add --store DIRECTORY or --store URL");
-  const before = identity?.backup ?? DEFAULT_BACKUP_SETTINGS;
+  const before = identity?.backup ?? identity?.disabledBackup ?? DEFAULT_BACKUP_SETTINGS;
   const settings = { windowMs: backupWindow ?? before.windowMs, intervalMs: backupInterval ?? before.intervalMs };
   if (settings.windowMs < settings.intervalMs) {
     const [window, interval] = [durationText(settings.windowMs), durationText(settings.intervalMs)];
     reject(`--backup-window (${window}) must be at least --backup-interval (${interval})`);
   }
   return settings;
+}
+
+/** The settings outlast `--no-backup`: with the default window, a later `--backup` would expire restore points early. */
+export function backupIdentityOf(
+  settings: BackupSettings | null,
+  identity: Identity | null,
+): Pick<Identity, "backup" | "disabledBackup"> {
+  if (settings !== null) return { backup: settings };
+  const disabledBackup = identity?.backup ?? identity?.disabledBackup;
+  return disabledBackup === undefined ? {} : { disabledBackup };
 }

@@ -31,6 +31,7 @@ import { CLUSTER_NAME_DEFAULT, identityOf } from "./directory-identity.ts";
 import { PLACE_FILE, placeOf } from "./directory-location.ts";
 import { FrozenProcesses } from "./frozen-processes.ts";
 import { KeptFiles } from "./kept-files.ts";
+import { backupIdentityOf } from "./local-backup.ts";
 import { LocalAccess } from "./local-access.ts";
 import type { LocalOptions } from "./local-options.ts";
 import { LocalRestore } from "./local-restore.ts";
@@ -340,7 +341,7 @@ export class LocalCluster {
     const known = { clusterId: this.#clusterId, name: this.#name, ports: this.#ports };
     const access = this.#access.plan(resources, identity);
     const store = await this.#store.plan(identity, { clusterId: this.#clusterId, isRunning: adoptable.size > 0 });
-    const backup = { ...(this.#options.backup && { backup: this.#options.backup }), ...this.#restore.identityField };
+    const backup = { ...backupIdentityOf(this.#options.backup, identity), ...this.#restore.identityField };
     writeIdentity(this.#path(IDENTITY_FILE), { ...known, ...access, ...store, ...backup });
   }
 
