@@ -1,5 +1,5 @@
 import { shellCommand } from "#base/shell-command.ts";
-import type { BackupStatus, BackupWindow, Problem } from "#contract/backup.ts";
+import type { BackupProgress, BackupStatus, BackupWindow, Problem } from "#contract/backup.ts";
 import type { PointReport } from "#contract/backup-reports.ts";
 import type { RestoreStatus } from "#contract/restore.ts";
 import { durationText } from "../terminal/durations.ts";
@@ -44,8 +44,8 @@ export function backupLines(status: BackupStatus | undefined): string[] {
   const window = progress?.window ?? null;
   const lines = [
     ...(waiting === null ? [] : [`not running: ${waiting.message}`]),
-    window === null ? "no complete restore point yet" : `restore points from ${windowText(window)}`,
-    ...(progress === null ? [] : [ageLine(progress.ageMs)]),
+    window === null ? "no complete restore point is known yet" : `restore points from ${windowText(window)}`,
+    ...(progress === null ? [] : [ageLine(progress)]),
     ...(progress?.failure === undefined ? [] : [`failing: ${progress.failure.message}`]),
     ...(conflict === null ? [] : [`warning: ${conflict.message}`]),
   ];
@@ -53,8 +53,12 @@ export function backupLines(status: BackupStatus | undefined): string[] {
   return ["", title, ...lines.map((line) => `  ${line}`)];
 }
 
-const ageLine = (ageMs: number): string =>
-  ageMs === 0 ? "every change is backed up" : `oldest change that is not backed up: ${spanText(ageMs / 1000)} ago`;
+function ageLine({ ageMs, coveredMs }: BackupProgress): string {
+  if (ageMs === 0 && coveredMs !== undefined) return "every change is backed up";
+  // Brokers keep the age in memory, so after a restart of all of them it lacks the time before the restart.
+  const bound = coveredMs === undefined ? "at least " : "";
+  return `oldest change that is not backed up: ${bound}${spanText(ageMs / 1000)} ago`;
+}
 
 /** After an empty line. */
 export function restoreLines(status: RestoreStatus | undefined, { data }: { data: string }): string[] {

@@ -20,7 +20,7 @@ function progressState(
   const failed = (says: string, problem: Problem): ConditionState =>
     reportedCondition("False", { ...problem, message: `${says} Cause: ${problem.message}` });
   if (window === null) {
-    const says = "There is no complete restore point yet.";
+    const says = "No complete restore point is known yet.";
     return failure === undefined ? condition("False", "NoRestorePoint", says) : failed(says, failure);
   }
   if (ageMs > settings.intervalMs + TOLERATED_DELAY_MS) {
