@@ -1,6 +1,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, expect, test } from "@jest/globals";
+import { DEFAULT_BACKUP_SETTINGS } from "#contract/backup.ts";
 import { processMetrics } from "#adapters/process-metrics.ts";
 import { OperatorMetrics } from "../operator/metrics.ts";
 import { OperatorPages } from "../operator/pages.ts";
@@ -45,8 +46,10 @@ afterAll(async () => {
 });
 
 test("a scrape of the operator has every metric of its own that an alert or a panel names", async () => {
-  await world.start();
-  // Only a stalled resource has a series.
+  // Only a Cluster with backup and a stalled resource have their series.
+  await world.start({ objectStore: { bucket: "history", credentials: { secretName: "s3" } }, backup: {} });
+  const waiting = { reason: "WaitingForBrokers", message: "broker 1 does not support backup" };
+  world.control.set({ backup: { settings: DEFAULT_BACKUP_SETTINGS, conflict: null, progress: null, waiting } });
   world.kubernetes.put(topicObject({ config: { "retention.ms": "soon" } }));
   await world.pass();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

@@ -1,3 +1,4 @@
+import { instantText } from "#base/instant.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { shellCommand } from "#base/shell-command.ts";
 import type { PointReport } from "#contract/backup-reports.ts";
@@ -8,7 +9,6 @@ import { withAdmin } from "../client/with-admin.ts";
 import { warn } from "../terminal/exit.ts";
 import { type Output, print } from "../terminal/table.ts";
 import { type PointOptions, pointTargetOf } from "./options.ts";
-import { timeText } from "./status-report.ts";
 import { whenLoaded } from "./topic-load.ts";
 
 /* The commands of `tidemark backup` that require ALTER on the cluster. */
@@ -17,7 +17,7 @@ interface ChangeOptions extends ClientOptions, PointOptions {
   readonly output: Output;
 }
 
-const describePoint = ({ pointId, timeMs }: PointReport): string => `${timeText(timeMs)} (restore point ${pointId})`;
+const describePoint = ({ pointId, timeMs }: PointReport): string => `${instantText(timeMs)} (restore point ${pointId})`;
 
 async function change(client: AdminClient, request: BackupChange): Promise<PointReport> {
   const { point, warnings } = await changeBackup(client, request);

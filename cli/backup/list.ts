@@ -1,3 +1,4 @@
+import { instantText } from "#base/instant.ts";
 import { printable } from "#base/printable.ts";
 import type { BackupListing } from "#contract/backup-reports.ts";
 import { listingOf } from "../../broker/backup/admin/reports.ts";
@@ -8,7 +9,6 @@ import { withAdmin } from "../client/with-admin.ts";
 import { parseStoreOption } from "../local/store-option.ts";
 import { warn } from "../terminal/exit.ts";
 import { jsonText, type Output, table } from "../terminal/table.ts";
-import { timeText } from "./status-report.ts";
 import { withStore } from "./stored-backups.ts";
 
 interface ListOptions extends ClientOptions {
@@ -42,18 +42,18 @@ export function listLines(backups: readonly BackupListing[]): string[] {
     return [
       idOf(backup),
       name === null ? "(damaged)" : namespace === null ? name : `${namespace}/${name}`,
-      ...(window === null ? ["-", "-"] : [timeText(window.fromMs), timeText(window.toMs)]),
-      ancestors.map(({ clusterId, timeMs }) => `${clusterId} at ${timeText(timeMs)}`).join(", ") || "-",
+      ...(window === null ? ["-", "-"] : [instantText(window.fromMs), instantText(window.toMs)]),
+      ancestors.map(({ clusterId, timeMs }) => `${clusterId} at ${instantText(timeMs)}`).join(", ") || "-",
     ];
   });
   const pins = backups.flatMap((backup) =>
-    backup.pins.map(({ name, timeMs, pointId }) => [name, timeText(timeMs), pointId, idOf(backup)]),
+    backup.pins.map(({ name, timeMs, pointId }) => [name, instantText(timeMs), pointId, idOf(backup)]),
   );
   const partial = backups.filter(({ newest }) => newest.isPartial);
   return [
     ...table([["CLUSTER ID", "NAME", "FROM", "TO", "RESTORED FROM"], ...rows]),
     ...(pins.length === 0 ? [] : ["", ...table([["PIN", "TIME", "RESTORE POINT", "CLUSTER ID"], ...pins])]),
     ...(partial.length === 0 ? [] : [""]),
-    ...partial.map((one) => `${idOf(one)} has partial restore points up to ${timeText(one.newest.timeMs)}`),
+    ...partial.map((one) => `${idOf(one)} has partial restore points up to ${instantText(one.newest.timeMs)}`),
   ];
 }

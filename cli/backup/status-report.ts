@@ -1,3 +1,4 @@
+import { instantText } from "#base/instant.ts";
 import { shellCommand } from "#base/shell-command.ts";
 import type { BackupProgress, BackupStatus, BackupWindow, Problem } from "#contract/backup.ts";
 import type { PointReport } from "#contract/backup-reports.ts";
@@ -7,13 +8,10 @@ import { bytesText, spanText } from "../terminal/units.ts";
 
 /* Backup and restore in the output of `tidemark status` and `tidemark up`. */
 
-/** With milliseconds, so that it selects the same restore point when it is pasted into an option. */
-export const timeText = (timeMs: number): string => new Date(timeMs).toISOString();
-
-const windowText = ({ fromMs, toMs }: BackupWindow): string => `${timeText(fromMs)} to ${timeText(toMs)}`;
+const windowText = ({ fromMs, toMs }: BackupWindow): string => `${instantText(fromMs)} to ${instantText(toMs)}`;
 
 export const pointText = ({ clusterId, pointId, timeMs }: PointReport): string =>
-  `cluster ${clusterId} as of ${timeText(timeMs)} (restore point ${pointId})`;
+  `cluster ${clusterId} as of ${instantText(timeMs)} (restore point ${pointId})`;
 
 /** Every other failure of a restore needs an administrator. */
 export const isTransient = ({ reason }: Problem): boolean => reason === "Unavailable" || reason === "MetadataNotStored";
@@ -84,6 +82,6 @@ function dependenceLine({ source, dependsOnSource }: RestoreStatus): string[] {
   if (source === null || !dependsOnSource) return [];
   const { unpinnedUntilMs: untilMs } = source;
   const pin =
-    untilMs === null ? "has pinned the restore point" : `may delete the restore point after ${timeText(untilMs)}`;
+    untilMs === null ? "has pinned the restore point" : `may delete the restore point after ${instantText(untilMs)}`;
   return [`the cluster depends on the source, ${untilMs === null ? "and" : "which"} ${pin}`];
 }

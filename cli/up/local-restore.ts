@@ -1,3 +1,4 @@
+import { instantText } from "#base/instant.ts";
 import { type Clock, sleep } from "#base/clock.ts";
 import { isTidemarkError, TidemarkError } from "#base/errors.ts";
 import type { RestoreOptions } from "#contract/backup-options.ts";
@@ -117,7 +118,7 @@ export class LocalRestore {
   #announce({ source, dependsOnSource }: RestoreStatus): void {
     this.#host.say(`restoring ${pointText(source!.point)}`);
     if (source!.unpinnedUntilMs === null || !dependsOnSource) return;
-    const until = new Date(source!.unpinnedUntilMs).toISOString();
+    const until = instantText(source!.unpinnedUntilMs);
     this.#host.say(`warning: the restore point could not be pinned; the source may delete it after ${until}`);
   }
 

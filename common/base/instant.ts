@@ -50,3 +50,7 @@ export function instantMs(text: string): number | null {
   const milliseconds = Number((found[9] ?? "").padEnd(3, "0").slice(0, 3));
   return days * DAY_MS + hour * HOUR_MS + minute * MINUTE_MS + Math.min(second, 59) * 1000 + milliseconds - aheadMs;
 }
+
+/** In UTC and with milliseconds, so that `instantMs` reads the same time back. */
+// oxlint-disable-next-line no-restricted-globals -- This formats a given time, and reads no clock.
+export const instantText = (timeMs: number): string => new Date(timeMs).toISOString();

@@ -1,7 +1,7 @@
 import { inspect } from "node:util";
 import { describe, expect, test } from "@jest/globals";
 import type { Api } from "../../broker/wire/api.ts";
-import { handlers } from "../../broker/handlers/table.ts";
+import { handlers, interBrokerHandlers } from "../../broker/handlers/table.ts";
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse, joined } from "../../broker/wire/frame.ts";
 import { declaredApis, versionsOf } from "./declared-apis.ts";
 import type { Filling } from "./sample-message.ts";
@@ -37,7 +37,8 @@ function expectResponseRoundTrip(api: Api, version: number, filling: Filling): v
 }
 
 test("every key that is served is declared", () => {
-  expect(apis.map(({ key }) => key)).toEqual(handlers.map(({ api }) => api.key).sort((a, b) => a - b));
+  const served = [...handlers, ...interBrokerHandlers].map(({ api }) => api.key);
+  expect(apis.map(({ key }) => key)).toEqual(served.sort((a, b) => a - b));
 });
 
 describe.each(apis.map((api) => [api.name, api] as const))("%s", (_name, api) => {

@@ -1,3 +1,4 @@
+import { instantText } from "#base/instant.ts";
 import type { PointRef, RestoreTarget } from "#contract/backup.ts";
 import type { BackupMetadata } from "#contract/backup-metadata.ts";
 import type { ObjectStore } from "#ports/object-store.ts";
@@ -22,7 +23,6 @@ export interface ResolvedPoint {
   readonly warnings: readonly string[];
 }
 
-const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 const notFound = (message: string): BackupError => new BackupError("PointNotFound", message);
 
 const listOf = (names: readonly string[]): string =>
@@ -42,7 +42,7 @@ export async function resolveTarget(store: ObjectStore, target: RestoreTarget, n
   const warnings = descendants.map(
     (one) =>
       `cluster ${describe(one)} was restored from cluster ${summary.clusterId}, ` +
-      `and has newer restore points, up to ${iso(one.newest.timeMs)}`,
+      `and has newer restore points, up to ${instantText(one.newest.timeMs)}`,
   );
   return { ...resolved, warnings: [...resolved.warnings, ...warnings] };
 }
@@ -58,7 +58,8 @@ export async function resolveIn(backup: StoredBackup, target: RestoreTarget, now
     const isSkipped = newest?.isPartial === true && !allowPartial;
     const chosen = isSkipped ? await backup.newestPoint({ timeMs, allowPartial }) : newest;
     if (chosen === null) throw await beforeWindowError(backup, { timeMs, hasPartial: isSkipped });
-    if (isSkipped) warnings.push(`newer restore points exist, up to ${iso(newest.timeMs)}, but they are partial`);
+    if (isSkipped)
+      warnings.push(`newer restore points exist, up to ${instantText(newest.timeMs)}, but they are partial`);
     id = chosen.id;
   }
   const resolved = await openPoint(backup, id).catch((error: unknown) => {
@@ -90,7 +91,8 @@ export async function openPoint(backup: StoredBackup, pointId: string): Promise<
 function rejectImpossible({ timeMs, name }: RestoreTarget, nowMs: number): void {
   if (timeMs === undefined) return;
   if (name !== undefined) throw notFound("a restore point is selected by its time or by its name; give only one");
-  if (timeMs > nowMs) throw notFound(`${iso(timeMs)} is in the future; omit the time to use the latest restore point`);
+  if (timeMs > nowMs)
+    throw notFound(`${instantText(timeMs)} is in the future; omit the time to use the latest restore point`);
 }
 
 const unknownNameError = (clusterId: string, name: string): BackupError =>
@@ -105,8 +107,8 @@ async function beforeWindowError(
     const remedy = hasPartial ? "allow a partial one" : "wait for the first one, or name a pin";
     return notFound(`cluster ${backup.id.clusterId} has no complete restore point; ${remedy}`);
   }
-  const span = `${iso(window.fromMs)} to ${iso(window.toMs)}`;
-  return notFound(`${iso(timeMs)} is before the backup window, ${span}; choose a later time, or name a pin`);
+  const span = `${instantText(window.fromMs)} to ${instantText(window.toMs)}`;
+  return notFound(`${instantText(timeMs)} is before the backup window, ${span}; choose a later time, or name a pin`);
 }
 
 function describe({ clusterId, cluster }: BackupSummary): string {
@@ -152,7 +154,7 @@ async function chosenGeneration(
     // A time between two generations is before the later one's window: its restore points may have expired.
     return usable.find(({ newest }) => newest.timeMs >= (timeMs ?? Infinity)) ?? usable.at(-1) ?? backups.at(-1)!;
   }
-  const copies = backups.map((one) => `${qualifiedId(one)} (until ${iso(one.newest.timeMs)})`);
+  const copies = backups.map((one) => `${qualifiedId(one)} (until ${instantText(one.newest.timeMs)})`);
   const has = `cluster ${backups[0]!.clusterId} was copied, and ${store.location} has a backup of each copy`;
   throw new BackupError("ClusterIdRequired", `${has}; use one of these as the cluster id: ${listOf(copies)}`);
 }

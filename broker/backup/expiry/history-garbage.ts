@@ -74,7 +74,7 @@ export class HistoryGarbage {
   }
 
   /**
-   * For a tiered partition whose entry names no manifest of tiered storage, because all its remote segments have expired
+   * For a tiered partition whose entry names no manifest of tiered storage, because its remote segments have expired
    * or its uploads are stopped. It is unknown which manifest is confirmed, so only deleted records count as garbage.
    */
   async #belowLogStart(objects: readonly FoundObject[], entry: PartitionBackup): Promise<string[]> {

@@ -1,4 +1,4 @@
-import { handlers } from "../../../broker/handlers/table.ts";
+import { handlers, interBrokerHandlers } from "../../../broker/handlers/table.ts";
 import type { Api } from "../../../broker/wire/api.ts";
 import { encodeRequest, joined, readRequestHeaderRest, SIZE_BYTES } from "../../../broker/wire/frame.ts";
 import { Reader } from "../../../broker/wire/reader.ts";
@@ -33,7 +33,7 @@ function decodeRequest(api: Api, apiVersion: number, input: Buffer): unknown {
 
 /** One target for each version of each API that has a handler. */
 export const requestTargets = (): Target[] =>
-  handlers.flatMap(({ api }) =>
+  [...handlers, ...interBrokerHandlers].flatMap(({ api }) =>
     versionsOf(api).map((version) => ({
       name: `${api.name} v${version}`,
       samples: samplesOf(api, version),
