@@ -41,11 +41,12 @@ export async function verify(options: VerifyOptions): Promise<void> {
   }).finally(() => progress !== "" && line.close(() => progress));
   const { point, partitionCount, verifiedBytes, problemCount, problems, warnings } = report;
   for (const warning of warnings) warn(`warning: ${warning}`);
-  const checked = `${partitionCount} partitions, ${bytesText(verifiedBytes)} verified`;
+  const checked = `${partitionCount} ${partitionCount === 1 ? "partition" : "partitions"}, ${bytesText(verifiedBytes)} verified`;
   const skipped = options.quick === true ? "; remote segments were not downloaded" : "";
+  const state = `${report.isPartial ? "partial" : "complete"}${options.quick === true ? "" : " and intact"}`;
   const rows =
     problemCount === 0
-      ? [[`${pointText(point)} is ${report.isPartial ? "partial" : "complete"} and intact: ${checked}${skipped}`]]
+      ? [[`${pointText(point)} is ${state}: ${checked}${skipped}`]]
       : [["PARTITION", "PROBLEM"], ...problems.map((one) => [`${one.topic}-${one.partition}`, one.message])];
   print(options.output, { json: report, rows });
   if (problemCount === 0) return;
