@@ -64,7 +64,7 @@ export async function resolveIn(backup: StoredBackup, target: RestoreTarget, now
   }
   const resolved = await openPoint(backup, id).catch((error: unknown) => {
     if (!isBadObjectError(error)) throw error;
-    const remedy = `recover the object, or choose a time before ${iso(parsePointId(id)!.timeMs)}`;
+    const remedy = `recover the object, or choose a time before ${instantText(parsePointId(id)!.timeMs)}`;
     throw new BackupError("BackupDamaged", `${error.message}; ${remedy}`);
   });
   if (resolved.point.outdated.length > 0 && !allowPartial) {
