@@ -41,7 +41,8 @@ export async function verify(options: VerifyOptions): Promise<void> {
   }).finally(() => progress !== "" && line.close(() => progress));
   const { point, partitionCount, verifiedBytes, problemCount, problems, warnings } = report;
   for (const warning of warnings) warn(`warning: ${warning}`);
-  const checked = `${partitionCount} ${partitionCount === 1 ? "partition" : "partitions"}, ${bytesText(verifiedBytes)} verified`;
+  const partitions = `${partitionCount} ${partitionCount === 1 ? "partition" : "partitions"}`;
+  const checked = `${partitions}, ${bytesText(verifiedBytes)} verified`;
   const skipped = options.quick === true ? "; remote segments were not downloaded" : "";
   const state = `${report.isPartial ? "partial" : "complete"}${options.quick === true ? "" : " and intact"}`;
   const rows =

@@ -40,7 +40,7 @@ export function backupSettingsOf(
   return settings;
 }
 
-/** The settings outlast `--no-backup`: with the default window, a later `--backup` would expire restore points early. */
+/** The settings outlast `--no-backup`, or a later `--backup` would expire restore points by the default window. */
 export function backupIdentityOf(
   settings: BackupSettings | null,
   identity: Identity | null,
