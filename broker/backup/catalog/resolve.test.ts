@@ -95,8 +95,9 @@ test("consecutive generations are one history, but those of copies must be told 
   const late = await copy.point();
   expect((await resolve(original)).point).toEqual(late);
   expect((await resolve(original, { timeMs: early.timeMs })).point).toEqual(early);
+  expect(await rejectionOf(original, { timeMs: early.timeMs + 1 })).toMatch(/between two backups.* use c\/aa as/);
   await original.point();
-  expect(await rejectionOf(original)).toMatch(/^ClusterIdRequired: cluster c was copied/);
+  expect(await rejectionOf(original)).toMatch(/^ClusterIdRequired: cluster c has several backups/);
   expect((await resolve(original, { clusterId: "c/bb" })).point).toEqual(late);
 });
 

@@ -151,10 +151,19 @@ async function chosenGeneration(
     if (named.length === 1) return named[0]!;
   } else if (backups.every((one, index) => index === 0 || backups[index - 1]!.newest.timeMs < startOf(one))) {
     const usable = backups.filter(({ window }) => window !== null || allowPartial === true);
-    // A time between two generations is before the later one's window: its restore points may have expired.
-    return usable.find(({ newest }) => newest.timeMs >= (timeMs ?? Infinity)) ?? usable.at(-1) ?? backups.at(-1)!;
+    return generationAt(usable, timeMs ?? Infinity) ?? backups.at(-1)!;
   }
   const copies = backups.map((one) => `${qualifiedId(one)} (until ${instantText(one.newest.timeMs)})`);
-  const has = `cluster ${backups[0]!.clusterId} was copied, and ${store.location} has a backup of each copy`;
+  const has = `cluster ${backups[0]!.clusterId} has several backups in ${store.location} for the same time, as after a copy`;
   throw new BackupError("ClusterIdRequired", `${has}; use one of these as the cluster id: ${listOf(copies)}`);
+}
+
+/** Rejects a time between two generations, because the later one's restore points of that time may have expired. */
+function generationAt(backups: readonly BackupSummary[], timeMs: number): BackupSummary | undefined {
+  const earlier = backups.findLast((one) => startOf(one) <= timeMs);
+  if (earlier === undefined) return backups[0];
+  if (earlier === backups.at(-1) || timeMs <= earlier.newest.timeMs) return earlier;
+  const gap = `${instantText(timeMs)} is between two backups of the cluster`;
+  const remedy = `for the earlier one, which ends at ${instantText(earlier.newest.timeMs)}`;
+  throw notFound(`${gap}; ${remedy}, use ${qualifiedId(earlier)} as the cluster id`);
 }

@@ -85,6 +85,21 @@ test("a pin that comes too late for expiry fails", async () => {
   expect(scene.count("/pins/")).toBe(0);
 });
 
+test("a restore point that is pinned again during a pass keeps its objects", async () => {
+  const scene = sceneOf();
+  const { first } = await withRetention(scene);
+  const { backup, store } = scene.written;
+  await backup.pin("old", first);
+  const get = store.hold({ operation: "get", key: "/pins/old/" });
+  const pass = scene.after(10 * WINDOW_MS);
+  await get.reached;
+  await backup.pin("new", first);
+  await backup.unpin("old");
+  get.end();
+  await pass;
+  expect(await scene.problemsOf(first)).toEqual([]);
+});
+
 test("the newest complete restore point outlives any number of partial ones", async () => {
   const scene = sceneOf();
   const { second } = await withRetention(scene);

@@ -93,8 +93,11 @@ export class Expiry {
     const others = [...pins, { id: pass.current.pointId, key: backup.keys.point(pass.current.pointId) }];
     const points: RestorePoint[] = [point];
     for (const other of others) {
-      const found = points.some(({ id }) => id === other.id) ? null : await backup.readListed(other);
-      if (found !== null) points.push(found);
+      if (points.some(({ id }) => id === other.id)) continue;
+      const found = await backup.readListed(other);
+      // Its restore point may have been pinned again under another name since the list. The next pass will see that.
+      if (found === null) return;
+      points.push(found);
     }
     const retained: Retained = { oldest: point, points, settledMs: pass.settledMs };
     await this.#deleteMetadata(retained, deleter);
