@@ -22,10 +22,6 @@ export class BucketHistory {
   readonly points = new Map<string, StoredPoint>();
   readonly #changes: { readonly atMs: number; readonly key: string; readonly object: StoredObject | undefined }[] = [];
 
-  get lastChangeMs(): number {
-    return this.#changes.at(-1)?.atMs ?? 0;
-  }
-
   changed(key: string, { object, atMs }: { object: StoredObject | undefined; atMs: number }): void {
     this.#changes.push({ atMs, key, object });
     const known = this.points.get(key);

@@ -1,6 +1,8 @@
 import { OFFSETS_TOPIC, SHARES_TOPIC } from "#contract/internal-topics.ts";
 import { initProducerId } from "../../../broker/wire/apis/22-init-producer-id.ts";
 import { describeShareGroupOffsets } from "../../../broker/wire/apis/90-describe-share-group-offsets.ts";
+import { describeProducers } from "../../../broker/wire/apis/61-describe-producers.ts";
+import { type ExpectedLog, nameOfLog } from "../oracle/invariant-23-restored-records.ts";
 import { Routes } from "../clients/routes.ts";
 import { stableOffsets } from "../clients/stable-offsets.ts";
 import type { RestoredTransactions } from "../oracle/invariant-24-restored-transactions.ts";
@@ -10,7 +12,7 @@ import { type DrivenCluster, RestoreViolation } from "./driven-cluster.ts";
 import { retried } from "./restored-reads.ts";
 
 const RESTORED_OFFSETS = 25;
-const NEW_PRODUCER_IDS = 26;
+const RESTORED_PRODUCERS = 26;
 
 export interface RestoreCase {
   readonly restored: DrivenCluster;
@@ -101,5 +103,31 @@ export function checkProducerId(restored: DrivenCluster, sourceIdMax: number): n
     }),
   );
   if (producerId > sourceIdMax) return producerId;
-  throw new RestoreViolation(NEW_PRODUCER_IDS, `producer id ${producerId} is issued; the source used ${sourceIdMax}`);
+  throw new RestoreViolation(RESTORED_PRODUCERS, `producer id ${producerId} is issued; the source used ${sourceIdMax}`);
+}
+
+/** The leader knows the last sequence number of the last idempotent producer, so a retry would not be stored twice. */
+export function checkProducerState(restored: DrivenCluster, log: ExpectedLog): void {
+  const { topic, partition } = log;
+  const last = log.records.findLast(
+    (one) => one.producerId >= 0 && !one.isTransactional && one.isCommitMarker === null,
+  );
+  if (last === undefined || log.isInternal) return;
+  const place = { kind: "leader", topic, partition } as const;
+  const body = { topics: [{ name: topic, partitionIndexes: [partition] }] };
+  const step = { topics: [topic], state: () => `${nameOfLog(log)} does not describe its producers` };
+  const producers = restored.withClient(step, (client) => {
+    const routes = new Routes(client);
+    return retried(client, async () => {
+      const answer = (await (await routes.to(place))?.ask(describeProducers, 0, body as never))?.topics[0]
+        ?.partitions[0];
+      if (answer?.errorCode === 0) return answer.activeProducers;
+      routes.forget(place);
+      return null;
+    });
+  });
+  const sequence = producers.find(({ producerId }) => producerId === last.producerId)?.lastSequence;
+  if (sequence === last.sequence) return;
+  const what = `has sequence ${sequence} instead of ${last.sequence} for producer ${last.producerId}`;
+  throw new RestoreViolation(RESTORED_PRODUCERS, `${nameOfLog(log)} ${what}`);
 }

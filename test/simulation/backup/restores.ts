@@ -14,7 +14,7 @@ import { appendRecords, untilBackedUp } from "./continued-cluster.ts";
 import { expectationOf, type SourceHistory } from "./expectation.ts";
 import type { RestoreChoice } from "./restore-choice.ts";
 import { RestoreFaults } from "./restore-faults.ts";
-import { checkOffsets, checkProducerId } from "./restored-clients.ts";
+import { checkOffsets, checkProducerId, checkProducerState } from "./restored-clients.ts";
 import { INDEPENDENT_COPY, RestoredCluster, type RestoreSetting } from "./restored-cluster.ts";
 import { RestoreViolation } from "./driven-cluster.ts";
 import { RESTORED_RECORDS, readAndCompare } from "./restored-reads.ts";
@@ -123,5 +123,6 @@ export class Restores {
     }
     restored.untilInSync();
     readAndCompare(restored, logs, "replicas");
+    if (logs.length > 0) checkProducerState(restored, random.pick(logs));
   }
 }

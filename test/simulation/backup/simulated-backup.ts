@@ -185,7 +185,8 @@ export class SimulatedBackup {
       if (problem !== null) facts.fail(RESTORED_RECORDS, `in restore point ${point.id}, ${name} ${problem}`);
     }
     if (pin === null && !this.#random.chance(VERIFIED_SHARE)) return;
-    const atMs = pin === null && this.#random.chance(0.3) ? storedMs : Math.max(storedMs, deletedMs - 1);
+    const atMs =
+      pin === null && this.#random.chance(0.3) ? storedMs : Math.max(storedMs, Math.min(deletedMs - 1, facts.nowMs));
     const problems: (string | null)[] = [];
     const verified = pointProblem(this.#history.bucketAt(atMs), stored);
     scheduler.after(0, null, () => void verified.then((problem) => problems.push(problem)));

@@ -1,4 +1,11 @@
-import { isControl, isTransactional, leaderEpochOf, producerIdOf } from "../../../broker/wire/records/record-batch.ts";
+import {
+  baseOffsetOf,
+  baseSequenceOf,
+  isControl,
+  isTransactional,
+  leaderEpochOf,
+  producerIdOf,
+} from "../../../broker/wire/records/record-batch.ts";
 import { recordsOf } from "../../../broker/wire/records/record-batch-records.ts";
 import { commitOfMarker } from "../clients/committed-view.ts";
 import { transactionOf } from "../clients/copier.ts";
@@ -8,6 +15,8 @@ export interface LoggedRecord {
   readonly offset: number;
   readonly leaderEpoch: number;
   readonly producerId: number;
+  /** Meaningless without a producer id. */
+  readonly sequence: number;
   /** Timestamp, key, value and headers. */
   readonly content: string;
   readonly key: string | null;
@@ -35,6 +44,7 @@ export function* loggedRecordsOf(bytes: Uint8Array, at: number): Generator<Logge
     yield {
       ...ofBatch,
       offset: record.offset,
+      sequence: baseSequenceOf(bytes, at) + record.offset - baseOffsetOf(bytes, at),
       content: `${record.timestamp} ${key} ${value} ${headers.join()}`,
       key,
       isTombstone: value === null,

@@ -410,7 +410,7 @@ export const injectedBugs: readonly InjectedBug[] = [
   },
   {
     name: "unstored-bundle-counts",
-    replaces: "broker/backup/catalog/stored-backup.ts",
+    replaces: "broker/backup/upload/backup-uploads.ts",
     story: "a restore point names a bundle whose upload has failed",
     needs: "backup",
   },
