@@ -4,8 +4,8 @@ import { replaceModule } from "./replace-module.ts";
 import type { RunResult } from "./run.ts";
 
 /*
- * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--with copiers|members|sharers|compaction|damage|tiering|backup]
- *   [--plant NAME] [--trace]
+ * node test/simulation/main.ts --seed N[,N…] [--seeds M] [--plant NAME] [--trace]
+ *   [--with copiers|members|sharers|compaction|damage|tiering|backup]
  * Runs M seeds from each N on; exit code 1 when one of them breaks an invariant. The same seed always runs the same.
  * `--with` skips the seeds that have no such clients; `--with damage` runs every seed in its dense form, and
  * `--with tiering` with an object store, and `--with backup` with backup and restores. It may be repeated.

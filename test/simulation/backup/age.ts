@@ -3,8 +3,8 @@ import { type AgeFigures, AgeRun } from "./age-run.ts";
 
 /*
  * node test/simulation/backup/age.ts [--brokers N[,N…]] [--restarts M] [--seed S]
- * Measures the age of the newest complete restore point in clusters of N real brokers: at rest, and in a rolling restart
- * of at most M of them. Exit code 1 if it exceeds the aim.
+ * Measures the age of the newest complete restore point in clusters of N real brokers: at rest, and in a rolling
+ * restart of at most M of them. Exit code 1 if it exceeds the aim.
  */
 
 const AGE_MS_MAX = 30_000;

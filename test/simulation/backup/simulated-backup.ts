@@ -1,4 +1,3 @@
-import { sleep } from "#base/clock.ts";
 import { KAFKA_PATH } from "#contract/control.ts";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { StoredBackup } from "../../../broker/backup/catalog/stored-backup.ts";
@@ -79,12 +78,9 @@ export class SimulatedBackup {
     const options = { group: READERS_GROUP, topic, partition: 0, committing, isStopped: () => this.#isOver };
     reader.process.clock.soon(() => void commitHighWatermarks(reader, options));
     const { process } = this.#setting.client.newClient("pins", []);
-    process.clock.soon(async () => {
-      for (const name of ["first", "second"]) {
-        await sleep(process.clock, this.#random.between(2000, 8000));
-        await this.#pin(name);
-      }
-    });
+    for (const name of ["first", "second"]) {
+      process.clock.after(this.#random.between(2000, 16_000), () => void this.#pin(name));
+    }
     const { onConnection } = network;
     const stallShare = this.#random.pick([0, 0.1, 0.3]);
     network.onConnection = (connection) => {
@@ -193,6 +189,7 @@ export class SimulatedBackup {
     while (problems.length === 0 && this.#cluster.bugs.length === 0) scheduler.step();
     facts.counters.verifiedPoints++;
     const what = pin === null ? `restore point ${point.id}` : `the pin ${pin} of restore point ${point.id}`;
-    if (problems[0] != null) facts.fail(INTACT_POINTS, `${what} is not intact at ${atMs} ms: ${problems[0]}`);
+    const [problem = null] = problems;
+    if (problem !== null) facts.fail(INTACT_POINTS, `${what} is not intact at ${atMs} ms: ${problem}`);
   }
 }

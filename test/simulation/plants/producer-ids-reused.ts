@@ -1,9 +1,9 @@
-import { decideClusterRestoreRequested as original } from "../../../controller/machine/decide/cluster-restore-requested.ts";
+import * as original from "../../../controller/machine/decide/cluster-restore-requested.ts";
 
 export * from "../../../controller/machine/decide/cluster-restore-requested.ts";
 
-export const decideClusterRestoreRequested: typeof original = (state, event) => {
-  const decision = original(state, event);
+export const decideClusterRestoreRequested: typeof original.decideClusterRestoreRequested = (state, event) => {
+  const decision = original.decideClusterRestoreRequested(state, event);
   const commits = decision.commits.map((changes) => changes.filter(({ kind }) => kind !== "nextProducerId"));
   return { ...decision, commits };
 };
