@@ -97,7 +97,7 @@ test("consecutive generations are one history, but those of copies must be told 
   expect((await resolve(original, { timeMs: early.timeMs })).point).toEqual(early);
   expect(await rejectionOf(original, { timeMs: early.timeMs + 1 })).toMatch(/between two backups.* use c\/aa as/);
   await original.point();
-  expect(await rejectionOf(original)).toMatch(/^ClusterIdRequired: cluster c has several backups/);
+  expect(await rejectionOf(original)).toMatch(/^ClusterIdRequired: cluster c has overlapping backups/);
   expect((await resolve(original, { clusterId: "c/bb" })).point).toEqual(late);
 });
 

@@ -154,7 +154,7 @@ async function chosenGeneration(
     return generationAt(usable, timeMs ?? Infinity) ?? backups.at(-1)!;
   }
   const copies = backups.map((one) => `${qualifiedId(one)} (until ${instantText(one.newest.timeMs)})`);
-  const has = `cluster ${backups[0]!.clusterId} has several backups in ${store.location} for the same time, as after a copy`;
+  const has = `cluster ${backups[0]!.clusterId} has overlapping backups in ${store.location}, as after a copy`;
   throw new BackupError("ClusterIdRequired", `${has}; use one of these as the cluster id: ${listOf(copies)}`);
 }
 

@@ -7,8 +7,7 @@ import type { Manifest } from "../../tiering/format/manifest.ts";
 import { decodeManifest } from "../../tiering/format/manifest-codec.ts";
 import { bodyOf } from "../../tiering/format/object-body.ts";
 import { isSameManifest, ObjectKeys, type PartitionRef } from "../../tiering/format/object-keys.ts";
-import { BackupKeys, type BundleName, isPinName, type PointName, parsePointId } from "../format/backup-keys.ts";
-import { type Chunk, encodeBundle } from "../format/bundle-codec.ts";
+import { BackupKeys, isPinName, type PointName, parsePointId } from "../format/backup-keys.ts";
 import { decodeMetadata, encodeMetadata } from "../format/metadata-codec.ts";
 import { decodePoint, encodePoint } from "../format/point-codec.ts";
 import type { RestorePoint } from "../format/restore-point.ts";
@@ -43,10 +42,6 @@ export class StoredBackup {
 
   refOf({ id, timeMs }: Pick<RestorePoint, "id" | "timeMs">): PointRef {
     return { ...this.id, pointId: id, timeMs };
-  }
-
-  putBundle(name: BundleName, chunks: readonly Chunk[]): Promise<void> {
-    return this.store.put(this.keys.bundle(name), encodeBundle(name, chunks));
   }
 
   /** `name` is the id of the first restore point that uses the metadata. */

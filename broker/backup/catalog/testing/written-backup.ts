@@ -5,7 +5,7 @@ import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { batchOf } from "../../../storage/testing/log-fixture.ts";
 import { StoredPartition, stamped } from "../../../tiering/read/testing/stored-partition.ts";
 import { pointIdOf } from "../../format/backup-keys.ts";
-import type { Chunk } from "../../format/bundle-codec.ts";
+import { type Chunk, encodeBundle } from "../../format/bundle-codec.ts";
 import type { BundleRun, History, PartitionBackup, RestorePoint } from "../../format/restore-point.ts";
 import { StoredBackup } from "../stored-backup.ts";
 
@@ -64,7 +64,8 @@ export class WrittenBackup {
   }
 
   bundle(sequence: number, chunks: readonly Chunk[], writer = "bb"): Promise<void> {
-    return this.backup.putBundle({ writer, sequence }, chunks);
+    const name = { writer, sequence };
+    return this.store.put(this.backup.keys.bundle(name), encodeBundle(name, chunks));
   }
 
   /** Writes a restore point with its own metadata, a second from now. */
