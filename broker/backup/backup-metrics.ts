@@ -50,7 +50,8 @@ export class BackupFigures {
       metrics.counter("tidemark_backup_points_total", "Restore points that the broker has written.", { kind });
     this.#metrics = metrics;
     this.#points = { complete: points("complete"), partial: points("partial") };
-    metrics.countersOf(FAILURES, FAILURES_HELP, () => []);
+    // A rate misses the first increase of a series that does not start at 0.
+    this.#failuresOf("StoreUnavailable");
   }
 
   onPoint({ isComplete }: { isComplete: boolean }): void {
@@ -58,8 +59,12 @@ export class BackupFigures {
   }
 
   onFailure(reason: string): void {
+    this.#failuresOf(reason).add(1);
+  }
+
+  #failuresOf(reason: string): Counter {
     const counter = this.#failures.get(reason) ?? this.#metrics.counter(FAILURES, FAILURES_HELP, { reason });
     this.#failures.set(reason, counter);
-    counter.add(1);
+    return counter;
   }
 }

@@ -22,7 +22,7 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const pause = (delayMs: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, delayMs));
 
 /** Metrics without series in this cluster: it has no operator, TLS, OAuth or ACLs, and no failures. */
-const ABSENT = "authorization|controller|certificate|oauth|operator|watch|stalled|cluster_protection|cluster_roll";
+const ABSENT = "authorization|controller|certificate|oauth|operator|watch|stalled|cluster_(?:protection|roll|backup)";
 const elsewhere = new RegExp(`^(?:tidemark_(?:${ABSENT})_|leader_election_|controller_runtime_|workqueue_)`);
 const beforeOurs = /^[^]*?\b(?=tidemark_(?:authorization|controller|certificate|oauth)_)/;
 
@@ -35,7 +35,7 @@ const tidemark = (...args: readonly string[]): ChildProcess => {
 
 async function startCluster(): Promise<string> {
   const data = path.join(folder, "data");
-  const store = ["--store", path.join(folder, "store")];
+  const store = ["--store", path.join(folder, "store"), "--backup"];
   const child = tidemark("up", "--data", data, ...store, "--brokers", "3", "--port", "0", "--http-port", "0");
   await new Promise<void>((resolve, reject) => {
     child.stdout?.on("data", (text: Buffer) => void (/^ready/m.test(String(text)) && resolve()));
