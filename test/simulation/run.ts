@@ -211,6 +211,7 @@ export class Run {
     this.#sharers?.stop();
     this.#auditors = this.#plan.workload.topics.flatMap((topic) => this.#client.addConsumers(topic, "auditor"));
     const ofGroups = this.#groups.addAuditors();
+    if (ofGroups.length === 0) ofGroups.push(...(this.#backup?.addAuditors() ?? []));
     ofGroups.push(...(this.#sharers?.addAuditors(ofGroups.length > 0) ?? []));
     this.#auditors.push(...ofGroups, ...this.#copiers.addAuditors(ofGroups.length > 0));
     let checkedMs = 0;

@@ -1,4 +1,5 @@
 import type { BackupSettings, PointRef, RestoreTarget } from "#contract/backup.ts";
+import { isPending } from "#contract/restore.ts";
 import type { StoreOperation } from "#ports/testing/memory-object-store.ts";
 import { Facts } from "../oracle/facts.ts";
 import { MetadataOracle } from "../oracle/metadata-oracle.ts";
@@ -49,7 +50,7 @@ export class RestoredCluster extends DrivenCluster {
     this.setting = setting;
     this.#random = random;
     oracle.onChange = (change) => {
-      if (change.kind === "topic") this.point ??= change.row.restore?.point ?? null;
+      if (change.kind === "restore" && !isPending(change.row)) this.point = change.row.point;
       this.onProgress();
     };
     if (trace !== null) this.cluster.trace = (text) => trace(`[restore ${this.nowMs.toFixed(3)}] ${text}`);

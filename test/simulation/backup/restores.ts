@@ -1,4 +1,3 @@
-import { isPending } from "#contract/restore.ts";
 import type { Counters } from "../oracle/facts.ts";
 import { type ExpectedLog } from "../oracle/invariant-23-restored-records.ts";
 import {
@@ -98,9 +97,7 @@ export class Restores {
     this.scheduler = restored.cluster.scheduler;
     const faults = new RestoreFaults(restored, random.split("faults"));
     restored.start();
-    const { store } = restored.cluster;
-    const isImported = (): boolean => (store.state.restore ?? null) !== null && !isPending(store.state.restore);
-    restored.until(() => (isImported() ? null : "the restore point is not imported"));
+    restored.until(() => (restored.point === null ? "the restore point is not imported" : null));
     return { restored, faults };
   }
 

@@ -1,7 +1,9 @@
 import { KAFKA_PATH } from "#contract/control.ts";
+import { OFFSETS_TOPIC } from "#contract/internal-topics.ts";
 import { MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { StoredBackup } from "../../../broker/backup/catalog/stored-backup.ts";
 import { commitHighWatermarks } from "../clients/committing-reader.ts";
+import type { SimulatedConsumer } from "../clients/consumer.ts";
 import { INTACT_POINTS, pointProblem } from "../oracle/invariant-28-intact-points.ts";
 import { SourceLogs } from "../oracle/source-logs.ts";
 import type { RunPlan } from "../plan.ts";
@@ -96,6 +98,11 @@ export class SimulatedBackup {
 
   stop(): void {
     this.#isOver = true;
+  }
+
+  /** For a run without other groups: a reader of the offsets that this class commits. */
+  addAuditors(): SimulatedConsumer[] {
+    return this.#setting.client.addConsumers({ name: OFFSETS_TOPIC, partitionCount: 1 }, "auditor");
   }
 
   #changed(key: string): void {
