@@ -6,6 +6,7 @@ import type { MetadataVersion } from "#contract/rows.ts";
 import type { Committer } from "./commits/committer.ts";
 import type { ControllerPorts } from "./controller-ports.ts";
 import { apply } from "./machine/apply.ts";
+import { cancelledPurges } from "./machine/backup/abandoned-backup.ts";
 import { backupAtTakeover } from "./machine/backup/backup-row.ts";
 import type { Change } from "./machine/changes.ts";
 import { withEnd } from "./machine/history.ts";
@@ -129,7 +130,8 @@ export class Takeover {
     const continued = apply({ ...before, host: this.#host() }, [...naming, ...recovered], version);
     const generations = generationsAtTakeover(continued, { isRecovery: recovery !== null });
     const backup = backupAtTakeover(continued, { isRecovery: recovery !== null });
-    const last: Change[] = [...generations, ...backup, { kind: "history", history }];
+    const purges = backup.length === 0 ? [] : cancelledPurges(apply(continued, generations, version));
+    const last: Change[] = [...generations, ...backup, ...purges, { kind: "history", history }];
     const changes = [...naming, ...recovered, ...last];
     const settled = await this.#options.committer.commit({ expected: loaded.version, version, changes });
     if (settled === "stopped" || settled === "overtaken") return settled;

@@ -145,6 +145,21 @@ describe("generations", () => {
     await cluster.pass(1000);
     expect(statusOf(cluster)?.conflict).toBeNull();
   });
+
+  test("after a conflict, no object of tiered storage that the earlier restore points name is deleted", async () => {
+    const cluster = await backedUp();
+    const config = { "remote.storage.enable": "true" };
+    const topic = { partitionCount: 1, replicationFactor: 1, assignments: null, config };
+    const topics = ["kept", "deleted"].map((name) => ({ ...topic, name }));
+    await cluster.admin({ kind: "createTopics", topics, validateOnly: false });
+    await cluster.admin({ kind: "deleteTopics", topics: [{ name: "deleted", topicId: null }] });
+    const purges = (): string[] => [...cluster.state.deletions.values()].flatMap((row) => row.purges ?? []);
+    const { generation } = cluster.topic("kept")!.tiering!;
+    expect(purges()).toHaveLength(1);
+    await cluster.report(1, { type: "backupConflict", generation: cluster.state.backup!.generation });
+    expect(cluster.topic("kept")?.tiering?.inherits).toEqual([generation]);
+    expect(purges()).toEqual([]);
+  });
 });
 
 describe("restoring one topic", () => {

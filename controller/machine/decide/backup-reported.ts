@@ -1,6 +1,8 @@
 import { type BrokerId, partitionKey } from "#base/ids.ts";
 import type { RestoreLoaded } from "#contract/backup-control.ts";
 import { restorePinName } from "#contract/restore.ts";
+import { apply } from "../apply.ts";
+import { cancelledPurges, inheritedGenerations } from "../backup/abandoned-backup.ts";
 import { withNewBackupGeneration } from "../backup/backup-row.ts";
 import type { Change } from "../changes.ts";
 import { type Decision, decided } from "../decision.ts";
@@ -17,11 +19,14 @@ export function decideBackupReported(state: State, event: Extract<Event, { kind:
     case "restoreUnpinned":
       return decided(afterUnpin(state, report.name));
     case "backupConflict":
-      if (state.backup?.generation !== report.generation) return decided([]);
-      return decided([
-        { kind: "backup", row: { ...withNewBackupGeneration(state, state.backup), conflictAtMs: nowMs } },
-      ]);
+      return decided(state.backup?.generation === report.generation ? afterConflict(state, nowMs) : []);
   }
+}
+
+function afterConflict(state: State, nowMs: number): Change[] {
+  const row = { ...withNewBackupGeneration(state, state.backup!), conflictAtMs: nowMs };
+  const inherited = inheritedGenerations(state);
+  return [{ kind: "backup", row }, ...inherited, ...cancelledPurges(apply(state, inherited, state.version))];
 }
 
 function afterLoad(state: State, broker: BrokerId, { partitions }: RestoreLoaded): Change[] {
