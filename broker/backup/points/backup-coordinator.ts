@@ -68,6 +68,8 @@ export class BackupCoordinator {
   #timer: Timer | null = null;
   /** Null unless a flush waits for the next round. */
   #nextRound: PromiseWithResolvers<void> | null = null;
+  /** All unfenced brokers have responded to the last probe of this session, so their writers are known. */
+  #knowsAllWriters = false;
   #isStopped = false;
 
   constructor(host: BackupHost, parts: CoordinatorParts) {
@@ -107,6 +109,7 @@ export class BackupCoordinator {
   /** Another broker may have been the coordinator while this one had no session. */
   onSession(): void {
     this.#chain.invalidate();
+    this.#knowsAllWriters = false;
     this.#report();
   }
 
@@ -209,6 +212,7 @@ export class BackupCoordinator {
       age.merge(response.age);
       this.#chain.onWriter(response.writer);
     }
+    this.#knowsAllWriters = responses.size === unfenced.length;
     return {
       brokers: [...responses.keys()],
       silent: unfenced.filter((broker) => !responses.has(broker)),
@@ -278,7 +282,8 @@ export class BackupCoordinator {
   #report(): void {
     const { session } = this.#host;
     const { generation } = this.#parts.stored.id;
-    if (this.#chain.conflict !== null) session.sendBackup({ type: "backupConflict", generation });
+    if (this.#chain.conflict !== null && this.#knowsAllWriters)
+      session.sendBackup({ type: "backupConflict", generation });
     // Before its first result, the coordinator does not know the window.
     if (this.#confirmed === null && this.#failure === null) return;
     const progress: BackupProgress = {

@@ -40,6 +40,8 @@ export class PointChain {
   readonly #windowMs: () => number;
   /** The broker processes that have responded to this coordinator. */
   readonly #knownWriters: Set<string>;
+  /** Those of the restore point that has caused `conflict`. */
+  #foreignWriters: readonly string[] = [];
   #newest: RestorePoint | null = null;
   /** The metadata of `#newest` as JSON; null if it is lost. */
   #metadataJson: string | null = null;
@@ -71,6 +73,11 @@ export class PointChain {
 
   onWriter(writer: string): void {
     this.#knownWriters.add(writer);
+    // While this broker was cut off, brokers that had restarted wrote that restore point under another coordinator.
+    if (!this.#foreignWriters.includes(writer)) return;
+    this.#foreignWriters = [];
+    this.conflict = null;
+    this.invalidate();
   }
 
   /** The store may have a newer restore point than `newest`, or may have lost it. */
@@ -151,6 +158,7 @@ export class PointChain {
       const point = await this.#intact(this.#stored.readListed(listed));
       if (point === null || Object.keys(point.writers).some((writer) => this.#knownWriters.has(writer))) continue;
       this.conflict = PREFIX_CONFLICT;
+      this.#foreignWriters = Object.keys(point.writers);
       return;
     }
     this.#checkedMs = checkedMs;
