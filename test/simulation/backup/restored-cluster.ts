@@ -50,7 +50,7 @@ export class RestoredCluster extends DrivenCluster {
     this.setting = setting;
     this.#random = random;
     oracle.onChange = (change) => {
-      if (change.kind === "restore" && !isPending(change.row)) this.point = change.row.point;
+      if (change.kind === "restore" && change.row !== null && !isPending(change.row)) this.point = change.row.point;
       this.onProgress();
     };
     if (trace !== null) this.cluster.trace = (text) => trace(`[restore ${this.nowMs.toFixed(3)}] ${text}`);
