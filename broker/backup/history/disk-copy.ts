@@ -1,6 +1,7 @@
 import { higherOffset, type Offset } from "#base/ids.ts";
 import type { Replica } from "../../replication/replica.ts";
 import { remoteBytesBetween } from "../../replication/tiered/remote-states.ts";
+import type { AbortedTransaction } from "../../storage/producers/producer-state.ts";
 import { BadObjectError } from "../../tiering/format/bad-object.ts";
 import { abortedBetween, type Footer, type SegmentIndex } from "../../tiering/format/footer-codec.ts";
 import type { RemoteSegment } from "../../tiering/format/manifest.ts";
@@ -25,6 +26,8 @@ export class DiskCopy implements PartitionCopy {
   readonly obstacle = null;
   readonly #replica: Replica;
   readonly #parts: DiskCopyParts;
+  /** By the end offset of a remote segment. */
+  readonly #abortedAfterEnd = new Map<Offset, readonly AbortedTransaction[]>();
   /** By the manifest: the bytes between the log start and `localStart`. */
   #measured: { readonly localStart: Offset; readonly sizeBytes: number } | null = null;
 
@@ -91,10 +94,13 @@ export class DiskCopy implements PartitionCopy {
       known = previous === undefined ? null : { segment: previous, footer: await this.#footerOf(previous) };
       const range = { from: higherOffset(segment.baseOffset, log.logStart), to };
       if (range.from >= to) break;
+      const mayBeCompacted = manifest.cleanedEnd > 0 || replica.config.isCompacted;
+      const earlier = mayBeCompacted ? await this.#abortedAfter(missing.slice(0, -1)) : [];
+      const aborted = new Map([...earlier, ...abortedBetween(index, range)].map((one) => [one.lastOffset, one]));
       const isPrepended = await log.prefix.prepend({
         ...range,
         batches: this.#batchesOf({ key: keys.segment(replica, segment), index }, range),
-        aborted: abortedBetween(index, range),
+        aborted: [...aborted.values()].filter(({ lastOffset }) => lastOffset >= range.from),
         producerSnapshot: range.from === segment.baseOffset ? (known?.footer.producerSnapshot ?? null) : null,
         supersededEnd: manifest.cleanedEnd,
       });
@@ -104,6 +110,22 @@ export class DiskCopy implements PartitionCopy {
       replica.notify();
     }
     return true;
+  }
+
+  /**
+   * The aborted transactions that have records in one of the segments, and their marker after it. A local log lists a
+   * transaction beside its marker. The footer there lacks it if the source had compacted its records before that upload.
+   */
+  async #abortedAfter(segments: readonly RemoteSegment[]): Promise<AbortedTransaction[]> {
+    const all: AbortedTransaction[] = [];
+    for (const segment of segments) {
+      const { endOffset } = segment;
+      let aborted = this.#abortedAfterEnd.get(endOffset);
+      aborted ??= abortedBetween((await this.#footerOf(segment)).index, { from: endOffset, to: endOffset });
+      this.#abortedAfterEnd.set(endOffset, aborted);
+      all.push(...aborted);
+    }
+    return all;
   }
 
   #footerOf(segment: RemoteSegment): Promise<Footer> {

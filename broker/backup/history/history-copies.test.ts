@@ -1,7 +1,8 @@
-import { describe, expect, test } from "@jest/globals";
+import { describe, expect, jest, test } from "@jest/globals";
 import { type BrokerId, offset } from "#base/ids.ts";
 import type { CallRule, MemoryObjectStore } from "#ports/testing/memory-object-store.ts";
 import { MemoryDisk } from "../../storage/testing/memory-disk.ts";
+import { PartitionLog } from "../../storage/partition-log.ts";
 import { CompactedScene, newProducer } from "../../tiering/compaction/testing/compacted-scene.ts";
 import { DELETE_DELAY_MS, NO_LOCAL_RETENTION, TieredScene, values } from "../../tiering/testing/tiered-scene.ts";
 import { COPY_MS, OWN_GENERATION, RestoredScene, SOURCE_GENERATION } from "./testing/restored-scene.ts";
@@ -64,6 +65,27 @@ describe.each(MODES)("history that is copied to the %s", (history) => {
     expect(await scene.read()).toBe("b=1 b=2 b=3 b=4 b=5 c=1");
     await scene.restart();
     expect(await scene.read()).toBe("b=1 b=2 b=3 b=4 b=5 c=1");
+  });
+
+  test("hides an aborted transaction that the source had compacted before it uploaded the marker", async () => {
+    const source = await CompactedScene.start({ topic: { "cleanup.policy": "delete" } });
+    const [aborted, committed] = [newProducer(1), newProducer(2)];
+    // The log cleaner removes a transaction from the index together with its records.
+    const forgetful = jest.spyOn(PartitionLog.prototype, "abortedBetween");
+    forgetful.mockImplementation(async function (this: PartitionLog, from, to) {
+      return from === 0 ? await this.aborted.between(from, to) : [];
+    });
+    source.write("a=1", aborted);
+    source.write("b=1 b=2 b=3 b=4 b=5 b=6 b=7 b=8 b=9", committed);
+    source.end(aborted, "abort");
+    source.end(committed, "commit");
+    await source.settle("c=1");
+    forgetful.mockRestore();
+    const topic = { "cleanup.policy": "compact", "min.compaction.lag.ms": String(Number.MAX_SAFE_INTEGER) };
+    const scene = await RestoredScene.restore(source, { history, topic });
+    await scene.run(COPY_MS);
+    await scene.finish();
+    expect(await scene.read()).toBe("b=1 b=2 b=3 b=4 b=5 b=6 b=7 b=8 b=9 c=1");
   });
 
   test("is compacted again after the copy", async () => {
