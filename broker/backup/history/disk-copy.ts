@@ -114,7 +114,7 @@ export class DiskCopy implements PartitionCopy {
 
   /**
    * The aborted transactions that have records in one of the segments, and their marker after it. A local log lists a
-   * transaction beside its marker. The footer there lacks it if the source had compacted its records before that upload.
+   * transaction beside its marker. The footer there lacks it if the source had compacted its records by then.
    */
   async #abortedAfter(segments: readonly RemoteSegment[]): Promise<AbortedTransaction[]> {
     const all: AbortedTransaction[] = [];
