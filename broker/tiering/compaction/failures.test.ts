@@ -3,7 +3,7 @@ import { TidemarkError } from "#base/errors.ts";
 import type { PlayedOptions } from "../testing/played-cluster.ts";
 import { DELETE_DELAY_MS, NO_LOCAL_RETENTION, SWEEP_MS } from "../testing/tiered-scene.ts";
 import { SCRATCH_DIRECTORY } from "./scratch-directory.ts";
-import { CompactedScene, SETTLE_MS } from "./testing/compacted-scene.ts";
+import { CompactedScene, SETTLE_MS, TOMBSTONE_MS } from "./testing/compacted-scene.ts";
 
 const WRITTEN = "a=1 b=1 a=2 c=1 b= d=1 d=2 a=3";
 const COMPACTED = "c=1 b= d=2 a=3";
@@ -168,4 +168,16 @@ test("a full disk fails the run, but neither the broker nor the partition", asyn
   disk.onStep = () => undefined;
   await scene.run(3 * SETTLE_MS);
   expect(await scene.read()).toBe(COMPACTED);
+});
+
+test("a tombstone does not expire before the compaction that removed its values is confirmed", async () => {
+  const scene = await uploaded();
+  const outage = scene.store().fail(MANIFEST_PUT);
+  await compact(scene);
+  await scene.run(TOMBSTONE_MS);
+  await scene.settle("e=1 f=1 g=1 h=1 i=1 j=1 k=1 l=1");
+  await scene.run(CLEANUP_MS);
+  outage.end();
+  await scene.run(CLEANUP_MS);
+  expect(await scene.read()).toContain(COMPACTED);
 });

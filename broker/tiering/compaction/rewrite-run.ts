@@ -105,13 +105,15 @@ export class RewriteRun {
     const { context, replica } = this.#term;
     const downloaded = await this.#transfers.download(sources);
     this.#parts.check();
+    // The commit of an earlier run has failed, so consumers still read the values that its tombstones replace.
+    const followsUnconfirmed = draft.cleanedEnd > (replica.log.remote?.cleanedEnd ?? 0);
     const result = await compactor.rewrite({
       folder: SCRATCH_DIRECTORY,
       sources: sourcesOf(sources, draft),
       // Older values stay readable until the commit, so a tombstone's retention starts as late as possible.
       nowMs: context.clock.now(),
       deleteRetentionMs: replica.config.deleteRetentionMs,
-      keepsTombstones: replica.config.keepsTombstones,
+      keepsTombstones: followsUnconfirmed || replica.config.keepsTombstones,
       // Nothing reads the indexes of a scratch file.
       indexIntervalBytes: Number.MAX_SAFE_INTEGER,
       rememberedOfProducers: replica.log.producers.oldestOffsets(),
