@@ -58,7 +58,7 @@ export function restoreStatusOf(state: State, reported: Reported): RestoreStatus
   const { restoring, paused, partitionCount, loading, offline } = censusOf(state);
   const isUnpinning = row?.phase === "unpinning" || (backup?.unpins?.length ?? 0) > 0;
   const unpinFailure = isUnpinning ? coordinatorFailure(state, reported) : null;
-  // The source may be gone for good. Only its pin is left, so the administrator may remove the source.
+  // The source may no longer exist. Only its pin is left, so the administrator may remove the source.
   const isDone = row?.phase === "done" || (row?.phase === "unpinning" && unpinFailure !== null);
   const phase = phaseOf(state, { isLoading: loading.cluster > 0, isDone });
   if (phase === null && restoring.length + paused.length === 0 && !isUnpinning) return null;

@@ -139,7 +139,7 @@ describe("the import", () => {
     expect(statusOf(cluster)).toMatchObject({ phase: "Pending", failure: { reason: "BackupDamaged" } });
   });
 
-  test("leaves out a setting that this version rejects, with a warning", async () => {
+  test("omits a setting that this version rejects, with a warning", async () => {
     const config = { "retention.ms": "5", "later.key": "1" };
     const cluster = await imported(offerOf({ topics: [backedUpTopic("t", { config })] }));
     expect(cluster.topic().config).toEqual({ "retention.ms": "5" });

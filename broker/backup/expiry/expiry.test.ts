@@ -48,7 +48,7 @@ const tiered = (more = {}) =>
   ({ topicId: TOPIC_ID, tiering: { generation: "aa", inherits: [], purges: [], ...more } }) as unknown as TopicRow;
 
 test.each(["aa", "ee"])(
-  "deleted records stay for the window, and the newest point for ever (%s)",
+  "deleted records stay for the window, and the newest point forever (%s)",
   async (generation) => {
     const scene = sceneOf(generation);
     if (generation !== "aa") scene.state.topic = tiered();

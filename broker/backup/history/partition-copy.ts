@@ -15,7 +15,7 @@ export interface PartitionCopy {
   /** Both are estimates until the first step has read the manifest. */
   readonly totalBytes: number;
   readonly remainingBytes: number;
-  /** The disk space that the rest of the copy takes for good. */
+  /** The disk space that the rest of the copy takes permanently. */
   readonly diskBytes: number;
   /**
    * Copies a part, and keeps it across a crash. `slot` is unique among the steps in progress. Resolves to false without

@@ -165,7 +165,7 @@ export class PointChain {
     this.#checkedId = checkedId;
   }
 
-  /** Leaders would go on naming the deleted objects, in restore points that look complete. */
+  /** Leaders would keep naming the deleted objects, in restore points that look complete. */
   async #wasDeleted(): Promise<boolean> {
     if (this.#checkedId === null || (await this.#exists(this.#stored.keys.point(this.#checkedId)))) return false;
     // If expiry has deleted the restore point, it has kept a later one from before the window.

@@ -97,7 +97,7 @@ export class BundleWriter {
       this.#unstored.delete(bundle);
       figures.uploadedBytes += bundle.body.sizeBytes;
     });
-    // Whoever waits next repeats the put, and gets its error.
+    // The next caller that waits repeats the put, and gets its error.
     put.catch(() => (bundle.put = null));
     bundle.put = put;
     return put;

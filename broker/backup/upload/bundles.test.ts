@@ -84,7 +84,7 @@ describe("while the store fails", () => {
     expect(await scene.restored(await scene.entry())).toEqual(values(0, 80));
   });
 
-  test("retention goes on, and the backup starts again at the log start", async () => {
+  test("retention continues, and the backup starts again at the log start", async () => {
     const scene = await BackupScene.start({ topic: { "segment.bytes": "1024", "retention.bytes": "2048" } });
     scene.append(2);
     await scene.round();

@@ -96,7 +96,7 @@ export class HistoryWriter {
   /** Does what is due. Resolves to false if it made no progress. */
   async step(): Promise<boolean> {
     if (this.#isOversized) this.#rebuild();
-    // A damaged range in the log must not hold back the remote segments before it.
+    // A damaged range in the log must not delay the remote segments before it.
     const [upload] = await Promise.allSettled([this.#uploadDue()]);
     this.#check();
     if (this.#isManifestDue) await this.#putManifest(this.#draft!);

@@ -41,7 +41,7 @@ describe("a topic that is not tiered", () => {
     expect(await scene.restored(entry)).toEqual(values(0, 3));
   });
 
-  test("sends a large backlog straight to remote segments, while other partitions go on", async () => {
+  test("sends a large backlog straight to remote segments, while other partitions continue", async () => {
     const scene = await BackupScene.start({ partitions: 2 });
     scene.append(100);
     scene.append(1, { partition: 1 });

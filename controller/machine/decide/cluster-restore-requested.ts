@@ -12,7 +12,7 @@ import type { Event } from "../events.ts";
 import type { State } from "../state.ts";
 import { nameProblem } from "./topics-create-requested.ts";
 
-/** The source may go on issuing producer ids, and its producers may turn to the restored cluster. */
+/** The source may keep issuing producer ids, and its producers may turn to the restored cluster. */
 const PRODUCER_IDS_AHEAD = 10_000_000_000;
 /** The row is stored in one Kubernetes object with every broker's row. */
 const ANCESTORS_MAX = 20;

@@ -23,7 +23,7 @@ export interface Claim {
   readonly hasInstanceLabel: boolean;
   /** Id of the cluster whose data it holds; null when nobody has noted it. */
   readonly clusterId: string | null;
-  /** The `restoreHashOf` the restore that created its data; absent if nobody has noted one. */
+  /** The `restoreHashOf` the restore that created its data; absent if none is recorded. */
   readonly restoredFrom?: string | undefined;
   /** The storage class that was asked for, "" for the default; null when nobody has noted it. */
   readonly desiredClass: string | null;
