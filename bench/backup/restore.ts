@@ -10,16 +10,18 @@ import { writeHistory } from "../tiering/history.ts";
 import { type Sizes, untilBackedUp } from "./backed-up.ts";
 
 const TOPIC = "history";
+const TAIL_BYTES = 300e6;
 /** Each of the three brokers leaves about a third of the tails. */
-const TAILS = { "remote.log.pending.max.bytes": "100000000" };
+const TAILS = { "remote.log.pending.max.bytes": `${TAIL_BYTES / 3}` };
 
-async function sizesOf(url: string): Promise<string> {
+async function sizesOf(url: string): Promise<{ tailBytes: number; historyBytes: number }> {
   const store = await openObjectStore(parseStoreOption(url, process.env));
   const { point } = await resolveTarget(store, {}, Date.now()).finally(() => store.close());
-  const megabytes = (parts: readonly { sizeBytes: number }[]): string =>
-    digits(parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / 1e6);
-  const tails = megabytes(point.partitions.flatMap(({ tail }) => tail));
-  return `${tails} MB of tails, ${megabytes(point.partitions.flatMap(({ history }) => history ?? []))} MB of history`;
+  const sum = (parts: readonly { sizeBytes: number }[]): number => parts.reduce((all, one) => all + one.sizeBytes, 0);
+  return {
+    tailBytes: sum(point.partitions.flatMap(({ tail }) => tail)),
+    historyBytes: sum(point.partitions.flatMap(({ history }) => history ?? [])),
+  };
 }
 
 /** From the start of `tidemark up --restore` until every partition has answered with its end offset. */
@@ -29,10 +31,17 @@ export const measureRestore = ({ rounds, historyBytes }: Sizes, partitions: numb
     await withCluster({ store: url, config: TAILS, flags: ["--backup"] }, async (running) => {
       await writeHistory(running, { name: TOPIC, partitions, sizeBytes: historyBytes, config: {} });
       await untilBackedUp(running);
+      // If writing the history took longer than `remote.log.segment.ms`, the tails have become history too.
+      const sizeBytes = TAIL_BYTES - (await sizesOf(url)).tailBytes;
+      if (sizeBytes > TAIL_BYTES / 10) {
+        await writeHistory(running, { name: TOPIC, partitions, sizeBytes, config: {} });
+        await untilBackedUp(running);
+      }
       recordCount = await recordsIn(running, TOPIC);
       say(`the backup took ${await clusterMetricOf(running, "tidemark_object_store_requests_total")} requests`);
     });
-    say(await sizesOf(url));
+    const sizes = await sizesOf(url);
+    say(`${digits(sizes.tailBytes / 1e6)} MB of tails, ${digits(sizes.historyBytes / 1e6)} MB of history`);
     const seconds: number[] = [];
     for (let round = 0; round < rounds; round++) {
       const startMs = nowMs();
