@@ -179,8 +179,12 @@ bench-limits: setup ## Measure memory and other clients' delay under the largest
 	@$(NODE) bench/limits/main.ts
 
 .PHONY: bench-against
-bench-against: setup ## Compare the cost of produce and fetch with the commit BASE, in 20 alternating pairs (PAIRS=n)
-	@$(NODE) test/compat/produce-cost.ts "$(BASE)" $(PAIRS)
+bench-against: setup ## Compare broker CPU time with the commit BASE (PAIRS=n; ARGS="tail tls" selects loads)
+	@$(NODE) test/compat/produce-cost.ts "$(BASE)" $(if $(PAIRS),--pairs $(PAIRS)) $(ARGS)
+
+.PHONY: bench-counts
+bench-counts: setup ## Count system calls, copies and allocations per request, and check their budgets (ARGS=--help)
+	@$(NODE) bench/cost/main.ts $(ARGS)
 
 .PHONY: bench-start
 bench-start: setup ## Compare the time of a clean start with 10,000 partitions with the commit BASE

@@ -1,19 +1,14 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import path from "node:path";
+import { compiledFloor, withFloor } from "../baselines/floor.ts";
 import type { Connection } from "../protocol/connection.ts";
-import { root, run } from "../systems/jars.ts";
 import { leadersOf } from "../protocol/log-ends.ts";
 import { cpuSeconds, nowMs } from "../measurement/machine.ts";
 import { rateOf } from "../workloads/pace.ts";
 import type { Row } from "../report/report.ts";
 import { deleteTopic, produce, recordBatch } from "../protocol/requests.ts";
 import { percentile } from "../measurement/statistics.ts";
-import { endsWithBench, makeTopic, produceSurely, type Running, withConnection } from "../systems/system.ts";
+import { makeTopic, produceSurely, type Running, withConnection } from "../systems/system.ts";
 import { type Context, type Pair, row, say } from "./context.ts";
 
-const FOLDER = path.join(root, ".cache", "bench");
-const PROGRAM = path.join(FOLDER, "floor");
 const WINDOW_MS_MAX = 3000;
 
 interface Load {
@@ -47,17 +42,6 @@ async function measure(connection: Connection, pids: readonly number[], load: Lo
   return { recordsPerCpuSecond, p50: percentile(tookMs, 0.5), p99: percentile(tookMs, 0.99) };
 }
 
-async function measureFloor(load: Load): Promise<Outcome> {
-  const child = spawn(PROGRAM, [FOLDER], { stdio: ["ignore", "pipe", "inherit"] });
-  endsWithBench(child);
-  const ended = once(child, "close");
-  const [told] = await Promise.race([once(child.stdout, "data"), ended]);
-  const [port = 0, ...pids] = String(told).split(" ").map(Number);
-  const outcome = await withConnection({ host: "127.0.0.1", port }, (connection) => measure(connection, pids, load));
-  await ended;
-  return outcome;
-}
-
 async function measureBrokers(running: Running, load: Load): Promise<Outcome> {
   const { topic } = load;
   await makeTopic(running.brokers[0]!, { name: topic, partitions: 1 });
@@ -75,10 +59,11 @@ const told = ({ recordsPerCpuSecond, p50, p99 }: Outcome): string =>
 
 /** For each run, Tidemark's figure over the floor's. The first run warms up. */
 async function ratiosOf(running: Running, runs: number, load: Load): Promise<(figure: keyof Outcome) => number[]> {
+  const command = [await compiledFloor()];
   const outcomes: (readonly [Outcome, Outcome])[] = [];
   for (let made = 0; made <= runs; made++) {
     const ours = await measureBrokers(running, { ...load, topic: `${load.topic}-${made}` });
-    const floor = await measureFloor(load);
+    const floor = await withFloor({ command }, (connection, pids) => measure(connection, pids, load));
     say(`requests of ${load.records} KB: Tidemark ${told(ours)}; C baseline ${told(floor)}`);
     outcomes.push([ours, floor]);
   }
@@ -89,8 +74,6 @@ async function ratiosOf(running: Running, runs: number, load: Load): Promise<(fi
 export async function floorFigures({ extent }: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const running = pairs.find(({ system }) => system.name === "Tidemark")?.running;
   if (running === undefined) return [];
-  const built = await run("gcc", ["-O3", "-march=native", "-o", PROGRAM, "bench/baselines/floor.c"]);
-  if (built.status !== 0) throw new Error(`bench/baselines/floor.c needs gcc: ${built.output}`);
   const windowMs = Math.min(extent.windowMs, WINDOW_MS_MAX);
   const large = await ratiosOf(running, extent.runs, { topic: "floor-large", records: 127, inFlight: 5, windowMs });
   const single = await ratiosOf(running, extent.runs, { topic: "floor-single", records: 1, inFlight: 1, windowMs });

@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { closeSync, openSync, readdirSync, readFileSync, readSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
 
 /** Ticks of utime and stime in /proc: USER_HZ, 100 on every Linux that Node runs on. */
@@ -17,6 +18,39 @@ export function cpuSeconds(pids: readonly number[]): number {
     ticks += Number(fields[11]) + Number(fields[12]);
   }
   return ticks / ticksPerSecond;
+}
+
+/** The CPU time of the threads that some processes have now, to the nanosecond, and cheap enough to read often. */
+export class ThreadClock implements Disposable {
+  readonly #files: readonly number[];
+  readonly #text = Buffer.alloc(64);
+
+  constructor(pids: readonly number[]) {
+    const threads = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`));
+    this.#files = threads.map((thread) => openSync(`${thread}/schedstat`, "r"));
+  }
+
+  microseconds(): number {
+    const text = this.#text;
+    const read = (file: number): string => text.toString("latin1", 0, readSync(file, text, 0, text.length, 0));
+    return this.#files.reduce((sum, file) => sum + Number.parseInt(read(file), 10), 0) / 1000;
+  }
+
+  [Symbol.dispose](): void {
+    for (const file of this.#files) closeSync(file);
+  }
+}
+
+/** How often the threads of a process have slept and were woken. */
+export const wakeUpsOf = (pid: number): number =>
+  readdirSync(`/proc/${pid}/task`)
+    .map((thread) => readFileSync(`/proc/${pid}/task/${thread}/status`, "utf8"))
+    .reduce((sum, status) => sum + Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)![1]), 0);
+
+/** Restricts this process, and the processes that it starts afterwards, to the last CPU that it may use. */
+export function keepToOneCpu(): void {
+  const cpu = /^Cpus_allowed_list:.*?(\d+)$/m.exec(readFileSync("/proc/self/status", "utf8"))![1]!;
+  execFileSync("taskset", ["--all-tasks", "--pid", "--cpu-list", cpu, `${process.pid}`]);
 }
 
 /** Time that this machine's processors have had nothing to do since it was started, all together, in seconds. */

@@ -95,13 +95,14 @@ export const tidemarkOf = (checkout: string): System => ({
     const data = path.join(folder, "data");
     const logFile = path.join(folder, "log");
     const count = brokerCountOf(startOptions);
-    const packaged = startOptions.isAlone === true || startOptions.isPackaged === true ? [await packagedCommand()] : [];
+    const isPackaged = startOptions.isAlone === true || startOptions.isPackaged === true;
+    const packaged = isPackaged ? [await packagedCommand(checkout)] : [];
     const command = packaged.length > 0 ? process.execPath : path.join(checkout, "cli", "tidemark");
     const flags = [...packaged, ...flagsFor(folder, startOptions)];
     const startAtMs = nowMs();
     const { heapMebibytes } = startOptions;
-    const env = heapMebibytes === undefined ? {} : { NODE_OPTIONS: `--max-old-space-size=${heapMebibytes}` };
-    const supervisor = start(command, flags, { folder, logFile, env });
+    const heap = heapMebibytes === undefined ? {} : { NODE_OPTIONS: `--max-old-space-size=${heapMebibytes}` };
+    const supervisor = start(command, flags, { folder, logFile, env: { ...heap, ...startOptions.env } });
     let cluster: ClusterFile;
     let access: Access | undefined;
     try {

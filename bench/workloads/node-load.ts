@@ -1,8 +1,7 @@
-import { writeBatchHeader } from "../../broker/wire/records/record-batch.ts";
 import type { Latencies, Load, SteadyLoad, Window, WindowTimes } from "./load.ts";
 import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.ts";
 import { percentile } from "../measurement/statistics.ts";
-import { produceSurely, type Running } from "../systems/system.ts";
+import type { Running } from "../systems/system.ts";
 import { openConnection, type Place } from "../protocol/access.ts";
 import type { Connection } from "../protocol/connection.ts";
 import { fetchRecords, metadata, nextOffset, produce, recordBatch } from "../protocol/requests.ts";
@@ -13,13 +12,13 @@ const recordOverheadBytes = 8;
 /** Kafka's codes that pass by themselves: the partition is new, is moving, or its replicas are not in sync yet. */
 const passingCodes: ReadonlySet<number> = new Set([3, 5, 6, 7, 19, 20]);
 
-interface Lane {
+export interface Lane {
   readonly connection: Connection;
   readonly partition: number;
 }
 
 /** `producers` connections to the leader of every partition. */
-async function openLanes(running: Running, topic: string, producers: number): Promise<Lane[]> {
+export async function openLanes(running: Running, topic: string, producers: number): Promise<Lane[]> {
   const first = await openConnection(running.brokers[0] as Place);
   const { partitions } = await metadata(first, topic);
   first.close();
@@ -31,40 +30,19 @@ async function openLanes(running: Running, topic: string, producers: number): Pr
   return Promise.all(lanes);
 }
 
-const closeAll = (lanes: readonly Lane[]): void => {
+export const closeAll = (lanes: readonly Lane[]): void => {
   for (const lane of lanes) lane.connection.close();
 };
 
-/** Makes a batch the next one of an idempotent producer. Sending copies it, so one batch serves all. */
-function stamp(
-  batch: Buffer,
-  { count, ...producer }: { count: number; producerId: number; baseSequence: number },
-): void {
-  const sentMs = Date.now();
-  const records = { recordsCount: count, lastOffsetDelta: count - 1, baseTimestamp: sentMs, maxTimestamp: sentMs };
-  writeBatchHeader(batch, { ...records, ...producer, producerEpoch: 0, attributes: 0 });
-}
-
 /** Sends batches as fast as five in flight for each lane allow; see measureLoad, which does it with Kafka's program. */
-export async function nodeLoad(
-  running: Running,
-  load: Load & { readonly isIdempotent?: boolean },
-  times: WindowTimes,
-): Promise<Window> {
+export async function nodeLoad(running: Running, load: Load, times: WindowTimes): Promise<Window> {
   const count = Math.max(1, Math.floor(load.batchBytes / (load.recordBytes + recordOverheadBytes)));
   const batch = recordBatch({ count, valueBytes: load.recordBytes, timestampMs: Date.now() });
   const lanes = await openLanes(running, load.topic, load.producers);
-  const sequences = lanes.map(() => 0);
-  if (load.isIdempotent === true) {
-    // A batch that a new leader refuses would leave a gap in the sequence.
-    for (const { connection, partition } of lanes) await produceSurely(connection, { ...load, partition, batch });
-  }
   let records = 0;
   let isStopped = false;
-  const send = async (lane: Lane, producerId: number): Promise<void> => {
+  const send = async (lane: Lane): Promise<void> => {
     while (!isStopped) {
-      if (load.isIdempotent === true)
-        stamp(batch, { count, producerId, baseSequence: count * sequences[producerId]!++ });
       const code = await produce(lane.connection, { topic: load.topic, partition: lane.partition, batch });
       if (code === 0) records += count;
       else if (passingCodes.has(code)) await sleep(20);
@@ -72,7 +50,7 @@ export async function nodeLoad(
     }
   };
   let failure: unknown;
-  const senders = lanes.flatMap((lane, at) => Array.from({ length: 5 }, () => send(lane, at)));
+  const senders = lanes.flatMap((lane) => Array.from({ length: 5 }, () => send(lane)));
   const ended = Promise.all(senders).catch((error: unknown) => {
     failure = error;
   });

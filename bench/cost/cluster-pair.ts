@@ -1,0 +1,98 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { ThreadClock } from "../measurement/machine.ts";
+import { summarise } from "../measurement/statistics.ts";
+import { canBePackaged } from "../systems/packaged.ts";
+import { tidemarkOf } from "../systems/tidemark-system.ts";
+import type { CostLoad, Driver } from "./loads.ts";
+
+const SIDES = ["base", "here"] as const;
+type Side = (typeof SIDES)[number];
+
+/** Slices that let the brokers adapt from the requests of the warm-up to the measured ones. */
+const UNMEASURED_SLICES = 50;
+
+/** Broker CPU time for each request, in microseconds. */
+export type Costs = Record<Side, number>;
+
+export interface PairOptions {
+  readonly checkouts: Record<Side, string>;
+  readonly directory: string;
+  /** The pair's number. It decides which side is started first. */
+  readonly number: number;
+  /** Allows `slowDown`. */
+  readonly maySlowDown: boolean;
+}
+
+interface Cluster {
+  readonly clock: ThreadClock;
+  readonly driver: Driver;
+}
+
+/** Two warm clusters that take turns on one load, so that a change in the machine's speed affects both alike. */
+export class ClusterPair implements AsyncDisposable {
+  readonly #started = new AsyncDisposableStack();
+  readonly #clusters = new Map<Side, Cluster>();
+  readonly #options: PairOptions;
+
+  constructor(options: PairOptions) {
+    this.#options = options;
+  }
+
+  /** Both clusters warm up at the same time. Otherwise one would have been idle, and would differ for it. */
+  async start(load: CostLoad): Promise<void> {
+    const { directory, number } = this.#options;
+    mkdirSync(directory, { recursive: true });
+    const sides = number % 2 === 0 ? SIDES : SIDES.toReversed();
+    await Promise.all(sides.map((side) => this.#startSide(side, load)));
+    await this.measure(UNMEASURED_SLICES);
+  }
+
+  async #startSide(side: Side, load: CostLoad): Promise<void> {
+    const { checkouts, directory, maySlowDown } = this.#options;
+    writeFileSync(this.#slowdownFile(side), "0");
+    const preload = JSON.stringify(path.join(import.meta.dirname, "slowdown.ts"));
+    const env = { NODE_OPTIONS: `--import=${preload}`, TIDEMARK_BENCH_SLOWDOWN: this.#slowdownFile(side) };
+    const options = { ...load.options, isPackaged: canBePackaged(checkouts.base), ...(maySlowDown ? { env } : {}) };
+    const running = await tidemarkOf(checkouts[side]).start(path.join(directory, side), options);
+    this.#started.defer(() => running.stop());
+    const driver = this.#started.adopt(await load.start(running, "load"), (one) => one.close());
+    const clock = this.#started.use(new ThreadClock(running.brokers.map(({ pid }) => pid)));
+    this.#clusters.set(side, { clock, driver });
+  }
+
+  #slowdownFile(side: Side): string {
+    return path.join(this.#options.directory, `slowdown-${side}`);
+  }
+
+  /** Makes the processes of this checkout waste CPU time from now on. */
+  async slowDown(percent: number): Promise<void> {
+    writeFileSync(this.#slowdownFile("here"), `${percent}`);
+    await this.measure(UNMEASURED_SLICES);
+  }
+
+  /**
+   * The ratio is the median of the ratios of neighbouring slices. A sum would depend on whether a compilation, a full
+   * garbage collection or a pause of the machine happened to fall into a slice.
+   */
+  async measure(slices: number): Promise<Costs> {
+    const costs: Costs[] = [];
+    for (let slice = 0; slice < slices; slice++) {
+      // Strict alternation: a cluster that ran twice in a row would find the CPU caches warm.
+      costs.push({ base: await this.#slice("base"), here: await this.#slice("here") });
+    }
+    const base = summarise(costs.map((cost) => cost.base)).median;
+    return { base, here: base * summarise(costs.map((cost) => cost.here / cost.base)).median };
+  }
+
+  async #slice(side: Side): Promise<number> {
+    const { clock, driver } = this.#clusters.get(side)!;
+    const before = clock.microseconds();
+    const requests = await driver.slice();
+    return (clock.microseconds() - before) / requests;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#started.disposeAsync();
+  }
+}

@@ -1,0 +1,110 @@
+/* What processes do while they handle requests. Each function resolves to the counts per request of each process. */
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, rmSync } from "node:fs";
+import path from "node:path";
+import { promisify } from "node:util";
+import { wakeUpsOf } from "../measurement/machine.ts";
+import { endsWithBench, until } from "../systems/system.ts";
+
+export const COUNTS = {
+  systemCalls: "system calls, without waits",
+  wakeUps: "wake-ups",
+  kernelCopyBytes: "bytes copied by the kernel",
+  copyBytes: "bytes copied in the process",
+  heapBytes: "bytes allocated on the V8 heap",
+  mallocBytes: "bytes allocated by malloc",
+  instructions: "user-space instructions",
+} as const;
+
+export type CountName = keyof typeof COUNTS;
+export type Counts = Partial<Record<CountName, number>>;
+
+export interface Counted {
+  readonly pids: readonly number[];
+  /** Holds the files of counters.c, counted-process.ts, strace and Callgrind. */
+  readonly directory: string;
+  readonly isNode: boolean;
+  /** Sends requests, and resolves to their number. */
+  send(): Promise<number>;
+}
+
+const execute = promisify(execFile);
+const LIMIT = { limitMs: 60_000 };
+
+async function heapBytesOf(pid: number, directory: string): Promise<number> {
+  const file = path.join(directory, `${pid}.heap`);
+  rmSync(file, { force: true });
+  process.kill(pid, "SIGUSR2");
+  return await until(`the heap statistics of process ${pid}`, LIMIT, async () => Number(readFileSync(file, "utf8")));
+}
+
+async function totalsOf(pid: number, { directory, isNode }: Counted): Promise<Counts> {
+  const heapBytes = isNode ? await heapBytesOf(pid, directory) : 0;
+  const counters = readFileSync(path.join(directory, `${pid}`));
+  const [copyBytes, mallocBytes] = [Number(counters.readBigUInt64LE(0)), Number(counters.readBigUInt64LE(8))];
+  return { wakeUps: wakeUpsOf(pid), copyBytes, heapBytes, mallocBytes };
+}
+
+const entriesOf = (counts: Counts): [CountName, number][] => Object.entries(counts) as [CountName, number][];
+
+/** The counts that can be taken without slowing the processes down. */
+export async function countMemory(counted: Counted): Promise<Counts[]> {
+  const totals = (): Promise<Counts[]> => Promise.all(counted.pids.map((pid) => totalsOf(pid, counted)));
+  const before = await totals();
+  const requests = await counted.send();
+  return (await totals()).map((after, index) =>
+    Object.fromEntries(entriesOf(after).map(([name, total]) => [name, (total - before[index]![name]!) / requests])),
+  );
+}
+
+/** How often a process calls these depends on timing. The wake-ups count them where they matter. */
+const WAITS = /^(?:epoll_p?wait2?|futex)$/;
+const COPIES = /^(?:p?(?:read|write)(?:v2?|64)?|sendto|recvfrom|sendmsg|recvmsg)$/;
+/** A finished call in the output of `strace -f -e raw=all`. */
+const CALL = /^\d+ +(?:<\.\.\. )?(\w+)[( ].*\) += (-1|\w+)/gm;
+
+export function countTrace(trace: string, requests: number): Counts {
+  let [calls, bytes] = [0, 0];
+  for (const [, name, result] of trace.matchAll(CALL)) {
+    if (!WAITS.test(name!)) calls++;
+    if (COPIES.test(name!)) bytes += Math.max(0, Number(result));
+  }
+  return { systemCalls: calls / requests, kernelCopyBytes: bytes / requests };
+}
+
+export async function countSystemCalls({ pids, directory, send }: Counted): Promise<Counts[]> {
+  const fileOf = (pid: number): string => path.join(directory, `${pid}.trace`);
+  const tracers = pids.map((pid) => spawn("strace", ["-f", "-e", "raw=all", "-o", fileOf(pid), "-p", `${pid}`]));
+  tracers.forEach(endsWithBench);
+  for (const [told] of await Promise.all(tracers.map(({ stderr }) => once(stderr, "data")))) {
+    if (!String(told).includes("attached")) throw new Error(`cannot trace a process: ${String(told).trim()}`);
+  }
+  const requests = await send();
+  await Promise.all(tracers.map((tracer) => (tracer.kill("SIGINT") ? once(tracer, "close") : null)));
+  return pids.map((pid) => countTrace(readFileSync(fileOf(pid), "utf8"), requests));
+}
+
+/** Runs a program under Callgrind, which counts nothing until `countInstructions` tells it to. */
+export const callgrindCommand = (directory: string): string[] => [
+  "valgrind",
+  "--quiet",
+  "--tool=callgrind",
+  "--instr-atstart=no",
+  `--callgrind-out-file=${directory}/%p.callgrind`,
+];
+
+/** For processes that run under {@link callgrindCommand}. */
+export async function countInstructions({ pids, directory, send }: Counted): Promise<Counts[]> {
+  const tell = (...command: string[]) => Promise.all(pids.map((pid) => execute("vgdb", [`--pid=${pid}`, ...command])));
+  await tell("instrumentation", "on");
+  // Callgrind translates all code again, which is so slow that timers would fire more often than requests arrive.
+  await send();
+  await tell("zero");
+  const requests = await send();
+  await tell("dump");
+  return pids.map((pid) => {
+    const dump = readFileSync(path.join(directory, `${pid}.callgrind.1`), "utf8");
+    return { instructions: Number(/^(?:summary|totals): (\d+)/m.exec(dump)![1]) / requests };
+  });
+}

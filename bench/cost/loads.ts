@@ -1,0 +1,191 @@
+/* Loads that consist of slices with a fixed amount of work, so that two clusters can take turns. */
+import { writeBatchHeader } from "../../broker/wire/records/record-batch.ts";
+import { fetchRecords, nextOffset, produce, recordBatch } from "../protocol/requests.ts";
+import { makeTopic, produceSurely, type Running, type StartOptions } from "../systems/system.ts";
+import { closeAll, type Lane, openLanes } from "../workloads/node-load.ts";
+
+export interface Driver {
+  /** Sends the requests of one slice, and resolves to their number when all have a response. */
+  slice(): Promise<number>;
+  close(): void;
+}
+
+export interface CostLoad {
+  readonly description: string;
+  readonly options?: StartOptions;
+  /** Creates the topic, and warms the brokers up. */
+  start(running: Running, topic: string): Promise<Driver>;
+}
+
+interface Batches {
+  readonly count: number;
+  readonly valueBytes: number;
+}
+
+const RECORD: Batches = { count: 1, valueBytes: 1024 };
+/** The smallest batch that takes the same path through a broker as one of 128 KiB. */
+const MEDIUM: Batches = { count: 17, valueBytes: 1024 };
+const LARGE: Batches = { count: 127, valueBytes: 1024 };
+/** After so many requests V8 has optimized the code that runs once for each request. */
+const WARM_UP_REQUESTS = 12_000;
+const FETCH_BYTES = 1024 * 1024;
+/** More than a leader keeps in memory, so that the fetches read the segment. */
+const BACKLOG_BYTES = 64 * 1024 * 1024;
+
+/** Idempotent producers, one for each lane. */
+export class Producers {
+  readonly #lanes: readonly Lane[];
+  readonly #topic: string;
+  readonly #sequences: number[];
+  readonly #batches = new Map<Batches, Buffer>();
+
+  constructor(lanes: readonly Lane[], topic: string) {
+    this.#lanes = lanes;
+    this.#topic = topic;
+    this.#sequences = lanes.map(() => 0);
+  }
+
+  /** Each lane sends `requests`, with `inFlight` of them at a time. Resolves to the number of all requests. */
+  async send(batches: Batches, { requests, inFlight }: { requests: number; inFlight: number }): Promise<number> {
+    const senders = this.#lanes.flatMap((_lane, producerId) => {
+      let left = requests;
+      return Array.from({ length: inFlight }, async () => {
+        while (left-- > 0) await this.#sendOne(producerId, batches);
+      });
+    });
+    await Promise.all(senders);
+    return requests * this.#lanes.length;
+  }
+
+  async #sendOne(producerId: number, batches: Batches): Promise<void> {
+    const { count } = batches;
+    const nowMs = Date.now();
+    // Sending copies the batch, so all lanes share it.
+    const batch = this.#batches.get(batches) ?? recordBatch({ ...batches, timestampMs: nowMs });
+    this.#batches.set(batches, batch);
+    const baseSequence = this.#sequences[producerId]!;
+    this.#sequences[producerId] = baseSequence + count;
+    const records = { recordsCount: count, lastOffsetDelta: count - 1, baseTimestamp: nowMs, maxTimestamp: nowMs };
+    writeBatchHeader(batch, { ...records, producerId, baseSequence, producerEpoch: 0, attributes: 0 });
+    const { connection, partition } = this.#lanes[producerId]!;
+    const code = await produce(connection, { topic: this.#topic, partition, batch });
+    if (code !== 0) throw new Error(`a produce failed with error code ${code}`);
+  }
+}
+
+/** Every partition of the new topic has one record afterwards. */
+async function newLanes(running: Running, topic: string, of: { partitions: number; each: number }): Promise<Lane[]> {
+  await makeTopic(running.brokers[0]!, { name: topic, partitions: of.partitions });
+  const lanes = await openLanes(running, topic, of.each);
+  const batch = recordBatch({ ...RECORD, timestampMs: Date.now() });
+  // A batch that a new leader rejects would leave a gap in an idempotent producer's sequence.
+  for (const [index, { connection, partition }] of lanes.entries()) {
+    if (index % of.each === 0) await produceSurely(connection, { topic, partition, batch });
+  }
+  return lanes;
+}
+
+interface ProduceShape {
+  readonly batches: Batches;
+  readonly warmUp: Batches;
+  readonly partitions: number;
+  /** Connections for each partition. */
+  readonly each: number;
+  readonly inFlight: number;
+  /** Of each connection, in one slice. */
+  readonly requests: number;
+}
+
+const producing =
+  (shape: ProduceShape): CostLoad["start"] =>
+  async (running, topic) => {
+    const lanes = await newLanes(running, topic, shape);
+    const producers = new Producers(lanes, topic);
+    await producers.send(shape.warmUp, { ...shape, requests: WARM_UP_REQUESTS / lanes.length });
+    return { slice: () => producers.send(shape.batches, shape), close: () => closeAll(lanes) };
+  };
+
+/** Resolves to the offset of the next fetch. */
+async function consume({ connection, partition }: Lane, from: { topic: string; offset: number }): Promise<number> {
+  const { records, errorCode } = await fetchRecords(connection, { ...from, partition, maxBytes: FETCH_BYTES });
+  const next = nextOffset(records);
+  if (next <= from.offset) throw new Error(`a fetch at ${from.offset} returned no records, with code ${errorCode}`);
+  return next;
+}
+
+/** Each of the consumers fetches every batch as soon as it is committed. */
+const tailing =
+  (consumers: number): CostLoad["start"] =>
+  async (running, topic) => {
+    const lanes = await newLanes(running, topic, { partitions: 1, each: consumers + 1 });
+    const producers = new Producers(lanes.slice(0, 1), topic);
+    let offset = 1;
+    const fetches = async (count: number): Promise<number> => {
+      for (let sent = 0; sent < count; sent += consumers, offset++) {
+        const waiting = lanes.slice(1).map((lane) => consume(lane, { topic, offset }));
+        await Promise.all([...waiting, producers.send(RECORD, { requests: 1, inFlight: 1 })]);
+      }
+      return count;
+    };
+    await fetches(2 * WARM_UP_REQUESTS);
+    return { slice: () => fetches(50), close: () => closeAll(lanes) };
+  };
+
+const readingBacklog =
+  (batches: Batches): CostLoad["start"] =>
+  async (running, topic) => {
+    const lanes = await newLanes(running, topic, { partitions: 1, each: 1 });
+    const requests = Math.ceil(BACKLOG_BYTES / (batches.count * batches.valueBytes));
+    await new Producers(lanes, topic).send(batches, { requests, inFlight: 5 });
+    // The newest records are in the leader's memory.
+    const end = Math.floor(0.9 * requests * batches.count);
+    let offset = 1;
+    const fetches = async (count: number): Promise<number> => {
+      for (let sent = 0; sent < count; sent++) {
+        offset = await consume(lanes[0]!, { topic, offset });
+        if (offset >= end) offset = 1;
+      }
+      return count;
+    };
+    await fetches(WARM_UP_REQUESTS / 6);
+    return { slice: () => fetches(4), close: () => closeAll(lanes) };
+  };
+
+const BATCHED = { batches: LARGE, warmUp: MEDIUM, partitions: 6, each: 1, inFlight: 5, requests: 2 };
+const ALONE = { partitions: 1, each: 1, inFlight: 1 };
+
+export const LOADS = {
+  batches: { description: "produce 1 KB records in 128 KiB batches", start: producing(BATCHED) },
+  "small-records": {
+    description: "produce 100 B records in 128 KiB batches",
+    start: producing({ ...BATCHED, batches: { count: 1190, valueBytes: 100 } }),
+  },
+  tls: {
+    description: "produce 1 KB records in 128 KiB batches over TLS",
+    options: { hasTls: true },
+    start: producing(BATCHED),
+  },
+  unbatched: {
+    description: "produce unbatched 1 KB records, 60 in flight",
+    start: producing({ batches: RECORD, warmUp: RECORD, partitions: 6, each: 2, inFlight: 5, requests: 10 }),
+  },
+  "one-record": {
+    description: "produce one 1 KB record at a time",
+    start: producing({ ...ALONE, batches: RECORD, warmUp: RECORD, requests: 10 }),
+  },
+  "one-batch": {
+    description: "produce one 128 KiB batch at a time",
+    start: producing({ ...ALONE, batches: LARGE, warmUp: MEDIUM, requests: 5 }),
+  },
+  tail: { description: "10 consumers at the tail", start: tailing(10) },
+  backlog: {
+    description: "fetch 1 MiB of a backlog in 16 KiB batches",
+    start: readingBacklog({ ...RECORD, count: 16 }),
+  },
+  "backlog-large": { description: "fetch 1 MiB of a backlog in 128 KiB batches", start: readingBacklog(LARGE) },
+} as const satisfies Record<string, CostLoad>;
+
+export type LoadName = keyof typeof LOADS;
+
+/** The batches of the loads that the C baseline can serve. */
+export const BASELINE_BATCHES: Partial<Record<LoadName, Batches>> = { "one-record": RECORD, "one-batch": LARGE };
