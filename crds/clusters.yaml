@@ -1618,6 +1618,17 @@ spec:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
                       pattern: ^[+-]?[0-9]{1,19}$
+                    log.sendfile.enable:
+                      x-kubernetes-preserve-unknown-fields: true
+                      enum:
+                        - true
+                        - false
+                        - "true"
+                        - "false"
+                        - "True"
+                        - "False"
+                        - "TRUE"
+                        - "FALSE"
                     max.connection.creation.rate:
                       x-kubernetes-int-or-string: true
                       maxLength: 20

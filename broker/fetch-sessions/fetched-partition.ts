@@ -1,4 +1,5 @@
 import type { BrokerId, LeaderEpoch, Offset, PartitionIndex, TopicId } from "#base/ids.ts";
+import type { Chunk } from "#base/file-range.ts";
 import type { ReplicaListener } from "../replication/replica-data-path.ts";
 import type { AbortedTransaction } from "../replication/replica-answers.ts";
 import type { FetchRequest } from "../wire/apis/01-fetch.ts";
@@ -20,7 +21,7 @@ export interface PartitionAnswer {
   readonly abortedTransactions: readonly AbortedTransaction[] | null;
   /** The follower to which the client is redirected. Absent when this broker serves the client. */
   readonly preferredReadReplica?: BrokerId;
-  readonly records: readonly Uint8Array[];
+  readonly records: readonly Chunk[];
 }
 
 /** Whether the client has to act before it can continue. The broker then responds immediately. */

@@ -42,6 +42,8 @@ export interface Call<Response> {
   sees(operation: Operation, type: ResourceType, name: string): boolean;
   /** Callbacks that run once when the client's connection closes, for state that outlives a request. */
   readonly atDisconnect: Set<() => void>;
+  /** Whether the response may contain file ranges. */
+  readonly acceptsRanges: boolean;
   /** Whether the client is still waiting for a response. */
   readonly isOpen: boolean;
   answer(response: Response): void;

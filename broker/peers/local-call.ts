@@ -15,6 +15,7 @@ class LocalCall implements Call<unknown> {
   readonly remoteHost = "http";
   readonly session = null;
   readonly quotaCharge = null;
+  readonly acceptsRanges = false;
   /** The broker does not disconnect from itself. */
   readonly atDisconnect = new Set<() => void>();
   readonly #settle: (asked: Asked<unknown>) => void;

@@ -13,6 +13,7 @@ import { collectUnderPressure } from "#adapters/pressure-collection.ts";
 import { nodeRandom } from "#adapters/node-random.ts";
 import { reasonOf } from "#adapters/process-end.ts";
 import { tokenGuard } from "#adapters/request-guard.ts";
+import { loadSystemCalls } from "#adapters/system-calls.ts";
 import { listenTcp, type TcpListener } from "#adapters/tcp-listener.ts";
 import { addCertificateMetrics } from "#adapters/tls/certificate-metrics.ts";
 import type { Certificates } from "#adapters/tls/credentials.ts";
@@ -23,6 +24,7 @@ import { assert } from "#base/assert.ts";
 import type { BrokerId } from "#base/ids.ts";
 import { LimitedLogger } from "#base/limited-logger.ts";
 import type { Logger } from "#base/logging.ts";
+import { effectiveBrokerConfig, NO_BROKER_CONFIG } from "#contract/config-values.ts";
 import type { ObjectStoreSettings } from "#contract/object-store-settings.ts";
 import { Broker } from "../broker.ts";
 import type { BrokerPorts, ClientSecurity } from "../broker-setup.ts";
@@ -113,7 +115,9 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
     logger: logAboutPeers,
     allowsPlaintext: () => broker?.allowsPlaintext ?? true,
   });
+  const { logSendfileEnable } = effectiveBrokerConfig({ ...NO_BROKER_CONFIG, static: options.config });
   const folder = await openFolder(options.dataFolder, {
+    systemCalls: logSendfileEnable ? loadSystemCalls() : null,
     secretFiles: METADATA_FILES,
     onShortage: files.onShortage,
   });

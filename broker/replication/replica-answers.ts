@@ -1,4 +1,5 @@
 import type { Offset } from "#base/ids.ts";
+import type { FileRange } from "#base/file-range.ts";
 
 /**
  * Stands for a question to a transaction's coordinator, about the first batch that a partition gets of it. It holds for
@@ -58,6 +59,8 @@ export interface ReadOptions {
   readonly ofFollower?: boolean;
   /** For Kafka clients, which can check CRCs: recently verified batches are not verified again (docs/adr/0020). */
   readonly skipsRecentCrc?: boolean;
+  /** The reader can send a file range, so the result may have `range`. It skips recent CRCs like `skipsRecentCrc`. */
+  readonly acceptsRange?: boolean;
   /** Consumers read below the high watermark; with read committed, below the last stable offset. */
   readonly upTo: "highWatermark" | "stable" | "logEnd";
 }
@@ -66,6 +69,8 @@ export type ReadResult =
   | {
       readonly kind: "records";
       readonly chunks: readonly Uint8Array[];
+      /** Batches in place of `chunks`, which is then empty. All of them have records. */
+      readonly range?: FileRange;
       /** Of "stable" reads: the aborted transactions with a record or marker in `chunks`, by rising first offset. */
       readonly aborted: readonly AbortedTransaction[];
       /** `chunks` is empty because the records are being downloaded. The replica's listeners are notified later. */

@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset } from "#base/ids.ts";
+import type { FileRange } from "#base/file-range.ts";
 import type { PartitionLog } from "../storage/partition-log.ts";
 import { beginsEmpty, hasTransactional, readRecords, withoutEmptyHead } from "../storage/read/record-read.ts";
 import { offsetAfter } from "./batch-walk.ts";
@@ -10,7 +11,10 @@ import type { TopicTraffic } from "./topic-traffic.ts";
 
 /** The current state of the replica that is read. */
 interface ReadReplica {
-  readonly log: Pick<PartitionLog, "logStart" | "localStart" | "remote" | "logEnd" | "readTail" | "read" | "aborted">;
+  readonly log: Pick<
+    PartitionLog,
+    "logStart" | "localStart" | "remote" | "logEnd" | "readTail" | "read" | "reader" | "aborted"
+  >;
   /** See RemoteTier. */
   readonly remoteTier: { read(replica: ReadReplica, from: Offset, limits: Bounds): RemoteRead } | null;
   readonly highWatermark: Offset;
@@ -85,6 +89,10 @@ export class ReplicaReads {
     const maxBytes = Math.min(options.maxBytes, options.diskBytesMax ?? options.maxBytes);
     if (from < log.localStart) return this.#readRemote(from, { endOffset, maxBytes }, options);
     const chunks = log.readTail(from, { endOffset, maxBytes: isLeading ? options.maxBytes : maxBytes });
+    if (chunks === null && options.acceptsRange === true) {
+      const range = log.reader.readRange(from, { endOffset, maxBytes, excludesTransactions: isStable });
+      if (range !== null) return this.#range(range);
+    }
     const last = isStable ? chunks?.at(-1) : undefined;
     const aborted = last === undefined ? NONE : log.aborted.inMemory(from, () => offsetAfter(last));
     if (chunks === null || aborted === null || beginsEmpty(chunks)) {
@@ -173,6 +181,13 @@ export class ReplicaReads {
     const { highWatermark, lastStableOffset, log } = this.#replica;
     for (const chunk of chunks) this.#traffic.bytesOut += chunk.length;
     return { kind: "records", chunks, aborted, highWatermark, lastStableOffset, logStart: log.logStart };
+  }
+
+  #range(range: FileRange): ReadResult {
+    const { highWatermark, lastStableOffset, log } = this.#replica;
+    const { logStart } = log;
+    this.#traffic.bytesOut += range.length;
+    return { kind: "records", chunks: [], range, aborted: NONE, highWatermark, lastStableOffset, logStart };
   }
 
   #refused(errorCode: number): ReadResult {

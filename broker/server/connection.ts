@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { writeAndRelease } from "#base/memory-pool.ts";
+import { isInMemory } from "#base/file-range.ts";
 import type { ByteStream } from "#ports/network.ts";
 import { type Handler, NO_LISTENER } from "../handlers/handler.ts";
 import type { Deadline } from "../replication/deadlines.ts";
@@ -127,6 +128,11 @@ export class Connection implements RequestOwner {
   get atDisconnect(): Set<() => void> {
     this.#atDisconnect ??= new Set();
     return this.#atDisconnect;
+  }
+
+  /** Brokers fetch for HTTP clients, so they need every CRC checked. */
+  get acceptsRanges(): boolean {
+    return this.#stream.writeRange !== undefined && this.listener !== NO_LISTENER;
   }
 
   /** The principal of the requests that start now. */
@@ -514,7 +520,8 @@ export class Connection implements RequestOwner {
       if (answer === null) break;
       for (const chunk of answer.chunks) {
         this.#shared.metrics.bytesOut.add(chunk.length);
-        writeAndRelease(this.#stream, chunk);
+        if (isInMemory(chunk)) writeAndRelease(this.#stream, chunk);
+        else this.#stream.writeRange!(chunk);
       }
       isLast = answer.state === "closing";
     }

@@ -97,6 +97,7 @@ function callFor(
   const { header, listener, remoteHost, session, quotaCharge } = whole;
   return {
     ...{ header, listener, remoteHost, session, quotaCharge },
+    acceptsRanges: false,
     throttleFor: (ms) => whole.throttleFor(ms),
     may: (...what) => whole.may(...what),
     mayAny: (...what) => whole.mayAny(...what),

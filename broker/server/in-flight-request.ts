@@ -1,10 +1,12 @@
+import { NO_ITEMS } from "#base/empty.ts";
 import type { Operation, ResourceType } from "#contract/acls.ts";
+import type { Chunk } from "#base/file-range.ts";
 import type { Call, Handler } from "../handlers/handler.ts";
 import type { RequestQuotaCharge } from "../quotas/request-quota-charge.ts";
 import type { Client } from "../security/access-control.ts";
 import type { SaslSession } from "../security/sasl-session.ts";
 import type { SaslAuthenticateResponse } from "../wire/apis/36-sasl-authenticate.ts";
-import { encodeResponse, type RequestHeader, SIZE_BYTES } from "../wire/frame.ts";
+import { type RequestHeader, SIZE_BYTES, writeResponse } from "../wire/frame.ts";
 import { firstErrorIn } from "./first-error.ts";
 import type { RequestCharge } from "./memory-account.ts";
 
@@ -14,6 +16,7 @@ export interface RequestOwner {
   readonly remoteHost: string;
   readonly session: SaslSession | null;
   readonly atDisconnect: Set<() => void>;
+  readonly acceptsRanges: boolean;
   /** The client whose ACLs apply to the requests that start now; null where no ACLs apply. */
   readonly client: Client | null;
   /** Null when no quota applies to the client that sends such a request. */
@@ -62,7 +65,7 @@ export class InFlightRequest implements Call<unknown> {
   readonly startedAtMs: number;
   readonly #owner: RequestOwner;
   state: State = "waiting";
-  chunks: readonly Uint8Array[] = [];
+  chunks: readonly Chunk[] = NO_ITEMS;
   /** The first error code in the response; 0 when there is none. */
   errorCode = 0;
   onGone: () => void = ignore;
@@ -88,6 +91,10 @@ export class InFlightRequest implements Call<unknown> {
 
   get atDisconnect(): Set<() => void> {
     return this.#owner.atDisconnect;
+  }
+
+  get acceptsRanges(): boolean {
+    return this.#owner.acceptsRanges;
   }
 
   throttleFor(ms: number): void {
@@ -159,7 +166,7 @@ export class InFlightRequest implements Call<unknown> {
     try {
       this.chunks = this.#isBareToken
         ? bareToken(response as SaslAuthenticateResponse)
-        : encodeResponse(this.handler.api, { version, correlationId }, throttled as never);
+        : writeResponse(this.handler.api, { version, correlationId }, throttled as never).chunksWithRanges();
     } catch (cause) {
       return this.fail(unencodable(cause));
     }

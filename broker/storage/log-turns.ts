@@ -35,6 +35,11 @@ export class LogTurns {
     return this.#cutEnded !== null;
   }
 
+  /** No truncation or swap is in progress, so a synchronous read needs no `stable`. */
+  get isStable(): boolean {
+    return !this.isCutting && !this.#isSwapping;
+  }
+
   /** Another number whenever `stable` would look again. */
   get version(): number {
     return this.#generation + this.#removals;

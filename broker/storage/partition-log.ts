@@ -30,7 +30,7 @@ import { type LogConfig, mustSync } from "./log-config.ts";
 import { LogFolder } from "./log-folder.ts";
 import { LogCore, type LogListener } from "./log-core.ts";
 import type { LogEnds } from "./log-ends.ts";
-import type { ReadLimits } from "./read/log-reader.ts";
+import type { LogReader, ReadLimits } from "./read/log-reader.ts";
 import { type LoadedLog, type Recovery, recoverLog } from "./recovery/log-recovery.ts";
 import { type LogSummary, restoreLog, summaryOf } from "./recovery/log-summary.ts";
 import { type FoundOffset, firstTimestampOf, offsetForTimestamp, offsetOfMaxTimestamp } from "./read/log-times.ts";
@@ -47,8 +47,8 @@ import { LogPrefix } from "./remote/log-prefix.ts";
 import type { RemoteState, RestartPoint } from "./remote/remote-state.ts";
 import { lowestLogStart } from "./remote/tiers-state.ts";
 import { LogRepair } from "./repair/log-repair.ts";
-import { type ExpiryOptions, retentionLimits } from "./retention/retention.ts";
-import { countDeletable } from "./retention/retention-check.ts";
+import type { ExpiryOptions } from "./retention/retention.ts";
+import { hideExpired } from "./retention/segment-expiry.ts";
 import { type Segment, segmentHolding } from "./segment.ts";
 import { SegmentRemover } from "./retention/segment-remover.ts";
 import { SharedStorage } from "./shared-storage.ts";
@@ -122,6 +122,10 @@ export class PartitionLog {
   get repair(): LogRepair {
     this.#repair ??= new LogRepair(this, this.#core);
     return this.#repair;
+  }
+
+  get reader(): Pick<LogReader, "readRange"> {
+    return this.#core.reader;
   }
 
   get prefix(): LogPrefix {
@@ -497,27 +501,9 @@ export class PartitionLog {
     if (options.producerIdExpirationMs !== undefined) {
       this.#core.producers.expire({ nowMs: options.nowMs, expirationMs: options.producerIdExpirationMs });
     }
-    const end = await this.#core.turns.runInterruptibly(() => this.#expire(options));
+    const end = await this.#core.turns.runInterruptibly(() => hideExpired(this.#core, options));
     // Recovery rebuilds leader epochs and producer state from the records above the checkpointed recovery point.
     if (end !== null && (this.keptStart < end || this.recoveryPoint < end)) await this.flush();
-    return end;
-  }
-
-  async #expire(options: ExpiryOptions): Promise<Offset | null> {
-    const { logEnd, logStart, localStart, remote } = this;
-    const { deletedEnd = logStart } = options;
-    const remoteMs = localStart > logStart ? remote!.maxTimestampMs : -1;
-    const limits = retentionLimits(this.#core.config, { ...options, logStart: deletedEnd, remoteMs });
-    const old = await countDeletable(this.#core, limits);
-    // If records were appended to the last of these segments meanwhile, that segment has not expired.
-    const count = old > 0 && this.#core.segments[old - 1]!.endOffset > logEnd ? old - 1 : old;
-    if (count === 0 || this.#core.turns.isCutting || this.#core.isClosed) return null;
-    if (count === this.#core.segments.length) this.#core.roll();
-    const end = this.#core.segments[count]!.baseOffset;
-    // No newer record replaces an expired one, so the records above this log start need not be synced first.
-    const isKept = this.keptStart === this.logStart;
-    this.advanceLogStart(end);
-    if (isKept) this.#ends.keepStart(this.logStart);
     return end;
   }
 

@@ -36,7 +36,7 @@ export function readRequestStart(reader: Reader): RequestStart {
 export function readRequestHeaderRest(reader: Reader, start: RequestStart, api: Flexibility): RequestHeader {
   const clientId = reader.nullableString();
   if (api.isFlexible(start.apiVersion)) reader.skipTags();
-  return { ...start, clientId };
+  return { apiKey: start.apiKey, apiVersion: start.apiVersion, correlationId: start.correlationId, clientId };
 }
 
 /** Reads a whole request of a known API, without its size. */
@@ -54,11 +54,18 @@ export function decodeRequest<Q extends Shape, S extends Shape>(
  * Writes a response with its size. The chunks have to be sent in order. Record batches of 1 KiB and more are the views
  * that `body` has, not copies.
  */
-export function encodeResponse<Q extends Shape, S extends Shape>(
+export const encodeResponse = <Q extends Shape, S extends Shape>(
+  api: Api<Q, S>,
+  request: { readonly version: number; readonly correlationId: number },
+  body: Draft<S>,
+): Uint8Array[] => writeResponse(api, request, body).chunks();
+
+/** Like `encodeResponse`, for a body that may have file ranges. */
+export function writeResponse<Q extends Shape, S extends Shape>(
   api: Api<Q, S>,
   { version, correlationId }: { readonly version: number; readonly correlationId: number },
   body: Draft<S>,
-): Uint8Array[] {
+): Writer {
   const writer = new Writer();
   writer.cutsStrings = true;
   writer.int32(0);
@@ -82,7 +89,7 @@ export function encodeRequest<Q extends Shape, S extends Shape>(
   writer.nullableString(header.clientId);
   if (api.isFlexible(header.version)) writer.int8(0);
   api.writeRequest(writer, header.version, body);
-  return sized(writer);
+  return sized(writer).chunks();
 }
 
 /** The correlation id of a response, without its size. It names the request that is answered. */
@@ -112,7 +119,7 @@ export const joined = (chunks: readonly Uint8Array[]): Buffer => {
 const hasTaggedResponseHeader = (api: Flexibility & { readonly key: number }, version: number): boolean =>
   api.key !== API_VERSIONS_KEY && api.isFlexible(version);
 
-function sized(writer: Writer): Uint8Array[] {
+function sized(writer: Writer): Writer {
   writer.patchInt32(0, writer.sizeBytes - SIZE_BYTES);
-  return writer.chunks();
+  return writer;
 }

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { type Chunk, isInMemory } from "#base/file-range.ts";
 import { digitValue } from "./hexadecimal.ts";
 
 const TWO_32 = 4_294_967_296;
@@ -10,7 +11,7 @@ const VIEW_BYTES_MIN = 1024;
 const SHORT_STRING_BYTES = 24;
 
 /** A byte string, in one piece or in several. */
-export type BytesDraft = Uint8Array | readonly Uint8Array[];
+export type BytesDraft = Uint8Array | readonly Chunk[];
 
 function lengthOf(value: BytesDraft): number {
   if (value instanceof Uint8Array) return value.length;
@@ -22,7 +23,7 @@ function lengthOf(value: BytesDraft): number {
 interface Splice {
   /** Position in the writer's own bytes before which the view goes. */
   readonly at: number;
-  readonly view: Uint8Array;
+  readonly view: Chunk;
 }
 
 /**
@@ -52,10 +53,16 @@ export class Writer {
     return this.at + this.splicedBytes;
   }
 
-  /** Everything that was written so far, in order. */
+  /** Everything that was written so far, in order. It must not include a file range. */
   chunks(): Uint8Array[] {
+    const chunks = this.chunksWithRanges();
+    assert(chunks.every(isInMemory), "only a response to a client's connection has file ranges");
+    return chunks;
+  }
+
+  chunksWithRanges(): Chunk[] {
     if (this.splices === undefined) return [this.bytes.subarray(0, this.at)];
-    const chunks: Uint8Array[] = [];
+    const chunks: Chunk[] = [];
     let from = 0;
     for (const { at, view } of this.splices) {
       if (at > from) chunks.push(this.bytes.subarray(from, at));
@@ -217,11 +224,12 @@ export class Writer {
 
   /** Writes the bytes without a length. */
   view(value: BytesDraft): void {
-    if (!(value instanceof Uint8Array)) {
-      for (const part of value) this.view(part);
-      return;
-    }
-    if (value.length < VIEW_BYTES_MIN || this.copiesBytes) return this.raw(value);
+    if (value instanceof Uint8Array) this.splice(value);
+    else for (const part of value) this.splice(part);
+  }
+
+  private splice(value: Chunk): void {
+    if (isInMemory(value) && (value.length < VIEW_BYTES_MIN || this.copiesBytes)) return this.raw(value);
     this.splices ??= [];
     this.splices.push({ at: this.at, view: value });
     this.splicedBytes += value.length;

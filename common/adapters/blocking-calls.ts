@@ -5,19 +5,33 @@ const TURN_MS = 20;
 /** After so many calls that waited, the disk does better with the threads of the pool. */
 const SLOW_CALLS_MAX = 4;
 
+function resultOf<T>(call: () => T): T | undefined {
+  try {
+    return call();
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Decides whether a call on a file is made in the event loop's own thread. Out of the page cache that costs a tenth of
  * the way through Node's thread pool. It is for a process that starts or stops, and serves nobody (docs/adr/0006).
  */
 export class BlockingCalls {
+  readonly #isAlways: boolean;
   #isAllowed = false;
   /** Null before the first call of this turn. */
   #turnEndsAtMs: number | null = null;
   #slowCalls = 0;
   #isTurnUsedUp = false;
 
+  /** `isAlways`: for a thread that serves nobody at any time. */
+  constructor({ isAlways }: { isAlways: boolean }) {
+    this.#isAlways = isAlways;
+  }
+
   get isAllowed(): boolean {
-    return this.#isAllowed;
+    return this.#isAllowed || this.#isAlways;
   }
 
   /** Allows blocking calls until `work` has settled. */
@@ -32,19 +46,16 @@ export class BlockingCalls {
 
   /** Undefined when the call is not made, or fails. The caller then takes the usual way, which knows each error. */
   attempt<T>(call: () => T): T | undefined {
+    if (this.#isAlways) return resultOf(call);
     if (!this.#isAllowed || this.#isTurnUsedUp) return undefined;
     const startMs = performance.now();
     if (this.#turnEndsAtMs === null) setImmediate(() => this.#nextTurn());
     this.#turnEndsAtMs ??= startMs + TURN_MS;
-    try {
-      return call();
-    } catch {
-      return undefined;
-    } finally {
-      const endMs = performance.now();
-      if (endMs - startMs > QUICK_MS) this.#slowCalls++;
-      this.#isTurnUsedUp = endMs > this.#turnEndsAtMs || this.#slowCalls >= SLOW_CALLS_MAX;
-    }
+    const result = resultOf(call);
+    const endMs = performance.now();
+    if (endMs - startMs > QUICK_MS) this.#slowCalls++;
+    this.#isTurnUsedUp = endMs > this.#turnEndsAtMs || this.#slowCalls >= SLOW_CALLS_MAX;
+    return result;
   }
 
   /** The same for a call without a result. */

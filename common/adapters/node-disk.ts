@@ -26,12 +26,14 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { isTidemarkError, TidemarkError } from "../base/errors.ts";
-import type { Disk, DiskFile } from "../ports/disk.ts";
+import type { CachedPart, Disk, DiskFile } from "../ports/disk.ts";
 import { BacklogReads, DIRECT_BYTES_MAX } from "./backlog-reads.ts";
 import { BlockingCalls } from "./blocking-calls.ts";
+import { CachedReads } from "./cached-reads.ts";
 import { lockFolder } from "./folder-lock.ts";
 import { freeBlocksOf } from "./free-blocks.ts";
 import { SlowWrites } from "./slow-writes.ts";
+import type { SystemCalls } from "./system-calls.ts";
 
 const opening = promisify(openFile);
 const stating = promisify(fstat);
@@ -61,6 +63,10 @@ interface DiskOptions {
   readonly memoryBytes?: number;
   /** Opens files without write access, as a read-only volume requires. */
   readonly isReadOnly?: boolean;
+  /** Lets the disk serve reads from the page cache without the thread pool. */
+  readonly systemCalls?: SystemCalls | null;
+  /** For a worker thread: its calls block, at the thread's own priority, instead of using the process's pool. */
+  readonly isBlocking?: boolean;
   /** See NodeDisk. */
   readonly onShortage?: (code: string) => void;
 }
@@ -82,9 +88,10 @@ export async function openFolder(path: string, options: DiskOptions = {}): Promi
  * calls `onShortage` with the code before each new attempt.
  */
 export class NodeDisk implements Disk {
-  readonly #blocking = new BlockingCalls();
+  readonly #blocking: BlockingCalls;
   readonly #slowWrites = new SlowWrites();
   readonly #backlog: BacklogReads;
+  readonly #cached: CachedReads | null;
   readonly #root: string;
   readonly #onShortage: (code: string) => void;
   readonly #secretFiles: ReadonlySet<string>;
@@ -94,6 +101,8 @@ export class NodeDisk implements Disk {
     const { secretFiles = [], onShortage = () => undefined, memoryBytes, isReadOnly = false } = options;
     this.#access = isReadOnly ? constants.O_RDONLY : constants.O_RDWR;
     this.#backlog = new BacklogReads(memoryBytes);
+    this.#cached = options.systemCalls ? new CachedReads(options.systemCalls) : null;
+    this.#blocking = new BlockingCalls({ isAlways: options.isBlocking === true });
     this.#root = root;
     this.#onShortage = onShortage;
     // A file that is replaced is written under its temporary name first.
@@ -138,7 +147,7 @@ export class NodeDisk implements Disk {
       // The kernel has an open file's size in memory.
       const sizeBytes = fstatSync(descriptor).size;
       const ofDisk = { blocking: this.#blocking, backlog: this.#backlog, slowWrites: this.#slowWrites };
-      return new NodeFile(descriptor, { path: full, sizeBytes, ...ofDisk });
+      return new NodeFile(descriptor, { path: full, sizeBytes, cached: this.#cached, ...ofDisk });
     } catch (error) {
       throw failure(path, error as NodeJS.ErrnoException);
     }
@@ -215,6 +224,7 @@ interface OpenedFile {
   readonly sizeBytes: number;
   readonly blocking: BlockingCalls;
   readonly backlog: BacklogReads;
+  readonly cached: CachedReads | null;
   readonly slowWrites: SlowWrites;
 }
 
@@ -223,11 +233,13 @@ class NodeFile implements DiskFile {
   readonly #path: string;
   readonly #blocking: BlockingCalls;
   readonly #backlog: BacklogReads;
+  readonly #cached: CachedReads | null;
   readonly #slowWrites: SlowWrites;
   #sizeBytes: number;
   isUnsynced = false;
 
-  constructor(descriptor: number, { path, sizeBytes, blocking, backlog, slowWrites }: OpenedFile) {
+  constructor(descriptor: number, { path, sizeBytes, blocking, backlog, cached, slowWrites }: OpenedFile) {
+    this.#cached = cached;
     this.#blocking = blocking;
     this.#backlog = backlog;
     this.#slowWrites = slowWrites;
@@ -255,7 +267,16 @@ class NodeFile implements DiskFile {
     { position, behindBytes }: { position: number; behindBytes: number },
   ): Promise<number> {
     const isDirect = this.#backlog.isDirect({ sizeBytes: target.length, behindBytes, nowMs: performance.now() });
-    return await (isDirect ? this.readUncached(target, position) : this.read(target, position));
+    if (isDirect) return await this.readUncached(target, position);
+    if (this.#cached?.read(target, this.#descriptor, position) === true) return target.length;
+    return await this.read(target, position);
+  }
+
+  cachedPart(at: { position: number; sizeBytes: number; behindBytes: number }): CachedPart | null {
+    const { position, sizeBytes, behindBytes } = at;
+    const part = this.#cached?.partOf({ descriptor: this.#descriptor, position, sizeBytes }) ?? null;
+    // Sending cached pages makes the kernel read ahead, so it counts like any other read of a backlog.
+    return part === null || this.#backlog.isDirect({ sizeBytes, behindBytes, nowMs: performance.now() }) ? null : part;
   }
 
   async readUncached(target: Uint8Array, position: number): Promise<number> {
@@ -339,6 +360,7 @@ class NodeFile implements DiskFile {
   }
 
   async truncate(sizeBytes: number): Promise<void> {
+    this.#cached?.detachFrom(this.#descriptor);
     const isDone = this.#blocking.did(() => ftruncateSync(this.#descriptor, sizeBytes));
     if (!isDone) await failing(this.#path, truncating(this.#descriptor, sizeBytes));
     this.#sizeBytes = sizeBytes;
@@ -351,6 +373,7 @@ class NodeFile implements DiskFile {
   }
 
   async close(): Promise<void> {
+    this.#cached?.detachFrom(this.#descriptor);
     // A network file system writes back before it closes, and the last close of a removed file frees its blocks.
     if (this.isUnsynced || !this.#blocking.isAllowed) return await failing(this.#path, closing(this.#descriptor));
     try {

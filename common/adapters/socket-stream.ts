@@ -1,5 +1,8 @@
+import { writeSync, writevSync } from "node:fs";
 import type { Socket } from "node:net";
+import { releaseBlock } from "../base/memory-pool.ts";
 import { NO_FEATURES } from "../contract/features.ts";
+import { type Chunk, type FileRange, isInMemory } from "../base/file-range.ts";
 import type { ByteStream } from "../ports/network.ts";
 
 function ignore(): void {}
@@ -7,7 +10,7 @@ function ignore(): void {}
 /** Chunks up to this size together are copied into one write. For more, the copy would cost as much as it saves. */
 const GATHERED_BYTES_MAX = 32 * 1024;
 /** All sockets share this block: a stream fills it and hands it to the kernel in one synchronous step. */
-let gatherBlock: Uint8Array = Buffer.allocUnsafeSlow(GATHERED_BYTES_MAX);
+const gatherBlock: Uint8Array = Buffer.allocUnsafeSlow(GATHERED_BYTES_MAX);
 /** With TLS, Node would copy the chunks of one write into new memory each time. */
 const ENCRYPTED_BYTES_MAX = 1024 * 1024;
 const encryptBlock: Uint8Array = Buffer.allocUnsafeSlow(ENCRYPTED_BYTES_MAX);
@@ -16,8 +19,8 @@ const encryptBlock: Uint8Array = Buffer.allocUnsafeSlow(ENCRYPTED_BYTES_MAX);
 export const isEncrypted = (socket: Socket): boolean => "encrypted" in socket;
 
 /** One chunk that was written while the stream was corked. */
-interface Written {
-  readonly chunk: Uint8Array;
+interface Written<Part = Uint8Array> {
+  readonly chunk: Part;
   readonly onSent: (() => void) | undefined;
 }
 
@@ -26,7 +29,8 @@ interface Written {
  * an error of the socket as its end: it calls `onClose` exactly once. It calls `onDrain` when the kernel has taken all
  * pending bytes, if more than the socket's own limit (64 KiB) were pending.
  */
-export const socketStream = (socket: Socket, features = NO_FEATURES): ByteStream => new SocketStream(socket, features);
+export const socketStream = (socket: Socket, features = NO_FEATURES): ByteStream =>
+  isEncrypted(socket) ? new TlsStream(socket, features) : new PlainStream(socket, features);
 
 /**
  * Returns the function that delivers chunks to `stream`. `early` holds bytes that were read before the stream existed
@@ -59,7 +63,7 @@ function gather(written: readonly Written[], block: Uint8Array): Uint8Array {
 const STREAM = Symbol("stream");
 
 /** A socket that knows its stream. All sockets then share their listeners: closures would cost each 400 bytes. */
-type OwnedSocket = Socket & { [STREAM]: SocketStream };
+type OwnedSocket = Socket & { [STREAM]: SocketStream<Chunk> };
 
 function onSocketData(this: OwnedSocket, chunk: Uint8Array): void {
   this[STREAM].onData(chunk);
@@ -77,34 +81,31 @@ function onSocketClose(this: OwnedSocket): void {
   this[STREAM].ended();
 }
 
-class SocketStream implements ByteStream {
+/** Everything except how chunks reach the socket. */
+abstract class SocketStream<Part extends Chunk> implements ByteStream {
   readonly remote: string;
   readonly features: ReadonlySet<string>;
-  readonly #socket: Socket;
-  readonly #isEncrypted: boolean;
+  protected readonly socket: Socket;
   #isClosed = false;
   #isPaused = false;
   /** The other side closed while the stream was paused. */
   #isEndDue = false;
-  #corks = 0;
-  #written: Written[] = [];
-  #writtenBytes = 0;
-  /** TLS only: so much was pending that the writer waits for `onDrain`. */
-  #owesDrain = false;
+  protected corks = 0;
+  /** Chunks that the socket does not have yet. */
+  protected written: Written<Part>[] = [];
+  protected writtenBytes = 0;
   onData: (chunk: Uint8Array) => void = ignore;
   onDrain: () => void = ignore;
   onClose: () => void = ignore;
 
   constructor(socket: Socket, features: ReadonlySet<string>) {
-    this.#socket = socket;
-    this.#isEncrypted = isEncrypted(socket);
+    this.socket = socket;
     this.features = features;
     this.remote = `${socket.remoteAddress ?? "unknown"}:${socket.remotePort ?? 0}`;
     socket.setNoDelay(true);
     socket.setTimeout(0);
     (socket as OwnedSocket)[STREAM] = this;
     socket.on("data", onSocketData);
-    if (!this.#isEncrypted) socket.on("drain", onSocketDrain);
     socket.on("error", ignore);
     // The stream, not Node, decides when the socket closes after the other side has closed.
     socket.allowHalfOpen = true;
@@ -112,98 +113,57 @@ class SocketStream implements ByteStream {
     socket.on("close", onSocketClose);
   }
 
+  /** Sends what is written, as far as possible now. */
+  protected abstract send(): void;
+  /** Passes all that is written to the socket, which is about to close. */
+  protected abstract sendAll(): void;
+
   get pendingBytes(): number {
-    return this.#socket.writableLength + this.#writtenBytes;
+    return this.socket.writableLength + this.writtenBytes;
   }
 
   write(chunk: Uint8Array, onSent?: () => void): void {
-    if (!this.#socket.writable) return;
-    if (this.#corks === 0 && !this.#isEncrypted) return this.#hand(chunk, onSent);
-    this.#written.push({ chunk, onSent });
-    this.#writtenBytes += chunk.length;
-    if (this.#corks === 0) this.#encrypt();
+    this.add(chunk as Part, onSent);
   }
 
-  #hand(chunk: Uint8Array, onSent: (() => void) | undefined): void {
-    if (onSent === undefined) this.#socket.write(chunk);
-    else this.#socket.write(chunk, (error) => (error ? undefined : onSent()));
+  protected add(chunk: Part, onSent: (() => void) | undefined): void {
+    if (!this.socket.writable) return;
+    this.written.push({ chunk, onSent });
+    this.writtenBytes += chunk.length;
+    if (this.corks === 0) this.send();
+  }
+
+  protected takeAll(): Written<Part>[] {
+    const { written } = this;
+    this.written = [];
+    this.writtenBytes = 0;
+    return written;
+  }
+
+  /** Leaves a chunk to Node, which sends it when the kernel has room. */
+  protected queue(chunk: Uint8Array, onSent: (() => void) | undefined): void {
+    if (onSent === undefined) this.socket.write(chunk);
+    else this.socket.write(chunk, (error) => (error ? undefined : onSent()));
   }
 
   cork(): void {
-    this.#corks++;
+    this.corks++;
   }
 
   uncork(): void {
-    if (--this.#corks > 0) return;
-    if (this.#isEncrypted) this.#encrypt();
-    else this.#sendWritten();
-  }
-
-  /** Copies small chunks into one write: that costs less than a `writev` with a list of them. */
-  #sendWritten(): void {
-    if (this.#written.length === 0) return;
-    const [written, bytes] = [this.#written, this.#writtenBytes];
-    this.#written = [];
-    this.#writtenBytes = 0;
-    if (!this.#socket.writable) return;
-    const isSmall = written.length > 1 && bytes <= GATHERED_BYTES_MAX;
-    if (isSmall && this.#socket.writableLength === 0 && !this.#isEncrypted) return this.#sendGathered(written);
-    this.#socket.cork();
-    for (const { chunk, onSent } of written) this.#hand(chunk, onSent);
-    this.#socket.uncork();
-  }
-
-  #sendGathered(written: readonly Written[]): void {
-    this.#socket.write(gather(written, gatherBlock));
-    // The socket needs the block until the kernel has taken all of it.
-    if (this.#socket.writableLength > 0) gatherBlock = Buffer.allocUnsafeSlow(GATHERED_BYTES_MAX);
-    for (const { onSent } of written) onSent?.();
-  }
-
-  /**
-   * Encrypts what is written in one step. A TLS socket is done with a write only in the next turn. Until then further
-   * chunks wait here: the socket would copy them into new memory. Chunks and block are free at once, because their
-   * bytes are already encrypted into other memory.
-   */
-  #encrypt(): void {
-    if (this.pendingBytes > this.#socket.writableHighWaterMark) this.#owesDrain = true;
-    if (this.#written.length === 0 || this.#socket.writableLength > 0 || !this.#socket.writable) return;
-    const written = this.#takeWritten(ENCRYPTED_BYTES_MAX);
-    const bytes = written.length === 1 ? written[0]!.chunk : gather(written, encryptBlock);
-    this.#socket.write(bytes, (error) => (error ? undefined : this.#encrypted()));
-    for (const { onSent } of written) onSent?.();
-  }
-
-  /** The kernel has taken what was encrypted last. */
-  #encrypted(): void {
-    if (this.#corks === 0) this.#encrypt();
-    if (!this.#owesDrain || this.pendingBytes > 0) return;
-    this.#owesDrain = false;
-    this.onDrain();
-  }
-
-  /** The next chunks, of so many bytes together, or a single one that is larger. */
-  #takeWritten(bytesMax: number): Written[] {
-    let [count, bytes] = [0, 0];
-    for (const { chunk } of this.#written) {
-      if (count > 0 && bytes + chunk.length > bytesMax) break;
-      bytes += chunk.length;
-      count++;
-    }
-    this.#writtenBytes -= bytes;
-    return this.#written.splice(0, count);
+    if (--this.corks === 0) this.send();
   }
 
   pause(): void {
     this.#isPaused = true;
-    this.#socket.pause();
+    this.socket.pause();
   }
 
   resume(): void {
     this.#isPaused = false;
     if (this.#isClosed) return;
     if (this.#isEndDue) this.close();
-    else this.#socket.resume();
+    else this.socket.resume();
   }
 
   /**
@@ -216,19 +176,150 @@ class SocketStream implements ByteStream {
   }
 
   close(): void {
-    this.#sendWritten();
-    this.#socket.destroySoon();
+    if (this.socket.writable) this.sendAll();
+    this.socket.destroySoon();
   }
 
   destroy(): void {
-    this.#socket.destroy();
+    this.socket.destroy();
   }
 
   ended(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#written = [];
-    this.#writtenBytes = 0;
+    this.takeAll();
     this.onClose();
+  }
+}
+
+/**
+ * Writes to the socket's descriptor while Node has nothing queued, because a write through Node's stream costs several
+ * objects and a further callback (docs/adr/0050). Node gets what the kernel does not take at once.
+ */
+class PlainStream extends SocketStream<Chunk> {
+  /** Negative until it is known, and on Windows. */
+  #descriptor = -1;
+
+  constructor(socket: Socket, features: ReadonlySet<string>) {
+    super(socket, features);
+    socket.on("drain", onSocketDrain);
+  }
+
+  writeRange(range: FileRange): void {
+    this.add(range, undefined);
+  }
+
+  protected sendAll(): void {
+    this.send();
+  }
+
+  protected send(): void {
+    if (this.written.length === 0) return;
+    const written = this.takeAll();
+    let at = 0;
+    while (at < written.length && this.#isDirect()) {
+      const { chunk } = written[at]!;
+      if (isInMemory(chunk)) at = this.#sendFrom(written, at);
+      else {
+        this.#queueRest(chunk.sendTo(this.#descriptor));
+        at++;
+      }
+    }
+    if (at === written.length || !this.socket.writable) return;
+    this.socket.cork();
+    for (const { chunk, onSent } of written.slice(at)) {
+      if (isInMemory(chunk)) this.queue(chunk, onSent);
+      else this.#queueRest(chunk.sendTo(null));
+    }
+    this.socket.uncork();
+  }
+
+  /** A socket that is not writable may have closed its descriptor, and another file may have the number. */
+  #isDirect(): boolean {
+    const { socket } = this;
+    if (!socket.writable || socket.connecting || socket.writableLength > 0) return false;
+    if (this.#descriptor < 0) this.#descriptor = (socket as { _handle?: { fd?: number } })._handle?.fd ?? -1;
+    return this.#descriptor >= 0;
+  }
+
+  /** Sends the chunks from index `from` up to the next file range. Returns the index after them. */
+  #sendFrom(all: readonly Written<Chunk>[], from: number): number {
+    let to = from;
+    let sizeBytes = 0;
+    for (; to < all.length && isInMemory(all[to]!.chunk); to++) sizeBytes += all[to]!.chunk.length;
+    const written = (to - from === all.length ? all : all.slice(from, to)) as readonly Written[];
+    let sentBytes = writeNow(this.#descriptor, written, sizeBytes);
+    const isPartial = sentBytes < sizeBytes;
+    if (isPartial) this.socket.cork();
+    for (const { chunk, onSent } of written) {
+      if (sentBytes >= chunk.length) onSent?.();
+      else this.queue(chunk.subarray(Math.max(0, sentBytes)), onSent);
+      sentBytes -= chunk.length;
+    }
+    if (isPartial) this.socket.uncork();
+    return to;
+  }
+
+  #queueRest(rest: Uint8Array | null): void {
+    if (rest === null) this.destroy();
+    else if (rest.length > 0) this.queue(rest, () => releaseBlock(rest));
+  }
+}
+
+/** Returns how many bytes the kernel has taken. After an error that is 0: Node's write then waits or reports it. */
+function writeNow(descriptor: number, written: readonly Written[], sizeBytes: number): number {
+  try {
+    if (written.length === 1) return writeSync(descriptor, written[0]!.chunk, 0, sizeBytes, null);
+    if (sizeBytes <= GATHERED_BYTES_MAX) return writeSync(descriptor, gather(written, gatherBlock), 0, sizeBytes, null);
+    return writevSync(descriptor, written.map(chunkOf));
+  } catch {
+    return 0;
+  }
+}
+
+const chunkOf = ({ chunk }: Written): Uint8Array => chunk;
+
+class TlsStream extends SocketStream<Uint8Array> {
+  /** So much was pending that the writer waits for `onDrain`. */
+  #owesDrain = false;
+
+  /**
+   * Encrypts what is written in one step. A TLS socket is done with a write only in the next turn. Until then further
+   * chunks wait here: the socket would copy them into new memory. Chunks and block are free at once, because their
+   * bytes are already encrypted into other memory.
+   */
+  protected send(): void {
+    if (this.pendingBytes > this.socket.writableHighWaterMark) this.#owesDrain = true;
+    if (this.written.length === 0 || this.socket.writableLength > 0 || !this.socket.writable) return;
+    const written = this.#take(ENCRYPTED_BYTES_MAX);
+    const bytes = written.length === 1 ? written[0]!.chunk : gather(written, encryptBlock);
+    this.socket.write(bytes, (error) => (error ? undefined : this.#encrypted()));
+    for (const { onSent } of written) onSent?.();
+  }
+
+  protected sendAll(): void {
+    this.socket.cork();
+    for (const { chunk, onSent } of this.takeAll()) this.queue(chunk, onSent);
+    this.socket.uncork();
+  }
+
+  /** The kernel has taken what was encrypted last. */
+  #encrypted(): void {
+    if (this.corks === 0) this.send();
+    if (!this.#owesDrain || this.pendingBytes > 0) return;
+    this.#owesDrain = false;
+    this.onDrain();
+  }
+
+  /** The next chunks, of so many bytes together, or a single one that is larger. */
+  #take(bytesMax: number): Written[] {
+    let [count, bytes] = [0, 0];
+    for (const { chunk } of this.written) {
+      if (count > 0 && bytes + chunk.length > bytesMax) break;
+      bytes += chunk.length;
+      count++;
+    }
+    this.writtenBytes -= bytes;
+    return this.written.splice(0, count);
   }
 }

@@ -96,6 +96,7 @@ export interface BrokerConfig {
   readonly logCleanerBackoffMs: number;
   readonly logCleanerDedupeBufferBytes: number;
   readonly logCleanerIoBytesPerSecondMax: number;
+  readonly logSendfileEnable: boolean;
   /** −1: no scrub. */
   readonly logScrubIntervalMs: number;
   readonly logScrubIoBytesPerSecondMax: number;
@@ -221,6 +222,7 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     groupShareMaxSize: number("group.share.max.size"),
     leaderReplicationThrottledRate: number("leader.replication.throttled.rate"),
     logCleanerBackoffMs: number("log.cleaner.backoff.ms"),
+    logSendfileEnable: boolean("log.sendfile.enable"),
     logScrubIntervalMs: number("log.scrub.interval.ms"),
     logScrubIoBytesPerSecondMax: number("log.scrub.io.max.bytes.per.second"),
     logCleanerDedupeBufferBytes: number("log.cleaner.dedupe.buffer.size"),

@@ -1,3 +1,12 @@
+import type { FileRange } from "../base/file-range.ts";
+
+/** A part of a file that is in the page cache. The caller must be done with it before it returns or waits. */
+export interface CachedPart {
+  /** Fills `target` from `position` of the file. False if that failed. */
+  read(target: Uint8Array, position: number): boolean;
+  firstBytes(sizeBytes: number): FileRange;
+}
+
 /**
  * One open file. Each read and write names its position. `write` resolves when the page cache has the bytes: they
  * survive a power cut only after `sync`.
@@ -14,6 +23,11 @@ export interface DiskFile {
    * that has this method keeps such reads from pushing the newest records out of the page cache.
    */
   readBacklog?(target: Uint8Array, at: { position: number; behindBytes: number }): Promise<number>;
+  /**
+   * In place of `readBacklog`, for a caller that sends the bytes on. Null unless the page cache has all of them. Disks
+   * that cannot tell do not have this method.
+   */
+  cachedPart?(at: { position: number; sizeBytes: number; behindBytes: number }): CachedPart | null;
   /**
    * Reads up to 1 MiB at a time from the device, past the page cache, which may hide damage and is not to be evicted.
    * Disks without a page cache do not have this method.

@@ -1,3 +1,5 @@
+import type { FileRange } from "../base/file-range.ts";
+
 /**
  * A reliable, ordered, two-way stream of bytes: a socket, or a stream of the simulator. A chunk may hold several
  * messages, or a part of one. The receiver sets the handlers once, in the turn in which it gets the stream.
@@ -9,7 +11,7 @@ export interface ByteStream {
   readonly features: ReadonlySet<string>;
   /**
    * Bytes that were written and that the network has not taken. When there are too many, the writer waits for
-   * `onDrain`.
+   * `onDrain`. A writer that has corked the stream must check again after `uncork`, which may send everything.
    */
   readonly pendingBytes: number;
   /**
@@ -17,6 +19,8 @@ export interface ByteStream {
    * breaks. Does nothing after `close`, or when the stream has ended.
    */
   write(chunk: Uint8Array, onSent?: () => void): void;
+  /** Writes a part of a file, and destroys the stream if it cannot be read. Only plaintext sockets have this method. */
+  writeRange?(range: FileRange): void;
   /** Holds what is written until `uncork`, so that it leaves in few packets. Calls may be nested. */
   cork(): void;
   uncork(): void;

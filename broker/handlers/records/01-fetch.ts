@@ -1,6 +1,7 @@
 import { kafkaErrors } from "#base/error-codes.ts";
 import { NO_OFFSET, type Offset, type PartitionIndex } from "#base/ids.ts";
 import type { TopicRow } from "#contract/rows.ts";
+import { type Chunk, isInMemory } from "#base/file-range.ts";
 import type { Deadline } from "../../replication/deadlines.ts";
 import type { AbortedTransaction, ReadResult } from "../../replication/replica-answers.ts";
 import { type FetchRequest, type FetchResponse, fetch } from "../../wire/apis/01-fetch.ts";
@@ -44,9 +45,10 @@ import type { HostedReplica } from "../../replication/hosted-replica.ts";
  * Records below the local log start come from the object store. While they are downloaded, the partition counts as one
  * without new records, so it delays no other partition. Downloaded records count as records from disk.
  *
- * Record bytes go from the log's memory to the socket without a copy. v7 has fetch sessions (KIP-227), v13 topic ids,
- * v16 the addresses of new leaders (KIP-951). The requests of one session are handled sequentially, whichever
- * connections they use: a later request ends the wait of an earlier one.
+ * Record bytes go from the log's memory to the socket without a copy, and from the page cache too where the connection
+ * allows it (docs/adr/0050). v7 has fetch sessions (KIP-227), v13 topic ids, v16 the addresses of new leaders
+ * (KIP-951). The requests of one session are handled sequentially, whichever connections they use: a later request ends
+ * the wait of an earlier one.
  *
  * With RackAwareReplicaSelector in `replica.selector.class`, the leader redirects a consumer that sends its rack (v11)
  * to an in-sync follower in that rack. The follower serves it up to its own high watermark (KIP-392).
@@ -236,10 +238,17 @@ class FetchOperation implements PartitionOwner, SessionUser {
       ofFollower: true,
       // Brokers fetch for HTTP clients, which cannot check CRCs.
       skipsRecentCrc: this.#call.listener !== NO_LISTENER,
+      acceptsRange: this.#call.acceptsRanges,
       upTo: this.#readsCommitted ? "stable" : "highWatermark",
     });
     const limits = { room, isFirst };
-    if (!isPromise(result)) return this.#accept(at, this.#answerOf(partition, result, limits));
+    if (!isPromise(result)) {
+      if (result.kind === "records" && result.range !== undefined) {
+        this.#diskBytes += result.range.length;
+        this.#isImmediate = true;
+      }
+      return this.#accept(at, this.#answerOf(partition, result, limits));
+    }
     this.#call.expectResponse(Math.min(this.#bytesMax, DISK_BYTES_MAX));
     // More records may be appended while the disk reads.
     partition.watch(replica);
@@ -317,11 +326,18 @@ class FetchOperation implements PartitionOwner, SessionUser {
   ): PartitionAnswer {
     if (read.kind === "refused") return this.#refusal(partition.index, read.errorCode);
     // Only the first partition may exceed the size limit.
-    const fits = isFirst || sizeOf(read.chunks) <= room;
-    const marks = this.#marks({ ...read, log: read }, partition.index);
-    return fits
-      ? { ...marks, abortedTransactions: this.#readsCommitted ? read.aborted : null, records: read.chunks }
-      : { ...marks, records: NO_RECORDS };
+    const records = read.range === undefined ? read.chunks : [read.range];
+    const fits = isFirst || sizeOf(records) <= room;
+    const aborted = fits ? read.aborted : NONE_ABORTED;
+    return {
+      partitionIndex: partition.index,
+      errorCode: 0,
+      highWatermark: read.highWatermark,
+      lastStableOffset: read.lastStableOffset,
+      logStartOffset: read.logStart,
+      abortedTransactions: this.#readsCommitted ? aborted : null,
+      records: fits ? records : NO_RECORDS,
+    };
   }
 
   /** The response for a partition whose records do not fit. The client's offset is still checked. */
@@ -494,10 +510,10 @@ function fetchIncrementally(
 }
 
 /** Whether the first batch is a placeholder: it has no records, and covers offsets that compaction has removed. */
-const isWithoutRecord = (records: readonly Uint8Array[]): boolean =>
-  records[0] !== undefined && recordsCountOf(records[0], 0) === 0;
+const isWithoutRecord = (records: readonly Chunk[]): boolean =>
+  records[0] !== undefined && isInMemory(records[0]) && recordsCountOf(records[0], 0) === 0;
 
-function sizeOf(chunks: readonly Uint8Array[]): number {
+function sizeOf(chunks: readonly Chunk[]): number {
   let size = 0;
   for (const chunk of chunks) size += chunk.length;
   return size;

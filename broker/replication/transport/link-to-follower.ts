@@ -360,7 +360,9 @@ export class LinkToFollower {
       }
     }
     for (const channel of blocked) this.#queue.push(channel);
+    const hadRoom = this.#hasRoom();
     this.#stream.uncork();
+    if (!hadRoom && this.#hasRoom()) this.#scheduleFlush();
   }
 
   #hasRoom(): boolean {

@@ -108,6 +108,15 @@ export class OpenFiles {
     return entry.file;
   }
 
+  /** Like `held`, for a read. */
+  heldToRead(path: string): DiskFile | null {
+    const entry = this.#open.get(path);
+    const isOnlyRead = entry !== undefined && this.#onlyRead.has(entry);
+    const file = this.held(path);
+    if (isOnlyRead) this.#onlyRead.add(entry);
+    return file;
+  }
+
   /** Closes the file, now or when its last user is done. Before a removal or renaming, or when nothing is unsynced. */
   async forget(path: string): Promise<void> {
     if (this.#closing.has(path)) await this.#closing.get(path);

@@ -107,7 +107,7 @@ function takeFrom(block: Uint8Array, start: number, limits: TakeLimits): Taken {
 }
 
 /** 0 unless the header at `at` can be that of the batch with `baseOffset`. */
-function sizeOfBatch(block: Uint8Array, at: number, baseOffset: Offset): number {
+export function sizeOfBatch(block: Uint8Array, at: number, baseOffset: Offset): number {
   const sizeBytes = sizeBytesOf(block, at);
   const isPlausible =
     sizeBytes >= BATCH_HEADER_BYTES &&

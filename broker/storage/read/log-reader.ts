@@ -2,6 +2,7 @@ import type { Clock } from "#base/clock.ts";
 import { TidemarkError } from "#base/errors.ts";
 import { lowerOffset, type Offset, plusRecords } from "#base/ids.ts";
 import { NO_ITEMS } from "#base/empty.ts";
+import type { FileRange } from "#base/file-range.ts";
 import { orUnreadable } from "#ports/stored-file.ts";
 import { BATCH_HEADER_BYTES } from "../../wire/records/record-batch.ts";
 import { READ_BYTES_MIN, type TakeLimits, takeBatches } from "./batch-take.ts";
@@ -18,7 +19,9 @@ import {
 import { type ReadableFile, zeroingUnreadable } from "../damage/segment-survey.ts";
 import type { SegmentIndexes } from "../indexes/segment-indexes.ts";
 import { missing } from "../files/open-files.ts";
-import type { Segment } from "../segment.ts";
+import type { LogTurns } from "../log-turns.ts";
+import { RANGE_BATCH_BYTES_MIN, type RangeLimits, takeRange } from "./range-take.ts";
+import { type Segment, segmentHolding } from "../segment.ts";
 import { READ_BLOCK_BYTES, type SharedStorage } from "../shared-storage.ts";
 
 const READ_BYTES_MAX = READ_BLOCK_BYTES;
@@ -29,6 +32,7 @@ const HINTS_MAX = 8;
 export interface ReadLog extends InspectedLog {
   readonly clock: Clock;
   readonly indexes: SegmentIndexes;
+  readonly turns: LogTurns;
 }
 
 export interface ReadLimits {
@@ -89,6 +93,36 @@ export class LogReader {
     const read = (await this.#readFile(wanted)) ?? (await this.#readAroundDamage(wanted));
     if (read.damagedAt !== null) await this.#locate(segment, read.damagedAt).catch(ignoreDamage);
     return read.views;
+  }
+
+  /**
+   * Like `read`, but leaves the batches in the page cache. Null unless the read continues an earlier one, and the
+   * batches are cached and were verified within the last ten minutes (docs/adr/0050).
+   */
+  readRange(from: Offset, limits: RangeLimits): FileRange | null {
+    const { segments, turns, damage, epochs, clock } = this.#log;
+    const segment = segmentHolding(segments, from);
+    const hint = this.#hints.find((one) => one.offset === from && one.segment === segment);
+    if (hint === undefined || (hint.batchBytes ?? 0) < RANGE_BATCH_BYTES_MIN) return null;
+    if (!turns.isStable || damage.ranges.length > 0) return null;
+    const { position, segment: source } = hint;
+    const maxBytes = Math.min(limits.maxBytes, READ_BYTES_MAX - BATCH_HEADER_BYTES, source.writtenBytes - position);
+    const sizeBytes = Math.min(maxBytes + BATCH_HEADER_BYTES, source.writtenBytes - position);
+    const [end, nowMs] = [position + maxBytes, clock.monotonic()];
+    const isVerified =
+      source.verifiedAtWrite?.holds(position, end, nowMs) || source.verifiedAtRead?.holds(position, end, nowMs);
+    if (isVerified !== true || maxBytes < Math.max(READ_BYTES_MIN, hint.batchBytes ?? 0)) return null;
+    const behindBytes = this.#behindBytes(source, position);
+    const part = this.#shared.files.heldToRead(source.path)?.cachedPart?.({ position, sizeBytes, behindBytes }) ?? null;
+    const next = part === null ? null : takeRange({ segment: source, epochs, part }, hint, { ...limits, maxBytes });
+    if (part === null || next === null || next.position - position < RANGE_BATCH_BYTES_MIN) return null;
+    this.#remember(hint, {
+      offset: next.offset,
+      segment: source,
+      position: next.position,
+      batchBytes: next.batchBytes,
+    });
+    return part.firstBytes(next.position - position);
   }
 
   /** Null if the first batch could not be reached or read. */

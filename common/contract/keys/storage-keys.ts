@@ -18,6 +18,13 @@ export const storageKeys: ConfigKeyDrafts = {
     least: 1,
     doc: "How often segments are checked against their retention.",
   },
+  "log.sendfile.enable": {
+    type: "boolean",
+    defaultValue: "true",
+    doc:
+      "Whether the broker reads from the page cache without its thread pool, and sends cached records to plaintext " +
+      "consumers with sendfile. Needs Node 26 and Linux 6.5; without them the key has no effect.",
+  },
   "producer.id.expiration.ms": {
     type: "int",
     defaultValue: "86400000",

@@ -1,3 +1,5 @@
+import { assert } from "#base/assert.ts";
+import { isInMemory } from "#base/file-range.ts";
 import { isRetriableCode, kafkaErrorName, kafkaErrors } from "#base/error-codes.ts";
 import {
   type BrokerId,
@@ -159,7 +161,9 @@ function fetchedOf({ errorCode, records, abortedTransactions }: Answer): Fetched
 
 function chunksOf(records: BytesDraft | null): readonly Uint8Array[] {
   if (records === null) return [];
-  return records instanceof Uint8Array ? [records] : records;
+  const chunks = records instanceof Uint8Array ? [records] : records;
+  assert(chunks.every(isInMemory), "a fetch between brokers returns no file range");
+  return chunks;
 }
 
 type Request = Parameters<(typeof fetch)["writeRequest"]>[2];

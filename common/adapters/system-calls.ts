@@ -1,0 +1,65 @@
+/** A part of an open file. */
+export interface FilePart {
+  readonly descriptor: number;
+  readonly position: number;
+  readonly sizeBytes: number;
+}
+
+/** Linux system calls that `node:fs` lacks (docs/adr/0050). None reports errors: the ordinary calls do that. */
+export interface SystemCalls {
+  /** Whether the page cache has all of a part that is not empty. Always false before Linux 6.5. */
+  isCached(part: FilePart): boolean;
+  /** Sends as much as the socket accepts without blocking. Returns the number of bytes, or 0 after an error. */
+  sendFile(socket: number, part: FilePart): number;
+}
+
+/** The C library has no function for cachestat(2). Its number is the same on x64 and arm64. */
+const CACHESTAT = 451n;
+const RWF_NOWAIT = 8;
+const TWO_32 = 2 ** 32;
+
+const DEFINITIONS = {
+  getpagesize: { arguments: [], return: "i32" },
+  syscall: { arguments: ["i64", "i32", "pointer", "pointer", "i32"], return: "i32" },
+  preadv2: { arguments: ["i32", "pointer", "i32", "i64", "i32"], return: "i32" },
+  sendfile: { arguments: ["i32", "i32", "pointer", "u64"], return: "i32" },
+} as const;
+
+function bind(ffi: typeof import("node:ffi")): SystemCalls {
+  const { getpagesize, syscall, preadv2, sendfile } = ffi.dlopen(null, DEFINITIONS).functions;
+  const pageBytes = getpagesize();
+  // The structures of all calls, as 64-bit fields: a file range, five page counts, one byte, and its iovec.
+  const fields = new DataView(new ArrayBuffer(80));
+  const [range, counts, byte, iovec] = [0, 16, 56, 64].map((at) => ffi.getRawPointer(fields.buffer) + BigInt(at));
+  ffi.setUint64(iovec!, 0, byte!);
+  ffi.setUint64(iovec!, 8, 1);
+  const setRange = ({ position, sizeBytes }: FilePart): void => {
+    fields.setUint32(0, position % TWO_32, true);
+    fields.setUint32(4, Math.floor(position / TWO_32), true);
+    fields.setUint32(8, sizeBytes, true);
+  };
+  return {
+    isCached(part) {
+      const last = part.position + part.sizeBytes - 1;
+      const pages = Math.floor(last / pageBytes) - Math.floor(part.position / pageBytes) + 1;
+      setRange(part);
+      if (syscall(CACHESTAT, part.descriptor, range!, counts!, 0) !== 0) return false;
+      // cachestat also counts pages that readahead is still reading. The last page is read last.
+      return fields.getUint32(16, true) >= pages && preadv2(part.descriptor, iovec!, 1, BigInt(last), RWF_NOWAIT) === 1;
+    },
+    sendFile(socket, part) {
+      setRange(part);
+      return Math.max(0, sendfile(socket, part.descriptor, range!, BigInt(part.sizeBytes)));
+    },
+  };
+}
+
+/** Null if this system, this version of Node or its C library lacks one of the calls. */
+export function loadSystemCalls(): SystemCalls | null {
+  if (process.platform !== "linux" || !["x64", "arm64"].includes(process.arch)) return null;
+  try {
+    return bind(process.getBuiltinModule("node:ffi"));
+  } catch {
+    return null;
+  }
+}
