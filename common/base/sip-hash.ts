@@ -81,8 +81,8 @@ function sipRounds(v: Int32Array, count: number): void {
   let low: number;
   for (let round = 0; round < count; round++) {
     // v0 += v1; v1 = rotl(v1, 13) ^ v0; v0 = rotl(v0, 32)
-    l0 = (l0 + l1) | 0;
     h0 = (((h0 + h1) | 0) + carryOf(l0, l1)) | 0;
+    l0 = (l0 + l1) | 0;
     low = ((l1 << 13) | (h1 >>> 19)) ^ l0;
     h1 = ((h1 << 13) | (l1 >>> 19)) ^ h0;
     l1 = low;
@@ -90,20 +90,20 @@ function sipRounds(v: Int32Array, count: number): void {
     l0 = h0;
     h0 = low;
     // v2 += v3; v3 = rotl(v3, 16) ^ v2
-    l2 = (l2 + l3) | 0;
     h2 = (((h2 + h3) | 0) + carryOf(l2, l3)) | 0;
+    l2 = (l2 + l3) | 0;
     low = ((l3 << 16) | (h3 >>> 16)) ^ l2;
     h3 = ((h3 << 16) | (l3 >>> 16)) ^ h2;
     l3 = low;
     // v0 += v3; v3 = rotl(v3, 21) ^ v0
-    l0 = (l0 + l3) | 0;
     h0 = (((h0 + h3) | 0) + carryOf(l0, l3)) | 0;
+    l0 = (l0 + l3) | 0;
     low = ((l3 << 21) | (h3 >>> 11)) ^ l0;
     h3 = ((h3 << 21) | (l3 >>> 11)) ^ h0;
     l3 = low;
     // v2 += v1; v1 = rotl(v1, 17) ^ v2; v2 = rotl(v2, 32)
-    l2 = (l2 + l1) | 0;
     h2 = (((h2 + h1) | 0) + carryOf(l2, l1)) | 0;
+    l2 = (l2 + l1) | 0;
     low = ((l1 << 17) | (h1 >>> 15)) ^ l2;
     h1 = ((h1 << 17) | (l1 >>> 15)) ^ h2;
     l1 = low;
@@ -121,8 +121,8 @@ function sipRounds(v: Int32Array, count: number): void {
   v[7] = h3;
 }
 
-/** The carry of a 32-bit sum, which is less than an addend when it has overflowed. */
-const carryOf = (sum: number, addend: number): number => (sum >>> 0 < addend >>> 0 ? 1 : 0);
+/** The carry of a 32-bit sum. A comparison would compile to a branch, which is mispredicted half of the time. */
+const carryOf = (one: number, other: number): number => ((one & other) | ((one | other) & ~(one + other))) >>> 31;
 
 const readInt32 = (bytes: Uint8Array, at: number): number =>
   bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);

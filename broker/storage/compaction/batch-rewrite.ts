@@ -2,6 +2,7 @@ import { isTidemarkError } from "#base/errors.ts";
 import type { Offset } from "#base/ids.ts";
 import type { RewriteJob } from "#ports/compactor.ts";
 import {
+  baseOffsetOf,
   deleteHorizonOf,
   isControl,
   isPlaceholder,
@@ -19,6 +20,7 @@ import {
 import type { CleanedWriter } from "./cleaned-writer.ts";
 import type { KeyMap } from "./key-map.ts";
 import type { RunTransactions } from "./run-transactions.ts";
+import type { SupersededOffsets } from "./superseded-offsets.ts";
 
 /** Never: against anything later no record's time can be told. */
 const HORIZON_MS_MAX = Number.MAX_SAFE_INTEGER - 1;
@@ -26,13 +28,16 @@ const HORIZON_MS_MAX = Number.MAX_SAFE_INTEGER - 1;
 /** What the first pass has found: the newest record of each key below `endOffset`, and what became of transactions. */
 export interface FoundKeys {
   readonly map: KeyMap;
+  readonly superseded: SupersededOffsets;
   readonly endOffset: Offset;
   readonly transactions: RunTransactions;
 }
 
+type NotedKeys = Pick<FoundKeys, "map" | "superseded">;
+
 /** Notes the records of the batch at `at` from offset `from` on, as far as it can be opened. */
-export function noteKeys(map: KeyMap, bytes: Uint8Array, at: number, from: Offset): void {
-  unlessMalformed(() => noteRecords(map, bytes, at, from));
+export function noteKeys(keys: NotedKeys, bytes: Uint8Array, at: number, from: Offset): void {
+  if (unlessMalformed(() => noteRecords(keys, bytes, at, from)) !== true) keys.superseded.coverNothing();
 }
 
 /** What was appended while the topic was not compacted was not opened then: it may be nonsense, and stays as it is. */
@@ -45,12 +50,18 @@ export function unlessMalformed<T>(work: () => T): T | null {
   }
 }
 
-function noteRecords(map: KeyMap, bytes: Uint8Array, at: number, from: Offset): void {
+/** Returns whether the records' offsets rise, and lie within the batch. */
+function noteRecords({ map, superseded }: NotedKeys, bytes: Uint8Array, at: number, from: Offset): boolean {
   const record = new RecordCursor(bytes, at);
+  let isOrdered = true;
+  let previous = baseOffsetOf(bytes, at) - 1;
   while (record.next()) {
+    isOrdered &&= record.offset > previous;
+    previous = record.offset;
     if (record.keyStart < 0 || record.offset < from) continue;
-    map.put(record.body, { from: record.keyStart, to: record.keyEnd }, record.offset);
+    superseded.add(map.put(record.body, { from: record.keyStart, to: record.keyEnd }, record.offset));
   }
+  return isOrdered && previous <= lastOffsetOf(bytes, at);
 }
 
 /** Hands the batches of a rewritten segment to its writer, less what newer records have taken the place of. */
@@ -83,6 +94,8 @@ export class BatchRewrite {
 
   #leftOf(batch: Uint8Array): FilteredBatch | null {
     if (this.#keys.transactions.isAborted(batch, 0)) return { kind: "empty" };
+    const offsets = { first: baseOffsetOf(batch, 0), last: lastOffsetOf(batch, 0) };
+    if (this.#keys.superseded.hasAll(offsets)) return { kind: "empty" };
     return unlessMalformed(() => filterBatch(batch, 0, this.#rulesFor(batch)));
   }
 
@@ -93,7 +106,9 @@ export class BatchRewrite {
       keeps: (record) => {
         if (!isKnown(record)) return true;
         if (record.keyStart < 0 || (isPastHorizon && !record.hasValue)) return false;
-        return this.#keys.map.newestOf(record.body, record.keyStart, record.keyEnd) <= record.offset;
+        const { map, superseded } = this.#keys;
+        if (superseded.covers(record.offset)) return !superseded.has(record.offset);
+        return map.newestOf(record.body, record.keyStart, record.keyEnd) <= record.offset;
       },
       expires: (record) => !record.hasValue && isKnown(record),
       deleteHorizonMs: this.#deleteHorizonMs,

@@ -3,6 +3,7 @@ import { TidemarkError } from "#base/errors.ts";
 import { settle } from "#base/testing/fake-clock.ts";
 import { type LeaderEpoch, type Offset, offset } from "#base/ids.ts";
 import {
+  BATCH_HEADER_BYTES,
   baseOffsetOf,
   batchPositions,
   deleteHorizonOf,
@@ -11,7 +12,9 @@ import {
   maxTimestampOf,
   recordsCountOf,
   sizeBytesOf,
+  writeBatchHeader,
 } from "../../wire/records/record-batch.ts";
+import { buildBatch } from "../../wire/records/record-batch-builder.ts";
 import { recordsOf } from "../../wire/records/record-batch-records.ts";
 import type { KeyJob, RewriteJob } from "#ports/compactor.ts";
 import { readRecords } from "../read/record-read.ts";
@@ -100,6 +103,21 @@ describe("compaction", () => {
       expect(fixture.recovery).toMatchObject({ cutBytes: 0, isDamaged: false });
       expect(await recordsIn(fixture)).toEqual([...stays, ...before.slice(7)]);
     }
+  });
+
+  test("keeps a record whose offset is claimed by a superseded record of a malformed batch", async () => {
+    const fixture = await opened({ ...small, segmentBytes: 2000 });
+    const batch = buildBatch([{ key: "a", value: "old", timestamp: 1 }]);
+    // The record's offset delta, after its length, attributes and timestamp delta, becomes 1.
+    batch[BATCH_HEADER_BYTES + 3] = 2;
+    const header = { recordsCount: 1, lastOffsetDelta: 0, baseTimestamp: 1, maxTimestamp: 1, attributes: 0 };
+    writeBatchHeader(batch, { ...header, producerId: -1, producerEpoch: -1, baseSequence: -1 });
+    fixture.log.appendAsLeader(batch, { leaderEpoch: 0 as LeaderEpoch, nowMs: 1 });
+    fixture.appendKeyed([["b", "only"]]);
+    fixture.appendKeyed([["a", "new"]]);
+    await roll(fixture);
+    await fixture.compact();
+    expect((await recordsIn(fixture)).slice(0, 2)).toEqual(["1:b=only", "2:a=new"]);
   });
 
   test("is seen by readers of what was still in memory", async () => {

@@ -3,6 +3,9 @@ import { SipHash128, type SipKey } from "#base/sip-hash.ts";
 
 const SLOT_BYTES = 24;
 const WORDS = 4;
+/** A slot is the hash followed by the offset, so that a lookup usually touches one cache line. */
+const wordAt = (slot: number): number => slot * 6;
+const endAt = (slot: number): number => slot * 3 + 2;
 /** Beyond this part of the slots, looking for a free one takes too long. */
 const LOAD_MAX = 0.8;
 
@@ -27,41 +30,46 @@ export class KeyMap {
     this.#slots = Math.max(2, Math.min(Math.floor(options.bytesMax / SLOT_BYTES), wanted));
     this.countMax = Math.floor(this.#slots * LOAD_MAX);
     this.#hash = new SipHash128(options.hashKey);
-    this.#words = new Uint32Array(this.#slots * WORDS);
-    this.#ends = new Float64Array(this.#slots);
+    this.#words = new Uint32Array(new ArrayBuffer(this.#slots * SLOT_BYTES));
+    this.#ends = new Float64Array(this.#words.buffer);
   }
 
   get count(): number {
     return this.#count;
   }
 
-  /** Notes that the key `bytes[from, to)` has a record at `offset`, which is above all noted before. */
-  put(bytes: Uint8Array, range: { from: number; to: number }, offset: number): void {
+  /**
+   * Notes that the key `bytes[from, to)` has a record at `offset`, which is above all noted before. Returns the offset
+   * of the key's previous record, or −1.
+   */
+  put(bytes: Uint8Array, range: { from: number; to: number }, offset: number): number {
     const slot = this.#find(bytes, range.from, range.to);
-    if (this.#ends[slot] === 0) {
+    if (this.#ends[endAt(slot)] === 0) {
       assert(this.#count < this.countMax, "the key map's capacity is checked before a key is added");
       this.#count++;
-      this.#words.set(this.#hash.words, slot * WORDS);
+      this.#words.set(this.#hash.words, wordAt(slot));
     }
-    this.#ends[slot] = offset + 1;
+    const previous = this.#ends[endAt(slot)]! - 1;
+    this.#ends[endAt(slot)] = offset + 1;
+    return previous;
   }
 
   /** The newest offset of a key; −1 when none was noted. */
   newestOf(bytes: Uint8Array, from: number, to: number): number {
-    return this.#ends[this.#find(bytes, from, to)]! - 1;
+    return this.#ends[endAt(this.#find(bytes, from, to))]! - 1;
   }
 
   /** The slot of a key, or the free one where it belongs. */
   #find(bytes: Uint8Array, from: number, to: number): number {
     this.#hash.hash(bytes, from, to);
     let slot = this.#hash.words[0]! % this.#slots;
-    while (this.#ends[slot] !== 0 && !this.#isAt(slot)) slot = slot + 1 === this.#slots ? 0 : slot + 1;
+    while (this.#ends[endAt(slot)] !== 0 && !this.#isAt(slot)) slot = slot + 1 === this.#slots ? 0 : slot + 1;
     return slot;
   }
 
   #isAt(slot: number): boolean {
     const { words } = this.#hash;
-    const at = slot * WORDS;
+    const at = wordAt(slot);
     for (let index = 0; index < WORDS; index++) if (this.#words[at + index] !== words[index]) return false;
     return true;
   }

@@ -20,6 +20,7 @@ import { logName } from "../files/file-names.ts";
 import { KeyMap } from "./key-map.ts";
 import { RunTransactions } from "./run-transactions.ts";
 import { SharedStorage } from "../shared-storage.ts";
+import { SupersededOffsets } from "./superseded-offsets.ts";
 
 /**
  * What is looked at, and what is gathered for the disk, in one step: a fraction of a millisecond of work. After each,
@@ -55,7 +56,8 @@ export class SegmentCleaner implements Compactor {
   async findKeys(job: KeyJob): Promise<KeyResult> {
     const { from } = job;
     const logEnd = job.sources.at(-1)?.endOffset ?? from;
-    const { map, transactions } = job.continues === true ? this.#continue(job) : this.#begin(job, job.to ?? logEnd);
+    const keys = job.continues === true ? this.#continue(job) : this.#begin(job, job.to ?? logEnd);
+    const { map, transactions } = keys;
     let fullAt: typeof from | null = null;
     const steps: Steps = {
       take: (bytes, at) => {
@@ -65,7 +67,7 @@ export class SegmentCleaner implements Compactor {
           fullAt = baseOffsetOf(bytes, at);
           return false;
         }
-        noteKeys(map, bytes, at, from);
+        noteKeys(keys, bytes, at, from);
         return true;
       },
       end: async (readBytes) => {
@@ -76,14 +78,15 @@ export class SegmentCleaner implements Compactor {
     let readBytes = 0;
     for (const source of job.sources) if (fullAt === null) readBytes += await this.#walk(job.folder, source, steps);
     const endOffset = fullAt === null || fullAt > from ? (fullAt ?? logEnd) : from;
-    this.#keys = { map, endOffset, transactions };
+    this.#keys = { ...keys, endOffset };
     return { endOffset, readBytes };
   }
 
   #begin(job: KeyJob, to: Offset): Omit<FoundKeys, "endOffset"> {
     this.#pace = new CompactionPace(this.#clock, job.bytesPerSecond);
     const map = new KeyMap({ bytesMax: job.keyBytesMax, keysMax: to - job.from, hashKey: job.hashKey });
-    return { map, transactions: new RunTransactions(job.aborted) };
+    const superseded = new SupersededOffsets({ from: job.from, to });
+    return { map, superseded, transactions: new RunTransactions(job.aborted) };
   }
 
   #continue(job: KeyJob): FoundKeys {
