@@ -184,7 +184,7 @@ bench-against: setup ## Compare broker CPU time with the commit BASE (PAIRS=n; A
 
 .PHONY: bench-counts
 bench-counts: setup ## Count system calls, copies and allocations per request, and check their budgets (ARGS=--help)
-	@$(NODE) bench/cost/main.ts $(ARGS)
+	@$(NODE) --disable-warning=ExperimentalWarning bench/cost/main.ts $(ARGS)
 
 .PHONY: bench-start
 bench-start: setup ## Compare the time of a clean start with 10,000 partitions with the commit BASE

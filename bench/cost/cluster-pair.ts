@@ -13,7 +13,10 @@ type Side = (typeof SIDES)[number];
 const UNMEASURED_SLICES = 50;
 
 /** Broker CPU time for each request, in microseconds. */
-export type Costs = Record<Side, number>;
+export interface Costs extends Record<Side, number> {
+  /** `here` over `base` for all slices together. It includes rare work, and the machine's noise. */
+  readonly totalRatio: number;
+}
 
 export interface PairOptions {
   readonly checkouts: Record<Side, string>;
@@ -28,6 +31,8 @@ interface Cluster {
   readonly clock: ThreadClock;
   readonly driver: Driver;
 }
+
+const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
 
 /** Two warm clusters that take turns on one load, so that a change in the machine's speed affects both alike. */
 export class ClusterPair implements AsyncDisposable {
@@ -76,20 +81,24 @@ export class ClusterPair implements AsyncDisposable {
    * garbage collection or a pause of the machine happened to fall into a slice.
    */
   async measure(slices: number): Promise<Costs> {
-    const costs: Costs[] = [];
+    const [ofBase, ofHere] = SIDES.map((side) => this.#clusters.get(side)!) as [Cluster, Cluster];
+    const [base, here]: [number[], number[]] = [[], []];
+    // A slice is counted until its cluster's next one starts, so that work after the last response is included.
+    let [baseSince, hereSince] = [ofBase.clock.microseconds(), ofHere.clock.microseconds()];
+    let hereRequests = await ofHere.driver.slice();
     for (let slice = 0; slice < slices; slice++) {
       // Strict alternation: a cluster that ran twice in a row would find the CPU caches warm.
-      costs.push({ base: await this.#slice("base"), here: await this.#slice("here") });
+      const baseRequests = await ofBase.driver.slice();
+      const hereUntil = ofHere.clock.microseconds();
+      here.push((hereUntil - hereSince) / hereRequests);
+      hereRequests = await ofHere.driver.slice();
+      const baseUntil = ofBase.clock.microseconds();
+      base.push((baseUntil - baseSince) / baseRequests);
+      [baseSince, hereSince] = [baseUntil, hereUntil];
     }
-    const base = summarise(costs.map((cost) => cost.base)).median;
-    return { base, here: base * summarise(costs.map((cost) => cost.here / cost.base)).median };
-  }
-
-  async #slice(side: Side): Promise<number> {
-    const { clock, driver } = this.#clusters.get(side)!;
-    const before = clock.microseconds();
-    const requests = await driver.slice();
-    return (clock.microseconds() - before) / requests;
+    const { median } = summarise(base);
+    const ratio = summarise(here.map((cost, slice) => cost / base[slice]!)).median;
+    return { base: median, here: median * ratio, totalRatio: sumOf(here) / sumOf(base) };
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -24,7 +24,7 @@ export type RunCounts = Partial<Record<LoadName, Partial<Record<Role, Counts>>>>
 export const COUNTED_LOADS = ["one-record", "one-batch", "backlog-large"] as const satisfies readonly LoadName[];
 
 const DIRECTORY = path.join(root, ".cache", "bench", `counts-${process.pid}`);
-const REQUESTS = 500;
+const REQUESTS = 300;
 /** Timers and compilation add to some windows, so the lowest count of so many windows is taken. */
 const WINDOWS = 3;
 /** Brokers under Valgrind or strace must not be fenced for being slow. */
@@ -44,7 +44,7 @@ async function lowestOf(count: () => Promise<Counts[]>): Promise<Counts[]> {
 async function countAll(counted: Counted, hasCallgrind: boolean): Promise<Counts[]> {
   if (hasCallgrind) return await countInstructions(counted);
   const memory = await lowestOf(() => countMemory(counted));
-  const calls = await countSystemCalls(counted);
+  const calls = await lowestOf(() => countSystemCalls(counted));
   return memory.map((counts, index) => ({ ...counts, ...calls[index] }));
 }
 

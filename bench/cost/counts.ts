@@ -81,7 +81,7 @@ export async function countSystemCalls({ pids, directory, send }: Counted): Prom
     if (!String(told).includes("attached")) throw new Error(`cannot trace a process: ${String(told).trim()}`);
   }
   const requests = await send();
-  await Promise.all(tracers.map((tracer) => (tracer.kill("SIGINT") ? once(tracer, "close") : null)));
+  await Promise.all(tracers.filter((tracer) => tracer.kill("SIGINT")).map((tracer) => once(tracer, "close")));
   return pids.map((pid) => countTrace(readFileSync(fileOf(pid), "utf8"), requests));
 }
 

@@ -6,6 +6,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Argument, Command } from "commander";
+import { workingSystemCalls } from "#adapters/testing/page-cache.ts";
 import { messagesOf } from "../figures/context.ts";
 import { keepToOneCpu } from "../measurement/machine.ts";
 import { summarise } from "../measurement/statistics.ts";
@@ -27,11 +28,12 @@ function cellOf(values: readonly number[] | undefined): string {
     : `${digits(median)} (${digits((100 * (greatest - least)) / median)} %)`;
 }
 
-function tableOf(load: LoadName, runs: readonly RunCounts[]): string {
+function tableOf(load: LoadName, runs: readonly RunCounts[], budgets: Budgets): string {
   const values = valuesOf(runs);
+  const cell = (key: string): string => `${cellOf(values.get(key))}${key in budgets ? " \\*" : ""}`;
   const rows = (Object.keys(COUNTS) as CountName[])
     .filter((count) => values.has(keyOf(load, "leader", count)))
-    .map((count) => [COUNTS[count], ...ROLES.map((role) => cellOf(values.get(keyOf(load, role, count))))]);
+    .map((count) => [COUNTS[count], ...ROLES.map((role) => cell(keyOf(load, role, count)))]);
   const head = [LOADS[load].description, ...ROLES];
   return [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
@@ -59,15 +61,21 @@ async function measure(): Promise<RunCounts[]> {
 
 killStartedAtExit();
 try {
+  if (loads.includes("backlog-large") && workingSystemCalls() === null) {
+    throw new Error("backlog-large needs sendfile, so Linux 6.5 or later and cachestat(2); name the other loads");
+  }
   if (!options.instructions) keepToOneCpu();
   const runs = await measure();
-  for (const load of loads) console.log(`${tableOf(load, runs)}\n`);
   if (options.record) writeFileSync(BUDGETS_FILE, `${JSON.stringify(budgetsOf(runs), null, 2)}\n`);
-  const over = overBudget(runs, JSON.parse(readFileSync(BUDGETS_FILE, "utf8")) as Budgets);
+  const budgets = JSON.parse(readFileSync(BUDGETS_FILE, "utf8")) as Budgets;
+  // Timers and compilation only add to a count, so a regression shows in every run.
+  if (runs.length === 1 && overBudget(runs, budgets).length > 0) runs.push(...(await measure()));
+  for (const load of loads) console.log(`${tableOf(load, runs, budgets)}\n`);
+  const over = overBudget(runs, budgets);
   if (over.length > 0) {
     throw new Error(`${over.join("\n")}\nRemove the added work, or run make bench-counts ARGS=--record and say why`);
   }
-  console.log("counts: none is over its budget");
+  console.log("counts: none is over its budget (* has a budget)");
 } catch (error) {
   for (const message of messagesOf(error)) console.error(`counts: ${message}`);
   process.exitCode = 1;

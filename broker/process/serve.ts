@@ -6,7 +6,7 @@ import { hostIdentity } from "#adapters/host-identity.ts";
 import { type HttpServer, httpNetwork, serveHttp } from "#adapters/http-network.ts";
 import { collectWhenIdle } from "#adapters/idle-collection.ts";
 import { nodeClock } from "#adapters/node-clock.ts";
-import { openFolder } from "#adapters/node-disk.ts";
+import { type OwnedFolder, openFolder } from "#adapters/node-disk.ts";
 import { openObjectStore } from "#adapters/object-store/open-store.ts";
 import { ProcessFiles } from "#adapters/process-files.ts";
 import { collectUnderPressure } from "#adapters/pressure-collection.ts";
@@ -107,6 +107,12 @@ const backgroundPorts = async (
   relieveMemory: collectUnderPressure(),
 });
 
+function openDataDirectory({ dataFolder, config }: ServeOptions, { onShortage }: ProcessFiles): Promise<OwnedFolder> {
+  const { logSendfileEnable } = effectiveBrokerConfig({ ...NO_BROKER_CONFIG, static: config });
+  const systemCalls = logSendfileEnable ? loadSystemCalls() : null;
+  return openFolder(dataFolder, { secretFiles: METADATA_FILES, onShortage, systemCalls });
+}
+
 /** Runs a broker on the real clock, disk and network until a signal stops it. Resolves once it serves clients. */
 export async function serve(options: ServeOptions, { logger, tokens, certificates }: ServePorts) {
   const logAboutPeers = new LimitedLogger({ clock: nodeClock, logger });
@@ -115,12 +121,7 @@ export async function serve(options: ServeOptions, { logger, tokens, certificate
     logger: logAboutPeers,
     allowsPlaintext: () => broker?.allowsPlaintext ?? true,
   });
-  const { logSendfileEnable } = effectiveBrokerConfig({ ...NO_BROKER_CONFIG, static: options.config });
-  const folder = await openFolder(options.dataFolder, {
-    systemCalls: logSendfileEnable ? loadSystemCalls() : null,
-    secretFiles: METADATA_FILES,
-    onShortage: files.onShortage,
-  });
+  const folder = await openDataDirectory(options, files);
   // The sockets are bound first, so that the broker registers its actual port numbers. Client connections are closed
   // until the broker has registered.
   let broker: Broker | null = null;

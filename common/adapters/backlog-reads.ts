@@ -14,6 +14,13 @@ const READS_AT_ONCE = 3;
 const CACHED_PART = 4;
 const PERIOD_MS = 600_000;
 
+interface BacklogRead {
+  readonly sizeBytes: number;
+  /** See DiskFile.readBacklog. */
+  readonly behindBytes: number;
+  readonly nowMs: number;
+}
+
 /** What the page cache of this process can grow to: a container's limit, or the machine's memory. */
 const memoryOfProcess = (): number => Math.min(totalmem(), process.constrainedMemory() || totalmem());
 
@@ -39,16 +46,22 @@ export class BacklogReads {
     this.#memoryBytes = memoryBytes;
   }
 
-  /** Counts a read, and says whether it is to go past the cache. See DiskFile.readBacklog for `behindBytes`. */
-  isDirect({ sizeBytes, behindBytes, nowMs }: { sizeBytes: number; behindBytes: number; nowMs: number }): boolean {
+  /** Counts a read, and says whether it is to go past the cache. */
+  isDirect(read: BacklogRead): boolean {
+    const isDirect = this.wouldBeDirect(read);
+    if (read.behindBytes >= this.#memoryBytes / 2) this.#periodBytes += read.sizeBytes;
+    return isDirect;
+  }
+
+  /** Like `isDirect`, without counting the read. */
+  wouldBeDirect({ sizeBytes, behindBytes, nowMs }: BacklogRead): boolean {
     if (behindBytes < this.#memoryBytes / 2) return false;
     if (nowMs >= this.#periodEndsAtMs) {
       this.#periodEndsAtMs = nowMs + PERIOD_MS;
       this.#periodBytes = 0;
     }
-    this.#periodBytes += sizeBytes;
     const fits = sizeBytes >= READ_BYTES_MIN && sizeBytes <= DIRECT_BYTES_MAX;
-    return fits && this.#periodBytes > this.#memoryBytes / CACHED_PART;
+    return fits && this.#periodBytes + sizeBytes > this.#memoryBytes / CACHED_PART;
   }
 
   /**

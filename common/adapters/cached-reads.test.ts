@@ -66,8 +66,9 @@ test("a disk without the system calls has no cached parts", async () => {
 
   test("ranges keep their order among other chunks, also when the socket is full", async () => {
     const wanted: Uint8Array[] = [];
-    const bytes = await received((stream) => {
+    const bytes = await received(async (stream) => {
       for (let round = 0; round < 24; round++) {
+        if (round % 8 === 0) await nextIteration();
         stream.cork();
         stream.write(Buffer.from("before"));
         stream.writeRange!(rangeOf(round * 1001, 900_000));
@@ -110,6 +111,23 @@ test("a disk without the system calls has no cached parts", async () => {
       stream.uncork();
     });
     expect(bytes.toString()).toBe("before");
+  });
+
+  test("one event loop iteration makes a limited number of ranges", async () => {
+    const part = () => file.cachedPart!({ position: 0, sizeBytes: 100, behindBytes: 0 });
+    for (let count = 0; count < 8; count++) rangeOf(0, 100);
+    expect(part()).toBeNull();
+    await nextIteration();
+    expect(part()).not.toBeNull();
+  });
+
+  test("only a part that becomes a range counts against the page cache's share for old records", async () => {
+    const small = (await new NodeDisk(root, { systemCalls, memoryBytes: 4 * MEBIBYTE }).open("f"))!;
+    const part = () => small.cachedPart!({ position: 0, sizeBytes: MEBIBYTE, behindBytes: Number.POSITIVE_INFINITY });
+    expect([part(), part()]).not.toContain(null);
+    part()!.firstBytes(MEBIBYTE);
+    expect(part()).toBeNull();
+    await small.close();
   });
 
   test("a reader that never waits for anything else lets the event loop run", async () => {

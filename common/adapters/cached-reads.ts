@@ -10,6 +10,8 @@ const BLOCK_BYTES = 1024 * 1024;
 const BLOCKS_KEPT = 4;
 /** One event loop iteration copies at most this much. Further reads use the thread pool, and so let other work run. */
 const ITERATION_BYTES_MAX = 2 * BLOCK_BYTES;
+/** The same limit for ranges, which cost a fraction of a copy unless their socket is full. */
+const ITERATION_RANGES_MAX = 8;
 
 /** False if the file is too short or cannot be read. */
 function fill(target: Uint8Array, { descriptor, position }: Omit<FilePart, "sizeBytes">): boolean {
@@ -83,9 +85,9 @@ export class CachedReads {
     return fill(target, part);
   }
 
-  /** See DiskFile.cachedPart. */
-  partOf(part: FilePart): CachedPart | null {
-    if (!this.#calls.isCached(part)) return null;
+  /** See DiskFile.cachedPart. `onRange` is called if a range is made of the part. */
+  partOf(part: FilePart, onRange: () => void): CachedPart | null {
+    if (this.#ranges.length >= ITERATION_RANGES_MAX || !this.#calls.isCached(part)) return null;
     const { descriptor } = part;
     return {
       read: (target, position) => fill(target, { descriptor, position }),
@@ -93,6 +95,7 @@ export class CachedReads {
         assert(sizeBytes > 0 && sizeBytes <= part.sizeBytes, "a file range is within its cached part");
         const range = new CachedRange({ descriptor, position: part.position, sizeBytes }, this.#calls, this.#blocks);
         this.#ranges.push(range);
+        onRange();
         this.#scheduleEnd();
         return range;
       },

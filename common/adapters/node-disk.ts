@@ -274,9 +274,12 @@ class NodeFile implements DiskFile {
 
   cachedPart(at: { position: number; sizeBytes: number; behindBytes: number }): CachedPart | null {
     const { position, sizeBytes, behindBytes } = at;
-    const part = this.#cached?.partOf({ descriptor: this.#descriptor, position, sizeBytes }) ?? null;
     // Sending cached pages makes the kernel read ahead, so it counts like any other read of a backlog.
-    return part === null || this.#backlog.isDirect({ sizeBytes, behindBytes, nowMs: performance.now() }) ? null : part;
+    const read = { sizeBytes, behindBytes, nowMs: performance.now() };
+    if (this.#cached === null || this.#backlog.wouldBeDirect(read)) return null;
+    return this.#cached.partOf({ descriptor: this.#descriptor, position, sizeBytes }, () =>
+      this.#backlog.isDirect(read),
+    );
   }
 
   async readUncached(target: Uint8Array, position: number): Promise<number> {

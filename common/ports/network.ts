@@ -16,7 +16,7 @@ export interface ByteStream {
   readonly pendingBytes: number;
   /**
    * Writes a chunk, which must not change before `onSent`. A stream need not call `onSent`, and does not when it
-   * breaks. Does nothing after `close`, or when the stream has ended.
+   * breaks. `onSent` must not write to the stream. Does nothing after `close`, or when the stream has ended.
    */
   write(chunk: Uint8Array, onSent?: () => void): void;
   /** Writes a part of a file, and destroys the stream if it cannot be read. Only plaintext sockets have this method. */

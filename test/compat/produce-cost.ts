@@ -19,6 +19,8 @@ import { positive } from "../../bench/tiering/run-parts.ts";
 import { releasedCheckout } from "./checkout.ts";
 
 const DEFAULT_LOADS: readonly LoadName[] = ["batches", "unbatched", "backlog"];
+/** Without this minimum, one in seven runs of three loads would find a difference between a commit and itself. */
+const DIFFERENCE_MIN = 0.01;
 const DIRECTORY = path.join(root, ".cache", "bench", `against-${process.pid}`);
 
 interface Options {
@@ -31,11 +33,14 @@ interface Options {
 /** Returns whether this checkout is slower. */
 function report(title: string, pairs: readonly Costs[]): boolean {
   const { mean, low, high } = meanRatio(pairs.map(({ base, here }) => here / base));
-  const medianOf = (side: keyof Costs): string => summarise(pairs.map((pair) => pair[side])).median.toFixed(1);
-  const verdict = low > 1 ? "SLOWER" : high < 1 ? "faster" : "no difference found";
+  const total = meanRatio(pairs.map(({ totalRatio }) => totalRatio)).mean;
+  const medianOf = (side: "base" | "here"): string => summarise(pairs.map((pair) => pair[side])).median.toFixed(1);
+  const isSlower = low > 1 && mean > 1 + DIFFERENCE_MIN;
+  const verdict = isSlower ? "SLOWER" : high < 1 && mean < 1 - DIFFERENCE_MIN ? "faster" : "no difference found";
   say(`${title}: ${medianOf("base")} µs of broker CPU time per request there, ${medianOf("here")} here`);
   say(`  ${mean.toFixed(3)} × (95 % confidence interval: ${low.toFixed(3)} … ${high.toFixed(3)}): ${verdict}`);
-  return low > 1;
+  say(`  ${total.toFixed(3)} × in total, with rare work such as garbage collection, and with the machine's noise`);
+  return isSlower;
 }
 
 /** Two processes of the same code differ too, so every pair has new clusters, and counts as one observation. */

@@ -101,13 +101,15 @@ export class BatchRewrite {
 
   #rulesFor(batch: Uint8Array): FilterRules {
     const isPastHorizon = this.#isPastHorizon(batch);
+    const lastOffset = lastOffsetOf(batch, 0);
     const isKnown = (record: RecordCursor): boolean => record.offset < this.#keys.endOffset;
     return {
       keeps: (record) => {
         if (!isKnown(record)) return true;
         if (record.keyStart < 0 || (isPastHorizon && !record.hasValue)) return false;
         const { map, superseded } = this.#keys;
-        if (superseded.covers(record.offset)) return !superseded.has(record.offset);
+        // A record of a malformed batch may claim the offset of a later record.
+        if (record.offset <= lastOffset && superseded.covers(record.offset)) return !superseded.has(record.offset);
         return map.newestOf(record.body, record.keyStart, record.keyEnd) <= record.offset;
       },
       expires: (record) => !record.hasValue && isKnown(record),
