@@ -4,8 +4,8 @@ import { KeyMap as Original } from "../../../broker/storage/compaction/key-map.t
 const BYTES_LOOKED_AT = 5;
 
 export class KeyMap extends Original {
-  override put(bytes: Uint8Array, { from, to }: { from: number; to: number }, offset: number): void {
-    super.put(bytes, { from, to: Math.min(to, from + BYTES_LOOKED_AT) }, offset);
+  override put(bytes: Uint8Array, { from, to }: { from: number; to: number }, offset: number): number {
+    return super.put(bytes, { from, to: Math.min(to, from + BYTES_LOOKED_AT) }, offset);
   }
 
   override newestOf(bytes: Uint8Array, from: number, to: number): number {
