@@ -38,6 +38,7 @@ const full: Extent = {
   warmUp: FULL_WARM_UP,
   clientWarmUpMs: 10_000,
   backlogRecords: 3_000_000,
+  oldBacklogMs: 600_000,
 };
 const quick: Extent = {
   runs: 2,
@@ -46,6 +47,7 @@ const quick: Extent = {
   warmUp: { roundMs: 3000, kafkaMinimumMs: 0 },
   clientWarmUpMs: 5000,
   backlogRecords: 300_000,
+  oldBacklogMs: 0,
 };
 
 type Asked = { quick: boolean } & Partial<Record<"runs" | "seconds", string>>;

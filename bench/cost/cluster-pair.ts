@@ -50,7 +50,7 @@ export class ClusterPair implements AsyncDisposable {
     mkdirSync(directory, { recursive: true });
     const sides = number % 2 === 0 ? SIDES : SIDES.toReversed();
     await Promise.all(sides.map((side) => this.#startSide(side, load)));
-    await this.measure(UNMEASURED_SLICES);
+    await this.#settle();
   }
 
   async #startSide(side: Side, load: CostLoad): Promise<void> {
@@ -66,6 +66,10 @@ export class ClusterPair implements AsyncDisposable {
     this.#clusters.set(side, { clock, driver });
   }
 
+  async #settle(): Promise<void> {
+    await this.measure(this.#clusters.get("here")!.driver.unmeasuredSlices ?? UNMEASURED_SLICES);
+  }
+
   #slowdownFile(side: Side): string {
     return path.join(this.#options.directory, `slowdown-${side}`);
   }
@@ -73,7 +77,7 @@ export class ClusterPair implements AsyncDisposable {
   /** Makes the processes of this checkout waste CPU time from now on. */
   async slowDown(percent: number): Promise<void> {
     writeFileSync(this.#slowdownFile("here"), `${percent}`);
-    await this.measure(UNMEASURED_SLICES);
+    await this.#settle();
   }
 
   /**
@@ -86,7 +90,7 @@ export class ClusterPair implements AsyncDisposable {
     // A slice is counted until its cluster's next one starts, so that work after the last response is included.
     let [baseSince, hereSince] = [ofBase.clock.microseconds(), ofHere.clock.microseconds()];
     let hereRequests = await ofHere.driver.slice();
-    for (let slice = 0; slice < slices; slice++) {
+    for (let slice = 0; slice < Math.min(slices, ofHere.driver.slices ?? slices); slice++) {
       // Strict alternation: a cluster that ran twice in a row would find the CPU caches warm.
       const baseRequests = await ofBase.driver.slice();
       const hereUntil = ofHere.clock.microseconds();

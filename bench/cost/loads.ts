@@ -2,12 +2,17 @@
 import { writeBatchHeader } from "../../broker/wire/records/record-batch.ts";
 import { fetchRecords, nextOffset, produce, recordBatch } from "../protocol/requests.ts";
 import { makeTopic, produceSurely, type Running, type StartOptions } from "../systems/system.ts";
+import { fill } from "../workloads/backlog.ts";
+import { reassign } from "../workloads/reassignment.ts";
 import { closeAll, type Lane, openLanes } from "../workloads/node-load.ts";
 
 export interface Driver {
   /** Sends the requests of one slice, and resolves to their number when all have a response. */
   slice(): Promise<number>;
   close(): void;
+  /** For long slices: how many warm the brokers up, and the most that are measured. */
+  readonly unmeasuredSlices?: number;
+  readonly slices?: number;
 }
 
 export interface CostLoad {
@@ -31,6 +36,7 @@ const WARM_UP_REQUESTS = 12_000;
 const FETCH_BYTES = 1024 * 1024;
 /** More than a leader keeps in memory, so that the fetches read the segment. */
 const BACKLOG_BYTES = 64 * 1024 * 1024;
+const CATCH_UP_RECORDS = 250_000;
 
 /** Idempotent producers, one for each lane. */
 export class Producers {
@@ -151,6 +157,19 @@ const readingBacklog =
     return { slice: () => fetches(4), close: () => closeAll(lanes) };
   };
 
+/** A slice adds a replica and removes it again. A request is one MiB. */
+async function catchingUp({ brokers }: Running, topic: string): Promise<Driver> {
+  const leader = brokers[0]!;
+  await makeTopic(leader, { name: topic, partitions: 1, replicas: [leader.id] });
+  const sizeBytes = await fill(leader, { topic, records: CATCH_UP_RECORDS, recordsPerBatch: LARGE.count });
+  const slice = async (): Promise<number> => {
+    await reassign(topic, brokers.slice(0, 2));
+    await reassign(topic, [leader]);
+    return sizeBytes / FETCH_BYTES;
+  };
+  return { slice, close: () => undefined, unmeasuredSlices: 5, slices: 12 };
+}
+
 const BATCHED = { batches: LARGE, warmUp: MEDIUM, partitions: 6, each: 1, inFlight: 5, requests: 2 };
 const ALONE = { partitions: 1, each: 1, inFlight: 1 };
 
@@ -183,6 +202,7 @@ export const LOADS = {
     start: readingBacklog({ ...RECORD, count: 16 }),
   },
   "backlog-large": { description: "fetch 1 MiB of a backlog in 128 KiB batches", start: readingBacklog(LARGE) },
+  "catch-up": { description: "a new follower copies 1 MiB in 128 KiB batches", start: catchingUp },
 } as const satisfies Record<string, CostLoad>;
 
 export type LoadName = keyof typeof LOADS;

@@ -1,6 +1,7 @@
 import type { Row } from "../report/report.ts";
 import { aclRow } from "./acls.ts";
 import { backlogFigures } from "./backlog.ts";
+import { catchUpFigures } from "./catch-up.ts";
 import { commandFigures } from "./command.ts";
 import { commitFigures } from "./commits.ts";
 import { compactionConfig, compactionFigures } from "./compaction.ts";
@@ -38,6 +39,7 @@ const onWarmBrokers: Readonly<Record<string, Measure>> = {
   "end-to-end": endToEndFigures,
   tail: tailFigures,
   backlog: backlogFigures,
+  "catch-up": catchUpFigures,
   transactions: transactionFigures,
   "transaction-latency": transactionLatencyFigures,
   share: shareFigures,

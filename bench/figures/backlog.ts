@@ -2,60 +2,28 @@ import { run } from "../systems/jars.ts";
 import { leadersOf } from "../protocol/log-ends.ts";
 import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.ts";
 import type { Row } from "../report/report.ts";
-import { makeTopic, produceSurely, type RunningBroker, withConnection } from "../systems/system.ts";
-import { Connection } from "../protocol/connection.ts";
-import { fetchRecords, nextOffset, recordBatch } from "../protocol/requests.ts";
+import { makeTopic, type RunningBroker } from "../systems/system.ts";
+import { fill, readAll } from "../workloads/backlog.ts";
 import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
-import { deletingAfter } from "./topics.ts";
+import { withOldBacklogs } from "./old-backlog.ts";
+import { deletingAfterAll } from "./topics.ts";
 import { alternate, repeating, warmTurns, warmUp } from "./turns.ts";
 
 const topic = "backlog";
-const recordsPerBatch = 900;
-
-async function fill(leader: RunningBroker, records: number): Promise<void> {
-  const batch = recordBatch({ count: recordsPerBatch, valueBytes: 1024, timestampMs: Date.now() });
-  await withConnection(leader, async (connection) => {
-    let left = Math.ceil(records / recordsPerBatch);
-    const send = async (): Promise<void> => {
-      while (left-- > 0) await produceSurely(connection, { topic, partition: 0, batch });
-    };
-    await Promise.all([send(), send(), send(), send()]);
-  });
-}
-
-/** Reads the partition from its start to its end; answers the bytes read and the leader's greatest memory. */
-async function readAll(leader: RunningBroker): Promise<{ bytes: number; residentMax: number }> {
-  const connection = new Connection(leader);
-  let [offset, bytes, residentMax] = [0, 0, 0];
-  for (;;) {
-    const answer = await fetchRecords(connection, { topic, partition: 0, offset, maxBytes: 1_048_576 });
-    if (answer.errorCode !== 0) throw new Error(`a fetch failed with error code ${answer.errorCode}`);
-    const next = nextOffset(answer.records);
-    if (next < 0 || offset >= answer.highWatermark) break;
-    bytes += answer.records.length;
-    offset = next;
-    residentMax = Math.max(residentMax, residentBytes(leader.pid));
-  }
-  connection.close();
-  return { bytes, residentMax };
-}
 
 export const BACKLOG_WORKLOAD = "read a backlog";
 
 /** Runs `use` while each system has a partition of `backlogRecords` records. */
-export async function withBacklogs(context: Context, pairs: readonly Pair[], use: () => Promise<void>): Promise<void> {
-  const [pair, ...others] = pairs;
-  if (pair === undefined) {
+export const withBacklogs = (context: Context, pairs: readonly Pair[], use: () => Promise<void>): Promise<void> =>
+  deletingAfterAll(pairs, [topic], async () => {
+    for (const pair of pairs) {
+      await makeTopic(pair.running.brokers[0] as RunningBroker, { name: topic, partitions: 1 });
+      await fill(await leaderOf(pair), { topic, records: context.extent.backlogRecords });
+    }
     // The kernel would otherwise write the backlogs to disk during the first rounds.
     await run("sync", []);
-    return await use();
-  }
-  await deletingAfter(pair, [topic], async () => {
-    await makeTopic(pair.running.brokers[0] as RunningBroker, { name: topic, partitions: 1 });
-    await fill(await leaderOf(pair), context.extent.backlogRecords);
-    await withBacklogs(context, others, use);
+    await use();
   });
-}
 
 const leaderOf = async ({ running }: Pair): Promise<RunningBroker> => (await leadersOf(running, topic))[0]!;
 
@@ -71,7 +39,7 @@ export const backlogRuns = (
       const leader = await leaderOf(pair);
       const [cpu, endMs] = [cpuSeconds([leader.pid]), nowMs() + windowMs];
       let bytes = 0;
-      while (nowMs() < endMs) bytes += (await readAll(leader)).bytes;
+      while (nowMs() < endMs) bytes += (await readAll(leader, topic)).bytes;
       return bytes / 1e6 / (cpuSeconds([leader.pid]) - cpu);
     },
     figureOf: (megabytes) => megabytes,
@@ -94,8 +62,7 @@ async function consumeAll(context: Context, pairs: readonly Pair[], consumed: Fi
   });
 }
 
-/** What reading a long backlog costs the leader: CPU time, and memory that it did not hold before. */
-export async function backlogFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
+async function newBacklogRows(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const [growth, perCpu, consumed]: [Figures, Figures, Figures] = [{}, {}, {}];
   await withBacklogs(context, pairs, async () => {
     // Memory grows during the first read, so it is measured before the warm-up.
@@ -103,7 +70,7 @@ export async function backlogFigures(context: Context, pairs: readonly Pair[]): 
       const leader = await leaderOf(pair);
       await sleep(3000);
       const before = residentBytes(leader.pid);
-      note(growth, pair.system.name, Math.max(0, ((await readAll(leader)).residentMax - before) / 1e6));
+      note(growth, pair.system.name, Math.max(0, ((await readAll(leader, topic)).residentMax - before) / 1e6));
     }
     await backlogRuns(context, pairs, ({ system }, megabytes) => note(perCpu, system.name, megabytes));
     await consumeAll(context, pairs, consumed);
@@ -129,3 +96,7 @@ export async function backlogFigures(context: Context, pairs: readonly Pair[]): 
     }),
   ];
 }
+
+/** What reading a long backlog costs the leader: CPU time, and memory that it did not hold before. */
+export const backlogFigures = (context: Context, pairs: readonly Pair[]): Promise<Row[]> =>
+  withOldBacklogs(context, pairs, () => newBacklogRows(context, pairs));

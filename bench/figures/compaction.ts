@@ -166,8 +166,9 @@ export const compactionRuns = (
 
 /** What compacting a gigabyte does to a produce at the same broker. */
 export async function compactionFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
-  const [growth, during, time]: [Figures, Figures, Figures] = [{}, {}, {}];
-  await compactionRuns(context, pairs, ({ system }, { seconds, p99BeforeMs, p99DuringMs }) => {
+  const [growth, during, time, cpu]: [Figures, Figures, Figures, Figures] = [{}, {}, {}, {}];
+  await compactionRuns(context, pairs, ({ system }, { seconds, brokerCpuSeconds, p99BeforeMs, p99DuringMs }) => {
+    note(cpu, system.name, brokerCpuSeconds);
     note(growth, system.name, p99DuringMs / p99BeforeMs);
     note(during, system.name, p99DuringMs);
     note(time, system.name, seconds);
@@ -177,5 +178,11 @@ export async function compactionFigures(context: Context, pairs: readonly Pair[]
     row(growth, { group: "Compaction", figure: `${figure}, relative to no compaction`, unit: "×", better: "less" }),
     row(during, { group: "Compaction", figure, unit: "ms", better: "less" }),
     row(time, { group: "Compaction", figure: "time to compact 1 GB under produce load", unit: "s", better: "less" }),
+    row(cpu, {
+      group: "Compaction",
+      figure: "broker CPU time meanwhile, including the produce load",
+      unit: "s",
+      better: "less",
+    }),
   ];
 }

@@ -15,6 +15,8 @@ export interface Extent {
   readonly warmUp: WarmUpRule;
   readonly clientWarmUpMs: number;
   readonly backlogRecords: number;
+  /** The least age of a backlog that counts as old. */
+  readonly oldBacklogMs: number;
 }
 
 export interface Context {

@@ -38,3 +38,13 @@ export async function deletingAfter<T>(pair: Pair, topics: readonly string[], us
     });
   }
 }
+
+/** {@link deletingAfter} for topics that `use` creates in every system. */
+export function deletingAfterAll<T>(
+  pairs: readonly Pair[],
+  topics: readonly string[],
+  use: () => Promise<T>,
+): Promise<T> {
+  const [pair, ...others] = pairs;
+  return pair === undefined ? use() : deletingAfter(pair, topics, () => deletingAfterAll(others, topics, use));
+}

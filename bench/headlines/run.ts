@@ -14,7 +14,7 @@ const OVERRUN_MS_MAX = 180_000;
 /** How long an abandoned stage may take to delete its topics. */
 const CLEAN_UP_MS_MAX = 20_000;
 
-const FULL = { runs: 3, coldWindowMs: 0, warmUp: FULL_WARM_UP, backlogRecords: 1_000_000 };
+const FULL = { runs: 3, coldWindowMs: 0, warmUp: FULL_WARM_UP, backlogRecords: 1_000_000, oldBacklogMs: 0 };
 const SMOKE = { ...FULL, runs: 1, warmUp: { roundMs: 2000, kafkaMinimumMs: 0 }, backlogRecords: 100_000 };
 
 /** Runs stages one after the other, and saves the result after every value. `nowMs()` counts from the process start. */
