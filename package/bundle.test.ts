@@ -26,6 +26,11 @@ test("a broker loads jose only for OAuth, and tiering and the AWS SDK only with 
   }
 });
 
+test("the modules of storage and logging have only Latin-1 characters, which V8 stores in one byte each", async () => {
+  const { modules } = await bundle(root, ["broker/storage/partition-log.ts", "common/adapters/winston-logger.ts"]);
+  expect(modules.flatMap(({ text }) => text.match(/.{0,40}[\u0100-\uffff]/g) ?? [])).toEqual([]);
+});
+
 test("what is built does not depend on the order in which programs are found", async () => {
   const programs = ["broker/pod-main.ts", "cli/main.ts", "operator/main.ts"];
   const built = async (sources: string[]) =>

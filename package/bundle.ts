@@ -67,6 +67,10 @@ const settings = (root: string, programs: Set<string>) =>
     external: ADD_ONS,
     chunkNames: "part-[hash]",
     legalComments: "none",
+    // V8 keeps every module's source in memory, at two bytes per character if one comment has a character beyond
+    // Latin-1. Names stay for stack traces, and lines stay short because Node prints the line of an uncaught error.
+    minifyWhitespace: true,
+    lineLimit: 500,
     inject: [path.join(import.meta.dirname, "older-node.ts")],
     define: { "Error.isError": "isError" },
     // Packages in CommonJS ask for Node's own modules by `require`, which an ES module has to make for itself.
