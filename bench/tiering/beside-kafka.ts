@@ -24,7 +24,7 @@ function withDirectoryStore(system: System, use: (pair: Pair) => Promise<void>):
 
 function contextOf(sizes: Sizes, { jars, roundMs }: { jars: string; roundMs: number }): Context {
   const { rounds: runs, windowMs, kafkaWarmUpMs: kafkaMinimumMs } = sizes;
-  const unused = { coldWindowMs: 0, clientWarmUpMs: 0, backlogRecords: 0 };
+  const unused = { coldWindowMs: 0, clientWarmUpMs: 0, backlogRecords: 0, oldBacklogMs: 0 };
   return {
     systems: [],
     client: javaClient(jars),
