@@ -43,3 +43,11 @@ test("a run rests for as long as it has worked, and for a tenth of a second at m
   expect(await restAfter(20)).toBe(20);
   expect(await restAfter(5000)).toBe(100);
 });
+
+test("a run does not rest for the time before it resumes", async () => {
+  const clock = new FakeClock();
+  const pace = new CompactionPace(clock, Number.MAX_SAFE_INTEGER);
+  await clock.advance(50);
+  pace.resume();
+  await expect(pace.spend(1000)).resolves.toBeUndefined();
+});

@@ -28,6 +28,11 @@ export class CompactionPace {
     this.#restedMs = this.#startedMs;
   }
 
+  /** The run has waited for syncs and for the broker since its last step. That was no work, so it needs no rest. */
+  resume(): void {
+    this.#restedMs = this.#clock.monotonic();
+  }
+
   /** Counts `bytes` as read or written. Resolves when the run may continue. */
   async spend(bytes: number): Promise<void> {
     this.#bytes += bytes;
@@ -38,6 +43,6 @@ export class CompactionPace {
     const pauseMs = Math.max(restMs, dueMs - nowMs >= PAUSE_MS_MIN ? dueMs - nowMs : 0);
     if (pauseMs === 0) return;
     await sleep(this.#clock, Math.min(pauseMs, PAUSE_MS_MAX));
-    this.#restedMs = this.#clock.monotonic();
+    this.resume();
   }
 }

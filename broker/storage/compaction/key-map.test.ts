@@ -26,6 +26,14 @@ test("knows of each key the newest offset, up to as many keys as find room", () 
   expect(() => put(map, "one more", 9999)).toThrow("capacity");
 });
 
+test("keeps every key when its table grows", () => {
+  const keys = Array.from({ length: 120_000 }, (_, index) => `key-${index}`);
+  const map = new KeyMap({ bytesMax: 2 ** 30, keysMax: keys.length, hashKey });
+  for (const [offset, key] of keys.entries()) put(map, key, offset);
+  expect(map.count).toBe(keys.length);
+  expect(keys.filter((key, offset) => newest(map, key) !== offset)).toEqual([]);
+});
+
 test("offsets beyond 32 bits and the empty key count like any other", () => {
   const map = new KeyMap({ bytesMax: 24 * 100, keysMax: 10, hashKey });
   put(map, "", 2 ** 52);

@@ -8,6 +8,8 @@ const wordAt = (slot: number): number => slot * 6;
 const endAt = (slot: number): number => slot * 3 + 2;
 /** Beyond this part of the slots, looking for a free one takes too long. */
 const LOAD_MAX = 0.8;
+/** The table starts with 3 MiB at most. A few keys that are spread over a large one miss the CPU's caches. */
+const FIRST_SLOTS_MAX = 2 ** 17;
 
 /**
  * The newest offset of each key, keys as 128-bit hashes in one table of typed arrays: 24 bytes a slot, as Kafka's
@@ -19,16 +21,18 @@ export class KeyMap {
   readonly countMax: number;
   #count = 0;
   readonly #hash: SipHash128;
-  readonly #slots: number;
-  readonly #words: Uint32Array;
+  readonly #slotsMax: number;
+  #slots: number;
+  #words: Uint32Array;
   /** One more than the offset; 0 = the slot is free. */
-  readonly #ends: Float64Array;
+  #ends: Float64Array;
 
-  /** Takes at most `bytesMax`, and no more than `keysMax` keys could need. */
+  /** Grows to at most `bytesMax`, and to no more than `keysMax` keys could need. */
   constructor(options: { bytesMax: number; keysMax: number; hashKey: SipKey }) {
     const wanted = Math.ceil(options.keysMax / LOAD_MAX) + 1;
-    this.#slots = Math.max(2, Math.min(Math.floor(options.bytesMax / SLOT_BYTES), wanted));
-    this.countMax = Math.floor(this.#slots * LOAD_MAX);
+    this.#slotsMax = Math.max(2, Math.min(Math.floor(options.bytesMax / SLOT_BYTES), wanted));
+    this.countMax = Math.floor(this.#slotsMax * LOAD_MAX);
+    this.#slots = Math.min(this.#slotsMax, FIRST_SLOTS_MAX);
     this.#hash = new SipHash128(options.hashKey);
     this.#words = new Uint32Array(new ArrayBuffer(this.#slots * SLOT_BYTES));
     this.#ends = new Float64Array(this.#words.buffer);
@@ -43,6 +47,7 @@ export class KeyMap {
    * of the key's previous record, or −1.
    */
   put(bytes: Uint8Array, range: { from: number; to: number }, offset: number): number {
+    if (this.#slots < this.#slotsMax && this.#count >= this.#slots * LOAD_MAX) this.#grow();
     const slot = this.#find(bytes, range.from, range.to);
     if (this.#ends[endAt(slot)] === 0) {
       assert(this.#count < this.countMax, "the key map's capacity is checked before a key is added");
@@ -59,9 +64,28 @@ export class KeyMap {
     return this.#ends[endAt(this.#find(bytes, from, to))]! - 1;
   }
 
+  /** Grows in one step, so that two large tables never exist together. */
+  #grow(): void {
+    const [slots, words, ends] = [this.#slots, this.#words, this.#ends];
+    this.#slots = this.#slotsMax;
+    this.#words = new Uint32Array(new ArrayBuffer(this.#slots * SLOT_BYTES));
+    this.#ends = new Float64Array(this.#words.buffer);
+    for (let old = 0; old < slots; old++) {
+      if (ends[endAt(old)] === 0) continue;
+      this.#hash.words.set(words.subarray(wordAt(old), wordAt(old) + WORDS));
+      const slot = this.#slotOfHash();
+      this.#words.set(this.#hash.words, wordAt(slot));
+      this.#ends[endAt(slot)] = ends[endAt(old)]!;
+    }
+  }
+
   /** The slot of a key, or the free one where it belongs. */
   #find(bytes: Uint8Array, from: number, to: number): number {
     this.#hash.hash(bytes, from, to);
+    return this.#slotOfHash();
+  }
+
+  #slotOfHash(): number {
     let slot = this.#hash.words[0]! % this.#slots;
     while (this.#ends[endAt(slot)] !== 0 && !this.#isAt(slot)) slot = slot + 1 === this.#slots ? 0 : slot + 1;
     return slot;

@@ -104,6 +104,7 @@ export class SegmentCleaner implements Compactor {
     if (job.aborted !== undefined) keys.transactions.setAborted(job.aborted);
     const writer = await CleanedWriter.begin(this.#shared, { folder, baseOffset, indexIntervalBytes });
     const rewrite = new BatchRewrite(job, { keys, writer });
+    this.#pace?.resume();
     try {
       let readBytes = 0;
       for (const source of job.sources) {
