@@ -57,6 +57,7 @@ test("a disk without the system calls has no cached parts", async () => {
   await plain.close();
 });
 
+// Skipped without node:ffi or cachestat(2), which needs Linux 6.5.
 (systemCalls === null ? describe.skip : describe)("with the system calls", () => {
   test("pages that are not in the page cache are no cached part", async () => {
     await file.truncate(4 * MEBIBYTE);

@@ -58,6 +58,7 @@ async function flipByte(position: number): Promise<void> {
   );
 }
 
+// Skipped without node:ffi or cachestat(2), which needs Linux 6.5.
 (systemCalls === null ? describe.skip : describe)("a file range", () => {
   test("has the bytes that an ordinary read returns", async () => {
     await fill();
