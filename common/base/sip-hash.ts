@@ -11,18 +11,28 @@ export type SipKey = readonly [number, number, number, number];
 export class SipHash128 {
   /** The hash, 128 bits, little-endian words. */
   readonly words = new Uint32Array(4);
-  readonly #key: SipKey;
+  /** The state before the first byte of an input. */
+  readonly #initial: Int32Array;
   /** v0 to v3, each as (low, high). */
   readonly #v = new Int32Array(8);
 
-  constructor(key: SipKey) {
-    this.#key = key;
+  constructor([k0, k1, k2, k3]: SipKey) {
+    this.#initial = Int32Array.of(
+      0x70736575 ^ k0,
+      0x736f6d65 ^ k1,
+      0x6e646f6d ^ k2 ^ 0xee,
+      0x646f7261 ^ k3,
+      0x6e657261 ^ k0,
+      0x6c796765 ^ k1,
+      0x79746573 ^ k2,
+      0x74656462 ^ k3,
+    );
   }
 
   /** Hashes `bytes[from, to)`. */
   hash(bytes: Uint8Array, from: number, to: number): void {
     const v = this.#v;
-    this.#start();
+    for (let index = 0; index < 8; index++) v[index] = this.#initial[index]!;
     const length = to - from;
     const wholeEnd = to - (length % 8);
     for (let at = from; at < wholeEnd; at += 8) this.#compress(readInt32(bytes, at), readInt32(bytes, at + 4));
@@ -40,19 +50,6 @@ export class SipHash128 {
     v[2] = v[2]! ^ 0xdd;
     sipRounds(v, FINAL_ROUNDS);
     this.#output(2);
-  }
-
-  #start(): void {
-    const v = this.#v;
-    const [k0, k1, k2, k3] = this.#key;
-    v[0] = 0x70736575 ^ k0;
-    v[1] = 0x736f6d65 ^ k1;
-    v[2] = 0x6e646f6d ^ k2 ^ 0xee;
-    v[3] = 0x646f7261 ^ k3;
-    v[4] = 0x6e657261 ^ k0;
-    v[5] = 0x6c796765 ^ k1;
-    v[6] = 0x79746573 ^ k2;
-    v[7] = 0x74656462 ^ k3;
   }
 
   #compress(low: number, high: number): void {
@@ -76,8 +73,14 @@ const FINAL_ROUNDS = 4;
 
 /** All values are 32-bit integers in local variables, so that the compiler keeps them in registers. */
 function sipRounds(v: Int32Array, count: number): void {
-  let [l0, h0, l1, h1] = [v[0]!, v[1]!, v[2]!, v[3]!];
-  let [l2, h2, l3, h3] = [v[4]!, v[5]!, v[6]!, v[7]!];
+  let l0 = v[0]!;
+  let h0 = v[1]!;
+  let l1 = v[2]!;
+  let h1 = v[3]!;
+  let l2 = v[4]!;
+  let h2 = v[5]!;
+  let l3 = v[6]!;
+  let h3 = v[7]!;
   let low: number;
   for (let round = 0; round < count; round++) {
     // v0 += v1; v1 = rotl(v1, 13) ^ v0; v0 = rotl(v0, 32)
