@@ -29,10 +29,10 @@ export type BatchVisitor = (bytes: Uint8Array, at: number, place: { position: nu
 export class ScanBlock {
   readonly #blockBytes: number;
   #memory = new Uint8Array(0);
-  /** Bytes that the next stretch must have: what stands there does not fit into a block. */
+  /** The size of the batch or header that the last read left incomplete. */
   #needBytes = 0;
 
-  /** `blockBytes`: read at once, unless a single batch has more. */
+  /** `blockBytes`: the size of a read, unless a single batch has more than half of it. */
   constructor(blockBytes: number) {
     this.#blockBytes = blockBytes;
   }
@@ -42,7 +42,7 @@ export class ScanBlock {
    * the visitor sees is overwritten by the next scan.
    */
   async scan(file: Pick<DiskFile, "read">, range: ScanRange, visit: BatchVisitor): Promise<ScanStep> {
-    const block = this.#room(Math.min(range.to - range.from, Math.max(this.#blockBytes, this.#needBytes)));
+    const block = this.#room(Math.min(range.to - range.from, this.#nextReadBytes()));
     const readBytes = await file.read(block, range.from);
     const walked = walkBlock(block.subarray(0, readBytes), range.from, visit);
     this.#needBytes = walked.kind === "more" ? walked.needBytes : 0;
@@ -50,6 +50,11 @@ export class ScanBlock {
     const isLast = readBytes < block.length || range.from + readBytes >= range.to;
     if (walked.kind !== "more" || !isLast) return { position, kind: walked.kind, readBytes };
     return { position, kind: walked.at === readBytes ? "end" : "short", readBytes };
+  }
+
+  /** An incomplete batch is read again. So a large batch is read alone, together with the next batch's header. */
+  #nextReadBytes(): number {
+    return this.#needBytes > this.#blockBytes / 2 ? this.#needBytes + BATCH_HEADER_BYTES : this.#blockBytes;
   }
 
   #room(sizeBytes: number): Uint8Array {
