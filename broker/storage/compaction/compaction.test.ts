@@ -524,3 +524,21 @@ describe("segments that retention removes during a run", () => {
     });
   }
 });
+
+test("the cleaner does not rest for the time that it has waited for the broker", async () => {
+  const fixture = await opened();
+  for (let index = 0; index < 9; index++) fixture.appendKeyed([["a", String(index)]]);
+  await roll(fixture);
+  const cleaner = fixture.cleaner();
+  const compactor = {
+    findKeys: (job: KeyJob) => cleaner.findKeys(job),
+    rewrite: async (job: RewriteJob) => {
+      await fixture.clock.advance(50);
+      return await cleaner.rewrite(job);
+    },
+    release: () => cleaner.release(),
+  };
+  // The clock does not advance during a rewrite, so a rest would never end.
+  expect(await fixture.compact({}, compactor)).toMatchObject({ outcome: "done" });
+  expect(fixture.log.compaction.cleanedEnd).toBeGreaterThan(0);
+});
