@@ -174,6 +174,10 @@ bench: setup ## Measure all details of docs/benchmarks.md, which takes many hour
 bench-headlines: setup ## Measure the headline figures against Apache Kafka within an hour (ARGS=--smoke tests the run)
 	@$(NODE) bench/headlines/main.ts $(ARGS)
 
+.PHONY: bench-aims
+bench-aims: setup ## Measure the headline figures and all performance aims in one run, within two hours (ARGS=--help)
+	@$(NODE) bench/headlines/main.ts --aims $(ARGS)
+
 .PHONY: bench-limits
 bench-limits: setup ## Measure memory and other clients' delay under the largest request of every API and route
 	@$(NODE) bench/limits/main.ts

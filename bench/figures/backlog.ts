@@ -4,14 +4,12 @@ import { cpuSeconds, nowMs, residentBytes, sleep } from "../measurement/machine.
 import type { Row } from "../report/report.ts";
 import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { fill, readAll } from "../workloads/backlog.ts";
-import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+import { type Context, type Figures, note, type OnRound, type Pair, row, say } from "./context.ts";
 import { withOldBacklogs } from "./old-backlog.ts";
 import { deletingAfterAll } from "./topics.ts";
 import { alternate, repeating, warmTurns, warmUp } from "./turns.ts";
 
 const topic = "backlog";
-
-export const BACKLOG_WORKLOAD = "read a backlog";
 
 /** Runs `use` while each system has a partition of `backlogRecords` records. */
 export const withBacklogs = (context: Context, pairs: readonly Pair[], use: () => Promise<void>): Promise<void> =>
@@ -34,7 +32,7 @@ export const backlogRuns = (
   seen: (pair: Pair, megabytes: number) => void,
 ): Promise<void> =>
   warmTurns<number>(context, pairs, {
-    workload: BACKLOG_WORKLOAD,
+    workload: "read a backlog",
     async measure(pair, { windowMs }) {
       const leader = await leaderOf(pair);
       const [cpu, endMs] = [cpuSeconds([leader.pid]), nowMs() + windowMs];
@@ -98,5 +96,17 @@ async function newBacklogRows(context: Context, pairs: readonly Pair[]): Promise
 }
 
 /** What reading a long backlog costs the leader: CPU time, and memory that it did not hold before. */
-export const backlogFigures = (context: Context, pairs: readonly Pair[]): Promise<Row[]> =>
-  withOldBacklogs(context, pairs, () => newBacklogRows(context, pairs));
+export async function backlogFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
+  const [cached, evicted]: [Figures, Figures] = [{}, {}];
+  const into =
+    (figures: Figures): OnRound =>
+    ({ system }, megabytes) =>
+      note(figures, system.name, megabytes);
+  const seen = { cached: into(cached), evicted: into(evicted) };
+  const rows = await withOldBacklogs(context, pairs, seen, () => newBacklogRows(context, pairs));
+  const oldRow = (figures: Figures, source: string): Row => {
+    const figure = `read a backlog older than ten minutes from ${source}, per leader CPU-second`;
+    return row(figures, { group: "Consume", figure, unit: "MB", better: "more" });
+  };
+  return [...rows, oldRow(cached, "the page cache"), oldRow(evicted, "disk")];
+}

@@ -4,7 +4,7 @@ import { run } from "../systems/jars.ts";
 import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { fill } from "../workloads/backlog.ts";
 import { reassign } from "../workloads/reassignment.ts";
-import { type Context, type Figures, note, type Pair, row } from "./context.ts";
+import { type Context, type Figures, note, type OnRound, type Pair, row } from "./context.ts";
 import { deletingAfter, deletingAfterAll } from "./topics.ts";
 import { warmTurns } from "./turns.ts";
 
@@ -24,9 +24,8 @@ async function copyOnce(pair: Pair): Promise<number> {
   });
 }
 
-/** The CPU time of leader and follower while a new replica copies a partition from the leader's page cache. */
-export async function catchUpFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
-  const figures: Figures = {};
+/** A new replica copies a partition from the leader's page cache. Reports megabytes per broker CPU-second. */
+export async function catchUpRuns(context: Context, pairs: readonly Pair[], seen: OnRound): Promise<void> {
   await deletingAfterAll(pairs, [topic], async () => {
     let sizeBytes = 0;
     for (const { running } of pairs) {
@@ -45,9 +44,14 @@ export async function catchUpFigures(context: Context, pairs: readonly Pair[]): 
       },
       figureOf: (megabytes) => megabytes,
       describe: ({ system }, megabytes) => `${system.name}: copied ${Math.round(megabytes)} MB per broker CPU-second`,
-      seen: ({ system }, megabytes) => note(figures, system.name, megabytes),
+      seen,
     });
   });
+}
+
+export async function catchUpFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
+  const figures: Figures = {};
+  await catchUpRuns(context, pairs, ({ system }, megabytes) => note(figures, system.name, megabytes));
   const figure = "a follower catches up, per broker CPU-second";
   return [row(figures, { group: "Consume", figure, unit: "MB", better: "more" })];
 }

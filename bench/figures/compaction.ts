@@ -139,8 +139,6 @@ async function measure(
   }
 }
 
-export const COMPACTION_WORKLOAD = "compaction";
-
 /**
  * Warms up, then calls `seen` with each measured compaction. A round is one compaction, whatever its length. The times
  * of the context are those of the steady produce before a measured compaction.
@@ -151,7 +149,7 @@ export const compactionRuns = (
   seen: (pair: Pair, compaction: Compaction) => void,
 ): Promise<void> =>
   warmTurns<Compaction>(context, pairs, {
-    workload: COMPACTION_WORKLOAD,
+    workload: "compaction",
     measure(pair, { warmUpMs }) {
       const names = { topic: `compacted-${++topics}`, beside: `beside-${topics}` };
       const windowMs = warmUpMs === 0 ? WARM_UP_BEFORE_MS : Math.min(context.extent.windowMs, BEFORE_MS_MAX);

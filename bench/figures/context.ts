@@ -36,6 +36,9 @@ export interface Pair {
   readonly running: Running;
 }
 
+/** Receives the result of one measured round. */
+export type OnRound<T = number> = (pair: Pair, result: T) => void;
+
 /** Figures of each system by its name, one for each run. */
 export type Figures = Partial<Record<System["name"], number[]>>;
 

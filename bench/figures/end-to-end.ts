@@ -8,7 +8,7 @@ import { warmTurns } from "./turns.ts";
 const load = { topic: "steady-end-to-end", recordBytes: 1024, rate: 2000 };
 const PARTITIONS = 6;
 
-export const END_TO_END_WORKLOAD = "end to end at 2,000 records/s";
+const END_TO_END_WORKLOAD = "end to end at 2,000 records/s";
 
 /** Warms up on a steady produce with one consumer, then calls `seen` with the latencies of each measured round. */
 export async function endToEndRuns(

@@ -3,8 +3,9 @@ import { untilEachEnds, writeToEach } from "../protocol/every-partition.ts";
 import { cpuSeconds, nowMs, openFilesOf, residentBytes, sleep } from "../measurement/machine.ts";
 import type { Row } from "../report/report.ts";
 import { requestCosts } from "../workloads/request-costs.ts";
-import { isAlive, makeTopic, type RunningBroker, signal, until } from "../systems/system.ts";
-import { type Context, folderOf, type Pair } from "./context.ts";
+import { run } from "../systems/jars.ts";
+import { isAlive, makeTopic, type Running, type RunningBroker, signal, until } from "../systems/system.ts";
+import { type Context, folderOf, type OnRound, type Pair, withSystem } from "./context.ts";
 import { type About, Series } from "./series.ts";
 import { repeating, warmUp } from "./turns.ts";
 
@@ -35,6 +36,16 @@ const about = (figure: string, unit: string): About => ({
 
 async function writeToAll({ running, topics }: Host, sequence: number): Promise<void> {
   for (const topic of topics) await writeToEach(running, topic, sequence);
+}
+
+/** Creates the partitions, and writes one record to each. */
+async function hostOf(pair: Pair, count: number): Promise<Host> {
+  // Numbered names collide in the hash table of Kafka's fetch sessions: opening one then takes many minutes.
+  const topics = Array.from({ length: count / PARTITIONS }, () => randomUUID());
+  const host = { ...pair, count, topics, broker: pair.running.brokers[0] as RunningBroker };
+  for (const name of topics) await makeTopic(host.broker, { name, partitions: PARTITIONS, replicas: 1 });
+  await writeToAll(host, 0);
+  return host;
 }
 
 async function restRows(hosts: readonly Host[]): Promise<Row[]> {
@@ -84,8 +95,18 @@ async function requestRows(context: Context, hosts: readonly Host[]): Promise<Ro
   ];
 }
 
+interface Restart {
+  /** The new process. */
+  readonly pid: number;
+  readonly stopSeconds: number;
+  readonly startSeconds: number;
+}
+
 /** Ends the broker's process and has it started again. Each partition must then have `end` records. */
-async function restart(host: Host, { pid, by, end }: { pid: number; by: NodeJS.Signals; end: number }) {
+async function restart(
+  host: Host,
+  { pid, by, end }: { pid: number; by: NodeJS.Signals; end: number },
+): Promise<Restart> {
   const signalledAtMs = nowMs();
   signal(pid, by);
   await until("the exit of the broker", { limitMs: 300_000 }, async () => (isAlive(pid) ? undefined : true));
@@ -93,6 +114,25 @@ async function restart(host: Host, { pid, by, end }: { pid: number; by: NodeJS.S
   const served = untilEachEnds(host.broker, { topics: host.topics, partitions: PARTITIONS, end }).then(nowMs);
   const [next, servedAtMs] = await Promise.all([host.running.revive!(), served]);
   return { pid: next, stopSeconds: (endedAtMs - signalledAtMs) / 1000, startSeconds: (servedAtMs - endedAtMs) / 1000 };
+}
+
+/** Reports clean restarts of a single broker with new records in each of its 10,000 partitions. */
+export async function cleanRestartRuns(context: Context, seen: OnRound<Restart>): Promise<void> {
+  for (const system of context.systems) {
+    await withSystem(system, { isAlone: true }, async (running) => {
+      const host = await hostOf({ system, running }, MANY);
+      let { pid } = host.broker;
+      for (let round = 1; round <= context.extent.runs; round++) {
+        context.signal?.throwIfAborted();
+        // The shutdown should flush the new records, but not the creation of the partitions.
+        await run("sync", []);
+        await writeToAll(host, round);
+        const restarted = await restart(host, { pid, by: "SIGTERM", end: round + 1 });
+        seen(host, restarted);
+        pid = restarted.pid;
+      }
+    });
+  }
 }
 
 async function restartRows(hosts: readonly Host[]): Promise<Row[]> {
@@ -118,22 +158,19 @@ async function restartRows(hosts: readonly Host[]): Promise<Row[]> {
 
 /** What partitions cost a broker by being there. One broker for each count runs at the same time, to rest together. */
 export async function hostingFigures(context: Context): Promise<Row[]> {
+  const started: Running[] = [];
   const hosts: Host[] = [];
   try {
     for (const system of context.systems) {
       for (const count of COUNTS) {
         const running = await system.start(`${folderOf(system)}-${count}`, { isAlone: true, config });
-        // Numbered names collide in the hash table of Kafka's fetch sessions: opening one then takes many minutes.
-        const topics = Array.from({ length: count / PARTITIONS }, () => randomUUID());
-        const host = { system, running, count, topics, broker: running.brokers[0] as RunningBroker };
-        hosts.push(host);
-        for (const name of topics) await makeTopic(host.broker, { name, partitions: PARTITIONS, replicas: 1 });
-        await writeToAll(host, 0);
+        started.push(running);
+        hosts.push(await hostOf({ system, running }, count));
       }
     }
     const largest = hosts.filter(({ count }) => count === MANY);
     return [...(await restRows(hosts)), ...(await requestRows(context, hosts)), ...(await restartRows(largest))];
   } finally {
-    await Promise.all(hosts.map(({ running }) => running.stop()));
+    await Promise.all(started.map((running) => running.stop()));
   }
 }

@@ -1,11 +1,10 @@
 /* Backlogs whose checksums Tidemark verifies again (docs/adr/0020). A read renews that, so each is read only once. */
 import { globSync } from "node:fs";
 import { cpuSeconds, nowMs, sleep } from "../measurement/machine.ts";
-import type { Row } from "../report/report.ts";
 import { run } from "../systems/jars.ts";
 import { makeTopic, type RunningBroker } from "../systems/system.ts";
 import { fill, readAll } from "../workloads/backlog.ts";
-import { type Context, type Figures, folderOf, note, type Pair, row, say } from "./context.ts";
+import { type Context, folderOf, type OnRound, type Pair, say } from "./context.ts";
 import { deletingAfterAll } from "./topics.ts";
 
 /** The cached backlogs of all rounds must fit into memory. */
@@ -37,8 +36,7 @@ async function fillAll(context: Context, pair: Pair): Promise<void> {
   }
 }
 
-async function rowOf(context: Context, pairs: readonly Pair[], kind: Kind): Promise<Row> {
-  const figures: Figures = {};
+async function readEach(context: Context, pairs: readonly Pair[], kind: Kind, seen: OnRound): Promise<void> {
   for (const topic of topicsOf(kind, context)) {
     for (const pair of pairs) {
       const leader = pair.running.brokers[0] as RunningBroker;
@@ -46,24 +44,28 @@ async function rowOf(context: Context, pairs: readonly Pair[], kind: Kind): Prom
       const before = cpuSeconds([leader.pid]);
       const megabytes = (await readAll(leader, topic)).bytes / 1e6 / (cpuSeconds([leader.pid]) - before);
       say(`${pair.system.name}: read ${Math.round(megabytes)} MB of an old backlog ${KINDS[kind]} per CPU-second`);
-      note(figures, pair.system.name, megabytes);
+      seen(pair, megabytes);
     }
   }
-  const figure = `read a backlog older than ten minutes ${KINDS[kind]}, per leader CPU-second`;
-  return row(figures, { group: "Consume", figure, unit: "MB", better: "more" });
 }
 
-/** The backlogs age while `meanwhile` runs, which must warm the brokers up on fetches. Resolves to the rows of both. */
-export function withOldBacklogs(
+/**
+ * The backlogs age while `meanwhile` runs; the brokers must be warm on fetches when it ends. Then each backlog is read,
+ * and `seen` gets the megabytes per leader CPU-second.
+ */
+export function withOldBacklogs<T>(
   context: Context,
   pairs: readonly Pair[],
-  meanwhile: () => Promise<Row[]>,
-): Promise<Row[]> {
+  seen: Readonly<Record<Kind, OnRound>>,
+  meanwhile: () => Promise<T>,
+): Promise<T> {
   return deletingAfterAll(pairs, [...topicsOf("cached", context), ...topicsOf("evicted", context)], async () => {
     for (const pair of pairs) await fillAll(context, pair);
     const oldAtMs = nowMs() + context.extent.oldBacklogMs;
-    const rows = await meanwhile();
+    const result = await meanwhile();
     await sleep(Math.max(0, oldAtMs - nowMs()));
-    return [...rows, await rowOf(context, pairs, "cached"), await rowOf(context, pairs, "evicted")];
+    await readEach(context, pairs, "cached", seen.cached);
+    await readEach(context, pairs, "evicted", seen.evicted);
+    return result;
   });
 }

@@ -1,10 +1,11 @@
 import type { Row } from "../report/report.ts";
 import { makeTopic, type RunningBroker } from "../systems/system.ts";
-import type { TailWindow } from "../workloads/tail.ts";
-import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+import type { TailLoad, TailWindow } from "../workloads/tail.ts";
+import { type Context, type Figures, note, type OnRound, type Pair, row, say } from "./context.ts";
+import { deletingAfterAll } from "./topics.ts";
 import { warmTurns } from "./turns.ts";
 
-const load = { topic: "tail", partitions: 6, recordBytes: 1024, consumers: 10 };
+const load = { partitions: 6, recordBytes: 1024, consumers: 10 };
 /** Records a second: so few that the brokers mostly sleep. */
 const QUIET_RATE = 1000;
 /** About what two cores take with such clients on them; where a system takes less, less is read. */
@@ -13,73 +14,62 @@ const BUSY_RATE = 5000;
 const IDLE_CORES_MIN = 0.1;
 
 /** Megabytes read for each second of processor time of the brokers, what is produced meanwhile included. */
-const efficiencyOf = (window: TailWindow): number => window.consumedBytesPerSecond / 1e6 / window.withConsumersCores;
-
-/** The same for each second that they use because somebody reads. */
-const addedEfficiencyOf = (window: TailWindow): number =>
-  window.consumedBytesPerSecond / 1e6 / Math.max(0.001, window.withConsumersCores - window.produceCores);
-
-/**
- * False where the difference says nothing: brokers that want more than there is do their work in larger pieces, and
- * what they use does not grow with it.
- */
-const isTelling = ({ idleCores, withConsumersCores, produceCores }: TailWindow): boolean =>
-  idleCores >= IDLE_CORES_MIN && withConsumersCores > produceCores;
+export const efficiencyOf = (window: TailWindow): number =>
+  window.consumedBytesPerSecond / 1e6 / window.withConsumersCores;
 
 function describe({ system }: Pair, window: TailWindow): string {
-  const [produce, both] = [window.produceCores.toFixed(3), window.withConsumersCores.toFixed(3)];
   const read = `${(window.consumedBytesPerSecond / 1e6).toFixed(1)} MB/s read at the tail`;
-  const whole = `${efficiencyOf(window).toFixed(1)} MB per broker CPU-second`;
-  const part = `${addedEfficiencyOf(window).toFixed(1)} for each more`;
-  const machine = `${window.idleCores.toFixed(2)} idle`;
-  return `${system.name}: ${read}, ${whole}, ${part} (${produce} → ${both} cores, ${machine})`;
+  const cores = `${window.withConsumersCores.toFixed(3)} cores, ${window.idleCores.toFixed(2)} idle`;
+  return `${system.name}: ${read}, ${efficiencyOf(window).toFixed(1)} MB per broker CPU-second (${cores})`;
 }
 
-type MeasureTail = NonNullable<Context["client"]["tail"]>;
-
-/** Runs of one rate by turns, after those that warm up; `seen` is told of each that counts. */
+/** Warms up on one rate, then reports each measured round. Measures nothing without the Java client. */
 async function atRate(
   context: Context,
   pairs: readonly Pair[],
-  on: { tail: MeasureTail; rate: number; seen(pair: Pair, window: TailWindow): void },
+  { rate, measuresProduceAlone }: Pick<TailLoad, "rate" | "measuresProduceAlone">,
+  seen: OnRound<TailWindow>,
 ): Promise<void> {
-  const { tail, rate, seen } = on;
-  await warmTurns<TailWindow>(context, pairs, {
-    workload: `consumers at the tail of ${rate.toLocaleString("en-US")} records/s`,
-    measure: ({ running }, times) => tail(running, { ...load, rate, ...times }),
-    figureOf: efficiencyOf,
-    describe,
-    seen,
+  const { tail } = context.client;
+  if (tail === null) return;
+  const topic = `tail-${rate}`;
+  await deletingAfterAll(pairs, [topic], async () => {
+    for (const { running } of pairs) {
+      await makeTopic(running.brokers[0] as RunningBroker, { name: topic, partitions: load.partitions });
+    }
+    await warmTurns<TailWindow>(context, pairs, {
+      workload: `consumers at the tail of ${rate.toLocaleString("en-US")} records/s`,
+      measure: ({ running }, times) => tail(running, { ...load, topic, rate, measuresProduceAlone, ...times }),
+      figureOf: efficiencyOf,
+      describe,
+      seen,
+    });
   });
 }
 
+/** Ten consumers at the tail of up to 5,000 records/s. */
+export const busyTailRuns = (context: Context, pairs: readonly Pair[], seen: OnRound<TailWindow>): Promise<void> =>
+  atRate(context, pairs, { rate: BUSY_RATE, measuresProduceAlone: false }, seen);
+
 /** What reading at the tail costs the brokers, with what is produced there and beyond it. */
 export async function tailFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
-  const { tail } = context.client;
-  if (tail === null) return [];
+  if (context.client.tail === null) return [];
   const [busy, read, efficiency, added]: [Figures, Figures, Figures, Figures] = [{}, {}, {}, {}];
   const [alone, together]: [Figures, Figures] = [{}, {}];
-  for (const { running } of pairs) {
-    await makeTopic(running.brokers[0] as RunningBroker, { name: load.topic, partitions: load.partitions });
-  }
-  await atRate(context, pairs, {
-    tail,
-    rate: BUSY_RATE,
-    seen({ system }, window) {
-      note(busy, system.name, efficiencyOf(window));
-      note(read, system.name, window.consumedBytesPerSecond / 1e6);
-    },
+  await busyTailRuns(context, pairs, ({ system }, window) => {
+    note(busy, system.name, efficiencyOf(window));
+    note(read, system.name, window.consumedBytesPerSecond / 1e6);
   });
-  await atRate(context, pairs, {
-    tail,
-    rate: QUIET_RATE,
-    seen({ system }, window) {
-      if (!isTelling(window)) return say(`${system.name}: run discarded: too little idle CPU`);
-      note(efficiency, system.name, efficiencyOf(window));
-      note(added, system.name, addedEfficiencyOf(window));
-      note(alone, system.name, window.produceCores);
-      note(together, system.name, window.withConsumersCores);
-    },
+  await atRate(context, pairs, { rate: QUIET_RATE, measuresProduceAlone: true }, ({ system }, window) => {
+    const addedCores = window.withConsumersCores - window.produceCores!;
+    // Brokers that lack CPU time batch more, so the difference would not be the cost of the consumers.
+    if (window.idleCores < IDLE_CORES_MIN || addedCores <= 0) {
+      return say(`${system.name}: run discarded: too little idle CPU`);
+    }
+    note(efficiency, system.name, efficiencyOf(window));
+    note(added, system.name, window.consumedBytesPerSecond / 1e6 / Math.max(0.001, addedCores));
+    note(alone, system.name, window.produceCores!);
+    note(together, system.name, window.withConsumersCores);
   });
   const few = `${QUIET_RATE.toLocaleString("en-US")} records/s`;
   const many = `${BUSY_RATE.toLocaleString("en-US")} records/s`;

@@ -2,7 +2,7 @@ import { writeToEach } from "../protocol/every-partition.ts";
 import type { Load, Window, WindowTimes } from "../workloads/load.ts";
 import type { Row } from "../report/report.ts";
 import { makeTopic, type RunningBroker } from "../systems/system.ts";
-import { type Context, type Figures, note, type Pair, row, say } from "./context.ts";
+import { type Context, type Figures, note, type OnRound, type Pair, row, say } from "./context.ts";
 import { deletingAfter } from "./topics.ts";
 import { warmTurns } from "./turns.ts";
 
@@ -108,6 +108,18 @@ export const largeBatchRuns = (
     }),
   );
 
+/** Warms up on 100 B records, then reports each round's thousands of records per broker CPU-second. */
+export const smallRecordRuns = (context: Context, pairs: readonly Pair[], seen: OnRound): Promise<void> =>
+  warmRuns(context, pairs, { workload: "produce 100 B records", shape: small }, (pair, window) =>
+    seen(pair, perCpuSecond(window) / 1000),
+  );
+
+/** Warms up on lz4 batches, then reports each round's uncompressed megabytes per broker CPU-second. */
+export const lz4Runs = (context: Context, pairs: readonly Pair[], seen: OnRound): Promise<void> =>
+  warmRuns(context, pairs, { workload: "produce with lz4", shape: compressed }, (pair, window) =>
+    seen(pair, megabytesPer(window, compressed)),
+  );
+
 /** Records and megabytes that one second of the brokers' processor time carries, warm. */
 export async function throughputFigures(context: Context, pairs: readonly Pair[]): Promise<Row[]> {
   const [large, tiny, single, memory, rate]: [Figures, Figures, Figures, Figures, Figures] = [{}, {}, {}, {}, {}];
@@ -116,17 +128,13 @@ export async function throughputFigures(context: Context, pairs: readonly Pair[]
     note(memory, system.name, round.residentMegabytes);
     note(rate, system.name, round.megabytesPerSecond);
   });
-  await warmRuns(context, pairs, { workload: "produce 100 B records", shape: small }, ({ system }, window) => {
-    note(tiny, system.name, perCpuSecond(window) / 1000);
-  });
+  await smallRecordRuns(context, pairs, ({ system }, thousands) => note(tiny, system.name, thousands));
   await warmRuns(context, pairs, { workload: "produce unbatched records", shape: unbatched }, ({ system }, window) => {
     note(single, system.name, perCpuSecond(window));
   });
   const lz4: Figures = {};
   if (context.client.compresses) {
-    await warmRuns(context, pairs, { workload: "produce with lz4", shape: compressed }, ({ system }, window) => {
-      note(lz4, system.name, megabytesPer(window, compressed));
-    });
+    await lz4Runs(context, pairs, ({ system }, megabytes) => note(lz4, system.name, megabytes));
   }
   const cpu = "per broker CPU-second";
   return [

@@ -12,26 +12,38 @@ import { holdMemory } from "../measurement/memory.ts";
 import { warmUpTableOf } from "../report/report.ts";
 import { killStartedAtExit } from "../systems/system.ts";
 import { tidemarkSystem } from "../systems/tidemark-system.ts";
-import { HEADLINE_CHART, HEADLINE_RESULT, headlineChartOf, headlinesOf, withHeadlines } from "./render.ts";
+import { AIM_STAGES } from "./aim-stages.ts";
+import { aimsOf, HEADLINE_CHART, HEADLINE_RESULT, headlineChartOf, headlinesOf, withHeadlines } from "./render.ts";
 import type { Result } from "./result.ts";
 import { HeadlineRun } from "./run.ts";
-import { RUN_SECONDS_MAX, STAGES } from "./stages.ts";
+import { type Stage, STAGES } from "./stages.ts";
 
-const NAMES = STAGES.map(({ name }) => name);
-const HELP = `Usage: node bench/headlines/main.ts [--smoke] [--stages LIST] | --publish FILE
+const namesOf = (stages: readonly Stage[]): string[] => stages.map(({ name }) => name);
+const HELP = `Usage: node bench/headlines/main.ts [--aims] [--smoke] [--stages LIST] | --publish FILE
 Measure the headline figures of Tidemark and Apache Kafka, in at most an hour.
+  --aims           also measure the figures of all performance aims, in at most two hours altogether
   --smoke          test the benchmark with very short rounds; its figures are not results
-  --stages LIST    run only these stages (default: ${NAMES.join()})
+  --stages LIST    run only these stages (default: ${namesOf(STAGES).join()};
+                   with --aims also ${namesOf(AIM_STAGES).join()})
   --publish FILE   measure nothing; write the table and chart of a run's JSON file to docs/
 Every value is saved at once to .cache/bench/headlines-*.json. A complete run without failures is published.`;
 
 const cache = path.join(root, ".cache", "bench");
 /** One produce round takes at most 36 GB, and brokers throttle producers when the disk is nearly full. */
 const FREE_BYTES_MIN = 45e9;
+/** The run is stopped this long after the planned end of its last stage, whatever it has measured. */
+const OVERRUN_SECONDS_MAX = 80;
+
+type Mode = Required<Pick<Result, "isSmokeTest" | "hasAims">>;
+
+const stagesOf = ({ hasAims }: Mode): readonly Stage[] => (hasAims ? [...STAGES, ...AIM_STAGES] : STAGES);
 
 const jsonOf = (result: Result): string => `${JSON.stringify(result, null, 2)}\n`;
-const reportOf = (result: Result, chart: string): string =>
-  `${headlinesOf(result, chart)}\n\n${warmUpTableOf(result.warmUps)}\n`;
+
+function reportOf(result: Result, chart: string): string {
+  const aims = result.hasAims === true ? [aimsOf(result)] : [];
+  return `${[headlinesOf(result, chart), ...aims, warmUpTableOf(result.warmUps)].join("\n\n")}\n`;
+}
 
 function publish(result: Result): void {
   const docs = path.dirname(BENCHMARKS_PAGE);
@@ -50,14 +62,17 @@ function save(result: Result, base: string): void {
   writeFileSync(`${base}.svg`, headlineChartOf(result));
 }
 
-async function newResult(isSmokeTest: boolean, memory: string): Promise<Result> {
-  const args = process.argv.slice(2).join(" ");
+async function newResult(mode: Mode, memory: string): Promise<Result> {
+  const args = process.argv
+    .slice(2)
+    .filter((arg) => arg !== "--aims")
+    .join(" ");
   const git = await run("git", ["describe", "--always", "--dirty", "--exclude=*"]);
   const java = /version "([^"]+)"/.exec((await run("java", ["-version"])).output)?.[1];
   return {
-    isSmokeTest,
+    ...mode,
     isFinished: false,
-    command: `make bench-headlines${args === "" ? "" : ` ARGS="${args}"`}`,
+    command: `make bench-${mode.hasAims ? "aims" : "headlines"}${args === "" ? "" : ` ARGS="${args}"`}`,
     date: today(),
     commit: git.status === 0 ? git.output.trim() : "unknown",
     setup: `${describeSetup()} on Java ${java}, librdkafka of ${librdkafkaBinding()}`,
@@ -70,7 +85,10 @@ async function newResult(isSmokeTest: boolean, memory: string): Promise<Result> 
   };
 }
 
-async function measure(isSmokeTest: boolean, names: readonly string[]): Promise<number> {
+async function measure(mode: Mode, names: readonly string[]): Promise<number> {
+  const { isSmokeTest } = mode;
+  const stages = stagesOf(mode);
+  const limitSeconds = stages.at(-1)!.endsAtSeconds + OVERRUN_SECONDS_MAX;
   mkdirSync(cache, { recursive: true });
   const { bavail, bsize } = statfsSync(cache);
   if (!isSmokeTest && bavail * bsize < FREE_BYTES_MIN) throw new Error(`${cache} needs 45 GB of free disk space`);
@@ -78,16 +96,16 @@ async function measure(isSmokeTest: boolean, names: readonly string[]): Promise<
   if (!jars.ok) throw new Error(`Apache Kafka is unavailable: ${jars.reason}`);
   // Pinning touches nearly all free memory, which a smoke test should leave to other programs.
   const held = isSmokeTest ? undefined : await holdMemory(cache);
-  const result = await newResult(isSmokeTest, held?.says ?? "not pinned");
+  const result = await newResult(mode, held?.says ?? "not pinned");
   const stamp = new Date().toISOString().slice(0, 19).replaceAll(":", "");
   const base = path.join(cache, `headlines-${isSmokeTest ? "SMOKE-TEST-" : ""}${stamp}`);
   say(`${result.setup}; ${result.memory}; saving to ${base}.json`);
   const stop = (): void => {
     save(result, base);
-    console.error(`bench: stopped after ${RUN_SECONDS_MAX} s; ${base}.json has the figures so far`);
+    console.error(`bench: stopped after ${limitSeconds} s; ${base}.json has the figures so far`);
     process.exit(1);
   };
-  setTimeout(stop, RUN_SECONDS_MAX * 1000 - nowMs()).unref();
+  setTimeout(stop, limitSeconds * 1000 - nowMs()).unref();
   // A callback of a failed stage must not end the run. The failure is noted, so the run is not published.
   process.on("uncaughtException", (error) => {
     console.error(error);
@@ -95,7 +113,7 @@ async function measure(isSmokeTest: boolean, names: readonly string[]): Promise<
   });
   const systems = [tidemarkSystem, kafkaSystem(jars.folder)];
   const headlineRun = new HeadlineRun({ systems, client: javaClient(jars.folder) }, result, () => save(result, base));
-  await headlineRun.measure(STAGES.filter(({ name }) => names.includes(name))).finally(() => held?.release());
+  await headlineRun.measure(stages.filter(({ name }) => names.includes(name))).finally(() => held?.release());
   result.isFinished = true;
   save(result, base);
   console.log(`\n${reportOf(result, `${base}.svg`)}`);
@@ -103,25 +121,28 @@ async function measure(isSmokeTest: boolean, names: readonly string[]): Promise<
     console.error(`bench: failed: ${result.failures.map(({ stage }) => stage).join(", ")}; see ${base}.json`);
     return 1;
   }
-  if (!isSmokeTest && NAMES.every((name) => names.includes(name))) publish(result);
+  if (!isSmokeTest && stages.every(({ name }) => names.includes(name))) publish(result);
   return 0;
 }
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
+      aims: { type: "boolean", default: false },
       smoke: { type: "boolean", default: false },
-      stages: { type: "string", default: NAMES.join() },
+      stages: { type: "string" },
       publish: { type: "string" },
       help: { type: "boolean", default: false },
     },
   });
-  const names = values.stages.split(",");
-  if (values.help || !names.every((name) => NAMES.includes(name))) {
+  const mode = { isSmokeTest: values.smoke, hasAims: values.aims };
+  const known = namesOf(stagesOf(mode));
+  const names = values.stages?.split(",") ?? known;
+  if (values.help || !names.every((name) => known.includes(name))) {
     console.log(HELP);
     return values.help ? 0 : 1;
   }
-  if (values.publish === undefined) return await measure(values.smoke, names);
+  if (values.publish === undefined) return await measure(mode, names);
   const result = JSON.parse(readFileSync(values.publish, "utf8")) as Result;
   if (typeof result.isSmokeTest !== "boolean") throw new Error(`${values.publish} is not the result of a run`);
   publish(result);

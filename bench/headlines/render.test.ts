@@ -1,5 +1,5 @@
 import { expect, test } from "@jest/globals";
-import { headlineChartOf, headlinesOf, withHeadlines } from "./render.ts";
+import { aimsOf, headlineChartOf, headlinesOf, withHeadlines } from "./render.ts";
 import type { Result } from "./result.ts";
 
 const result: Result = {
@@ -46,6 +46,22 @@ test("publishing replaces only the generated regions, and can be repeated", () =
   expect(published.match(/^text$/gm)).toHaveLength(2);
   expect(published).toContain("| latency | – | 95 s, 3 rounds, **not settled** |");
   expect(withHeadlines(published, result)).toBe(published);
+});
+
+test("an aim is a minimum or a maximum, for the ratio to Kafka or for Tidemark's own median", () => {
+  const figures = { ...result.figures, produceFloor: { Tidemark: [0.6] }, partitionsStop: { Tidemark: [3, 4, 9] } };
+  const table = aimsOf({ ...result, figures });
+  expect(table).toContain("| 2.00 × | ≥ 2.3 × Kafka: **missed** |");
+  expect(table).toContain("| 4.00 × | ≤ 2 × Kafka: **missed** |");
+  expect(table).toContain("| ≥ 0.6 ×: met |");
+  expect(table).toContain("| ≤ 5 s: met |");
+  expect(table).toContain("| 1,000 MB | – | – | ≥ 1.3 × Kafka: **not measured** |");
+});
+
+test("only a run with the aims replaces the table of aims", () => {
+  const withAims = `${page}<!-- aims -->\nearlier aims\n\n<!-- /aims -->\n`;
+  expect(withHeadlines(withAims, result)).toContain("earlier aims");
+  expect(withHeadlines(withAims, { ...result, hasAims: true })).toContain(`<!-- aims -->\n${aimsOf(result)}\n\n<!--`);
 });
 
 test("a smoke test is labelled in table and chart, and cannot be published", () => {

@@ -1,8 +1,9 @@
 import { withRegion } from "../report/document.ts";
 import { row } from "../figures/context.ts";
 import { tag } from "../report/plots.ts";
-import { cell, warmUpTableOf } from "../report/report.ts";
-import { HEADLINES, type HeadlineId, type Result } from "./result.ts";
+import { cell, cellsOf, type Row, warmUpTableOf } from "../report/report.ts";
+import { AIMS, verdictOf } from "./aims.ts";
+import { FIGURES, HEADLINES, type FigureId, type Result } from "./result.ts";
 
 export const HEADLINE_CHART = "benchmarks-headlines.svg";
 export const HEADLINE_RESULT = "benchmarks-headlines.json";
@@ -18,12 +19,16 @@ interface Line {
   readonly overlaps: boolean;
 }
 
-function lineOf(result: Result, id: HeadlineId): Line {
-  const { name, unit, better } = HEADLINES[id];
-  const { tidemark, kafka } = row(result.figures[id] ?? {}, { group: "Produce", figure: name, unit, better });
+function rowOf(result: Result, id: FigureId): Row {
+  const { name, unit, better } = FIGURES[id];
   const unsettled = result.warmUps.filter(({ workload, isSettled }) => workload === result.workloads[id] && !isSettled);
   const remark = unsettled.length === 0 ? "" : ` (${unsettled.map(({ system }) => system).join(", ")} not settled)`;
-  const line = { name: name + remark, cells: [cell(tidemark, unit), cell(kafka, unit)] };
+  return row(result.figures[id] ?? {}, { group: "Produce", figure: name + remark, unit, better });
+}
+
+function lineOf(result: Result, id: FigureId): Line {
+  const { figure, unit, better, tidemark, kafka } = rowOf(result, id);
+  const line = { name: figure, cells: [cell(tidemark, unit), cell(kafka, unit)] };
   if (tidemark === undefined || kafka === undefined || tidemark.median <= 0 || kafka.median <= 0) {
     return { ...line, advantage: undefined, overlaps: false };
   }
@@ -31,7 +36,7 @@ function lineOf(result: Result, id: HeadlineId): Line {
   return { ...line, advantage, overlaps: tidemark.least <= kafka.greatest && kafka.least <= tidemark.greatest };
 }
 
-const linesOf = (result: Result): Line[] => (Object.keys(HEADLINES) as HeadlineId[]).map((id) => lineOf(result, id));
+const linesOf = (result: Result): Line[] => (Object.keys(HEADLINES) as FigureId[]).map((id) => lineOf(result, id));
 const winnerOf = (advantage: number): "Tidemark" | "Kafka" => (advantage > 1 ? "Tidemark" : "Kafka");
 
 function factorOf({ advantage = 1, overlaps }: Line): string {
@@ -60,11 +65,26 @@ export function headlinesOf(result: Result, chartFile = HEADLINE_CHART): string 
   ].join("\n\n");
 }
 
+/** The table of aims, in Markdown. It names its run, because a later run may measure only the headline figures. */
+export function aimsOf(result: Result): string {
+  const lines = Object.entries(AIMS).map(([id, aim]) => {
+    const measured = rowOf(result, id as FigureId);
+    return `| ${[...cellsOf(measured), aim === null ? "–" : verdictOf(aim, measured)].join(" | ")} |`;
+  });
+  const head = ["| figure | Tidemark | Apache Kafka | Tidemark ÷ Kafka | aim |", "|---|---|---|---|---|"];
+  const origin = `Medians (minimum … maximum), measured on ${result.date} at commit ${result.commit}: ${result.setup}.`;
+  return [...head, ...lines, "", result.isSmokeTest ? `**${SMOKE_WARNING}**` : origin].join("\n");
+}
+
 /** docs/benchmarks.md with the figures and warm-up times of a run. @throws Error for a smoke test */
 export function withHeadlines(page: string, result: Result): string {
   if (result.isSmokeTest) throw new Error("the result of a smoke test cannot be published");
-  const withFigures = withRegion(page, { name: "headlines", text: headlinesOf(result) });
-  return withRegion(withFigures, { name: "warm-ups", text: warmUpTableOf(result.warmUps) });
+  const regions = [
+    { name: "headlines", text: headlinesOf(result) },
+    { name: "warm-ups", text: warmUpTableOf(result.warmUps) },
+    ...(result.hasAims === true ? [{ name: "aims", text: aimsOf(result) }] : []),
+  ];
+  return regions.reduce((text, region) => withRegion(text, region), page);
 }
 
 const CHART = { width: 960, axis: 660, reach: 170, top: 34, rowHeight: 24 } as const;

@@ -1,14 +1,14 @@
 import type { Figures } from "../figures/context.ts";
 import type { WarmUp } from "../measurement/warm-up.ts";
 
-interface Headline {
+interface Figure {
   readonly name: string;
   readonly unit: string;
   readonly better: "more" | "less";
 }
 
-const less = (name: string, unit: string): Headline => ({ name, unit, better: "less" });
-const more = (name: string, unit: string): Headline => ({ name, unit, better: "more" });
+const less = (name: string, unit: string): Figure => ({ name, unit, better: "less" });
+const more = (name: string, unit: string): Figure => ({ name, unit, better: "more" });
 
 /** The headline figures, in the order of the table. Losses belong here as much as wins. */
 export const HEADLINES = {
@@ -28,12 +28,36 @@ export const HEADLINES = {
   memoryConnections: less("broker memory added by 10,000 idle connections, cold", "MB"),
 } as const;
 
-export type HeadlineId = keyof typeof HEADLINES;
+/** The headline figures, and those that only the table of aims shows. */
+export const FIGURES = {
+  ...HEADLINES,
+  produceFloor: more("produce per broker CPU-second, relative to the C baseline", "×"),
+  produceSmall: more("produce 100 B records, per broker CPU-second", "k records"),
+  produceLz4: more("produce with lz4, per broker CPU-second", "MB"),
+  produceTls: more("produce over TLS, per broker CPU-second", "MB"),
+  produceSingle: more("one record at a time, per broker CPU-second", "records"),
+  singleLatency: less("one record at a time, p50 latency", "ms"),
+  singleLatencyFloor: less("one record at a time, p50 latency, relative to the C baseline", "×"),
+  tail: more("10 consumers at the tail of up to 5,000 records/s, per broker CPU-second", "MB"),
+  oldBacklogCached: more("old backlog read from the page cache, per leader CPU-second", "MB"),
+  oldBacklogEvicted: more("old backlog read from disk, per leader CPU-second", "MB"),
+  catchUp: more("a follower catches up, per broker CPU-second", "MB"),
+  compactionCpu: less("broker CPU time to compact 1 GB, including the produce load", "s"),
+  compactionLatency: less("produce p99 latency during compaction, relative to before", "×"),
+  packagedIdle: less("resident memory of a single packaged broker, idle, cold", "MB"),
+  packagedConnections: less("memory added to a single packaged broker by 10,000 idle connections, cold", "MB"),
+  partitionsStop: less("clean shutdown with new records in 10,000 partitions, cold", "s"),
+  partitionsStart: less("startup with 10,000 partitions after a clean shutdown", "s"),
+} as const;
+
+export type FigureId = keyof typeof FIGURES;
 
 /** The JSON file of a run. Table and chart derive from it alone. */
 export interface Result {
   /** True if the rounds were too short to mean anything. */
   readonly isSmokeTest: boolean;
+  /** True if the run includes the stages of `make bench-aims`. */
+  readonly hasAims?: boolean;
   /** False while the run lasts, and if it was interrupted. */
   isFinished: boolean;
   readonly command: string;
@@ -44,9 +68,9 @@ export interface Result {
   readonly memory: string;
   seconds: number;
   /** The value of every measured round. */
-  readonly figures: Partial<Record<HeadlineId, Figures>>;
+  readonly figures: Partial<Record<FigureId, Figures>>;
   /** The workload on which the systems were warmed up for a figure; cold figures have none. */
-  readonly workloads: Partial<Record<HeadlineId, string>>;
+  readonly workloads: Partial<Record<FigureId, string>>;
   readonly warmUps: WarmUp[];
   readonly failures: { readonly stage: string; readonly error: string }[];
 }

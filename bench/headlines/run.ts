@@ -6,7 +6,7 @@ import { nowMs, sleep } from "../measurement/machine.ts";
 import { digits } from "../report/report.ts";
 import { isAlive, killClients, type Running, type System } from "../systems/system.ts";
 import { FULL_WARM_UP } from "../measurement/warm-up.ts";
-import { HEADLINES, type Result } from "./result.ts";
+import { FIGURES, type Result } from "./result.ts";
 import type { Stage, StageContext } from "./stages.ts";
 
 /** A stage that is this much later than planned is considered hung, and is abandoned. */
@@ -14,8 +14,14 @@ const OVERRUN_MS_MAX = 180_000;
 /** How long an abandoned stage may take to delete its topics. */
 const CLEAN_UP_MS_MAX = 20_000;
 
-const FULL = { runs: 3, coldWindowMs: 0, warmUp: FULL_WARM_UP, backlogRecords: 1_000_000, oldBacklogMs: 0 };
-const SMOKE = { ...FULL, runs: 1, warmUp: { roundMs: 2000, kafkaMinimumMs: 0 }, backlogRecords: 100_000 };
+const FULL = { runs: 3, coldWindowMs: 0, warmUp: FULL_WARM_UP, backlogRecords: 1_000_000, oldBacklogMs: 600_000 };
+const SMOKE = {
+  ...FULL,
+  runs: 1,
+  warmUp: { roundMs: 2000, kafkaMinimumMs: 0 },
+  backlogRecords: 100_000,
+  oldBacklogMs: 0,
+};
 
 /** Runs stages one after the other, and saves the result after every value. `nowMs()` counts from the process start. */
 export class HeadlineRun {
@@ -38,8 +44,13 @@ export class HeadlineRun {
         await this.#stage(stage).catch((error: unknown) => this.#fail(stage, error));
       }
     } finally {
-      await Promise.all(Array.from(this.#clusters.values(), (running) => running.stop()));
+      await this.#stopClusters();
     }
+  }
+
+  async #stopClusters(): Promise<void> {
+    await Promise.all(Array.from(this.#clusters.values(), (running) => running.stop()));
+    this.#clusters.clear();
   }
 
   #fail({ name }: Stage, error: unknown): void {
@@ -52,7 +63,8 @@ export class HeadlineRun {
   async #stage(stage: Stage): Promise<void> {
     const limitMs = Math.max(0, stage.endsAtSeconds * 1000 - nowMs()) + OVERRUN_MS_MAX;
     const signal = AbortSignal.timeout(Math.round(limitMs));
-    const pairs = stage.workload === undefined ? [] : await this.#pairs();
+    if (stage.hasOwnClusters) await this.#stopClusters();
+    const pairs = stage.hasOwnClusters ? [] : await this.#pairs();
     const work = stage.run(this.#contextOf(stage, signal), pairs);
     const overrun = once(signal, "abort").then(() => "overrun" as const);
     if ((await Promise.race([work, overrun])) !== "overrun") return;
@@ -79,22 +91,24 @@ export class HeadlineRun {
   #contextOf(stage: Stage, signal: AbortSignal): StageContext {
     const result = this.#result;
     const shortened = { clientWarmUpMs: Math.min(stage.times.clientWarmUpMs, 1000), windowMs: 2000 };
+    let lastWorkload: string | undefined;
     return {
       ...this.#base,
       extent: result.isSmokeTest ? { ...SMOKE, ...shortened } : { ...FULL, ...stage.times },
       signal,
       warmUpUntilMs: result.isSmokeTest ? 0 : (stage.endsAtSeconds - stage.measuredSeconds) * 1000,
       onWarmUp: (warmUp) => {
+        lastWorkload = warmUp.workload;
         result.warmUps.push(warmUp);
         this.#save();
       },
       record: (id, { system }, value) => {
         if (signal.aborted) return;
-        const { name, unit } = HEADLINES[id];
+        const { name, unit } = FIGURES[id];
         say(`${result.isSmokeTest ? "SMOKE TEST: " : ""}${system.name}: ${name}: ${digits(value)} ${unit}`);
         result.figures[id] ??= {};
         note(result.figures[id], system.name, value);
-        if (stage.workload !== undefined && id !== "produceCold") result.workloads[id] = stage.workload;
+        if (lastWorkload !== undefined && id !== "produceCold") result.workloads[id] = lastWorkload;
         this.#save();
       },
     };

@@ -55,16 +55,18 @@ export function ratioOf(row: Row): number | undefined {
   return row.tidemark.median / row.kafka.median;
 }
 
-function lineOf(row: Row): string {
+/** The figure's name, both systems' values, and their ratio. */
+export function cellsOf(row: Row): string[] {
   const ratio = ratioOf(row);
-  const cells = [
+  return [
     row.figure,
     cell(row.tidemark, row.unit),
     cell(row.kafka, row.unit),
     ratio === undefined ? "–" : `${digits(ratio)} ×`,
   ];
-  return `| ${cells.join(" | ")} |`;
 }
+
+const lineOf = (row: Row): string => `| ${cellsOf(row).join(" | ")} |`;
 
 /** The line of the table that names a group. */
 const headOf = (group: Row["group"]): string => `| **${group}** | | | |`;

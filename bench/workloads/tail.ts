@@ -16,11 +16,14 @@ export interface TailLoad {
   readonly consumers: number;
   readonly warmUpMs: number;
   readonly windowMs: number;
+  /** Whether the producer is also measured without consumers, which doubles the time. */
+  readonly measuresProduceAlone: boolean;
 }
 
 /** What the brokers used, in parts of a core, and what was read meanwhile. */
 export interface TailWindow {
-  readonly produceCores: number;
+  /** Only with `measuresProduceAlone`. */
+  readonly produceCores?: number;
   readonly withConsumersCores: number;
   readonly consumedBytesPerSecond: number;
   /** Cores that had nothing to do while the consumers read. */
@@ -83,6 +86,12 @@ export async function measureTail(jars: string, running: Running, load: TailLoad
   let reads: Talker | undefined;
   try {
     await produces.next();
+    if (!load.measuresProduceAlone) {
+      reads = consumers(jars, running, load);
+      const window = await consume(reads, running, load);
+      produces.check();
+      return window;
+    }
     await sleep(load.warmUpMs);
     const before = await coresDuring(running, load.windowMs / 2);
     reads = consumers(jars, running, load);
@@ -98,7 +107,7 @@ export async function measureTail(jars: string, running: Running, load: TailLoad
   }
 }
 
-async function consume(reads: Talker, running: Running, load: TailLoad): Promise<Omit<TailWindow, "produceCores">> {
+async function consume(reads: Talker, running: Running, load: TailLoad): Promise<TailWindow> {
   const wanted = load.consumers * load.partitions;
   await until(`${wanted} partitions read`, { limitMs: 60_000 }, async () =>
     readOf(await reads.next()).partitions === wanted ? true : undefined,

@@ -1,0 +1,93 @@
+/* The stages that `make bench-aims` runs after the headline stages. */
+import { catchUpRuns } from "../figures/catch-up.ts";
+import { type OnRound, type Pair, withPairs, withSystem } from "../figures/context.ts";
+import { floorRatios } from "../figures/floor.ts";
+import { cleanRestartRuns } from "../figures/hosting.ts";
+import { withOldBacklogs } from "../figures/old-backlog.ts";
+import { singleRecordRuns } from "../figures/single-records.ts";
+import { idleMegabytes } from "../figures/start.ts";
+import { busyTailRuns, efficiencyOf } from "../figures/tail.ts";
+import { largeBatchRuns, lz4Runs, smallRecordRuns } from "../figures/throughput.ts";
+import { promptDeletion } from "../figures/topics.ts";
+import type { FigureId } from "./result.ts";
+import { megabytesOfConnections, type Stage, type StageContext } from "./stages.ts";
+
+const JAVA_CLIENT = { clientWarmUpMs: 10_000, windowMs: 10_000 };
+const NODE_CLIENT = { clientWarmUpMs: 0, windowMs: 10_000 };
+const COLD = { hasOwnClusters: true, measuredSeconds: 0, times: { clientWarmUpMs: 0, windowMs: 0 } } as const;
+
+const recording =
+  ({ record }: StageContext, id: FigureId): OnRound =>
+  (pair, value) =>
+    record(id, pair, value);
+
+const single = (context: StageContext, pairs: readonly Pair[]): Promise<void> =>
+  singleRecordRuns(context, pairs, (pair, { recordsPerCpuSecond, p50 }) => {
+    context.record("produceSingle", pair, recordsPerCpuSecond);
+    context.record("singleLatency", pair, p50);
+  });
+
+async function floor({ extent, record }: StageContext, pairs: readonly Pair[]): Promise<void> {
+  const tidemark = pairs.find(({ system }) => system.name === "Tidemark")!;
+  const ratios = await floorRatios(extent, tidemark);
+  for (const ratio of ratios.large("recordsPerCpuSecond")) record("produceFloor", tidemark, ratio);
+  for (const ratio of ratios.single("p50")) record("singleLatencyFloor", tidemark, ratio);
+}
+
+/** The old backlogs age during two other workloads. */
+function reads(context: StageContext, pairs: readonly Pair[]): Promise<void> {
+  const seen = { cached: recording(context, "oldBacklogCached"), evicted: recording(context, "oldBacklogEvicted") };
+  return withOldBacklogs(context, pairs, seen, async () => {
+    await busyTailRuns(context, pairs, (pair, window) => context.record("tail", pair, efficiencyOf(window)));
+    await catchUpRuns(context, pairs, recording(context, "catchUp"));
+  });
+}
+
+const tls = (context: StageContext): Promise<void> =>
+  withPairs(context, { hasTls: true, config: promptDeletion }, (pairs) =>
+    largeBatchRuns(context, pairs, "produce over TLS", (pair, { megabytesPerCpuSecond }) =>
+      context.record("produceTls", pair, megabytesPerCpuSecond),
+    ),
+  );
+
+async function packaged({ systems, extent, record, signal }: StageContext): Promise<void> {
+  for (let run = 0; run < extent.runs; run++) {
+    for (const system of systems) {
+      signal?.throwIfAborted();
+      await withSystem(system, { isAlone: true }, async (running) => {
+        record("packagedIdle", { system }, await idleMegabytes(running));
+        record("packagedConnections", { system }, await megabytesOfConnections(running.brokers[0]!));
+      });
+    }
+  }
+}
+
+const restart = (context: StageContext): Promise<void> =>
+  cleanRestartRuns(context, (pair, { stopSeconds, startSeconds }) => {
+    context.record("partitionsStop", pair, stopSeconds);
+    context.record("partitionsStart", pair, startSeconds);
+  });
+
+/** The stages on the shared clusters come first, because the others stop those clusters. */
+export const AIM_STAGES: readonly Stage[] = [
+  {
+    name: "small",
+    endsAtSeconds: 3900,
+    measuredSeconds: 140,
+    times: JAVA_CLIENT,
+    run: (context, pairs) => smallRecordRuns(context, pairs, recording(context, "produceSmall")),
+  },
+  {
+    name: "lz4",
+    endsAtSeconds: 4300,
+    measuredSeconds: 140,
+    times: JAVA_CLIENT,
+    run: (context, pairs) => lz4Runs(context, pairs, recording(context, "produceLz4")),
+  },
+  { name: "single", endsAtSeconds: 4650, measuredSeconds: 70, times: NODE_CLIENT, run: single },
+  { name: "floor", endsAtSeconds: 4720, measuredSeconds: 70, times: NODE_CLIENT, run: floor },
+  { name: "reads", endsAtSeconds: 5750, measuredSeconds: 120, times: JAVA_CLIENT, run: reads },
+  { name: "tls", hasOwnClusters: true, endsAtSeconds: 6400, measuredSeconds: 160, times: JAVA_CLIENT, run: tls },
+  { name: "packaged", endsAtSeconds: 6550, ...COLD, run: packaged },
+  { name: "restart", endsAtSeconds: 7100, ...COLD, run: restart },
+];
