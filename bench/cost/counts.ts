@@ -91,6 +91,8 @@ export const callgrindCommand = (directory: string): string[] => [
   "--quiet",
   "--tool=callgrind",
   "--instr-atstart=no",
+  // Without it, vgdb cannot reach the followers that the C baseline forks.
+  "--trace-children=yes",
   `--callgrind-out-file=${directory}/%p.callgrind`,
 ];
 
