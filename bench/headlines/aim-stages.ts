@@ -1,4 +1,5 @@
 /* The stages that `make bench-aims` runs after the headline stages. */
+import { backlogRuns, withBacklogs } from "../figures/backlog.ts";
 import { catchUpRuns } from "../figures/catch-up.ts";
 import { type OnRound, type Pair, withPairs, withSystem } from "../figures/context.ts";
 import { floorRatios } from "../figures/floor.ts";
@@ -9,6 +10,7 @@ import { idleMegabytes } from "../figures/start.ts";
 import { busyTailRuns, efficiencyOf } from "../figures/tail.ts";
 import { largeBatchRuns, lz4Runs, smallRecordRuns } from "../figures/throughput.ts";
 import { promptDeletion } from "../figures/topics.ts";
+import { tidemarkSystem } from "../systems/tidemark-system.ts";
 import type { FigureId } from "./result.ts";
 import { megabytesOfConnections, type Stage, type StageContext } from "./stages.ts";
 
@@ -27,6 +29,9 @@ const single = (context: StageContext, pairs: readonly Pair[]): Promise<void> =>
     context.record("singleLatency", pair, p50);
   });
 
+const tail = (context: StageContext, pairs: readonly Pair[]): Promise<void> =>
+  busyTailRuns(context, pairs, (pair, window) => context.record("tail", pair, efficiencyOf(window)));
+
 async function floor({ extent, record }: StageContext, pairs: readonly Pair[]): Promise<void> {
   const tidemark = pairs.find(({ system }) => system.name === "Tidemark")!;
   const ratios = await floorRatios(extent, tidemark);
@@ -34,12 +39,20 @@ async function floor({ extent, record }: StageContext, pairs: readonly Pair[]): 
   for (const ratio of ratios.single("p50")) record("singleLatencyFloor", tidemark, ratio);
 }
 
+/** Other workloads may have deoptimized the fetch path, and an old backlog takes less than a CPU-second to read. */
+function warmUpFetchesAgain(context: StageContext, pairs: readonly Pair[]): Promise<void> {
+  const { warmUp } = context.extent;
+  const extent = { ...context.extent, runs: 0, warmUp: { ...warmUp, roundMs: warmUp.roundMs / 6 } };
+  return withBacklogs(context, pairs, () => backlogRuns({ ...context, extent }, pairs, () => undefined));
+}
+
 /** The old backlogs age during two other workloads. */
-function reads(context: StageContext, pairs: readonly Pair[]): Promise<void> {
+function singleAndReads(context: StageContext, pairs: readonly Pair[]): Promise<void> {
   const seen = { cached: recording(context, "oldBacklogCached"), evicted: recording(context, "oldBacklogEvicted") };
   return withOldBacklogs(context, pairs, seen, async () => {
-    await busyTailRuns(context, pairs, (pair, window) => context.record("tail", pair, efficiencyOf(window)));
+    await single(context, pairs);
     await catchUpRuns(context, pairs, recording(context, "catchUp"));
+    await warmUpFetchesAgain(context, pairs);
   });
 }
 
@@ -62,8 +75,9 @@ async function packaged({ systems, extent, record, signal }: StageContext): Prom
   }
 }
 
+/** Only Tidemark: its aims are absolute, and Kafka's rounds would take many minutes. */
 const restart = (context: StageContext): Promise<void> =>
-  cleanRestartRuns(context, (pair, { stopSeconds, startSeconds }) => {
+  cleanRestartRuns({ ...context, systems: [tidemarkSystem] }, (pair, { stopSeconds, startSeconds }) => {
     context.record("partitionsStop", pair, stopSeconds);
     context.record("partitionsStart", pair, startSeconds);
   });
@@ -84,9 +98,15 @@ export const AIM_STAGES: readonly Stage[] = [
     times: JAVA_CLIENT,
     run: (context, pairs) => lz4Runs(context, pairs, recording(context, "produceLz4")),
   },
-  { name: "single", endsAtSeconds: 4650, measuredSeconds: 70, times: NODE_CLIENT, run: single },
-  { name: "floor", endsAtSeconds: 4720, measuredSeconds: 70, times: NODE_CLIENT, run: floor },
-  { name: "reads", endsAtSeconds: 5750, measuredSeconds: 120, times: JAVA_CLIENT, run: reads },
+  { name: "single-and-reads", endsAtSeconds: 5100, measuredSeconds: 120, times: NODE_CLIENT, run: singleAndReads },
+  { name: "floor", endsAtSeconds: 5170, measuredSeconds: 70, times: NODE_CLIENT, run: floor },
+  {
+    name: "tail",
+    endsAtSeconds: 5750,
+    measuredSeconds: 270,
+    times: { ...JAVA_CLIENT, clientWarmUpMs: 20_000 },
+    run: tail,
+  },
   { name: "tls", hasOwnClusters: true, endsAtSeconds: 6400, measuredSeconds: 160, times: JAVA_CLIENT, run: tls },
   { name: "packaged", endsAtSeconds: 6550, ...COLD, run: packaged },
   { name: "restart", endsAtSeconds: 7100, ...COLD, run: restart },

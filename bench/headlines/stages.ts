@@ -127,8 +127,8 @@ export const STAGES: readonly Stage[] = [
   {
     name: "compaction",
     endsAtSeconds: 3500,
-    measuredSeconds: 160,
-    times: { clientWarmUpMs: 500, windowMs: 10_000 },
+    measuredSeconds: 180,
+    times: { clientWarmUpMs: 3000, windowMs: 10_000 },
     run: (context, pairs) =>
       compactionRuns(context, pairs, (pair, { seconds, brokerCpuSeconds, p99BeforeMs, p99DuringMs }) => {
         context.record("compaction", pair, seconds);
