@@ -24,25 +24,7 @@ export class BriefDisk implements Disk {
     } finally {
       if (file === null) this.#giveBack();
     }
-    return file === null ? null : this.#returning(file);
-  }
-
-  /** The file, whose end lets the next one begin. */
-  #returning(file: DiskFile): DiskFile {
-    return {
-      get sizeBytes() {
-        return file.sizeBytes;
-      },
-      get isUnsynced() {
-        return file.isUnsynced;
-      },
-      read: (target, position) => file.read(target, position),
-      write: (chunks, position) => file.write(chunks, position),
-      sync: () => file.sync(),
-      truncate: (sizeBytes) => file.truncate(sizeBytes),
-      modifiedMs: () => file.modifiedMs(),
-      close: () => file.close().finally(() => this.#giveBack()),
-    };
+    return file === null ? null : new BriefFile(file, () => this.#giveBack());
   }
 
   readFile(path: string): Promise<Uint8Array | null> {
@@ -87,5 +69,51 @@ export class BriefDisk implements Disk {
     const next = this.#waiting.shift();
     if (next === undefined) this.#free++;
     else next();
+  }
+}
+
+/**
+ * A file that reports when it is closed. It is a class because V8 creates an object literal with getters slowly, and a
+ * broker that shuts down opens several files for each partition.
+ */
+class BriefFile implements DiskFile {
+  readonly #file: DiskFile;
+  readonly #onClosed: () => void;
+
+  constructor(file: DiskFile, onClosed: () => void) {
+    this.#file = file;
+    this.#onClosed = onClosed;
+  }
+
+  get sizeBytes(): number {
+    return this.#file.sizeBytes;
+  }
+
+  get isUnsynced(): boolean {
+    return this.#file.isUnsynced;
+  }
+
+  read(target: Uint8Array, position: number): Promise<number> {
+    return this.#file.read(target, position);
+  }
+
+  write(chunks: readonly Uint8Array[], position: number): Promise<void> {
+    return this.#file.write(chunks, position);
+  }
+
+  sync(): Promise<void> {
+    return this.#file.sync();
+  }
+
+  truncate(sizeBytes: number): Promise<void> {
+    return this.#file.truncate(sizeBytes);
+  }
+
+  modifiedMs(): Promise<number> {
+    return this.#file.modifiedMs();
+  }
+
+  close(): Promise<void> {
+    return this.#file.close().finally(this.#onClosed);
   }
 }
