@@ -5,13 +5,15 @@ import path from "node:path";
 const root = path.resolve(import.meta.dirname, "../..");
 const CACHE = path.join(root, ".cache", "compat");
 
-function isSameText(a: string, b: string): boolean {
-  return readFileSync(a, "utf8") === readFileSync(b, "utf8");
+/** The installed packages of a checkout's lock file, without the project's own entry and version. */
+function dependenciesOf(folder: string): string {
+  const { packages } = JSON.parse(readFileSync(path.join(folder, "package-lock.json"), "utf8")) as { packages: object };
+  return JSON.stringify({ ...packages, "": null });
 }
 
 /** Its own dependencies, or this checkout's where they are the same. */
 function addDependencies(folder: string): void {
-  if (isSameText(path.join(folder, "package-lock.json"), path.join(root, "package-lock.json"))) {
+  if (dependenciesOf(folder) === dependenciesOf(root)) {
     symlinkSync(path.join(root, "node_modules"), path.join(folder, "node_modules"));
     return;
   }

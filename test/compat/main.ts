@@ -53,7 +53,7 @@ async function compare(surfaces: Readonly<Record<string, Collect>>): Promise<boo
   const wrong = new Set(complaints(found, "answers" in surfaces ? intended : intended.filter(isOfCode)));
   for (const line of wrong) process.stdout.write(`compat: ${line}\n`);
   const result = wrong.size === 0 ? "all there" : `${wrong.size} broken; restore each, or list it in intended.ts`;
-  process.stdout.write(`compat: released facts, ${counts.join(" and ")}: ${result}\n`);
+  process.stdout.write(`compat: released facts, ${counts.join(", ")}: ${result}\n`);
   return wrong.size === 0;
 }
 

@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
-import path from "node:path";
-import { expect, test } from "@jest/globals";
+import { describe, expect, test } from "@jest/globals";
 import { nodeClock } from "#adapters/node-clock.ts";
 import { silent } from "#base/logging.ts";
 import { replaceFile } from "#ports/disk.ts";
@@ -10,30 +9,33 @@ import { FileStore } from "../../../controller/store/file-store.ts";
 import { decodeRoot } from "../../../operator/adapters/kubernetes/shard-codec.ts";
 import { FakeApi } from "../../../operator/adapters/kubernetes/testing/fake-shard-objects.ts";
 import { stateIn, tookOver } from "../../../operator/adapters/kubernetes/testing/store-writer.ts";
+import { fixtureOf, STORE_WRITERS } from "./fixtures.ts";
 import { orderedState, type StoredShards } from "./shards.ts";
 
-const text = readFileSync(path.join(import.meta.dirname, "backup-metadata.json"), "utf8");
-const stored = JSON.parse(text) as StoredShards & { readonly journal: string };
+describe.each(STORE_WRITERS)("written by %s", (writtenBy) => {
+  const text = readFileSync(fixtureOf(writtenBy, "backup-metadata.json"), "utf8");
+  const stored = JSON.parse(text) as StoredShards & { readonly journal: string };
 
-test("a controller's journal of format 8 is read whole", async () => {
-  const journal = Buffer.from(stored.journal, "base64");
-  expect(journal.includes('"format":8')).toBe(true);
-  const disk = new MemoryDisk();
-  await replaceFile(disk, "journal", journal);
-  const { state, version } = await new FileStore({ disk, clock: nodeClock, logger: silent }).load();
-  expect(orderedState(stateOf(state, version, {}))).toMatchObject({ ...stored.state });
-});
+  test("a controller's journal of format 8 is read whole", async () => {
+    const journal = Buffer.from(stored.journal, "base64");
+    expect(journal.includes('"format":8')).toBe(true);
+    const disk = new MemoryDisk();
+    await replaceFile(disk, "journal", journal);
+    const { state, version } = await new FileStore({ disk, clock: nodeClock, logger: silent }).load();
+    expect(orderedState(stateOf(state, version, {}))).toMatchObject({ ...stored.state });
+  });
 
-test("MetadataShards have format 8, with or without a journal, and keep the rows of backup and restore", async () => {
-  const api = new FakeApi();
-  for (const object of stored.shards) api.put(object);
-  const root = (): object => decodeRoot(api.objects.get("demo-root")!);
-  expect(orderedState(await stateIn(api))).toMatchObject({ ...stored.state });
-  const writer = await tookOver(api, "today");
-  expect(root()).toMatchObject({ format: 8, journal: {} });
-  await writer.store.handOn();
-  expect(root()).toMatchObject({ format: 8, shards: expect.anything() });
-  const next = await tookOver(api, "next");
-  const { backup, restore, topics, partitions } = stored.state;
-  expect(orderedState(next.state)).toMatchObject({ backup, restore, topics, partitions });
+  test("MetadataShards have format 8, with or without a journal, and keep the rows of backup and restore", async () => {
+    const api = new FakeApi();
+    for (const object of stored.shards) api.put(object);
+    const root = (): object => decodeRoot(api.objects.get("demo-root")!);
+    expect(orderedState(await stateIn(api))).toMatchObject({ ...stored.state });
+    const writer = await tookOver(api, "today");
+    expect(root()).toMatchObject({ format: 8, journal: {} });
+    await writer.store.handOn();
+    expect(root()).toMatchObject({ format: 8, shards: expect.anything() });
+    const next = await tookOver(api, "next");
+    const { backup, restore, topics, partitions } = stored.state;
+    expect(orderedState(next.state)).toMatchObject({ backup, restore, topics, partitions });
+  });
 });

@@ -1,16 +1,20 @@
 import { execFileSync } from "node:child_process";
-import { afterAll, expect, jest, test } from "@jest/globals";
+import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { LiveSite } from "../../e2e/live-site.ts";
 import { GROUP, LINES, PIN, RESTORED_TOPIC, TIERED_TOPIC, TOPIC } from "./backup.ts";
-import { fixtureOf, WRITERS } from "./fixtures.ts";
+import { fixtureOf, STORE_WRITERS } from "./fixtures.ts";
 
 jest.setTimeout(120_000);
 
-const [site, store] = [new LiveSite(), new LiveSite()];
-afterAll(() => Promise.all([site.dispose(), store.dispose()]));
+let site: LiveSite;
+let store: LiveSite;
+beforeEach(() => {
+  [site, store] = [new LiveSite(), new LiveSite()];
+});
+afterEach(() => Promise.all([site.dispose(), store.dispose()]));
 
-test("a backup of the first format verifies, and restores records, transactions, offsets and metadata", async () => {
-  execFileSync("tar", ["-xzf", fixtureOf(WRITERS[0], "backup.tar.gz"), "-C", store.folder]);
+test.each(STORE_WRITERS)("written by %s: a backup verifies, and restores records and all state", async (writer) => {
+  execFileSync("tar", ["-xzf", fixtureOf(writer, "backup.tar.gz"), "-C", store.folder]);
   const verified = await store.run(["backup", "verify", "--store", store.folder, "--point", PIN]).told();
   expect(verified).toMatchObject({ code: 0, err: "" });
 

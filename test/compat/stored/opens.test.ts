@@ -57,7 +57,9 @@ const batchAt = ({ id, epoch }: StoredProducer, baseSequence: number): Buffer =>
     { producer: { id, epoch, baseSequence } },
   );
 
-describe.each(["stopped", "killed", "2a462ab/stopped", "0.2.0/killed"])("the stored cluster %s", (name) => {
+const WITH_CHECKSUMS = ["aefc575/stopped", "aefc575/killed"];
+
+describe.each(["stopped", "killed", "2a462ab/stopped", ...WITH_CHECKSUMS])("the stored cluster %s", (name) => {
   test("opens with every record, offset, commit and setting", async () => {
     const site = copyOf(name);
     expect(existsSync(path.join(site.folder, "controller", "snapshot"))).toBe(true);
@@ -86,7 +88,7 @@ describe.each(["stopped", "killed", "2a462ab/stopped", "0.2.0/killed"])("the sto
   });
 });
 
-test.each(["0.2.0/stopped", "0.2.0/killed"])("the checksums of the stored cluster %s are valid", async (name) => {
+test.each(WITH_CHECKSUMS)("the checksums of the stored cluster %s are valid", async (name) => {
   const site = copyOf(name);
   for (const broker of [0, 1, 2]) {
     const disk = new NodeDisk(path.join(site.folder, `broker-${broker}`));

@@ -13,15 +13,12 @@ import { ObjectKeys } from "../../../broker/tiering/format/object-keys.ts";
 import { ManifestCache } from "../../../broker/tiering/read/manifest-cache.ts";
 import { RemoteReader } from "../../../broker/tiering/read/remote-reader.ts";
 import type { ReadReplica } from "../../../broker/tiering/read/segment-catalog.ts";
-import { fixtureOf, WRITERS } from "./fixtures.ts";
+import { fixtureOf, STORE_WRITERS } from "./fixtures.ts";
 import { ABORTED, CLUSTER_ID, MANIFEST_ID, PARTITION } from "./store-objects.ts";
 
-test("a manifest and remote segments of the first format open with records, aborts, times and producers", async () => {
+test.each(STORE_WRITERS)("written by %s: remote segments have records, aborts, times and producers", async (writer) => {
   const store = new MemoryObjectStore();
-  const stored = JSON.parse(readFileSync(fixtureOf(WRITERS[0], "store-objects.json"), "utf8")) as Record<
-    string,
-    string
-  >;
+  const stored = JSON.parse(readFileSync(fixtureOf(writer, "store-objects.json"), "utf8")) as Record<string, string>;
   for (const [key, text] of Object.entries(stored)) {
     store.objects.set(key, { bytes: new Uint8Array(Buffer.from(text, "base64")), modifiedMs: 0 });
   }
