@@ -154,6 +154,23 @@ test("the objects of a tiered partition expire also when retention has left it n
   expect(["/manifests/", "/segments/"].map(scene.count)).toEqual([1, 0]);
 });
 
+test("an unlisted remote segment is kept while the manifest has no object for undeleted offsets", async () => {
+  const scene = sceneOf("ee");
+  scene.state.topic = tiered();
+  const { partition, store } = scene.written;
+  partition.append([batchOf(["a"])]);
+  const lastCopy = partition.keyOf(0);
+  partition.replace(0, [batchOf(["a"])]);
+  store.objects.delete(partition.keyOf(0));
+  await scene.written.point([entryOf([], { history: scene.written.history })]);
+  await scene.after(10 * WINDOW_MS);
+  expect(store.keys("/segments/")).toEqual([lastCopy]);
+
+  await scene.written.point([entryOf([], { history: scene.written.history, logStart: 1 })]);
+  await scene.after(10 * WINDOW_MS);
+  expect(store.keys("/segments/")).toEqual([]);
+});
+
 test("a damaged pin stops the expiry of objects", async () => {
   const scene = sceneOf();
   const { first } = await withRetention(scene);

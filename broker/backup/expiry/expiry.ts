@@ -140,7 +140,7 @@ export class Expiry {
         for (const key of use === null ? [] : await garbage.among(objects, use)) await deleter.add(key);
       } catch (error) {
         if (!isBadObjectError(error)) throw error;
-        logger.warn("no objects of a partition expire while its manifest is missing or damaged", { key: error.key });
+        logger.warn("no objects of a partition expire while one of them is missing or damaged", { key: error.key });
       }
     }
   }

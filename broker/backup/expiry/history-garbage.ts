@@ -1,7 +1,7 @@
 import { partitionKey } from "#base/ids.ts";
 import type { ManifestId } from "../../storage/remote/remote-state.ts";
-import { isBadObjectError } from "../../tiering/format/bad-object.ts";
-import type { Manifest } from "../../tiering/format/manifest.ts";
+import { BadObjectError, isBadObjectError } from "../../tiering/format/bad-object.ts";
+import type { Manifest, RemoteSegment } from "../../tiering/format/manifest.ts";
 import { compareNames, type PartitionRef } from "../../tiering/format/object-keys.ts";
 import type { FoundObject } from "../../tiering/list-all.ts";
 import type { StoredBackup } from "../catalog/stored-backup.ts";
@@ -28,7 +28,8 @@ export class HistoryGarbage {
 
   /**
    * The keys to delete among all `objects` of one partition and generation, manifests last: they explain the remote
-   * segments to the next pass after a crash. Rejects with BadObjectError if a manifest that must be kept is unreadable.
+   * segments to the next pass after a crash. Rejects with BadObjectError if a manifest that must be kept is unreadable,
+   * or if a tiered partition lacks a remote segment.
    */
   async among(objects: readonly FoundObject[], use: GenerationUse): Promise<string[]> {
     const partition = objects[0]!;
@@ -49,8 +50,10 @@ export class HistoryGarbage {
     const expired = objects.filter((one) => one.kind !== "segment" && !kept.has(one.key) && isExpired(one));
     if (expired.length === 0 && anchor !== null) return [];
     const unnamed = new Map(objects.filter(({ kind }) => kind === "segment").map((one) => [one.key, one]));
-    if (unnamed.size === 0 || (expired.length === 0 && !unnamed.values().some(isOfEndedTerm))) return keysOf(expired);
-    await this.#removeKept(unnamed, partition);
+    if (expired.length === 0 && !unnamed.values().some(isOfEndedTerm)) return [];
+    const named = await this.#keptSegments(partition);
+    if (use === "tiering") this.#requireStored(partition, { named, stored: unnamed });
+    for (const key of named.keys()) unnamed.delete(key);
     const orphans = [...unnamed.values()].filter(isOfEndedTerm);
     const older = [...unnamed.values()].filter((one) => anchor === null || compareNames(one, anchor) < 0);
     const dropped = await this.#namedBy(
@@ -66,10 +69,26 @@ export class HistoryGarbage {
     return new Map(ids.map((id) => [this.#backup.historyKeys.manifest(partition, id), id]));
   }
 
-  async #removeKept(segmentsByKey: { delete(key: string): boolean }, partition: PartitionRef): Promise<void> {
+  /** By key. */
+  async #keptSegments(partition: PartitionRef): Promise<Map<string, RemoteSegment>> {
+    const named = new Map<string, RemoteSegment>();
     for (const id of this.#keptManifests(partition).values()) {
       const { segments } = await this.#backup.readManifest(partition, id);
-      for (const segment of segments) segmentsByKey.delete(this.#backup.historyKeys.segment(partition, segment));
+      for (const segment of segments) named.set(this.#backup.historyKeys.segment(partition, segment), segment);
+    }
+    return named;
+  }
+
+  /** An object that no manifest names may be the last copy of a missing remote segment's records (docs/adr/0048). */
+  #requireStored(
+    partition: FoundObject,
+    { named, stored }: { named: ReadonlyMap<string, RemoteSegment>; stored: ReadonlyMap<string, FoundObject> },
+  ): void {
+    const logStart = Math.max(...(this.#entries.get(partitionKey(partition)) ?? []).map((entry) => entry.logStart));
+    for (const [key, { generation, endOffset, sizeBytes, footerBytes }] of named) {
+      if (generation !== partition.generation || endOffset <= logStart) continue;
+      if (stored.get(key)?.sizeBytes !== sizeBytes + footerBytes)
+        throw new BadObjectError(key, "is missing or has the wrong size");
     }
   }
 
@@ -92,7 +111,7 @@ export class HistoryGarbage {
       for (const segment of deleted) segmentKeys.add(this.#backup.historyKeys.segment(entry, segment));
       if (deleted.length === segments.length && !kept.has(id.key)) manifestKeys.push(id.key);
     }
-    if (segmentKeys.size > 0) await this.#removeKept(segmentKeys, entry);
+    if (segmentKeys.size > 0) for (const key of (await this.#keptSegments(entry)).keys()) segmentKeys.delete(key);
     return [...keysOf(objects).filter((key) => segmentKeys.has(key)), ...manifestKeys];
   }
 
