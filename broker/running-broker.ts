@@ -1,4 +1,5 @@
 import { Scrubber } from "./scrub/scrubber.ts";
+import { addSyncMetrics } from "./http/sync-metrics.ts";
 import { addScrubMetrics } from "./http/scrub-metrics.ts";
 import { every, type Timer } from "#base/clock.ts";
 import { type Incarnation, partitionKey } from "#base/ids.ts";
@@ -104,6 +105,7 @@ export class RunningBroker {
   readonly #base: BrokerBase;
   readonly #config: EffectiveConfig;
   readonly #memory: StateMemory;
+  readonly #logs: LogFolders;
   readonly #cleaner: LogCleaner;
   #expiry: Timer | null = null;
 
@@ -146,6 +148,8 @@ export class RunningBroker {
       mayLeaveOut: earlierRows !== null,
       onFailure: (path, error) => this.replicas.onFolderFailure(path, error),
     });
+    this.#logs = logs;
+    addSyncMetrics(metrics, () => logs.backgroundSync.oldestAgeMs(clock.monotonic()));
     this.tiering = this.#newTiering(newTiering);
     this.backup = this.#newBackup(newBackup);
     const replicas = this.#replicaManager(logs);
@@ -214,6 +218,7 @@ export class RunningBroker {
   start(): void {
     const { context } = this;
     this.replicas.start();
+    this.#logs.backgroundSync.start(context.clock, () => context.config().logUnsyncedAgeMsMax);
     this.#cleaner.start();
     // Free space is monitored only if the disk reports it.
     if (this.#base.ports.disk.space !== undefined) void context.space.start();
@@ -230,6 +235,7 @@ export class RunningBroker {
     this.server.stop();
     const keysStored = this.authentication?.issuers.stop();
     this.#expiry?.cancel();
+    this.#logs.backgroundSync.stop();
     this.#cleaner.stop();
     this.backup?.stop();
     this.tiering?.stop();

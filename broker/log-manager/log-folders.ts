@@ -29,6 +29,7 @@ import { PartitionLog } from "../storage/partition-log.ts";
 import { decodePartitionMetadata } from "../storage/files/partition-metadata.ts";
 import type { Quarantine } from "../storage/repair/quarantine.ts";
 import { SharedStorage } from "../storage/shared-storage.ts";
+import type { BackgroundSync } from "../storage/write/background-sync.ts";
 
 /** Logs that are opened at the same time: enough to keep the disk busy, few enough to bound memory. */
 const OPENED_AT_ONCE = 8;
@@ -75,6 +76,7 @@ export class LogFolders implements LogStore {
     this.#folder = folder;
     this.#mayLeaveOut = mayLeaveOut;
     this.#shared = new SharedStorage(ports.disk, { fileRoom: ports.fileRoom, slices: new TimeSlices(ports.clock) });
+    this.#shared.lowerSyncedEnd = (path, end) => folder.lowerSyncedEnd(path, end);
     this.#shared.files.onFailure = (error, path) => onFailure(path.slice(0, path.indexOf("/")), error);
   }
 
@@ -275,7 +277,7 @@ export class LogFolders implements LogStore {
     const known = this.#folder.checkpointOf(folder);
     if (known === null) return;
     const recoveryPoint = lowerOffset(known.recoveryPoint, higherOffset(syncedEnd, known.logStart));
-    this.#folder.noteCheckpoint(folder, { ...known, recoveryPoint });
+    this.#folder.noteCheckpoint(folder, { ...known, recoveryPoint, syncedEnd: FIRST_OFFSET });
   }
 
   async remove(name: StoredName): Promise<void> {
@@ -323,6 +325,7 @@ export class LogFolders implements LogStore {
       const checkpoint: PartitionCheckpoint = {
         topicId: log.topicId,
         recoveryPoint: log.recoveryPoint,
+        syncedEnd: log.syncedEnd,
         logStart: start?.toStore ?? log.keptStart,
         highWatermark,
         cleanedEnd: log.compaction.cleanedEnd,
@@ -332,6 +335,10 @@ export class LogFolders implements LogStore {
       return [log.folder, checkpoint] as const;
     });
     await this.#folder.writeCheckpoints(checkpoints);
+  }
+
+  get backgroundSync(): BackgroundSync {
+    return this.#shared.backgroundSync;
   }
 
   get quarantine(): Quarantine {

@@ -83,16 +83,18 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.tiers = loaded.tiers;
     this.epochs = loaded.epochs;
     this.producers = loaded.producers;
+    const recordedEnd = options.checkpoint?.syncedEnd ?? FIRST_OFFSET;
     this.ends = new LogEnds({
       logStart: loaded.logStart,
       logEnd: this.active.endOffset,
-      syncedEnd: loaded.recoveryPoint,
+      syncedEnd: higherOffset(loaded.recoveryPoint, lowerOffset(recordedEnd, this.active.endOffset)),
       mustSync: mustSync(this.config),
     });
     this.persistence = new LogPersistence(folder, loaded);
     this.tail = new Tail(folder.shared.tails, options.tailBytesMax ?? TAIL_BYTES_MAX);
     this.indexes = new SegmentIndexes(this, loaded);
     this.aborted = new AbortedTransactions(this, this.ends.logEnd);
+    if (this.ends.syncedEnd < this.ends.logEnd) folder.shared.backgroundSync.onWritten(this, this.clock);
   }
 
   get active(): Segment {
@@ -144,6 +146,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
 
   onWritten(endOffset: Offset): void {
     this.ends.written(endOffset);
+    if (this.failure === null) this.folder.shared.backgroundSync.onWritten(this, this.clock);
     this.#writtenWaiters?.reached(endOffset);
     this.#raiseAckable();
     this.syncIfDue();
@@ -167,6 +170,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
 
   onSynced(endOffset: Offset): void {
     this.ends.synced(endOffset);
+    if (endOffset === this.ends.writtenEnd) this.folder.shared.backgroundSync.remove(this);
     this.#raiseAckable();
   }
 
@@ -187,9 +191,16 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
     this.#syncer.kick();
   }
 
+  async syncWritten(): Promise<void> {
+    if (this.turns.isCutting) return;
+    this.#syncer ??= new LogSyncer(this);
+    await this.#syncer.sync();
+  }
+
   fail(error: unknown): void {
     if (this.failure !== null) return;
     this.failure = error;
+    this.folder.shared.backgroundSync.remove(this);
     this.#writtenWaiters?.fail(error);
     this.logger.error("storage failed", { folder: this.folder.path, error: String(error) });
     this.listener?.onLogFailure?.(error);
@@ -259,6 +270,7 @@ export class LogCore implements WrittenLog, SyncedLog, CompactedLog {
   async close({ isDoomed }: { isDoomed: boolean }): Promise<void> {
     await this.writer.idle();
     this.isClosed = true;
+    this.folder.shared.backgroundSync.remove(this);
     this.#schedule?.stop();
     await this.#syncer?.idle();
     await this.#epochSave;

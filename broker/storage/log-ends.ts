@@ -72,6 +72,11 @@ export class LogEnds {
     if (end > this.#syncedEnd) this.#syncedEnd = end;
   }
 
+  /** The records at and above `end` are about to be truncated. */
+  lowerSynced(end: Offset): void {
+    if (end < this.#syncedEnd) this.#syncedEnd = end;
+  }
+
   /** Raises `ackableEnd` as far as the setting allows; true when it rose. Another setting never lowers it. */
   raiseAckable({ mustSync }: { mustSync: boolean }): boolean {
     const end = mustSync ? this.#syncedEnd : this.#writtenEnd;

@@ -50,7 +50,7 @@ export class LogTruncation {
     // The bytes before `end` may be a damaged range that was left to the store.
     const readable = firstReadable(log);
     if (readable > segment.baseOffset && end.offset <= readable) return await this.#emptyAt(readable);
-    await log.persistence.announceCut(end.offset, log.ends.logStart);
+    await this.#announce(end.offset);
     if (log.tiers !== null) await this.#cutTiers(end.offset);
     await this.#removeFrom(index + 1);
     if (segment.isOnDisk) await truncateSegment(log, segment, end);
@@ -60,6 +60,15 @@ export class LogTruncation {
     log.roll();
     await log.folder.prepare(log.active);
     await log.folder.syncEntries();
+  }
+
+  /** Unsynced records will reuse the offsets from `end` on, so no stored file may still call these offsets synced. */
+  async #announce(end: Offset): Promise<void> {
+    const { ends, folder, persistence } = this.#log;
+    // First in memory, or a periodic checkpoint could record the old value again.
+    ends.lowerSynced(end);
+    await folder.shared.lowerSyncedEnd(folder.path, end);
+    await persistence.announceCut(end, ends.logStart);
   }
 
   /** Durably, before other records take these offsets: the store would appear to have a copy of them. */
@@ -84,7 +93,7 @@ export class LogTruncation {
   /** See PartitionLog.resetTo. */
   async resetTo(offset: Offset): Promise<void> {
     const log = this.#log;
-    await log.persistence.announceCut(offset, log.ends.logStart);
+    await this.#announce(offset);
     await beginReset(log.folder, offset);
     if (log.tiers !== null) await removeTiers(log.folder);
     await this.#removeFrom(0);
@@ -117,7 +126,7 @@ export class LogTruncation {
     const { folder, persistence, epochs, ends } = log;
     const { tiers, producerSnapshot } = restart;
     const offset = tiers.localStart;
-    await persistence.announceCut(tiers.logStart < ends.logStart ? tiers.logStart : offset, ends.logStart);
+    await this.#announce(tiers.logStart < ends.logStart ? tiers.logStart : offset);
     await beginRestart(folder, restart);
     await this.#removeFrom(0);
     await persistence.dropAllSnapshots();

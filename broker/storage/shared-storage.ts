@@ -1,5 +1,7 @@
 import { MemoryPool } from "#base/memory-pool.ts";
 import { CoalescedTask } from "#base/coalesced-task.ts";
+import { DONE } from "#base/empty.ts";
+import type { Offset } from "#base/ids.ts";
 import { Semaphore } from "#base/semaphore.ts";
 import { runAtOnce, type TimeSlices } from "#base/time-slices.ts";
 import type { Disk } from "#ports/disk.ts";
@@ -8,6 +10,7 @@ import { BriefDisk } from "./files/brief-disk.ts";
 import { IndexCache } from "./indexes/index-cache.ts";
 import { OpenFiles } from "./files/open-files.ts";
 import { Quarantine } from "./repair/quarantine.ts";
+import { BackgroundSync } from "./write/background-sync.ts";
 import { TailBudget } from "./write/tail-budget.ts";
 
 const FILES_MAX = 1024;
@@ -31,6 +34,9 @@ export class SharedStorage {
   readonly slices: Pick<TimeSlices, "run">;
   /** After a failover all logs save their leader epochs. One at a time leaves the disk to the records. */
   readonly epochSaves = new Semaphore(1);
+  readonly backgroundSync = new BackgroundSync();
+  /** Resolves when the broker's checkpoint records no synced end above `end` for this partition directory. */
+  lowerSyncedEnd: (folder: string, end: Offset) => Promise<void> = () => DONE;
   readonly #rootSync = new CoalescedTask(() => this.disk.syncFolder(""));
   #foldersNoted = 0;
   #foldersSynced = 0;

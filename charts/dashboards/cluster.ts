@@ -183,6 +183,12 @@ const damage = [
     ],
   }),
   graph({
+    title: "Oldest unsynced record",
+    description: "Stays below log.unsynced.max.age.ms, unless the disk is too slow for the number of busy partitions.",
+    unit: "s",
+    lines: [{ query: `max by (pod) (tidemark_unsynced_age_seconds${c})`, legend: "{{pod}}" }],
+  }),
+  graph({
     title: "Scrub",
     description: "Bytes that the background verification reads per second.",
     unit: "Bps",

@@ -1,3 +1,4 @@
+import { addSyncMetrics } from "../../broker/http/sync-metrics.ts";
 import { addScrubMetrics } from "../../broker/http/scrub-metrics.ts";
 import type { Registry } from "prom-client";
 import { processMetrics } from "#adapters/process-metrics.ts";
@@ -67,6 +68,7 @@ function brokerMetrics(): Metrics {
   addReplicaMetrics(metrics, { replicas: () => [replica], traffics: () => [["orders", new TopicTraffic()]] });
   const repair = { repairedRanges: 0, repairedBytes: 0, failedAttempts: 0, skippedRanges: 0 };
   addDamageMetrics(metrics, { replicas: () => [], damageFoundCount: 0, logConflictCount: 0 }, repair);
+  addSyncMetrics(metrics, () => 0);
   addScrubMetrics(metrics, { figures: { bytesRead: 0, verifiedAtMs: 0 }, nowMs: () => 0 });
   addStableOffsetMetrics(metrics, { replicas: () => [], nowMs: () => 0 });
   new ApiMetrics(metrics, { readers: () => 1 }).answered("GET", "/topics", 200);

@@ -99,6 +99,8 @@ export interface BrokerConfig {
   readonly logSendfileEnable: boolean;
   /** −1: no scrub. */
   readonly logScrubIntervalMs: number;
+  /** −1: unlimited. */
+  readonly logUnsyncedAgeMsMax: number;
   readonly logScrubIoBytesPerSecondMax: number;
   /** −1: the broker decides by the size of its disk. */
   readonly logMinFreeBytes: number;
@@ -223,6 +225,7 @@ export function effectiveBrokerConfig(layers: BrokerConfigLayers): BrokerConfig 
     leaderReplicationThrottledRate: number("leader.replication.throttled.rate"),
     logCleanerBackoffMs: number("log.cleaner.backoff.ms"),
     logSendfileEnable: boolean("log.sendfile.enable"),
+    logUnsyncedAgeMsMax: number("log.unsynced.max.age.ms"),
     logScrubIntervalMs: number("log.scrub.interval.ms"),
     logScrubIoBytesPerSecondMax: number("log.scrub.io.max.bytes.per.second"),
     logCleanerDedupeBufferBytes: number("log.cleaner.dedupe.buffer.size"),

@@ -1,6 +1,6 @@
 import { crc32c } from "#base/crc32c.ts";
 import type { Offset, TopicId } from "#base/ids.ts";
-import { type Check, list, nullable, object, text, whole } from "#base/shape.ts";
+import { type Check, list, nullable, object, optional, text, whole } from "#base/shape.ts";
 import { type DirectoryState, directoryStateShape } from "./directory-record.ts";
 import { type Mark, MARKS } from "./kafka-checkpoint.ts";
 import { textOf } from "#ports/stored-file.ts";
@@ -27,6 +27,8 @@ export interface PartitionCheckpoint {
   /** Null if unknown. */
   readonly topicId: TopicId | null;
   readonly recoveryPoint: Offset;
+  /** The records below are synced, but maybe not their indexes. Absent: unknown, or not above the recovery point. */
+  readonly syncedEnd?: Offset;
   readonly logStart: Offset;
   readonly highWatermark: Offset;
   /** Below, the log is compacted. */
@@ -41,6 +43,11 @@ interface Header {
   /** Grows with every write. Of two files, the one with the lower generation is an older copy. */
   readonly generation: number;
   readonly state: DirectoryState;
+  /**
+   * By partition directory. Version 0.2.0 truncates logs without lowering these offsets. It keeps unknown fields of
+   * `state`, but drops this field with the checkpoint that it writes before it changes a log.
+   */
+  readonly syncedEnds?: readonly (readonly [folder: string, end: Offset])[];
 }
 
 export interface CheckpointsFile {
@@ -59,7 +66,13 @@ export interface ChecksumsFile extends Header {
   readonly unconfirmed: readonly string[];
 }
 
-const header = { format: (value: unknown) => value === FORMAT, generation: whole(0), state: directoryStateShape };
+const folderOffset: Check = (value) => Array.isArray(value) && text(value[0]) && Number.isSafeInteger(value[1]);
+const header = {
+  format: (value: unknown) => value === FORMAT,
+  generation: whole(0),
+  state: directoryStateShape,
+  syncedEnds: optional(list(folderOffset)),
+};
 const checkpointsHeader = object({ ...header, bodyCrc: whole(0) });
 const checksumsHeader = object({
   ...header,

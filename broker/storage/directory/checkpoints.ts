@@ -1,5 +1,6 @@
 import { crc32c } from "#base/crc32c.ts";
 import { CoalescedTask } from "#base/coalesced-task.ts";
+import type { Offset } from "#base/ids.ts";
 import { type Disk, swapFile } from "#ports/disk.ts";
 import {
   CHECKPOINTS_NAME,
@@ -14,6 +15,7 @@ import { encodeKafkaCheckpoint, KAFKA_CHECKPOINT_NAMES, type Mark, MARKS } from 
 
 const isSame = (one: PartitionCheckpoint, other: PartitionCheckpoint): boolean =>
   one.recoveryPoint === other.recoveryPoint &&
+  one.syncedEnd === other.syncedEnd &&
   one.logStart === other.logStart &&
   one.highWatermark === other.highWatermark &&
   one.cleanedEnd === other.cleanedEnd &&
@@ -106,7 +108,7 @@ export class Checkpoints {
     const disk = this.#disk;
     try {
       // Encoded in one step, so that the files agree with each other.
-      const head = { generation: ++this.#generation, state: this.#state };
+      const head = { generation: ++this.#generation, state: this.#state, syncedEnds: this.#syncedEnds() };
       const checkpoints = encodeCheckpoints(head, this.#known);
       const outdated = this.#encodeOutdated();
       const checksums = encodeChecksums({ ...head, ...this.#summary() });
@@ -133,6 +135,14 @@ export class Checkpoints {
       this.#crcs.set(mark, content === null ? null : crc32c(content));
       return [KAFKA_CHECKPOINT_NAMES[mark], content];
     });
+  }
+
+  #syncedEnds(): [folder: string, end: Offset][] {
+    const ends: [string, Offset][] = [];
+    for (const [folder, { syncedEnd, recoveryPoint }] of this.#known) {
+      if (syncedEnd !== undefined && syncedEnd > recoveryPoint) ends.push([folder, syncedEnd]);
+    }
+    return ends;
   }
 
   #summary() {

@@ -2,6 +2,7 @@ import { isTidemarkError, type TidemarkError } from "#base/errors.ts";
 import {
   type BrokerId,
   type Incarnation,
+  type Offset,
   type PartitionIndex,
   partitionKey,
   type StorageId,
@@ -401,6 +402,13 @@ export class DataFolder {
     for (const [folder, checkpoint] of checkpoints) this.#checkpoints.set(folder, checkpoint);
     this.#noteNotOpened();
     await this.#checkpoints.save();
+  }
+
+  /** See SharedStorage.lowerSyncedEnd. */
+  async lowerSyncedEnd(folder: string, syncedEnd: Offset): Promise<void> {
+    const known = this.#checkpoints.get(folder);
+    if (known?.syncedEnd === undefined || known.syncedEnd <= syncedEnd) return;
+    await this.writeCheckpoints([[folder, { ...known, syncedEnd }]]);
   }
 
   /** Removes a partition's folder for good: its log is closed. The name is free at once. */

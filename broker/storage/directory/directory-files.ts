@@ -89,6 +89,11 @@ export function judgeDirectory(files: DirectoryFiles): Judgement {
   const isCurrent = sums?.generation === header?.generation;
   const isClean = named !== undefined && (isOwnStop || hasOlderVersionRun || state === null);
   const found = hasOlderVersionRun ? ofOlderVersion(files, main) : ofThisVersion(files, { main, sums }, confirmed);
+  for (const [folder, syncedEnd] of header?.syncedEnds ?? []) {
+    const checkpoint = found.checkpoints.get(folder);
+    // No checkpoint is verified after version 0.1.0 has run, which leaves the header as it was.
+    if (checkpoint?.isVerified === true) found.checkpoints.set(folder, { ...checkpoint, syncedEnd });
+  }
   const problems = [...found.problems];
   const owner = ownerOf(meta, { stored: state?.owner ?? null, hasOlderVersionRun });
   const isMetaRight = "owner" in meta && meta.owner.storageId === owner?.storageId;

@@ -28,6 +28,7 @@ export function checkpointAfterRecovery(log: PartitionLog, stored: PartitionChec
   return {
     topicId: log.topicId,
     recoveryPoint: log.recoveryPoint,
+    syncedEnd: log.syncedEnd,
     logStart: log.logStart,
     highWatermark: higherOffset(stored === null ? FIRST_OFFSET : highWatermarkOf(log, stored), uploadedEnd),
     cleanedEnd: log.compaction.cleanedEnd,

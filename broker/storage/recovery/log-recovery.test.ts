@@ -166,12 +166,12 @@ describe("damage in the unflushed tail", () => {
     expect(stateOf(fixture)).toEqual({ ...expected, damaged: [] });
   });
 
-  test("is a damaged range below the high watermark with flush.messages=1", async () => {
+  test("is a damaged range below the synced end after a power loss", async () => {
     const fixture = await logOf(5, { flushMessages: 1 });
     while (fixture.log.syncedEnd < 5) await fixture.clock.advance(0);
     flip(fixture, 2, RECORD_BYTE);
     fixture.disk.crash({ losesPageCache: true });
-    await fixture.open({ checkpoint: verified(0, { highWatermark: offset(5) }) });
+    await fixture.open({ checkpoint: verified(0, { syncedEnd: offset(5) }) });
     expect(stateOf(fixture)).toEqual({ end: 5, damaged: [[2, 3]], isIncomplete: false });
   });
 

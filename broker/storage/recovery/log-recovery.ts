@@ -27,7 +27,7 @@ import {
   timeIndexName,
 } from "../files/file-names.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
-import { type LogConfig, mustSync } from "../log-config.ts";
+import type { LogConfig } from "../log-config.ts";
 import type { LogFolder } from "../log-folder.ts";
 import type { KnownProducers } from "../producers/producer-rebuild.ts";
 import { replayProducers } from "../producers/producer-replay.ts";
@@ -50,6 +50,8 @@ import { unlessFull } from "../files/unless-full.ts";
 /** What the broker's checkpoint files say of a partition. */
 export interface Checkpoint {
   readonly recoveryPoint: Offset;
+  /** The records below were synced. Unlike the recovery point, it is lowered before a truncation. */
+  readonly syncedEnd?: Offset;
   readonly logStart: Offset;
   /** A log that ends below it has lost records that were committed. */
   readonly highWatermark?: Offset;
@@ -141,8 +143,6 @@ class LogRecovery {
   #isClean = false;
   /** Below this everything was synced, whatever happened since. */
   #trusted = FIRST_OFFSET;
-  /** Below this offset an unreadable batch is damage, and not a write that never reached the disk. */
-  #durableEnd = FIRST_OFFSET;
   #damaged: OffsetRanges = NO_ITEMS;
   #storedDamaged: OffsetRanges = NO_ITEMS;
   #cutBytes = 0;
@@ -227,7 +227,7 @@ class LogRecovery {
   }
 
   async #loadMarks(): Promise<void> {
-    const { checkpoint, isCleanStart, hasFailed, hasPageCache, config } = this.#options;
+    const { checkpoint, isCleanStart, hasFailed } = this.#options;
     const recoveryPoint = checkpoint?.recoveryPoint ?? FIRST_OFFSET;
     this.#isClean =
       isCleanStart && hasFailed !== true && checkpoint !== null && recoveryPoint >= this.#active.baseOffset;
@@ -235,18 +235,17 @@ class LogRecovery {
     if (!this.#isClean && this.#names.has(CUT_NAME)) this.#cut = await this.#folder.readCut();
     // The checkpoint may be older than the last move of the local log start, which has flushed the log up to there.
     this.#trusted = higherOffset(lowerOffset(recoveryPoint, this.#cut?.cutAt ?? recoveryPoint), this.#droppedEnd);
-    const committed = mustSync(config) && checkpoint?.isVerified === true ? (checkpoint.highWatermark ?? 0) : 0;
-    const synced = lowerOffset(Math.max(committed, this.#flushedEnd) as Offset, this.#cut?.cutAt ?? NO_END);
-    this.#durableEnd = hasPageCache === true && !this.#hasFailed ? NO_END : higherOffset(this.#trusted, synced);
     if (this.#names.has(DAMAGED_RANGES_NAME))
       this.#storedDamaged = await orUnreadable(loadDamagedRanges(this.#folder), []);
     this.#damaged = this.#storedDamaged;
     await this.#loadSuperseded(higherOffset(recoveryPoint, this.#active.baseOffset));
   }
 
-  /** A snapshot is written after the records below it are synced. An interrupted truncation leaves old snapshots. */
-  get #flushedEnd(): Offset {
-    return this.#names.has(CUT_NAME) ? FIRST_OFFSET : (this.#snapshots.at(-1) ?? FIRST_OFFSET);
+  /** Below this offset an unreadable batch is damage, and not a write that never reached the disk. */
+  get #syncedEnd(): Offset {
+    // A snapshot is written after the records below it are synced. An interrupted truncation leaves old snapshots.
+    const snapshot = this.#names.has(CUT_NAME) ? 0 : (this.#snapshots.at(-1) ?? 0);
+    return offset(Math.max(this.#trusted, snapshot, this.#options.checkpoint?.syncedEnd ?? 0));
   }
 
   async #loadSuperseded(closedEnd: Offset): Promise<void> {
@@ -309,7 +308,6 @@ class LogRecovery {
     if (this.#isTiered && this.#snapshots.includes(this.#firstOffset)) {
       // Without `remote-state`, this snapshot shows that the log was flushed before its first segments were dropped.
       this.#trusted = higherOffset(this.#trusted, this.#firstOffset);
-      this.#durableEnd = higherOffset(this.#durableEnd, this.#trusted);
     }
     const segment = this.#folder.newSegment(higherOffset(start, origin), this.#options.clock.now());
     segment.endOffset = this.#firstOffset;
@@ -358,8 +356,9 @@ class LogRecovery {
   async #recoverTail(evidence: Evidence): Promise<void> {
     const known = withRange(this.#storedDamaged, { from: FIRST_OFFSET, to: this.#droppedEnd });
     const wasDamaged = (range: OffsetRange): boolean => covers(known, range);
-    const canKeep = (range: OffsetRange): boolean => range.to <= this.#durableEnd || wasDamaged(range);
-    const ends = [this.#trusted, this.#options.checkpoint?.highWatermark, this.#flushedEnd];
+    const durableEnd = this.#options.hasPageCache === true && !this.#hasFailed ? NO_END : this.#syncedEnd;
+    const canKeep = (range: OffsetRange): boolean => range.to <= durableEnd || wasDamaged(range);
+    const ends = [this.#trusted, this.#options.checkpoint?.highWatermark, this.#syncedEnd];
     const confirms = ({ from, to }: OffsetRange): boolean =>
       ends.includes(to) || this.#storedDamaged.some((range) => range.to === from);
     const scan = await this.#scan({ from: evidence.knownEnd, evidence, canKeep, confirms }, this.#trusted);
@@ -402,6 +401,7 @@ class LogRecovery {
     await this.#loadProducers(snapshotEnd);
     const scan = await scanTail(this.#folder, this.#segments, {
       ...options,
+      syncedEnd: this.#syncedEnd,
       producers: this.#known,
       indexIntervalBytes: config.indexIntervalBytes,
       nowMs: clock.now(),
@@ -492,7 +492,7 @@ class LogRecovery {
     const epochs = epochsWithin(this.#epochs, bounds);
     if (this.#tiers !== null) adoptRemoteEpochs(epochs, this.#tiers.remote, { from: logStart, to: this.#firstOffset });
     this.#damaged = rangesWithin(this.#damaged, { from: firstReadable(local), to: logEnd });
-    const promised = Math.max(this.#trusted, checkpoint?.highWatermark ?? 0, this.#supersededEnd, this.#flushedEnd);
+    const promised = Math.max(this.#syncedEnd, checkpoint?.highWatermark ?? 0, this.#supersededEnd);
     // A log that is longer than it was when it was closed is another copy of the log.
     const isOtherLog = isCleanStart && checkpoint?.isVerified === true && logEnd > checkpoint.recoveryPoint;
     const lacksUploaded = logEnd < (this.#tiers?.remote.endOffset ?? 0);

@@ -33,6 +33,8 @@ const LENGTH_END = 12;
 export interface ScanOptions {
   /** The scan starts at the last index entry below this offset. */
   readonly from: Offset;
+  /** No write below this offset is torn. */
+  readonly syncedEnd: Offset;
   readonly evidence: Pick<EpochEvidence, "known" | "knownEnd" | "recorded">;
   /** Is read on to the end of the scan. */
   readonly producers: KnownProducers;
@@ -188,7 +190,7 @@ class TailScan {
     const { start, end } = gap;
     if (end.offset === start.offset) return false;
     const damaged = await headerAt(file, start.position);
-    if (await isTornWrite(file, gap, damaged)) return false;
+    if (start.offset >= this.#options.syncedEnd && (await isTornWrite(file, gap, damaged))) return false;
     const count = end.offset - start.offset;
     if (lastOffsetDeltaOf(damaged, 0) + 1 === count || recordsCountOf(damaged, 0) === count) return true;
     // No CRC covers a base offset. The survey has compared it with that of the next batch, if there is one.

@@ -1,7 +1,9 @@
 import type { Offset } from "#base/ids.ts";
 import type { LogFolder } from "../log-folder.ts";
+import type { LogTurns } from "../log-turns.ts";
 import type { Segment } from "../segment.ts";
 import type { SharedStorage } from "../shared-storage.ts";
+import type { UnsyncedLog } from "./background-sync.ts";
 
 /** Syncs a segment's file if anything was written since the last time. */
 export async function syncSegment(shared: SharedStorage, segment: Segment): Promise<void> {
@@ -11,11 +13,12 @@ export async function syncSegment(shared: SharedStorage, segment: Segment): Prom
   segment.syncedBytes = Math.max(segment.syncedBytes, Math.min(writtenBytes, segment.writtenBytes));
 }
 
-export interface SyncedLog {
+export interface SyncedLog extends UnsyncedLog {
   readonly folder: LogFolder;
   /** The segments as they are now, oldest first. */
   readonly segments: readonly Segment[];
-  readonly ends: { readonly writtenEnd: Offset };
+  readonly ends: { readonly writtenEnd: Offset; readonly syncedEnd: Offset };
+  readonly turns: LogTurns;
   readonly persistence: { saveEpochs(): Promise<void> };
   /** Everything below `endOffset` is synced. */
   onSynced(endOffset: Offset): void;
@@ -42,6 +45,12 @@ export class LogSyncer {
     void this.#run();
   }
 
+  /** Like `kick`. Resolves when the running sync ends, although more may follow; also after a failure. */
+  async sync(): Promise<void> {
+    this.kick();
+    if (this.#isRunning) await new Promise<void>((resolve) => this.#waiters.push(resolve));
+  }
+
   /** Resolves when no sync is under way; also after a failure. */
   async idle(): Promise<void> {
     while (this.#isRunning) await new Promise<void>((resolve) => this.#waiters.push(resolve));
@@ -52,26 +61,42 @@ export class LogSyncer {
       while (this.#isAskedAgain) {
         this.#isAskedAgain = false;
         await this.#syncOnce();
+        if (this.#isAskedAgain) this.#wake();
       }
     } catch (error) {
       this.#hasFailed = true;
       this.#log.fail(error);
     }
     this.#isRunning = false;
+    this.#wake();
+  }
+
+  #wake(): void {
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const wake of waiters) wake();
   }
 
+  async #syncSegments(target: Offset): Promise<void> {
+    const { folder, segments, ends } = this.#log;
+    for (const segment of [...segments]) {
+      // Retention may be removing the segments below the synced end.
+      if (segment.endOffset > ends.syncedEnd && segment.baseOffset < target) await syncSegment(folder.shared, segment);
+    }
+  }
+
   async #syncOnce(): Promise<void> {
     const { folder } = this.#log;
     const target = this.#log.ends.writtenEnd;
-    for (const segment of [...this.#log.segments]) {
-      if (segment.baseOffset < target && segment.isOnDisk) await syncSegment(folder.shared, segment);
-    }
+    folder.shared.backgroundSync.onSyncStart(this.#log);
+    // A repair must not replace a file meanwhile. `stable` may retry after an error, but a failed fsync is final.
+    const errors: unknown[] = [];
+    await this.#log.turns.stable(() => this.#syncSegments(target).catch((error: unknown) => void errors.push(error)));
+    if (errors.length > 0) throw errors[0];
     // Recovery discards a last batch whose epoch is not stored.
     await this.#log.persistence.saveEpochs();
     await folder.syncEntries();
+    folder.shared.backgroundSync.onSyncEnd(this.#log);
     this.#log.onSynced(target);
   }
 }

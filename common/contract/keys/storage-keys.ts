@@ -3,6 +3,13 @@ import { LONG_MAX } from "./constants.ts";
 
 /** The broker keys for disk space, retention checks and producer state. */
 export const storageKeys: ConfigKeyDrafts = {
+  "log.unsynced.max.age.ms": {
+    type: "long",
+    defaultValue: "30000",
+    least: -1,
+    update: "clusterWide",
+    doc: "Target for the age of unsynced records. A broker syncs up to 500 logs per second to meet it. -1: no limit.",
+  },
   "log.min.free.bytes": {
     type: "long",
     defaultValue: "-1",

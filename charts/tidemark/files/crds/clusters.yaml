@@ -1631,6 +1631,10 @@ spec:
                         - "False"
                         - "TRUE"
                         - "FALSE"
+                    log.unsynced.max.age.ms:
+                      x-kubernetes-int-or-string: true
+                      maxLength: 20
+                      pattern: ^[+-]?[0-9]{1,19}$
                     max.connection.creation.rate:
                       x-kubernetes-int-or-string: true
                       maxLength: 20
